@@ -13,6 +13,8 @@ import { parseArgs } from "node:util";
 import { minVersion } from "semver";
 import { findRelease, install } from "./other-node.js";
 
+const PROJECTS = ["tests", "isolated", "worker", "long"].map((name) => `--project=${name}`);
+
 /** The versions that are meant by what was asked for. */
 function versionsOf(asked: string): string[] {
   if (asked !== "lowest") return [asked];
@@ -26,7 +28,7 @@ function versionsOf(asked: string): string[] {
 function runTests(program: string, files: readonly string[]): boolean {
   const path = [dirname(program), process.env["PATH"] ?? ""].join(delimiter);
   const vitest = join("node_modules", "vitest", "vitest.mjs");
-  const run = spawnSync(program, [vitest, "run", ...files], {
+  const run = spawnSync(program, [vitest, "run", ...PROJECTS, ...files], {
     stdio: "inherit",
     env: { ...process.env, PATH: path },
   });

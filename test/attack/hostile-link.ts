@@ -7,7 +7,7 @@ import { LINK_METHOD, NativeCodec } from "../../src/membership/codec/native-dial
 import type { Frame, Hello } from "../../src/membership/core/links/frames.js";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { wholeRecord } from "../../src/membership/core/table/own-member.js";
-import { framed } from "../transport/http2-caller.js";
+import { framed } from "../sockets/transport/http2-caller.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;

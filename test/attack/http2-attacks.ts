@@ -3,8 +3,8 @@
 
 import { connect, type Socket } from "node:net";
 import { deflateRawSync, gzipSync } from "node:zlib";
-import { FRAME, frame, PREFACE } from "../transport/frames.js";
-import { framed } from "../transport/http2-caller.js";
+import { FRAME, frame, PREFACE } from "../sockets/transport/frames.js";
+import { framed } from "../sockets/transport/http2-caller.js";
 
 /** An attack: sends to a port of loopback. */
 type Attack = (port: number, random: () => number) => Promise<void>;

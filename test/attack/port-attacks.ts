@@ -3,8 +3,8 @@
 
 import { connect as connectHttp2 } from "node:http2";
 import { gzipSync } from "node:zlib";
+import { framed } from "../sockets/transport/http2-caller.js";
 import { peerData } from "../support/wire.js";
-import { framed } from "../transport/http2-caller.js";
 import type { Attack, Round } from "./attack.js";
 import {
   ATTACKS,

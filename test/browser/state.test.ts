@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { expect, onTestFinished, test } from "vitest";
-import { startAgent } from "../admin/clients.js";
+import { startAgent } from "../sockets/admin/clients.js";
 import { eventually } from "../support/eventually.js";
 import { violations } from "./support/axe.js";
 import { launchBrowser } from "./support/browser.js";

@@ -2,7 +2,7 @@
 
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { serve } from "../admin/clients.js";
+import { serve } from "../sockets/admin/clients.js";
 import { eventually } from "../support/eventually.js";
 import { startCluster } from "../support/peers.js";
 import { violations } from "./support/axe.js";

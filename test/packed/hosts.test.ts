@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { minVersion } from "semver";
 import { expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
-import { GOSSIP, ROOT } from "../package/packages.js";
+import { GOSSIP, ROOT } from "../files/packages.js";
 import { npmInstall, run } from "./projects.js";
 
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
@@ -34,7 +34,7 @@ test.concurrent.for([
     const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
     export default {
       resolve: { alias: [...base.resolve.alias, ...hosts] },
-      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
+      test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
   );
   // The global fetch of Node 22 has undici's older handler interface, which undici 8 has dropped.

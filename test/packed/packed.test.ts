@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
-import { GOSSIP, ENTRIES as OWN_ENTRIES, ROOT } from "../package/packages.js";
+import { GOSSIP, ENTRIES as OWN_ENTRIES, ROOT } from "../files/packages.js";
 import { start } from "../support/child.js";
 import { makeProjects, newProject, node, npmInstall, run } from "./projects.js";
 

@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { npm, packBuilt } from "../../scripts/npm.js";
-import { ROOT } from "../package/packages.js";
+import { ROOT } from "../files/packages.js";
 
 const RUN_TIMEOUT_MS = 400_000;
 

@@ -10,7 +10,7 @@ import { readConfigFile } from "../../src/agent/cli/agent/config-file.js";
 import { readText } from "../../src/agent/cli/common/file-text.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
-import { clientOf, serve } from "../admin/clients.js";
+import { clientOf, serve } from "../sockets/admin/clients.js";
 import { gossip } from "../support/command.js";
 import { makePipe, testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";

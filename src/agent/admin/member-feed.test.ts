@@ -1,7 +1,7 @@
 import type { MemberDetail } from "gossip/internal/peer.js";
 import { expect, test, vi } from "vitest";
+import { useFakeTimers } from "../../../test/sockets/transport/fake-timers.js";
 import { memberDetail } from "../../../test/support/member-detail.js";
-import { useFakeTimers } from "../../../test/transport/fake-timers.js";
 import { MemberFeed } from "./member-feed.js";
 
 const MAX_PART_BYTES = 262_144;

@@ -14,9 +14,9 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { useFakeTimers } from "../../../test/sockets/transport/fake-timers.js";
 import { leaveSocket, makePipe, testFolder } from "../../../test/support/folder.js";
 import { errorCodeOf } from "../../../test/support/peers.js";
-import { useFakeTimers } from "../../../test/transport/fake-timers.js";
 import { DataDir, MAX_KEPT_ASIDE } from "./data-dir.js";
 
 const MAX_BYTES = 1_000;

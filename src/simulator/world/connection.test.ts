@@ -7,7 +7,7 @@ import {
   type BareWorldOptions,
   Notes,
   TEN_MS,
-} from "../../../test/simulator/bare-world.js";
+} from "../../../test/simulated/simulator/bare-world.js";
 import { Connection } from "./connection.js";
 import type { Host } from "./host.js";
 

@@ -1,7 +1,7 @@
 // A simulated machine: its clock, its CPU, and the ways in which its process can be held up.
 
 import { beforeEach, describe, expect, test } from "vitest";
-import { BareWorld, Notes } from "../../../test/simulator/bare-world.js";
+import { BareWorld, Notes } from "../../../test/simulated/simulator/bare-world.js";
 import type { Host } from "./host.js";
 
 let world: BareWorld;

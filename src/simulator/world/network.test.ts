@@ -1,7 +1,7 @@
 // The paths between hosts: packet delays, losses and cuts.
 
 import { describe, expect, test } from "vitest";
-import { BareWorld } from "../../../test/simulator/bare-world.js";
+import { BareWorld } from "../../../test/simulated/simulator/bare-world.js";
 import type { NetworkOptions } from "./network.js";
 
 /** The delays of `count` packets from one host to another. */

@@ -2,7 +2,7 @@
 // how a message that is too long ends it.
 
 import { beforeEach, describe, expect, test } from "vitest";
-import { BareWorld, Notes } from "../../../test/simulator/bare-world.js";
+import { BareWorld, Notes } from "../../../test/simulated/simulator/bare-world.js";
 import type { Link, LinkEnd, LinkListener } from "../../transport/transport.js";
 import type { Host } from "./host.js";
 

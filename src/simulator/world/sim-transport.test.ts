@@ -2,7 +2,7 @@
 // and what they cost.
 
 import { describe, expect, test } from "vitest";
-import { BareWorld, Notes, TEN_MS } from "../../../test/simulator/bare-world.js";
+import { BareWorld, Notes, TEN_MS } from "../../../test/simulated/simulator/bare-world.js";
 import type { CallHandler, CallOutcome, CallRequest } from "../../transport/transport.js";
 import type { Host } from "./host.js";
 import type { SimTransport } from "./sim-transport.js";

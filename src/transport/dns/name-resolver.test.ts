@@ -1,11 +1,11 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { useFakeTimers } from "../../../test/sockets/transport/fake-timers.js";
 import { startDnsServer } from "../../../test/support/dns-server.js";
 import { eventually } from "../../../test/support/eventually.js";
 import { takeSharedThreads } from "../../../test/support/shared-threads.js";
 import { TestNames } from "../../../test/support/test-names.js";
-import { useFakeTimers } from "../../../test/transport/fake-timers.js";
 import { DnsQueries, type NameAnswer, NameResolver } from "./name-resolver.js";
 
 const MAX_LOOKUPS = 64;

@@ -1,0 +1,272 @@
+// The files of deploy/ against the code: paths, ports, flags, settings, and times.
+
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { parseAllDocuments } from "yaml";
+import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
+import { EXIT_USAGE } from "../../src/agent/cli/common/exit-codes.js";
+import { resolveOptions } from "../../src/peer/options/options.js";
+import { type CommandSetup, gossip } from "../support/command.js";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
+/** The longest that an agent takes to end once it is told to. */
+const END_MS = leaveTimeoutMs + STOP_GRACE_MS;
+
+let folder = "";
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), "gossip-deploy-"));
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function read(path: string): string {
+  return readFileSync(join(ROOT, path), "utf8");
+}
+
+const packageJson = JSON.parse(read("package.json")) as {
+  version: string;
+  bin: { gossip: string };
+  engines: { node: string };
+};
+
+/** The settings that an agent takes from these arguments, or its failure. */
+async function settingsOf(
+  argv: readonly string[],
+  setup: CommandSetup = {},
+): Promise<Record<string, { value: unknown }>> {
+  const { code, stdout, stderr } = await gossip([...argv, "--check", "--json"], setup);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  return JSON.parse(stdout) as Record<string, { value: unknown }>;
+}
+
+describe("deploy/gossip-agent.service", () => {
+  const unit = read("deploy/gossip-agent.service");
+  const settingIn = (key: string): string => {
+    return new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1] ?? "";
+  };
+
+  const [command, ...words] = settingIn("ExecStart").split(" ");
+  const argvWith = (settings: string): string[] => {
+    const config = join(folder, "unit.yaml");
+    writeFileSync(config, settings);
+    return words.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
+  };
+
+  test("starts the agent with flags that it has", async () => {
+    expect(command).toBe("/usr/local/bin/gossip");
+    expect(await settingsOf(argvWith("name: a\n"))).toMatchObject({ name: { value: "a" } });
+  });
+
+  test("stays down after a typo in the settings", async () => {
+    const { code, stderr } = await gossip(argvWith("sedes: [127.0.0.1:1]\n"));
+    expect(stderr).toContain("sedes");
+    expect(settingIn("RestartPreventExitStatus")).toBe(String(code));
+    // That setting applies only to ExecStart.
+    expect(settingIn("ExecStartPre")).toBe("");
+  });
+
+  test("starts an agent again that an early reload has ended", () => {
+    expect(settingIn("RestartForceExitStatus")).toBe("SIGHUP");
+  });
+
+  test("has the state directory and the credentials that the manual names", () => {
+    const manual = read("docs/OPERATIONS.md");
+    expect(manual).toContain(`dataDir: /var/lib/${settingIn("StateDirectory")}\``);
+    const names = Array.from(unit.matchAll(/^LoadCredential=(.*)$/gm), ([, name]) => name);
+    expect(names).toContain("gossip.key");
+    for (const name of names) expect(manual).toContain(`\`${name}\``);
+  });
+
+  test("gives it the time to leave, reloads it, and does not repeat what is wrong", () => {
+    expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(END_MS);
+    expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
+    expect(settingIn("RestartPreventExitStatus")).toBe(String(EXIT_USAGE));
+    expect(settingIn("Restart")).toBe("on-failure");
+    // Or it would not be started again after five failures in a row.
+    expect(settingIn("StartLimitIntervalSec")).toBe("0");
+  });
+
+  test("is a unit to systemd-analyze, where that is installed", () => {
+    const path = join(folder, "gossip-agent.service");
+    // The program need not be installed where the tests run.
+    writeFileSync(path, unit.replaceAll("/usr/local/bin/gossip", process.execPath));
+    const { error, status, stderr } = spawnSync("systemd-analyze", ["verify", path]);
+    const isMissing = error !== undefined && "code" in error && error.code === "ENOENT";
+    const complaints = isMissing
+      ? []
+      : String(stderr)
+          .split("\n")
+          .filter((line) => line.includes("gossip-agent"));
+    expect(complaints).toEqual([]);
+    expect(isMissing ? 0 : status).toBe(0);
+  });
+});
+
+test("every alert has a test for promtool, which .ci/run runs", () => {
+  const namesIn = (path: string, pattern: RegExp) =>
+    new Set(Array.from(read(path).matchAll(pattern), ([, name]) => name));
+  expect(namesIn("test/files/alert-tests.yaml", /alertname="(\w+)"/g)).toEqual(
+    namesIn("deploy/alerts.yaml", /alert: (\w+)/g),
+  );
+});
+
+describe("deploy/Containerfile", () => {
+  const lines = read("deploy/Containerfile").split("\n");
+  const argumentsOf = (instruction: string): string[] => {
+    const found = lines.filter((line) => line.startsWith(`${instruction} `));
+    return found.map((line) => line.slice(instruction.length + 1));
+  };
+
+  test("builds on a version of Node.js that the package runs on", () => {
+    const least = Number(/\d+/.exec(packageJson.engines.node)?.[0]);
+    const images = argumentsOf("FROM").map((image) => Number(/node:(\d+)/.exec(image)?.[1]));
+    expect(images.length).toBe(2);
+    for (const version of images) expect(version).toBeGreaterThanOrEqual(least);
+  });
+
+  test("runs the program of the package, which takes the signals itself", () => {
+    const entry = ["node", `/app/${packageJson.bin.gossip}`];
+    expect(argumentsOf("ENTRYPOINT")).toEqual([JSON.stringify(entry).replace(",", ", ")]);
+    expect(argumentsOf("CMD")).toEqual(['["agent"]']);
+    expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev --ignore-scripts");
+  });
+
+  test("exposes the default ports", async () => {
+    const { listen, admin } = await settingsOf(["agent"]);
+    const ports = [listen, admin].map((setting) => String(setting?.value).split(":")[1]);
+    expect(argumentsOf("EXPOSE")).toEqual([ports.join(" ")]);
+  });
+
+  test("copies files that are there, and all that the build needs is let through", () => {
+    const fromHere = argumentsOf("COPY").filter((line) => !line.startsWith("--from"));
+    const copied = fromHere
+      .flatMap((line) => line.split(" ").slice(0, -1))
+      .filter((path) => path !== ".");
+    for (const path of copied) expect(existsSync(join(ROOT, path)), path).toBe(true);
+    const ignored = read(".dockerignore")
+      .split("\n")
+      .filter((line) => line !== "" && !line.startsWith("#"));
+    const tracked = execFileSync("git", ["ls-files"], { cwd: ROOT, encoding: "utf8" }).split("\n");
+    const sent = new Set(tracked.filter((path) => !ignored.includes(path.split("/")[0] ?? "")));
+    const needed = [
+      "LICENSE",
+      ...copied,
+      "tsconfig.base.json",
+      "src/tsconfig.json",
+      "src/agent/cli/main.ts",
+    ];
+    expect(needed.filter((path) => !sent.has(path))).toEqual([]);
+    const scripts = read("package.json").matchAll(/"build[^"]*": "tsx (\S+)"/g);
+    for (const [, script = ""] of scripts) expect(sent.has(script), script).toBe(true);
+  });
+});
+
+interface Manifest {
+  readonly kind: string;
+  readonly metadata: { readonly name: string };
+  readonly data?: Readonly<Record<string, string>>;
+  readonly spec?: Readonly<Record<string, unknown>>;
+}
+
+describe("deploy/kubernetes.yaml", () => {
+  const documents = parseAllDocuments(read("deploy/kubernetes.yaml"));
+  const manifests = documents.map((document) => document.toJS() as Manifest);
+  const find = (kind: string): Manifest => {
+    const found = manifests.find((manifest) => manifest.kind === kind);
+    if (found === undefined) throw new Error(`there is no ${kind}`);
+    return found;
+  };
+  const deployment = find("Deployment").spec as {
+    readonly replicas: number;
+    readonly selector: { readonly matchLabels: object };
+    readonly template: {
+      readonly metadata: {
+        readonly labels: object;
+        readonly annotations: Readonly<Record<string, string>>;
+      };
+      readonly spec: {
+        readonly terminationGracePeriodSeconds: number;
+        readonly volumes: readonly { name: string; configMap: { name: string } }[];
+        readonly containers: readonly {
+          readonly image: string;
+          readonly args: readonly string[];
+          readonly env: readonly { name: string; value?: string }[];
+          readonly ports: readonly { name: string; containerPort: number }[];
+          readonly readinessProbe: { readonly grpc: { readonly port: number } };
+          readonly livenessProbe: { readonly tcpSocket: { readonly port: string } };
+          readonly volumeMounts: readonly { name: string; mountPath: string }[];
+        }[];
+      };
+    };
+  };
+  const { template } = deployment;
+  const [container] = template.spec.containers;
+  if (container === undefined) throw new Error("there is no container");
+  const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
+
+  test("is YAML without faults", () => {
+    expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
+    expect(manifests.map(({ kind }) => kind)).toEqual([
+      "Service",
+      "ServiceAccount",
+      "Role",
+      "RoleBinding",
+      "ConfigMap",
+      "Deployment",
+    ]);
+  });
+
+  test("starts the agent with settings that are right, on the ports that it declares", async () => {
+    const config = join(folder, "gossip.yaml");
+    writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
+    const [mount] = container.volumeMounts;
+    const argv = container.args.map((word) => {
+      return word === `${mount?.mountPath}/gossip.yaml` ? config : word;
+    });
+    expect(argv).toContain(config);
+    const env = Object.fromEntries(
+      container.env.flatMap(({ name, value }) => {
+        const text = value?.replace("$(POD_IP)", "10.1.2.3").replace("$(POD_NAME)", "gossip-1");
+        return text === undefined ? [] : [[name, text]];
+      }),
+    );
+    const service = find("Service");
+    expect(await settingsOf(argv, { env })).toMatchObject({
+      listen: { value: `0.0.0.0:${ports["peer"]}` },
+      advertise: { value: `10.1.2.3:${ports["peer"]}` },
+      name: { value: "gossip-1" },
+      seeds: {
+        value: [`${service.metadata.name}:${ports["peer"]}`, "k8s://app.kubernetes.io/name=gossip"],
+      },
+      admin: { value: `0.0.0.0:${ports["admin"]}` },
+      readOnly: { value: true },
+    });
+  });
+
+  test("asks the right ports, and leaves the time to leave", () => {
+    expect(container.readinessProbe.grpc.port).toBe(ports["peer"]);
+    expect(ports[container.livenessProbe.tcpSocket.port]).toBe(ports["peer"]);
+    expect(template.metadata.annotations["prometheus.io/port"]).toBe(String(ports["admin"]));
+    expect(template.spec.terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS);
+  });
+
+  test("has names and labels that fit together", () => {
+    const service = find("Service").spec;
+    expect(service?.["selector"]).toEqual(template.metadata.labels);
+    expect(deployment.selector.matchLabels).toEqual(template.metadata.labels);
+    expect(service?.["clusterIP"]).toBe("None");
+    // Otherwise nobody would be found by the first, and nobody would ever be ready.
+    expect(service?.["publishNotReadyAddresses"]).toBe(true);
+    expect(deployment.replicas).toBeGreaterThan(1);
+    const [port] = (service?.["ports"] ?? []) as { port: number; targetPort: string }[];
+    expect([port?.port, ports[port?.targetPort ?? ""]]).toEqual([ports["peer"], ports["peer"]]);
+    const [volume] = template.spec.volumes;
+    expect(volume?.configMap.name).toBe(find("ConfigMap").metadata.name);
+    expect(container.volumeMounts[0]?.name).toBe(volume?.name);
+    expect(container.image).toBe(`gossip:${packageJson.version}`);
+  });
+});

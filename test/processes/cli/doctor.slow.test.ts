@@ -1,0 +1,134 @@
+// `gossip doctor` and `gossip events` on clusters with planted faults. test/faults has the firewalls.
+
+import type { Peer } from "gossip";
+import { expect, onTestFinished, test } from "vitest";
+import { findingsOf } from "../../../src/agent/admin/findings.js";
+import { serve } from "../../sockets/admin/clients.js";
+import { TestAuthority } from "../../support/certificates.js";
+import { startNode } from "../../support/child.js";
+import { gossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { expectAllSeeAll, startCluster, startPeer } from "../../support/peers.js";
+
+const LIBRARY = new URL("../../../dist/index.js", import.meta.url).href;
+
+async function doctor(peer: Peer) {
+  const admin = await serve(peer, { isReadOnly: true });
+  const { code, stdout } = await gossip(["doctor", "--json", "--admin", new URL(admin.url).host]);
+  const { findings, examined } = JSON.parse(stdout);
+  const found = findings.map(({ severity, check, name }) => `${severity} ${check} ${name}`);
+  return { code, examined, found, findings };
+}
+
+function startProcess(name: string, seed: Peer, prelude: string): void {
+  const options = JSON.stringify({ address: "127.0.0.1:0", seeds: [seed.address], info: { name } });
+  const program = `${prelude}; await (await import("${LIBRARY}")).Peer.start(${options})`;
+  const child = startNode(["--input-type=module", "--eval", program]);
+  onTestFinished(() => child.stop());
+}
+
+test("it finds nothing in a healthy cluster of 30", async () => {
+  const peers = await startCluster(30, { pingPeriodMs: 1_000 });
+  await eventually(() => expectAllSeeAll(peers));
+  const { examined, found } = await doctor(peers[0]);
+  expect(examined).toBe(30);
+  // A busy test machine does block event loops.
+  expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([]);
+});
+
+test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer and a sick member", async () => {
+  const peer = await startPeer({ probeTimeoutMs: 5_000, pingPeriodMs: 1_000 });
+  const seeds = [peer.address];
+  startProcess("late", peer, "const { now } = Date; Date.now = () => now() - 30_000");
+  const block = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700)";
+  startProcess("blocked", peer, `setInterval(() => ${block}, 1_500)`);
+  await startPeer({ name: "full", seeds, limits: { maxMembers: 7 } });
+  await startPeer({ name: "legacy", seeds, failureDetection: "immediate" });
+  (await startPeer({ name: "sick", seeds })).setHealth("db is down");
+  await peer.waitFor(
+    (members) => members.size === 6 && peer.members({ where: "not-serving" }).size === 1,
+  );
+  const { found, findings, code } = await doctor(peer);
+  const checks = [
+    "clock late",
+    "event-loop blocked",
+    "limit full",
+    "version legacy",
+    "health sick",
+  ];
+  expect(found).toEqual(expect.arrayContaining(checks.map((check) => `warning ${check}`)));
+  expect(findings.filter(({ check }) => check === "clock")).toMatchObject([
+    { problem: expect.stringContaining("s behind the others"), remedy: "run NTP on its machine" },
+  ]);
+  expect(code).toBe(1);
+});
+
+test("it finds a certificate near expiry, and plain text on a public address", async () => {
+  const tls = await (await TestAuthority.make()).issue({ to: 3_600_000 });
+  // This peer is alone, and dials nothing.
+  const exposed = startPeer({ name: "open", advertiseAddress: "203.0.113.5:0" });
+  const results = [await startPeer({ name: "old", tls }), await exposed].map(doctor);
+  expect(await Promise.all(results)).toMatchObject([
+    { code: 5, found: expect.arrayContaining(["critical certificate old"]) },
+    { code: 5, found: expect.arrayContaining(["critical encryption open"]) },
+  ]);
+});
+
+test("the odd version is the one that is reported, and a slow answer is no clock skew", () => {
+  const versions = ["0.3.0", "0.2.0", "0.2.0"];
+  const members = versions.map((_, index) => {
+    return { address: `a:${index}`, info: { name: "" }, status: "live", health: "serving" };
+  });
+  const examined = versions.map((version, index) => {
+    const askedAt = index === 1 ? 9_000 : 0;
+    const report = {
+      version,
+      askedAt,
+      answeredAt: askedAt,
+      blockedMs: 0,
+      unreachable: [],
+      queues: {},
+      warnings: [],
+    };
+    return [`a:${index}`, { type: "reported", report, sentAt: 0, receivedAt: askedAt }] as const;
+  });
+  expect(findingsOf(members as never, new Map(examined))).toMatchObject([
+    { address: "a:0", problem: "it runs 0.3.0, and most members run 0.2.0" },
+  ]);
+});
+
+test("events and metrics show a member that stops taking work, with its reason", async () => {
+  const [peer, other] = await startCluster(2);
+  await eventually(() => expectAllSeeAll([peer, other]));
+  const admin = await serve(peer);
+  const steps = {
+    "not-serving": () => other.setHealth("db is down"),
+    serving: () => other.setHealth(),
+    cordoned: () => void other.cordon("new disks"),
+  };
+  for (const [where, step] of Object.entries(steps)) {
+    step();
+    await eventually(async () => {
+      const metrics = await (await fetch(new URL("/metrics", admin.url))).text();
+      const counted = metrics.match(/(?<=^gossip_members_unavailable\{state=")[\w-]+(?="\} 1$)/gm);
+      expect(counted ?? ["serving"]).toEqual([where]);
+    });
+  }
+  const { stdout } = await gossip(["events", "--no-follow", "--admin", new URL(admin.url).host]);
+  expect(stdout).toMatch(
+    / not-serving .*\) db is down\n.* serving .*\)\n.* cordoned .*\) new disks\n/,
+  );
+});
+
+test("it finds a member that missed a step of a rotation, and a seed source that fails", async () => {
+  const [old, next] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
+  const [peer] = await startCluster(2, { keys: [next, old] });
+  const broken = () => Promise.reject(new Error("no such file"));
+  const late = await startPeer({ name: "late", keys: [old], seeds: [peer.address, broken] });
+  await eventually(() => expect([peer.members().size, late.members().size]).toEqual([3, 3]));
+  const { found } = await doctor(peer);
+  expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([
+    "warning keys late",
+    "warning seeds late",
+  ]);
+});

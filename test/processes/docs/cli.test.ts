@@ -1,0 +1,46 @@
+// The config file of docs/CLI.md is valid, and every command has examples in its help.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { commandsOf } from "../../../scripts/documents/cli-tables.js";
+import { program } from "../../../src/agent/cli/program.js";
+import { gossip } from "../../support/command.js";
+
+const MARKDOWN = readFileSync(new URL("../../../docs/CLI.md", import.meta.url), "utf8");
+const COMMANDS = commandsOf(program(), "gossip");
+
+describe("docs/CLI.md", () => {
+  test("has a valid config file", async () => {
+    const [, yaml = ""] = /```yaml\n(.*?)```/s.exec(MARKDOWN) ?? [];
+    const folder = mkdtempSync(join(tmpdir(), "gossip-docs-"));
+    const path = join(folder, "gossip.yaml");
+    writeFileSync(path, yaml);
+    const ended = await gossip(["agent", "--config", path, "--check"]);
+    rmSync(folder, { recursive: true });
+    expect(ended).toMatchObject({ code: 0, stderr: "" });
+    expect(ended.stdout).toMatch(/^metadata +zone=eu-1 port=8080 /m);
+  });
+});
+
+describe("--help", () => {
+  test.each(COMMANDS)("of %s teaches by examples, and lists exit codes", (name, command) => {
+    let help = "";
+    command.configureOutput({
+      writeOut: (text) => {
+        help += text;
+      },
+    });
+    command.outputHelp();
+    expect(help).toMatch(/^Examples:$/m);
+    const words = name.replaceAll(" ", "\\s");
+    expect(help).toMatch(new RegExp(`^ {2}\\$ .*${words}`, "m"));
+    const [, codes = ""] = help.split("\nExit codes:\n");
+    const listed = Array.from(codes.matchAll(/^ {2}(\d) {2}\S/gm), ([, code]) => Number(code));
+    const asksAgent = [command, ...command.commands].some(({ options }) => {
+      return options.some(({ long }) => long === "--timeout");
+    });
+    expect(listed).toEqual(asksAgent ? [0, 1, 2, 3, 4] : [0, 1, 2]);
+  });
+});

@@ -1,0 +1,127 @@
+// Every TypeScript block in the documents compiles, and every command exists with its flags.
+
+import { fileURLToPath } from "node:url";
+import type { Command } from "commander";
+import ts from "typescript";
+import { describe, expect, test } from "vitest";
+import { program } from "../../../src/agent/cli/program.js";
+import { blocksOf, DOCUMENTS, exists, read } from "../../support/markdown.js";
+
+const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
+const BLOCKS = new Map(
+  DOCUMENTS.flatMap((document) => {
+    return blocksOf(document, "ts").map((text, index) => {
+      return [`${document}, block ${index + 1}`, text] as const;
+    });
+  }),
+);
+
+/** What the compiler says of each block, as if it stood beside the tests; an import of `Peer` goes without saying. */
+function problemsOf(blocks: ReadonlyMap<string, string>): Map<string, string[]> {
+  const { config } = ts.readConfigFile(`${ROOT}tsconfig.json`, ts.sys.readFile) as {
+    readonly config: unknown;
+  };
+  const { options } = ts.parseJsonConfigFileContent(config, ts.sys, ROOT);
+  const host = ts.createCompilerHost(options);
+  const nameOf = (title: string): string =>
+    `${ROOT}test/processes/docs/${title.replace(/\W+/g, "-")}.ts`;
+  const texts = new Map(
+    Array.from(blocks, ([title, text]) => {
+      const isWhole = /^import /m.test(text);
+      return [nameOf(title), isWhole ? text : `import { Peer } from "gossip";\n${text}`];
+    }),
+  );
+  const { getSourceFile, fileExists } = host;
+  host.fileExists = (path) => texts.has(path) || fileExists(path);
+  host.getSourceFile = (path, version, ...rest) => {
+    const text = texts.get(path);
+    if (text === undefined) return getSourceFile(path, version, ...rest);
+    return ts.createSourceFile(path, text, version);
+  };
+  const compiled = ts.createProgram([...texts.keys()], options, host);
+  return new Map(
+    Array.from(blocks.keys(), (title) => {
+      const file = compiled.getSourceFile(nameOf(title));
+      const found = [
+        ...compiled.getSyntacticDiagnostics(file),
+        ...compiled.getSemanticDiagnostics(file),
+      ];
+      const said = found.map((one) => ts.flattenDiagnosticMessageText(one.messageText, " "));
+      return [title, said];
+    }),
+  );
+}
+
+test("each block of TypeScript compiles", { timeout: 120_000 }, () => {
+  expect(BLOCKS.size).toBeGreaterThan(5);
+  const problems = problemsOf(BLOCKS);
+  expect([...problems].filter(([, said]) => said.length > 0)).toEqual([]);
+});
+
+/** The commands of `gossip` that a block of a shell holds, each as its words. */
+function commandsOf(document: string): string[][] {
+  const lines = blocksOf(document, "sh").flatMap((block) => {
+    return block.replaceAll("\\\n", " ").split("\n");
+  });
+  const given = lines.map((line) => {
+    return /(?:^|\s)(?:npx )?gossip (.+)/.exec(line.replace(/\s#.*$/, ""))?.[1] ?? "<none>";
+  });
+  // A line with a `<placeholder>` cannot be parsed.
+  return given
+    .filter((rest) => !rest.includes("<"))
+    .map((rest) => wordsOf(rest.split(/\s(?:\||>|&&?|;)(?:\s|$)/)[0] ?? ""));
+}
+
+/** As a shell cuts them, with what stands in quotes kept together. */
+function wordsOf(line: string): string[] {
+  const words = line.match(/(?:[^\s"']+|"[^"]*"|'[^']*')+/g) ?? [];
+  return words.map((word) => word.replace(/["']/g, ""));
+}
+
+/** The program, of which no command does anything. */
+function idleProgram(): Command {
+  const root = program();
+  const idle = (command: Command): void => {
+    command.exitOverride().configureOutput({ writeErr: () => {}, writeOut: () => {} });
+    if (command.commands.length === 0) command.action(() => {});
+    for (const each of command.commands) idle(each);
+  };
+  idle(root);
+  return root;
+}
+
+describe.each(DOCUMENTS.filter((name) => commandsOf(name).length > 0))("%s", (document) => {
+  const commands = commandsOf(document);
+
+  test.each(commands.map((words) => [words.join(" "), words] as const))(
+    "shows a valid command: gossip %s",
+    async (_, words) => {
+      await expect(idleProgram().parseAsync(words, { from: "user" })).resolves.toBeDefined();
+    },
+  );
+});
+
+test("the documents show commands", () => {
+  expect(DOCUMENTS.flatMap(commandsOf).length).toBeGreaterThan(20);
+});
+
+test.each(DOCUMENTS)("the npm scripts and benchmark suites that %s names exist", (document) => {
+  const text = read(document);
+  const { scripts } = JSON.parse(read("package.json"));
+  const named = Array.from(text.matchAll(/\bnpm run (?:-s )?([\w:-]+)/g), ([, script]) => script);
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(named));
+  const suites = Array.from(
+    text.matchAll(/\bnpm run bench -- ([a-z][\w-]*)/g),
+    ([, suite]) => suite,
+  );
+  expect(suites.filter((suite) => !exists(`bench/${suite}.ts`))).toEqual([]);
+});
+
+test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README's `%s`", (line) => {
+  for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
+});
+
+test.each(["README.md", "docs/GUIDE.md"])("%s installs the tarball that npm packs", (document) => {
+  const { name, version } = JSON.parse(read("package.json"));
+  expect(read(document).match(/\S+\.tgz/g)).toEqual([`./${name}-${version}.tgz`]);
+});

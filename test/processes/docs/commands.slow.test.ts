@@ -1,0 +1,158 @@
+// Runs the documents' programs and commands, with free loopback ports for their addresses.
+
+import { execFile, spawn, spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Readable } from "node:stream";
+import { promisify } from "node:util";
+import { transformSync } from "esbuild";
+import { startAdmin } from "gossip/admin";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { gossip, startGossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { testFolder } from "../../support/folder.js";
+import { freePorts } from "../../support/hosts.js";
+import { blocksOf, DOCUMENTS } from "../../support/markdown.js";
+import { startPeer } from "../../support/peers.js";
+
+const BOUND_MS = 60_000;
+const run = promisify(execFile);
+
+/** The lines of the blocks that begin so, without comments. */
+function linesOf(document: string, beginning: RegExp): string[] {
+  const blocks = blocksOf(document, "sh").filter((block) => beginning.test(block));
+  expect(blocks).not.toEqual([]);
+  const lines = blocks.flatMap((block) => block.replace(/ +#.*/g, "").split("\n"));
+  return lines.filter((line) => line !== "");
+}
+
+/** Collects the output of a process that runs until the test ends. */
+function follow(child: { stdout: Readable; kill(signal: "SIGKILL"): boolean }): () => string {
+  onTestFinished(() => void child.kill("SIGKILL"));
+  let output = "";
+  child.stdout.on("data", (chunk) => {
+    output += chunk;
+  });
+  return () => output;
+}
+
+async function runGossip(line: string, env: Record<string, string> = {}): Promise<void> {
+  const argv = line.split(/ +/).slice(1);
+  if (argv[0] === "agent") {
+    const output = follow(startGossip(argv, { env }));
+    await eventually(
+      () => expect(output()).toMatch(argv.includes("--seed") ? /joined/ : /admin service on/),
+      BOUND_MS,
+    );
+  } else if (argv[0] === "subscribe") {
+    const output = follow(startGossip(argv, { env }));
+    await eventually(async () => {
+      await runGossip(`gossip publish ${argv[1]} 424242`, env);
+      expect(output()).toContain("424242");
+    }, BOUND_MS);
+  } else {
+    const { code, stdout, stderr } = await gossip(argv, { env });
+    expect(code, [line, stdout, stderr].join("\n")).toBe(0);
+  }
+}
+
+test.each(["README.md", "docs/CLI.md"])(
+  "the agents of %s start and answer",
+  { timeout: 3 * BOUND_MS },
+  async (document) => {
+    const ports = await freePorts(4);
+    const shown = ["7946", "7947", "7980", "7981"];
+    const here = (text: string) =>
+      text.replace(/79\d\d/g, (port) => `${ports[shown.indexOf(port)]}`);
+    const env = {
+      GOSSIP_LISTEN: here("127.0.0.1:7946"),
+      GOSSIP_ADMIN: here("127.0.0.1:7980"),
+      GOSSIP_HANDLERS: "cache-size=echo 1",
+    };
+    for (const line of linesOf(document, /^gossip agent --(name|listen) /))
+      await runGossip(here(line), env);
+  },
+);
+
+test("the replay command of docs/SIMULATOR.md runs", { timeout: 3 * BOUND_MS }, async () => {
+  for (const line of linesOf("docs/SIMULATOR.md", /^gossip simulate --seed/)) await runGossip(line);
+});
+
+describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
+  test.each(programsOf(document))(
+    "runs its program %#",
+    { timeout: 3 * BOUND_MS },
+    async (block) => {
+      const { code } = transformSync(block, { loader: "ts" });
+      const argv = ["--input-type=module", "--eval", code];
+      const options = { cwd: import.meta.dirname, timeout: 2 * BOUND_MS };
+      expect((await run(process.execPath, argv, options)).stderr).toBe("");
+    },
+  );
+});
+
+/** The blocks that end by themselves and need no fixed port. The others are only compiled. */
+function programsOf(document: string): string[] {
+  return blocksOf(document, "ts").filter(
+    (block) =>
+      /\.leave\(\)|new Simulator/.test(block) && !/:\d{4}\b|postgres|kubernetes/.test(block),
+  );
+}
+
+test("the admin service accepts each curl of docs/OPERATIONS.md", {
+  timeout: BOUND_MS,
+}, async () => {
+  const peer = await startPeer();
+  const live = await startPeer({ seeds: [peer.address] });
+  const dead = await startPeer({ seeds: [peer.address] });
+  live.handle("reindex", {}, () => "done");
+  await peer.waitFor((members) => members.size === 3);
+  await dead.leave();
+  await peer.waitFor((members) => members.size === 2);
+  await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
+  const lines = linesOf("docs/OPERATIONS.md", /^(curl|call)/).map((line) => {
+    const member = line.includes("Forget") ? dead : live;
+    return line.replace(/[\w.-]+:79\d\d/g, (shown) =>
+      shown.endsWith(":7980") ? admin.address : member.address,
+    );
+  });
+  const functions = lines.filter((line) => line.includes("() {"));
+  const env = { PATH: process.env["PATH"], CURL_HOME: testFolder() };
+  writeFileSync(join(env.CURL_HOME, ".curlrc"), "include\n");
+  const calls = lines.filter((one) => !functions.includes(one));
+  calls.sort((a, b) => Number(a.includes("Leave")) - Number(b.includes("Leave")));
+  let polled = (): string => "";
+  for (const call of calls) {
+    const line = call.replace(
+      "<the id of the request>",
+      /"id":"([^"]+)"/.exec(polled())?.[1] ?? "",
+    );
+    const output = follow(spawn("sh", ["-c", [...functions, line].join("\n")], { env }));
+    if (line.includes("PollRequests")) {
+      polled = output;
+      await eventually(() => {
+        void live.request(peer.address, "cache-size");
+        expect(output()).toMatch(/"id":"[^"]+"/);
+      });
+    }
+    await eventually(() => {
+      // curl shows the head of a stream only with its first event.
+      void live.update({ name: randomUUID() });
+      expect(output(), line).toMatch(/^HTTP\/1.1 200 /);
+    });
+  }
+  await admin.left;
+});
+
+// Node is all that the other tests need. `.ci/run` installs Python.
+test.skipIf(spawnSync("python3", ["--version"]).error !== undefined)(
+  "the Python example publishes, subscribes, asks and answers",
+  async () => {
+    const peer = await startPeer();
+    await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
+    const argv = ["examples/beside-an-agent.py", `http://${admin.address}`];
+    const { stdout } = await run("python3", argv, { env: { PATH: process.env["PATH"] } });
+    expect(stdout).toBe(`{'json': {'release': 7}}\n${peer.address} {'json': 42}\n`);
+  },
+);

@@ -1,0 +1,233 @@
+// What happens to a cluster while the checkers watch. A sound core passes each scenario.
+
+import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
+import { runRandom } from "../../../src/simulator/random-run.js";
+import { drawShape } from "../../../src/simulator/run-shape.js";
+import { Simulator } from "../../../src/simulator/world/simulator.js";
+
+export const PING_PERIOD_MS = 200;
+/** Long enough after the start for the world to count as calm. */
+const CALM_MS = 6_000;
+const HOUR_MS = 3_600_000;
+
+/**
+ * A scenario on eight peers, which ends with a healed network and a check of agreement. It takes further
+ * peer options, and returns the violations.
+ */
+function scenario(act, { clusterOf, startMs = CALM_MS, ...world } = {}) {
+  return (_isSought, more = {}) => {
+    const options = { pingPeriodMs: PING_PERIOD_MS, ...world.options, ...more };
+    const sim = new Simulator({ seed: 1, peers: 8, ...world, options });
+    const { pingPeriodMs, probeTimeoutMs, limits } = options;
+    const checkers = new CheckerSet(sim, { pingPeriodMs, probeTimeoutMs, limits, clusterOf });
+    sim.observe(checkers);
+    sim.runFor(startMs);
+    act(sim, checkers);
+    sim.heal();
+    // Broken peers may take long to show that they never agree.
+    if (checkers.violations.length === 0) checkers.checkAgreement(60_000);
+    return checkers.violations;
+  };
+}
+
+/** The same scenario under the legacy protocol. */
+function legacy(native) {
+  return (isSought) => native(isSought, { failureDetection: "immediate" });
+}
+
+/** Random runs with applications and without faults, until one shows the violation that is sought. */
+function applications(mostPeers, runs, options) {
+  return async (isSought) => {
+    const violations = [];
+    for (let seed = 0, left = runs; left > 0 && !violations.some(isSought); seed += 1) {
+      const { hasApplications, peers } = drawShape({ seed });
+      if (!hasApplications || peers > mostPeers) continue;
+      left -= 1;
+      violations.push(...(await runRandom({ seed, faults: [], ...options })).violations);
+    }
+    return violations;
+  };
+}
+
+function write(sim) {
+  for (let round = 0; round < 20; round += 1) {
+    const metadata = { [`key-${round}`]: "value" };
+    sim.peer(round % 8).peer.updateInfo({ name: `round ${round}`, metadata });
+    sim.runFor(1_000);
+  }
+}
+
+function crash(sim) {
+  sim.crash(sim.peer(5));
+  sim.runFor(30_000);
+}
+
+function split(sim) {
+  sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+  sim.runFor(15_000);
+}
+
+function crashMost(sim) {
+  for (const peer of sim.peers.slice(4)) sim.crash(peer);
+  sim.runFor(20_000);
+}
+
+function stall(sim, durationMs) {
+  sim.pause(sim.peer(5));
+  sim.runFor(durationMs);
+  sim.resume(sim.peer(5));
+}
+
+const LATE_PACKETS = { latency: { oneWayMs: 5, jitterMs: 10 } };
+const FEW_CALLS = { limits: { maxCandidates: 4, maxDials: 4, maxExchanges: 4 } };
+
+const NATIVE = {
+  writes: scenario(write),
+  lateProbes: scenario(write, { options: { probeTimeoutMs: 40 }, network: LATE_PACKETS }),
+  lastMomentWrite: scenario((sim) => sim.peer(3).peer.updateInfo({ name: "updated just now" })),
+  crash: scenario(crash),
+  crashFarFromMost: scenario(crash, {
+    peers: 12,
+    zoneOf: (index) => (index > 0 && index <= 5 ? "near" : "far"),
+    network: { zoneLatency: { "far near": { oneWayMs: 150, jitterMs: 1 } } },
+  }),
+  massCrash: scenario(crashMost, { options: { limits: { maxDeadMembers: 2 } } }),
+  massJoin: scenario(() => {}, { peers: 40, options: { limits: { maxLinks: 32 } } }),
+  split: scenario(split, { start: "converged" }),
+  leave: scenario((sim) => {
+    sim.leave(sim.peer(5));
+    sim.runFor(2_000);
+  }),
+  restarts: scenario((sim) => {
+    for (const index of [0, 3, 4]) {
+      sim.restart(sim.peer(index), `anew ${index}`);
+      sim.runFor(1_000);
+    }
+  }),
+  resets: scenario((sim) => {
+    for (const peer of sim.peers) {
+      sim.resetConnections(peer);
+      sim.runFor(1_000);
+    }
+  }),
+  /** The core is told to forget a live member, past the check in `Peer`. */
+  forgetLive: scenario((sim) => {
+    sim.peer(0).native.forget(sim.peer(1).address, sim.peer(0).host.monotonicMs());
+    sim.runFor(3_000);
+  }),
+  tooMuchMetadata: scenario(
+    (sim) => {
+      sim.runFor(3_000);
+      for (const metadata of [{ notes: "n".repeat(4_000) }, {}]) {
+        for (const { name, peer } of sim.peers) peer.updateInfo({ name, metadata });
+        sim.runFor(5_000);
+      }
+    },
+    // In a calm cluster, the updates that find no room would count as late.
+    { startMs: 0, options: { limits: { maxMetadataOfAllBytes: 20_000 } } },
+  ),
+  clockAhead: scenario((sim) => {
+    sim.jumpClock(sim.peer(7), 14 * HOUR_MS);
+    // New links tell all others its clock, before that is corrected.
+    sim.resetConnections(sim.peer(7));
+    sim.runFor(3_000);
+  }),
+  /** The peer is suspected, but not declared failed. */
+  shortStall: scenario((sim) => {
+    stall(sim, 1_000);
+    sim.runFor(2_000);
+  }),
+  longStall: scenario((sim) => {
+    stall(sim, 5_000);
+    sim.runFor(4_000);
+  }),
+  repeatedStalls: scenario((sim, checkers) => {
+    for (let count = 0; count < 3; count += 1) {
+      stall(sim, 4_000);
+      checkers.checkRecovery();
+    }
+  }),
+  /** One peer reaches only one other. */
+  islet: scenario(
+    (sim) => {
+      sim.partition([sim.peer(0)], sim.peers.slice(2));
+      sim.runFor(8_000);
+    },
+    { peers: 16 },
+  ),
+  rest: scenario((sim, checkers) => {
+    sim.runFor(50 * PING_PERIOD_MS);
+    checkers.checkAtRest();
+  }),
+  seedOfAnotherCluster: scenario(
+    (sim) => {
+      const joining = sim.peer(5).peer.addSeed(sim.peer(0).address);
+      joining.catch(() => {});
+      sim.runFor(3_000);
+    },
+    {
+      seedsOf: (index) => (index % 4 === 0 ? [] : [index < 4 ? 0 : 4]),
+      optionsOf: (index) => ({ cluster: index < 4 ? "first" : "second" }),
+      clusterOf: ({ index }) => (index < 4 ? 0 : 1),
+    },
+  ),
+  restartedOriginal: scenario(
+    (sim) => {
+      for (const name of ["one", "two", "three"]) sim.originals[0].updateInfo(name);
+      sim.runFor(5_000);
+      sim.restart(sim.originals[0], "anew");
+      sim.runFor(10_000);
+    },
+    { originals: 1 },
+  ),
+  crashBesideOriginals: scenario(
+    (sim) => {
+      for (const peer of sim.peers) {
+        sim.leave(peer);
+        sim.runFor(1_000);
+        sim.restart(peer);
+        sim.runFor(500);
+      }
+      sim.runFor(CALM_MS);
+      sim.crash(sim.peer(2));
+      sim.runFor(CALM_MS);
+    },
+    { peers: 4, originals: 2 },
+  ),
+};
+
+const LEGACY = {
+  writes: NATIVE.writes,
+  crash: NATIVE.crash,
+  massCrash: NATIVE.massCrash,
+  split: NATIVE.split,
+  restartedOriginal: NATIVE.restartedOriginal,
+  /** Newer updates overtake the answers. */
+  lossyWrites: scenario((sim) => {
+    sim.lose(sim.peers, sim.peers, 0.25);
+    write(sim);
+  }),
+  lateAnswers: scenario(write, { options: { exchangeTimeoutMs: 100 }, network: LATE_PACKETS }),
+  /** Restarts within one second give one version several names. */
+  quickRestarts: scenario((sim) => {
+    for (const name of ["zebra", "ant", "yak", "bee"]) {
+      sim.restart(sim.peer(3), name);
+      sim.runFor(150);
+    }
+    sim.runFor(2_000);
+  }),
+  slowMassJoin: scenario(crashMost, {
+    peers: 60,
+    options: FEW_CALLS,
+    network: { latency: { oneWayMs: 100, jitterMs: 0 } },
+  }),
+};
+
+export const SCENARIOS = {
+  ...NATIVE,
+  ...Object.fromEntries(
+    Object.entries(LEGACY).map(([name, run]) => [`legacy ${name}`, legacy(run)]),
+  ),
+  applications: applications(12, 5, { hasShards: false }),
+  shards: applications(6, 10, {}),
+};

@@ -1,0 +1,198 @@
+// The same seed gives the same run: twice in one process, in every version of Node and on every
+// machine. The hashes below are of all that happened in a run, in order and with its time.
+
+import { describe, expect, test } from "vitest";
+import type { FailureDetection } from "../../../src/peer/options/options.js";
+import { runRandom } from "../../../src/simulator/random-run.js";
+import type { Costs } from "../../../src/simulator/world/costs.js";
+import { Simulator } from "../../../src/simulator/world/simulator.js";
+import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
+
+/** Fixed, so that measuring the real costs anew changes no hash. */
+const COSTS: Costs = {
+  dialMs: 1.2,
+  acceptMs: 0.6,
+  callMs: 0.2,
+  serveMs: 0.3,
+  sendMessageMs: 0.008,
+  answerMessageMs: 0.01,
+  receiveMessageMs: 0.007,
+  frameSendMs: 0.03,
+  frameReceiveMs: 0.03,
+  portProbeMs: 0.1,
+  kilobyteMs: 0.002,
+  dialBytes: 100,
+  callBytes: 120,
+  messageBytes: 14,
+};
+
+type Protocol = { readonly failureDetection: FailureDetection };
+
+function simulator(protocol: Protocol, options: Partial<SimulatorOptions>): Simulator {
+  const all = { ...options.options, ...protocol };
+  return new Simulator({ seed: 42, peers: 10, costs: COSTS, ...options, options: all });
+}
+
+/** Runs that between them use every part of the simulator. */
+const SCENARIOS: Readonly<Record<string, (protocol: Protocol) => Simulator>> = {
+  "a quiet cluster of 50 that begins joined": (protocol) => {
+    const sim = simulator(protocol, { peers: 50, start: "converged" });
+    sim.runFor(20_000);
+    return sim;
+  },
+  "a join of 30 through one seed": (protocol) => {
+    const sim = simulator(protocol, { peers: 30 });
+    sim.expectAgreement({ withinMs: 60_000 });
+    return sim;
+  },
+  "a partition under loss, between zones, with encryption": (protocol) => {
+    const sim = simulator(protocol, {
+      network: {
+        latency: { oneWayMs: 0.3, jitterMs: 0.2 },
+        zoneLatency: { "east west": { oneWayMs: 41.7, jitterMs: 3.1 } },
+        lossRate: 0.02,
+        tls: true,
+      },
+      zoneOf: (index) => (index % 3 === 0 ? "east" : "west"),
+    });
+    sim.runFor(10_000);
+    sim.lose(sim.peers, sim.peers, 0.1);
+    sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+    sim.runFor(20_000);
+    sim.heal();
+    sim.runFor(30_000);
+    return sim;
+  },
+  "troubled processes among originals": (protocol) => {
+    const sim = simulator(protocol, { peers: 6, originals: 3, options: { pingPeriodMs: 300 } });
+    sim.runFor(5_000);
+    sim.pause(sim.peer(1));
+    sim.block(sim.peer(2));
+    sim.slow(sim.peer(3), 40);
+    sim.driftClock(sim.peer(4), 1.07);
+    sim.jumpClock(sim.peer(5), -90_000);
+    sim.runFor(5_000);
+    sim.resume(sim.peer(1));
+    sim.unblock(sim.peer(2));
+    sim.restart(sim.peer(5), "anew");
+    sim.killHost(sim.peer(3));
+    sim.leave(sim.peer(4));
+    sim.runFor(20_000);
+    return sim;
+  },
+};
+
+const SEEDS = [1, 2, 3, 17, 119, 4_000_000_000];
+const PROTOCOLS: readonly Protocol[] = [
+  { failureDetection: "suspicion" },
+  { failureDetection: "immediate" },
+];
+
+describe("golden hashes", { timeout: 120_000 }, () => {
+  // A change of the core, of the wire code or of the simulator that changes what is sent, or when,
+  // changes these: look whether it was meant to, and write them anew with
+  // `npx vitest run test/simulated/simulator/determinism.test.ts -u`. A difference between two machines or two
+  // versions of Node at the same sources is a bug.
+  test("of scenarios", () => {
+    const hashes = PROTOCOLS.flatMap((protocol) =>
+      Object.entries(SCENARIOS).map(([name, run]) => {
+        const { traceHash, steps } = run(protocol);
+        return `${traceHash} after ${steps} steps, ${protocol.failureDetection}: ${name}`;
+      }),
+    );
+    expect(hashes).toMatchInlineSnapshot(`
+      [
+        "038ffb7f2762b79a after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "746f0591e67e0ed3 after 1242 steps, suspicion: a join of 30 through one seed",
+        "28fafbef8e2e7620 after 10739 steps, suspicion: a partition under loss, between zones, with encryption",
+        "ed518de82a929592 after 14586 steps, suspicion: troubled processes among originals",
+        "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
+        "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
+        "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
+        "07a155ff2e1c5924 after 7155 steps, immediate: troubled processes among originals",
+      ]
+    `);
+  });
+
+  test("of random runs", async () => {
+    const hashes: string[] = [];
+    for (const protocol of PROTOCOLS) {
+      for (const seed of SEEDS) {
+        const { traceHash, steps } = await runRandom({ seed, ...protocol, costs: COSTS });
+        const run = `${protocol.failureDetection}: seed ${seed}`;
+        hashes.push(`${traceHash} after ${steps} steps, ${run}`);
+      }
+    }
+    expect(hashes).toMatchInlineSnapshot(`
+      [
+        "8b6d693aec49c573 after 7031 steps, suspicion: seed 1",
+        "72b998bb51cafad4 after 2928 steps, suspicion: seed 2",
+        "627a939eef57f163 after 10820 steps, suspicion: seed 3",
+        "8cac07fe93c4027c after 103341 steps, suspicion: seed 17",
+        "9f1808670a0d8b45 after 13359 steps, suspicion: seed 119",
+        "ab60f7c971f6162b after 10522 steps, suspicion: seed 4000000000",
+        "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
+        "feb574733ce1a23d after 3972 steps, immediate: seed 2",
+        "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
+        "7a9c281b540558ab after 17892 steps, immediate: seed 17",
+        "7187111289490241 after 13219 steps, immediate: seed 119",
+        "213023b249ba2f3d after 13796 steps, immediate: seed 4000000000",
+      ]
+    `);
+  });
+});
+
+describe.each(PROTOCOLS)("the same run, twice in one process, $failureDetection", (protocol) => {
+  test.each(Object.entries(SCENARIOS))("%s", (_name, run) => {
+    expect(run(protocol).traceHash).toBe(run(protocol).traceHash);
+  });
+
+  test("has the same lists, counters and clocks, also between other runs", async () => {
+    const stateOf = (sim: Simulator): unknown =>
+      sim.peers.map(({ peer, host, isRunning }) => [
+        isRunning,
+        peer.stats(),
+        [...peer.members().values()],
+        host.counters,
+        host.monotonicMs(),
+      ]);
+    const run = SCENARIOS["troubled processes among originals"] ?? expect.fail("no such scenario");
+    const first = stateOf(run(protocol));
+    await runRandom({ seed: 1 });
+    expect(stateOf(run(protocol))).toEqual(first);
+  });
+
+  test("is another run with another seed", async () => {
+    const hashes = new Set<string>();
+    for (const seed of SEEDS) {
+      const { traceHash } = await runRandom({ seed, peers: 3, faults: [], ...protocol });
+      hashes.add(traceHash);
+    }
+    expect(hashes.size).toBe(SEEDS.length);
+  });
+
+  test("does not depend on the real clock, on chance or on timers", async () => {
+    const forbidden = (): never => {
+      throw new Error("the simulator used something of the real world");
+    };
+    const random = Math.random;
+    const { now } = Date;
+    const { setTimeout: realSetTimeout, setImmediate: realSetImmediate } = globalThis;
+    const performanceNow = performance.now;
+    const { traceHash: expected } = await runRandom({ seed: 3, ...protocol });
+    let hash: string;
+    try {
+      Math.random = forbidden;
+      Date.now = forbidden;
+      performance.now = forbidden;
+      Object.assign(globalThis, { setTimeout: forbidden, setImmediate: forbidden });
+      hash = (await runRandom({ seed: 3, ...protocol })).traceHash;
+    } finally {
+      Math.random = random;
+      Date.now = now;
+      performance.now = performanceNow;
+      Object.assign(globalThis, { setTimeout: realSetTimeout, setImmediate: realSetImmediate });
+    }
+    expect(hash).toBe(expected);
+  });
+});

@@ -1,0 +1,29 @@
+// Clusters of many originals and a few of ours, in virtual time.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../../src/simulator/world/simulator.js";
+
+const PING_PERIOD_MS = 1_000;
+
+test.each(["crash", "killHost"] as const)(
+  "the peer that finds an original dead has the others check it: %s",
+  (fault) => {
+    const sim = new Simulator({
+      seed: 7,
+      peers: 5,
+      originals: 12,
+      options: { pingPeriodMs: PING_PERIOD_MS, exchangeTimeoutMs: 500, pingTimeoutMs: 200 },
+    });
+    sim.runFor(40_000);
+    expect(sim.agrees).toBe(true);
+    const dead = sim.originals[4] ?? expect.fail("there is no such original");
+    const listing = () => sim.peers.filter((peer) => peer.peer.members().has(dead.address)).length;
+    expect(listing()).toBe(sim.peers.length);
+
+    sim[fault](dead);
+    const firstMs = sim.runUntil(() => listing() < sim.peers.length, { withinMs: 15_000 });
+    expect(firstMs).toBeDefined();
+    // By rotation alone, it would take up to twelve periods. A peer with a pending exchange waits for that first.
+    expect(sim.runUntil(() => listing() === 0, { withinMs: 3 * PING_PERIOD_MS })).toBeDefined();
+  },
+);

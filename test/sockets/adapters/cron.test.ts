@@ -1,0 +1,40 @@
+// `gossip/cron`: of several processes with one schedule, one runs each job, by node-cron itself.
+
+import type { Peer } from "gossip";
+import { runCoordinator } from "gossip/cron";
+import { schedule } from "node-cron";
+import { expect, onTestFinished, test } from "vitest";
+import { cronRows } from "../../../bench/routing/cron.js";
+import { eventually } from "../../support/eventually.js";
+import { startCluster } from "../../support/peers.js";
+
+const EACH_SECOND = "* * * * * *";
+
+test("node-cron runs a job at the owner of its name alone, and at the next once that is cordoned", async () => {
+  const peers = await startCluster(3);
+  const ran: Peer[] = [];
+  for (const peer of peers) {
+    const options = { name: "report", distributed: true, runCoordinator: runCoordinator(peer) };
+    const task = schedule(EACH_SECOND, () => void ran.push(peer), options);
+    onTestFinished(() => void task.destroy());
+  }
+  const owner = peers.find((peer) => peer.isOwner("report"));
+  await eventually(() => expect(ran.length).toBeGreaterThan(1));
+  expect(new Set(ran)).toEqual(new Set([owner]));
+  void owner?.cordon();
+  await eventually(() => expect(ran.at(-1)).not.toBe(owner));
+  expect(ran.at(-1)?.isOwner("report")).toBe(true);
+});
+
+test("where two own a job for a moment, exactly one runs it", async () => {
+  const [twoOwners, ranTwice, didNotRun] = (await cronRows(12, 0)).map(({ ours }) => ours);
+  expect(twoOwners).toBeGreaterThan(0);
+  expect([ranTwice, didNotRun]).toEqual([0, 0]);
+});
+
+test("with where, the members that have the schedule share all jobs", async () => {
+  const [peer] = await startCluster(3);
+  const { shouldRun } = runCoordinator(peer, { where: "name=peer0" });
+  for (const job of "abcdefghij")
+    expect(await shouldRun(`${job}:${new Date(0).toISOString()}`)).toBe(true);
+});

@@ -1,0 +1,178 @@
+// `gossip/http`: what a balancer is told of a process, and how that ends.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { fileURLToPath } from "node:url";
+import { healthHandler, readinessOf } from "gossip/http";
+import { expect, onTestFinished, test } from "vitest";
+import { startNode } from "../../support/child.js";
+import { startCluster, startPeer } from "../../support/peers.js";
+
+const PACKAGE = fileURLToPath(new URL("../../..", import.meta.url));
+
+async function serve(handler: ReturnType<typeof healthHandler>): Promise<string> {
+  const server = createServer((request, response) => handler(request, response)).listen(0);
+  await once(server, "listening");
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+test("a process is live while it answers, and ready while its peer takes work", async () => {
+  const peer = await startPeer();
+  const url = await serve(healthHandler(peer));
+  const ask = async (path: string) => {
+    const response = await fetch(`${url}${path}`);
+    return [response.status, await response.json()];
+  };
+  expect(await ask("/livez")).toEqual([200, { status: "live" }]);
+  expect(await ask("/readyz?verbose")).toEqual([200, { status: "ready" }]);
+  void peer.cordon("new disks");
+  const body = { status: "not ready", reason: "cordoned: new disks" };
+  expect(await ask("/readyz")).toEqual([503, body]);
+  expect(await ask("/livez")).toEqual([200, { status: "live" }]);
+  expect(await ask("/")).toEqual([404, { status: "not found" }]);
+  await peer.stop();
+  expect(await ask("/readyz")).toMatchObject([503, { status: "not ready" }]);
+});
+
+test("one with seeds that nobody answers at is not ready, and says why", async () => {
+  const peer = await startPeer({ seeds: ["127.0.0.1:1"] });
+  expect(readinessOf(peer)).toEqual({
+    isReady: false,
+    reason: expect.stringContaining("seeds"),
+  });
+});
+
+test("what is none of its paths goes on to the next handler", async () => {
+  const [peer] = await startCluster(2);
+  const handler = healthHandler(peer, { readyPath: "/healthy" });
+  const server = createServer((request, response) => {
+    handler(request, response, () => response.end("the application"));
+  }).listen(0);
+  await once(server, "listening");
+  onTestFinished(() => void server.close());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  expect(await (await fetch(`${url}/readyz`)).text()).toBe("the application");
+  expect((await fetch(`${url}/healthy`)).status).toBe(200);
+});
+
+const HANGING = `
+  import { Peer } from "gossip";
+  import { shutDownOnSignal } from "gossip/http";
+  const peer = await Peer.start({ address: "127.0.0.1:0" });
+  const onShutdown = () => {
+    console.log("hangs");
+    return new Promise(() => {});
+  };
+  const broken = { close() { throw new Error("was never open"); } };
+  shutDownOnSignal(peer, { servers: [broken], noticeMs: 1, onShutdown });
+  setInterval(() => {}, 1_000);
+  console.log("started");
+`;
+
+test("a second signal ends the process at once, whatever the first one waits for", async () => {
+  const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
+  await using child = startNode(argv, { cwd: PACKAGE });
+  for (const line of ["started", "hangs"]) {
+    expect(await child.lines.next()).toBe(line);
+    child.kill("SIGTERM");
+  }
+  expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM" });
+});
+
+const TWO_PEERS = `
+  import { Peer } from "gossip";
+  import { shutDownOnSignal } from "gossip/http";
+  for (const forMs of [1, 300]) {
+    const peer = await Peer.start({ address: "127.0.0.1:0" });
+    const onShutdown = () => new Promise((resolve) => setTimeout(resolve, forMs)).then(() => console.log(forMs));
+    shutDownOnSignal(peer, { noticeMs: 1, onShutdown });
+  }
+  process.kill(process.pid, "SIGTERM");
+`;
+
+test("of two peers in one process each has its time to end", async () => {
+  const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
+  await using child = startNode(argv, { cwd: PACKAGE });
+  expect((await child.ended).stdout).toBe("1\n300\n");
+});
+
+const STAYING = `
+  import { createServer } from "node:http";
+  import { Peer } from "gossip";
+  import { shutDownOnSignal } from "gossip/http";
+  const peer = await Peer.start({ address: "127.0.0.1:0" });
+  const server = createServer().on("upgrade", (_, socket) => socket.write("open"));
+  const onShutdown = () => console.log("onShutdown");
+  shutDownOnSignal(peer, { servers: [server], noticeMs: 1, timeoutMs: 600_000, onShutdown });
+  process.on("SIGTERM", () => console.log("listeners", process.listenerCount("SIGTERM")));
+  process.on("exit", () => console.log("exit"));
+  if (process.argv[1] === "first") {
+    // The kernel drops a signal to process 1 that has no handler.
+    const { kill } = process;
+    process.kill = (pid, signal) => process.listenerCount(signal) > 0 && kill(pid, signal);
+  }
+  setInterval(() => {}, 1_000);
+  server.listen(0, "127.0.0.1", () => console.log(server.address().port));
+`;
+
+test.each([
+  ["ordinary", { code: null, signal: "SIGTERM" }],
+  ["first", { code: 143, signal: null }],
+])("the %s process ends beside another listener and an idle WebSocket", async (kind, end) => {
+  const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
+  await using child = startNode(argv, { cwd: PACKAGE });
+  const port = await child.lines.next();
+  const socket = connect(Number(port), "127.0.0.1").on("error", () => {});
+  socket.write("GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
+  await once(socket, "data");
+  child.kill("SIGTERM");
+  expect(await child.ended).toMatchObject({
+    ...end,
+    stdout: `${port}\nlisteners 2\nonShutdown\nexit\n`,
+  });
+});
+
+const SERVER = `
+  import { createServer } from "node:http";
+  import { Peer } from "gossip";
+  import { healthHandler, shutDownOnSignal } from "gossip/http";
+  const peer = await Peer.start({ address: "127.0.0.1:0", seeds: [process.argv[1]] });
+  await peer.ready();
+  peer.handle("slow", {}, () => new Promise((resolve) => setTimeout(resolve, 500, "worked")));
+  const server = createServer((request, response) => {
+    process.stdout.write("asked\\n");
+    setTimeout(() => response.end("done"), 300);
+  }).listen(0, "127.0.0.1", () => console.log(server.address().port));
+  shutDownOnSignal(peer, { servers: [server], noticeMs: 100, onShutdown: () => console.log("the end") });
+`;
+
+test("on SIGTERM a process takes no more work, finishes what it has, leaves, and ends by the signal", async () => {
+  const other = await startPeer();
+  const argv = ["--no-warnings", "--input-type=module", "--eval", SERVER, other.address];
+  await using child = startNode(argv, { cwd: PACKAGE });
+  const seen: string[] = [];
+  const watching = (async () => {
+    for await (const { before, after } of other.watch({
+      where: (m) => m.address !== other.address,
+    })) {
+      seen.push(after === undefined ? "gone" : after.phase);
+      if (before !== undefined && after === undefined) return;
+    }
+  })();
+  const port = await child.lines.next();
+  const answer = fetch(`http://127.0.0.1:${Number(port)}/`);
+  await expect.poll(() => other.members().size).toBe(2);
+  const address = [...other.members().keys()].find((each) => each !== other.address) ?? "";
+  const worked = other.request(address, "slow");
+  await fetch(`http://127.0.0.1:${Number(port)}/`);
+  child.kill("SIGTERM");
+  const { code, signal, stdout } = await child.ended;
+  expect([code, signal]).toEqual([null, "SIGTERM"]);
+  expect(await (await answer).text()).toBe("done");
+  expect(await worked).toBe("worked");
+  expect(stdout).toBe(`${port}\nasked\nasked\nthe end\n`);
+  await watching;
+  expect(seen.slice(-2)).toEqual(["cordoned", "gone"]);
+});

@@ -1,0 +1,222 @@
+// `gossip/socket.io`: what socket.io promises of a cluster, with its own servers and clients.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Peer } from "gossip";
+import { createAdapter } from "gossip/socket.io";
+import { Server, type Socket } from "socket.io";
+import { type Socket as ClientSocket, io as connect } from "socket.io-client";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { piecesOf } from "../../../src/adapters/pieces.js";
+import { eventually } from "../../support/eventually.js";
+import { startCluster, startPeer } from "../../support/peers.js";
+import { heardBy, startServer } from "./socket-servers.js";
+
+let peers: readonly Peer[];
+let servers: Server[];
+let clients: ClientSocket[];
+let sockets: Socket[];
+
+/** A server at each of three members, with one client each. */
+beforeEach(async () => {
+  [peers, servers, clients, sockets] = [await startCluster(3), [], [], []];
+  for (const peer of peers) {
+    const http = createServer().listen(0, "127.0.0.1");
+    await once(http, "listening");
+    const server = new Server(http, { adapter: createAdapter(peer) });
+    const connected = once(server, "connection") as Promise<[Socket]>;
+    const port = (http.address() as AddressInfo).port;
+    const client = connect(`http://127.0.0.1:${port}`, { transports: ["websocket"] });
+    onTestFinished(async () => {
+      client.close();
+      await server.close();
+    });
+    servers.push(server);
+    clients.push(client);
+    sockets.push((await connected)[0]);
+  }
+  await eventually(async () => expect(await servers[0]?.of("/").adapter.serverCount()).toBe(3));
+});
+
+test("what one server emits reaches the clients of all, bytes included", async () => {
+  const heard = Promise.all(clients.map((client) => heardBy(client, "news")));
+  servers[1]?.emit("news", { sku: "tea" }, Buffer.from([1, 2, 3]));
+  expect(await heard).toEqual(clients.map(() => [{ sku: "tea" }, Buffer.from([1, 2, 3])]));
+});
+
+test("a room spans servers, and who is left out hears nothing", async () => {
+  const others: string[] = [];
+  clients[0]?.on("secret", () => others.push("0"));
+  await sockets[1]?.join("room");
+  await sockets[2]?.join("room");
+  const heard = heardBy(clients[2], "secret");
+  servers[0]
+    ?.to("room")
+    .except(sockets[1]?.id ?? "")
+    .emit("secret", 1);
+  clients[1]?.on("secret", () => others.push("1"));
+  expect(await heard).toEqual([1]);
+  expect(others).toEqual([]);
+});
+
+test("sockets of all servers are known, and moved and sent away from any", async () => {
+  const ids = sockets.map(({ id }) => id).sort();
+  const found = (await servers[0]?.fetchSockets()) ?? [];
+  expect(found.map(({ id }) => id).sort()).toEqual(ids);
+  servers[0]?.socketsJoin("all");
+  await eventually(() => expect(sockets.every(({ rooms }) => rooms.has("all"))).toBe(true));
+  const gone = heardBy(clients[2], "disconnect");
+  servers[0]?.in(sockets[2]?.id ?? "").disconnectSockets();
+  await gone;
+  await eventually(async () => expect((await servers[1]?.fetchSockets())?.length).toBe(2));
+});
+
+test("clients and servers answer one server", async () => {
+  for (const [index, client] of clients.entries()) client.on("who", (reply) => reply(index));
+  const answers = await servers[2]?.timeout(5_000).emitWithAck("who");
+  expect([...(answers ?? [])].sort()).toEqual([0, 1, 2]);
+  for (const [index, server] of servers.entries()) {
+    server.on("count", (reply: (index: number) => void) => reply(index));
+  }
+  expect([...((await servers[1]?.serverSideEmitWithAck("count")) ?? [])].sort()).toEqual([0, 2]);
+});
+
+test("what a member publishes that is no server changes nothing", async () => {
+  const topic = peers[0]?.topic("socket.io");
+  for (const text of ["", "null", '{"uid":"x","nsp":"/","type":3}'])
+    topic?.publish(Buffer.from(text));
+  const heard = heardBy(clients[2], "news");
+  servers[1]?.emit("news");
+  expect(await heard).toEqual([]);
+});
+
+test("a member that is no server cannot say that a client has connected", async () => {
+  const connections: unknown[] = [];
+  servers[2]?.on("connection", (socket) => connections.push(socket));
+  const heard = new Promise((resolve) => servers[2]?.on("news", resolve));
+  for (const packet of [["connection", {}], "connection", ["news", 1]]) {
+    const said = { uid: "x", nsp: "/", type: 9, data: { packet } };
+    for (const piece of piecesOf(Buffer.from(JSON.stringify(said)), 1, 1_000)) {
+      peers[0]?.topic("socket.io").publish(piece);
+    }
+  }
+  expect(await heard).toBe(1);
+  expect(connections).toEqual([]);
+});
+
+test("a server that dies without a word is not waited for", async () => {
+  await peers[2]?.stop();
+  const found = await servers[0]?.fetchSockets();
+  expect(found?.map(({ id }) => id).sort()).toEqual(
+    sockets
+      .slice(0, 2)
+      .map(({ id }) => id)
+      .sort(),
+  );
+});
+
+test.each(["leaves", "crashes", "closes"])(
+  "a server that %s while it is asked is not waited for",
+  async (how) => {
+    servers[1]?.on("count", (reply) => reply(1));
+    const ends = {
+      leaves: () => peers[2]?.leave(),
+      crashes: () => peers[2]?.stop(),
+      closes: () => servers[2]?.close(),
+    };
+    servers[2]?.on("count", ends[how]);
+    expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([1]);
+  },
+);
+
+test("a broadcast does not wait for the clients of a server that has crashed", async () => {
+  for (const client of clients) client.on("who", (reply) => reply("me"));
+  const stopped = peers[2]?.stop();
+  expect(await servers[0]?.timeout(20_000).emitWithAck("who")).toEqual(["me", "me"]);
+  await stopped;
+});
+
+test("fetchSockets rejects if a living server cannot answer", async () => {
+  Object.assign(sockets[2]?.data, { unsendable: 1n });
+  await expect(servers[0]?.timeout(100).fetchSockets()).rejects.toThrow("timeout reached");
+});
+
+test("a member without a server is asked nothing", async () => {
+  const bystander = await startPeer({ seeds: [peers[0]?.address] });
+  await peers[0]?.waitFor((members) => members.size === 4);
+  const asked = vi.fn();
+  bystander.handle("socket.io has namespace", {}, asked);
+  expect(await servers[0]?.fetchSockets()).toHaveLength(3);
+  expect([asked.mock.calls, bystander.topic("socket.io").inspect().publishers]).toEqual([[], []]);
+});
+
+test("a new server knows all sockets at once, and its first client misses nothing", async () => {
+  const peer = await startPeer({ seeds: [peers[0]?.address] });
+  const server = await startServer({ adapter: createAdapter(peer) });
+  server.on("connection", () => servers[1]?.emit("news", "first"));
+  const found = server.fetchSockets();
+  const url = `http://127.0.0.1:${server.httpServer.address().port}`;
+  const client = connect(url, { transports: ["websocket"] });
+  onTestFinished(() => void client.close());
+  expect(await heardBy(client, "news")).toEqual(["first"]);
+  expect((await found).length).toBeGreaterThanOrEqual(3);
+});
+
+test("local calls stay at their server, and allRooms spans all", async () => {
+  expect(await servers[0]?.local.fetchSockets()).toHaveLength(1);
+  clients[0]?.on("who", (reply) => reply(0));
+  expect(await servers[0]?.local.timeout(20_000).emitWithAck("who")).toEqual([0]);
+  expect(await servers[0]?.of("/").adapter.allRooms()).toEqual(
+    new Set(sockets.map(({ id }) => id)),
+  );
+});
+
+test("clients may open any number of namespaces, with names of any length", async () => {
+  servers[0]?.of(/^\/room-/);
+  const { port } = (servers[0] as Server).httpServer.address() as AddressInfo;
+  const names = ["€".repeat(200), ...Array.from({ length: 1_100 }, (_, index) => `${index}`)];
+  const rooms = names.map((name) => {
+    return connect(`http://127.0.0.1:${port}/room-${name}`, { transports: ["websocket"] });
+  });
+  onTestFinished(() => void rooms.map((room) => room.close()));
+  await eventually(() => expect(rooms.every(({ connected }) => connected)).toBe(true));
+  expect(await servers[0]?.of(`/room-${names[0]}`).adapter.serverCount()).toBe(1);
+});
+
+test("a server whose peer has left goes on by itself", async () => {
+  await peers[0]?.leave();
+  expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([]);
+  const heard = heardBy(clients[0], "news");
+  servers[0]?.emit("news", 1);
+  expect(await heard).toEqual([1]);
+});
+
+test("a server takes the place of one that was closed at the same peer", async () => {
+  const [peer] = peers;
+  if (peer === undefined) throw new Error("there are three peers");
+  expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
+  await servers[0]?.close();
+  const http = createServer().listen(0, "127.0.0.1");
+  await once(http, "listening");
+  const server = new Server(http, { adapter: createAdapter(peer) });
+  onTestFinished(() => server.close());
+  expect(await server.of("/").adapter.serverCount()).toBe(3);
+  const heard = heardBy(clients[1], "news");
+  server.emit("news", 1);
+  expect(await heard).toEqual([1]);
+});
+
+test("a peer of the original's protocol is refused at once, and not by its first client", async () => {
+  const peer = await startPeer({ failureDetection: "immediate" });
+  expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
+});
+
+test("what is longer than a payload comes whole, messages and answers", async () => {
+  const text = "x".repeat(300_000);
+  const heard = heardBy(clients[2], "news");
+  servers[0]?.emit("news", text);
+  expect(await heard).toEqual([text]);
+  for (const socket of sockets) socket.data = text;
+  expect((await servers[1]?.fetchSockets())?.map(({ data }) => data)).toEqual([text, text, text]);
+});

@@ -1,0 +1,206 @@
+// `gossip/undici`: requests of the real library to members that serve.
+
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { PassThrough, Readable } from "node:stream";
+import type { Peer } from "gossip";
+import { gossipDispatcher } from "gossip/undici";
+import { type Dispatcher, fetch, request } from "undici";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { eventually } from "../../support/eventually.js";
+import { startCluster, startPeer } from "../../support/peers.js";
+import { expectPassedOverAndBack, isSick } from "./sick-member.js";
+
+/** Has each peer serve its own name, and tell the port; gives the servers. */
+async function serveNames(peers: readonly Peer[]): Promise<readonly Server[]> {
+  return Promise.all(
+    peers.map(async (peer) => {
+      const { name } = peer.info;
+      const server = createServer((_request, response) =>
+        isSick(peer) ? response.writeHead(500).end() : response.end(name),
+      ).listen(0, "127.0.0.1");
+      await once(server, "listening");
+      onTestFinished(() => void server.close());
+      const { port } = server.address() as AddressInfo;
+      peer.update({ metadata: { http: String(port), role: name === "peer0" ? "api" : "job" } });
+      return server;
+    }),
+  );
+}
+
+function dispatcherOf(peer: Peer, where?: string): Dispatcher {
+  const dispatcher = gossipDispatcher(peer, { port: "http", where });
+  onTestFinished(() => dispatcher.destroy());
+  return dispatcher;
+}
+
+async function ask(dispatcher: Dispatcher, method: "GET" | "POST" = "GET"): Promise<string> {
+  return (await request("http://members/", { dispatcher, method })).body.text();
+}
+
+async function ask9(dispatcher: Dispatcher): Promise<string[]> {
+  const names: string[] = [];
+  for (let count = 0; count < 9; count += 1) names.push(await ask(dispatcher));
+  return names;
+}
+
+test("requests go to all members in turn, or to those that are meant, and not to one that is cordoned", async () => {
+  const peers = (await startCluster(3)) as [Peer, Peer, Peer];
+  await serveNames(peers);
+  const dispatcher = dispatcherOf(peers[1]);
+  await eventually(async () => expect(new Set(await ask9(dispatcher)).size).toBe(3));
+  expect(new Set(await ask9(dispatcherOf(peers[1], "role=api")))).toEqual(new Set(["peer0"]));
+  void peers[2].cordon();
+  await eventually(() => expect(peers[1].members({ where: "cordoned" }).size).toBe(1));
+  expect(new Set(await ask9(dispatcher))).toEqual(new Set(["peer0", "peer1"]));
+});
+
+test("one that cannot be reached is passed over; without any, the request says so", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  const servers = await serveNames(peers);
+  const dispatcher = dispatcherOf(peers[0]);
+  await eventually(async () => expect(new Set(await ask9(dispatcher)).size).toBe(2));
+  servers[1]?.closeAllConnections();
+  servers[1]?.close();
+  expect(new Set(await ask9(dispatcher))).toEqual(new Set(["peer0"]));
+  expect(await ask(dispatcher, "POST")).toBe("peer0");
+  await expect(ask(dispatcherOf(peers[0], "role=nobody"))).rejects.toMatchObject({
+    code: "CALL_UNREACHABLE",
+  });
+});
+
+test("names of members are looked up as the peer does", async () => {
+  const lookup = async (): Promise<string[]> => ["127.0.0.1"];
+  const peer = await startPeer({
+    address: "127.0.0.1:0",
+    advertiseAddress: "first.example:0",
+    lookup,
+  });
+  await serveNames([peer]);
+  expect(await ask(dispatcherOf(peer))).toBe(peer.info.name);
+});
+
+test("a request that a member has begun with is not sent to another", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  let asked = 0;
+  for (const peer of peers) {
+    const server = createServer((incoming) => {
+      asked += 1;
+      incoming.socket.destroy();
+    }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    onTestFinished(() => void server.close());
+    peer.update({ metadata: { http: String((server.address() as AddressInfo).port) } });
+  }
+  const dispatcher = dispatcherOf(peers[0]);
+  await eventually(() => expect(peers[0].members({ where: "http" }).size).toBe(2));
+  await expect(ask(dispatcher, "POST")).rejects.toThrow();
+  expect(asked).toBe(1);
+});
+
+test("what fetch sends goes to the next member where the first cannot be reached", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  const [server] = await serveNames(peers);
+  const dispatcher = dispatcherOf(peers[1]);
+  await eventually(async () => expect(new Set(await ask9(dispatcher)).size).toBe(2));
+  server?.close();
+  server?.closeAllConnections();
+  for (let count = 0; count < 4; count += 1) {
+    const response = await fetch("http://members/", { method: "POST", body: "hello", dispatcher });
+    expect(await response.text()).toBe("peer1");
+  }
+});
+
+test("without its peer a dispatcher sends nothing", async () => {
+  const peer = await startPeer();
+  await serveNames([peer]);
+  const dispatcher = dispatcherOf(peer);
+  await peer.stop();
+  await expect(ask(dispatcher)).rejects.toMatchObject({ code: "STOPPED" });
+});
+
+test("a member that answers errors is passed over, and earns its way back", async () => {
+  const peers = (await startCluster(3)) as [Peer, Peer, Peer];
+  await serveNames(peers);
+  const dispatchers = peers.slice(0, 2).map((peer) => dispatcherOf(peer));
+  await expectPassedOverAndBack(
+    peers,
+    dispatchers.map((dispatcher) => () => ask(dispatcher)),
+  );
+});
+
+test.each([
+  ["AbortError", 0],
+  ["TimeoutError", 1],
+])("a request that its caller ends by an %s counts %i against the member", async (name, failed) => {
+  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+  const [server] = await serveNames([member]);
+  const ender = new AbortController();
+  server
+    ?.removeAllListeners("request")
+    .on("request", () => ender.abort(new DOMException("", name)));
+  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+  const options = { dispatcher: dispatcherOf(caller), signal: ender.signal };
+  await expect(request("http://members/", options)).rejects.toMatchObject({ name });
+  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+});
+
+test("a response that begins well and then breaks is reported once, as failed", async () => {
+  const peer = await startPeer();
+  const [server] = await serveNames([peer]);
+  server?.removeAllListeners("request").on("request", (_request, response) => response.write("a"));
+  const report = vi.spyOn(peer, "report");
+  const { body } = await request("http://members/", { dispatcher: dispatcherOf(peer) });
+  server?.closeAllConnections();
+  await expect(body.text()).rejects.toThrow();
+  expect(report.mock.calls).toEqual([[peer.address, "failed"]]);
+});
+
+test.each([
+  ["its source fails", (body) => body.destroy(new Error("broke")), 0],
+  [
+    "its source is reset",
+    (body) => body.destroy(Object.assign(new Error("aborted"), { code: "ECONNRESET" })),
+    0,
+  ],
+  ["its source closes early", (body) => body.destroy(), 0],
+  ["the member hangs up", (_, incoming) => incoming.socket.resetAndDestroy(), 1],
+])("an upload that ends because %s counts only if the member broke it", async (_, end, failed) => {
+  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+  const [server] = await serveNames([member]);
+  const body = new PassThrough();
+  body.write("a");
+  server?.removeAllListeners("request").on("request", (incoming) => end(body, incoming));
+  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+  const options = { dispatcher: dispatcherOf(caller), method: "POST", body } as const;
+  await expect(request("http://members/", options)).rejects.toThrow();
+  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+});
+
+test("a stream goes to the next member where the first cannot be reached", async () => {
+  const peers = (await startCluster(2)) as [Peer, Peer];
+  const [gone, server] = await serveNames(peers);
+  gone?.close();
+  server?.removeAllListeners("request").on("request", (asked, answer) => asked.pipe(answer));
+  await peers[1].waitFor(() => peers[1].members({ where: "http" }).size === 2);
+  const dispatcher = dispatcherOf(peers[1]);
+  for (let count = 0; count < 2; count += 1) {
+    const options = { dispatcher, method: "POST", body: Readable.from(["a", "b"]) } as const;
+    expect(await (await request("http://members/", options)).body.text()).toBe("ab");
+  }
+});
+
+test("a request to another origin needs no member, and is not reported", async () => {
+  const peer = await startPeer();
+  await serveNames([peer]);
+  const report = vi.spyOn(peer, "report");
+  const dispatcher = gossipDispatcher(peer, { port: "none", origin: "HTTP://Members:80/" });
+  onTestFinished(() => dispatcher.destroy());
+  const { body } = await request(`http://127.0.0.1:${peer.info.metadata?.["http"]}`, {
+    dispatcher,
+  });
+  await body.dump();
+  expect(report).not.toHaveBeenCalled();
+  await expect(ask(dispatcher)).rejects.toMatchObject({ code: "CALL_UNREACHABLE" });
+});

@@ -1,0 +1,51 @@
+// Clients that do not read what they asked for.
+
+import { once } from "node:events";
+import { type ClientHttp2Session, connect } from "node:http2";
+import { expect, onTestFinished, test } from "vitest";
+import type { AdminLimits } from "../../../src/agent/admin/limits.js";
+import { eventually } from "../../support/eventually.js";
+import { startAgent } from "./clients.js";
+
+/** A client whose window is closed: answers wait at the agent. */
+async function startDeaf(limits: Partial<AdminLimits>): Promise<{
+  readonly url: string;
+  readonly session: ClientHttp2Session;
+}> {
+  const { admin } = await startAgent({}, { limits });
+  const session = connect(admin.url, { settings: { initialWindowSize: 0 } });
+  onTestFinished(() => session.destroy());
+  session.on("error", () => {});
+  await once(session, "connect");
+  return { url: admin.url, session };
+}
+
+/** Asks so often, and counts the calls that ended. */
+function ask(session: ClientHttp2Session, count: number): { readonly ended: number } {
+  const calls = { ended: 0 };
+  for (let call = 0; call < count; call += 1) {
+    const stream = session.request({ ":path": "/v1/info" });
+    stream
+      .on("error", () => {})
+      .on("close", () => {
+        calls.ended += 1;
+      });
+  }
+  return calls;
+}
+
+test("an answer that nobody reads is let go after answerTimeoutMs", async () => {
+  const { url, session } = await startDeaf({ answerTimeoutMs: 50 });
+  const calls = ask(session, 3);
+  await eventually(() => expect(calls.ended).toBe(3));
+  expect((await fetch(`${url}/v1/info`)).status).toBe(200);
+});
+
+test("for a call more than there may be, one whose answer nobody reads is ended", async () => {
+  const { url, session } = await startDeaf({ maxCalls: 3 });
+  const calls = ask(session, 3);
+  await eventually(async () => {
+    expect((await fetch(`${url}/v1/info`)).status).toBe(200);
+    expect(calls.ended).toBeGreaterThan(0);
+  });
+});

@@ -1,0 +1,496 @@
+// The bounds and durations that cannot be set, each at the bound and one past it.
+// Those that are missing here are tested beside their source.
+
+import { EventEmitter } from "node:events";
+import { writeFileSync } from "node:fs";
+import type { ServerHttp2Stream } from "node:http2";
+import { join } from "node:path";
+import { status } from "@grpc/grpc-js";
+import { DEFAULT_LIMITS } from "gossip";
+import { afterEach, expect, vi } from "vitest";
+import { ActionGuard } from "../../../src/agent/admin/action-guard.js";
+import { resolveAdminOptions } from "../../../src/agent/admin/options.js";
+import { commandCheck } from "../../../src/agent/cli/agent/command-check.js";
+import { readConfigFile } from "../../../src/agent/cli/agent/config-file.js";
+import { readToken } from "../../../src/agent/cli/common/admin-token.js";
+import { parseAddress } from "../../../src/base/core/address.js";
+import { CallerShares } from "../../../src/base/core/caller-shares.js";
+import { mayBeLegacy } from "../../../src/base/core/legacy-versions.js";
+import { RejectionCounter } from "../../../src/base/core/rejection.js";
+import * as platformTimers from "../../../src/base/platform-timers.js";
+import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
+import { LegacyRecordCache } from "../../../src/legacy/legacy-record-cache.js";
+import { deflated } from "../../../src/membership/codec/native-deflate.js";
+import { NativeCodec } from "../../../src/membership/codec/native-dialect.js";
+import { writeWhole } from "../../../src/membership/codec/native-record-codec.js";
+import type { MemberRecord } from "../../../src/membership/core/table/member-record.js";
+import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
+import { WallClock } from "../../../src/membership/core/table/wall-clock.js";
+import { ReporterTrust } from "../../../src/membership/core/updates/reporter-trust.js";
+import { EngineLog } from "../../../src/membership/driver/engine-log.js";
+import { resolveOptions } from "../../../src/peer/options/options.js";
+import { Peer } from "../../../src/peer/peer.js";
+import { PeerTls } from "../../../src/peer/security/tls-reload.js";
+import type { HandlerOptions } from "../../../src/requests/handlers.js";
+import { Simulator } from "../../../src/simulator/world/simulator.js";
+import { CallInbox } from "../../../src/transport/grpc/call-inbox.js";
+import {
+  framed,
+  MAX_HELLO_BYTES,
+  MessageReader,
+} from "../../../src/transport/grpc/grpc-message.js";
+import { InboundLink } from "../../../src/transport/grpc/inbound-link.js";
+import { InboundStream } from "../../../src/transport/grpc/inbound-stream.js";
+import { ReadingTurns } from "../../../src/transport/grpc/reading-turns.js";
+import { callError } from "../../../src/transport/grpc-errors.js";
+import { realEnvironment } from "../../../src/transport/host/environment.js";
+import { HEALTH_WATCH_METHOD } from "../../../src/transport/services/health-check.js";
+import { TestAuthority } from "../../support/certificates.js";
+import { eventually } from "../../support/eventually.js";
+import { testFolder } from "../../support/folder.js";
+import { record } from "../../support/lone-core.js";
+import { forged, GENERATION, LoneNode } from "../../support/lone-node.js";
+import { MemoryNetwork, MemoryTransport } from "../../support/memory-transport.js";
+import { addressOf, nativeRecord } from "../../support/native-records.js";
+import { olderHello } from "../../support/older-hello.js";
+import { startPeer } from "../../support/peers.js";
+import { RecordingLogger } from "../../support/recording-logger.js";
+import { Http2Caller } from "../transport/http2-caller.js";
+import { fixed, type Row, testRows } from "./rows.js";
+
+const ADDRESS = "127.0.0.1:7946";
+const MIB = 1_048_576;
+const OWN = nativeRecord(addressOf(1));
+const REFLECTION = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+const NOTHING = (): void => {};
+
+afterEach(() => {
+  vi.restoreAllMocks();
+});
+
+/** Whether that is taken, rather than refused with an exception. */
+function isTaken(take: () => unknown): boolean {
+  try {
+    take();
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** The same of what is taken later. */
+function isFulfilled(taking: Promise<unknown>): Promise<boolean> {
+  return taking.then(
+    () => true,
+    () => false,
+  );
+}
+
+/** So many bytes that a text begins with. */
+function padded(text: string, bytes: number): string {
+  return text.padEnd(bytes, "#");
+}
+
+/** How many lines come of so many things that happen in one moment. */
+function linesOf(count: number, happens: (logger: RecordingLogger) => () => void): number {
+  vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
+  const logger = new RecordingLogger();
+  const happen = happens(logger);
+  for (let each = 0; each < count; each += 1) happen();
+  return logger.lines.length;
+}
+
+/** Whether a link that we closed bears so many frames, and its connection is not cut. */
+function bearsLateFrames(count: number): boolean {
+  let isCut = false;
+  const connection = {
+    name: "other",
+    caller: "other",
+    holder: undefined,
+    remoteIp: undefined,
+    cut: () => {
+      isCut = true;
+    },
+    drain: NOTHING,
+    onCallStarted: NOTHING,
+    onCallEnded: NOTHING,
+  };
+  const link = new InboundLink({ send: () => true, end: NOTHING }, connection, NOTHING);
+  link.close();
+  for (let frame = 0; frame < count; frame += 1) link.onMessage(new Uint8Array());
+  link.abandon();
+  return !isCut;
+}
+
+/** Whether a call that was refused bears so many pieces after that, and its connection is not cut. */
+function bearsLatePieces(count: number): boolean {
+  let isCut = false;
+  const connection = {
+    caller: "other",
+    onCallReset: NOTHING,
+    cut: () => {
+      isCut = true;
+    },
+  };
+  const acts = { destroyed: false, respond: NOTHING, resume: NOTHING, end: NOTHING };
+  const stream = Object.assign(new EventEmitter(), acts);
+  const unfinished = new CallerShares(MIB, NOTHING);
+  const reading = { maxBytes: 1, unfinished };
+  const inbound = new InboundStream(stream as unknown as ServerHttp2Stream, {}, connection, {
+    ...reading,
+    turns: new ReadingTurns(),
+  });
+  inbound.start({ onMessage: NOTHING, onCallerFinished: NOTHING, onEnded: NOTHING }, undefined);
+  stream.emit("data", framed([new Uint8Array(2)]));
+  for (let piece = 0; piece < count; piece += 1) stream.emit("data", Buffer.alloc(1));
+  return !isCut;
+}
+
+/** Whether so many calls of tools stay at once; the newest is served all the same. */
+async function keepsTools(count: number): Promise<boolean> {
+  const { address } = await startPeer();
+  const caller = new Http2Caller(address);
+  const begin = () => caller.begin({ ":path": HEALTH_WATCH_METHOD }).read().send("").end();
+  const calls: ReturnType<typeof begin>[] = [];
+  for (let index = 0; index < count; index += 1) {
+    const call = begin();
+    calls.push(call);
+    await eventually(() => expect(call.bytesReceived).toBeGreaterThan(0));
+  }
+  // Trailers go out a turn after the answer that displaced their call: a whole further call comes after them.
+  await caller.begin({ ":path": "/GossipService/Ping" }).read().send("").end().status();
+  const ended = calls.filter(({ stream }) => stream.closed || stream.readableEnded);
+  for (const call of ended) expect(await call.status()).toMatch(/^8 there are more than 64/);
+  return ended.length === 0;
+}
+
+/** Whether so many requests of one call of a tool may wait for their answers: they come at once. */
+async function answersTogether(count: number): Promise<boolean> {
+  const { address } = await startPeer();
+  const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
+  // Each asks for the list of services.
+  const asked = Array.from({ length: count }, () => framed([Buffer.of(0x3a, 0)]));
+  call.stream.end(Buffer.concat(asked));
+  const status = await call.status();
+  if (!status.startsWith("0")) expect(status).toMatch(/^8 more than 64 requests wait/);
+  return status.startsWith("0");
+}
+
+/** Whether a request of a tool may have so many bytes. */
+async function takesFromTools(bytes: number): Promise<boolean> {
+  const { address } = await startPeer();
+  const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
+  // A field that nobody knows fills it up, behind what is asked.
+  const filling = Buffer.alloc(bytes - 5);
+  const request = Buffer.concat([Buffer.of(0x3a, 0, 0x7a), varint(filling.length), filling]);
+  call.stream.end(framed([request]));
+  const status = await call.status();
+  if (!status.startsWith("0")) expect(status).toMatch(/^8 /);
+  return status.startsWith("0");
+}
+
+/** Two bytes of protobuf. */
+function varint(value: number): Buffer {
+  return Buffer.of((value & 0x7f) | 0x80, value >>> 7);
+}
+
+/** Whether a peer dials all of so many originals that another told it of. */
+async function dialsOriginals(count: number): Promise<boolean> {
+  const options = resolveOptions({ address: ADDRESS });
+  const environment = realEnvironment(new MemoryTransport(new MemoryNetwork()));
+  const nativeCodec = new NativeCodec(options.limits);
+  const codec = new LegacyRecordCache(options.limits);
+  const { peer, links } = Peer.startIn({ options, environment, port: 7_946, codec, nativeCodec });
+  const link = { unsentBytes: 0, send: NOTHING, close: NOTHING, refuse: NOTHING };
+  const originals = Array.from({ length: count }, (_, index) => addressOf(index + 100));
+  const hello = { ...olderHello(addressOf(9), 1), clock: 1, originals };
+  links?.onLink(link).onFrame(nativeCodec.encode(hello));
+  await eventually(() => {
+    const { exchangesFailed, candidates } = peer.stats();
+    expect(candidates).toBe(0);
+    expect(exchangesFailed).toBeGreaterThanOrEqual(Math.min(count, 64));
+  });
+  await peer.stop();
+  return peer.stats().exchangesFailed === count;
+}
+
+/** Whether so many links are opened at once for the sake of asking: asked in turns of 16. */
+function opensToAsk(count: number): boolean {
+  const lone = new LoneNode();
+  const strangers = Array.from({ length: 100 }, (_, index) => addressOf(index + 100));
+  lone.knows(...strangers);
+  // To the others a link is on its way already.
+  const fresh = strangers.filter((address) => !lone.opened.includes(address)).slice(0, count);
+  let opened = 0;
+  for (let first = 0; first < fresh.length; first += 16) {
+    const before = lone.opened.length;
+    for (const [index, address] of fresh.slice(first, first + 16).entries()) {
+      lone.act((core, now) => core.askLinks(first + index, address, 1, now));
+    }
+    opened += lone.opened.length - before;
+    lone.advance(1);
+  }
+  return opened === count;
+}
+
+/** Whether an answer tells of so many links. */
+function tellsLinks(count: number): boolean {
+  const lone = new LoneNode();
+  const [asking] = Array.from({ length: count }, (_, index) => lone.meets(addressOf(index + 2)));
+  asking?.sends({ type: "links-request", seq: 7 });
+  const told = asking?.received.find((frame) => frame.type === "links");
+  return told?.type === "links" && told.links.length === count;
+}
+
+/** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
+function remembersDeclarations(count: number): boolean {
+  const trust = new ReporterTrust(1);
+  for (let index = 0; index < count; index += 1) {
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+  }
+  trust.onLive(nativeRecord(addressOf(0), { incarnation: 1 }), 0);
+  return trust.isSpent("reporter 0", 0);
+}
+
+/** Whether the first of so many reporters that were wrong is known as such. */
+function remembersReporters(count: number): boolean {
+  const trust = new ReporterTrust(1);
+  for (let index = 0; index < count; index += 1) {
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+    trust.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
+  }
+  return trust.isSpent("reporter 0", 0);
+}
+
+/** Whether the codec remembers a record of so many bytes, and gives the same one again. */
+function remembersRecord(bytes: number): boolean {
+  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
+  const encode = (name: string) => codec.encode([record(ADDRESS, 1, name)])[0] ?? expect.fail();
+  // A name that long has a tag and two bytes for its length.
+  const message = encode("x".repeat(bytes - encode("").length - 3));
+  expect(message).toHaveLength(bytes);
+  const decode = () => codec.decode([message.slice()], new RejectionCounter())[0];
+  const first = decode();
+  return decode() === first;
+}
+
+/** Bytes of a cached native record. */
+function remembersNativeRecord(bytes: number): boolean {
+  const sizeOf = (each: MemberRecord): number => {
+    const writer = new ByteWriter();
+    writeWhole(writer, each);
+    return writer.kept().length;
+  };
+  const bare = forged(addressOf(1), { name: "" });
+  const large = { ...bare, name: "x".repeat(bytes - sizeOf(bare) - 3) };
+  expect(sizeOf(large)).toBe(bytes);
+  const codec = new NativeCodec({ ...DEFAULT_LIMITS, maxNameBytes: bytes });
+  const rumors = { type: "rumors", first: true, unconfirmed: false } as const;
+  const frame = codec.encode({ ...rumors, records: [wholeRecord(large)] });
+  const decode = () => {
+    const decoded = codec.decode(frame.slice(), new RejectionCounter());
+    return decoded?.type === "rumors" ? decoded.records[0] : expect.fail();
+  };
+  const first = decode();
+  return decode() === first;
+}
+
+/** Whether the clocks of three others that are so far ahead are taken. */
+function isCorrected(leadMs: number): boolean {
+  const wallClock = new WallClock(OWN.generation, OWN.generation, 1_000, 0);
+  const told = OWN.generation + leadMs;
+  return wallClock.compare([told, told, told], false);
+}
+
+/** Whether people are told of a start of ours that another says lies so far in the future. */
+function isToldOfStart(leadMs: number): boolean {
+  const lone = new LoneNode();
+  const reporter = lone.meets("10.0.0.9:7946");
+  reporter.tells(forged(lone.core.address, { generation: GENERATION + leadMs }));
+  return lone.core.warnings(lone.now).length > 0;
+}
+
+/** Whether a record is believed that another may have made up. */
+function isBelieved(different: Partial<MemberRecord>): boolean {
+  const { metadata: _, ...numbers } = different;
+  const wallClock = new WallClock(OWN.generation, OWN.generation, 1_000, 0);
+  return wallClock.faultOf(nativeRecord(addressOf(2), numbers), 0) === undefined;
+}
+
+/** Whether requests can be handled by that name, and with those bounds. */
+function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
+  const { peer } = new Simulator({ seed: 1, peers: 1 }).peer(0);
+  return isTaken(() => peer.handle(name, bounds, NOTHING));
+}
+
+const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
+  "Bytes of the absolute path of dataDir": [
+    fixed(90, (bytes) =>
+      isTaken(() => resolveOptions({ address: ADDRESS, dataDir: `/${"d".repeat(bytes - 1)}` })),
+    ),
+  ],
+  "Bytes of the name of a cluster in UTF-8": [
+    fixed(256, (bytes) =>
+      isTaken(() => {
+        resolveOptions({ address: ADDRESS, cluster: "é".repeat(128).padEnd(bytes - 128, "e") });
+      }),
+    ),
+  ],
+  "Characters of the token of the admin service": [
+    fixed(1_024, (length) => isTaken(() => resolveAdminOptions({ token: "t".repeat(length) }))),
+    // One below the least is one too many of those that are missing.
+    fixed(0, (missing) => isTaken(() => resolveAdminOptions({ token: "t".repeat(16 - missing) }))),
+  ],
+  "Characters of a DNS name in an address": [
+    fixed(253, (length) => {
+      const name = "abc.".repeat(62).padEnd(length, "d");
+      return parseAddress(`${name}:7946`) !== undefined;
+    }),
+  ],
+  "Bytes of a file that a command reads: settings, a certificate, a key, a token": [
+    fixed(MIB, async (bytes) => {
+      const file = join(testFolder(), "agent.yaml");
+      writeFileSync(file, padded("name: worker-1\n", bytes));
+      return await isFulfilled(readConfigFile(file));
+    }),
+    fixed(MIB, async (bytes) => {
+      const file = join(testFolder(), "token");
+      writeFileSync(file, padded("token", bytes));
+      return await isFulfilled(readToken(file));
+    }),
+  ],
+  "Words, signs, spaces and ends of lines in a config file": [
+    fixed(131_072, async (tokens) => {
+      const file = join(testFolder(), "agent.yaml");
+      writeFileSync(file, "\n".repeat(tokens));
+      return await isFulfilled(readConfigFile(file));
+    }),
+  ],
+  "Bytes of messages taken in from one call": [
+    fixed(64 * MIB, (bytes) => {
+      const inbox = new CallInbox(1_000);
+      const message = new Uint8Array(MIB);
+      const cost = 256;
+      for (let left = bytes; left > 0; left -= MIB) {
+        inbox.add(message.subarray(0, Math.min(left, MIB) - cost));
+      }
+      return inbox.dropped === 0;
+    }),
+  ],
+  "Bytes of the first message on a link": [
+    fixed(32_768, (bytes) => {
+      const options = { maxBytes: MIB, maxFirstBytes: MAX_HELLO_BYTES, encoding: undefined };
+      const reader = new MessageReader({ ...options, onMessage: NOTHING });
+      return reader.push(framed([new Uint8Array(bytes)])) === undefined;
+    }),
+  ],
+  "Frames that may still come over a link that we closed": [fixed(1_000, bearsLateFrames)],
+  "Pieces that may still come for a call that was refused": [fixed(1_000, bearsLatePieces)],
+  "Pieces of any length that a message may come in": [
+    fixed(1_000, (pieces) => {
+      const reader = new MessageReader({ maxBytes: MIB, encoding: undefined, onMessage: NOTHING });
+      const bytes = framed([new Uint8Array(2 * pieces)]).subarray(0, pieces);
+      return Array.from(bytes, (byte) => reader.push(Buffer.of(byte))).at(-1) === undefined;
+    }),
+  ],
+  "Calls of gRPC's tools": [fixed(64, keepsTools)],
+  "Waiting requests of one health or reflection call": [fixed(64, answersTogether)],
+  "Bytes of a health or reflection request": [fixed(4_096, takesFromTools)],
+  "Incarnation, and version, of a record of the native protocol": [
+    fixed(2 ** 30, (incarnation) => isBelieved({ incarnation })),
+    fixed(2 ** 30, (version) => isBelieved({ version })),
+  ],
+  "Legacy peers in one hello": [fixed(64, dialsOriginals)],
+  "Links opened a second for askLinks": [fixed(20, opensToAsk)],
+  "Links that one answer tells of": [fixed(256, tellsLinks)],
+  "Declarations remembered until contradicted, and reporters that were wrong": [
+    fixed(1_024, remembersDeclarations),
+    fixed(1_024, remembersReporters),
+  ],
+  "Lines in the log about rejections": [
+    fixed(10, (count) => {
+      const rejection = { reason: "undecodable", count: 1, example: "" } as const;
+      const lines = linesOf(count, (logger) => {
+        const log = new EngineLog(logger, ADDRESS, 0);
+        return () => log.rejection(rejection, ADDRESS, 0);
+      });
+      return lines === count;
+    }),
+  ],
+  "Characters of a rejection's example": [
+    fixed(80, (length) => {
+      const rejections = new RejectionCounter();
+      rejections.add("undecodable", "x".repeat(length));
+      return rejections.take()[0]?.example.length === length;
+    }),
+  ],
+  "Lines in the log about TLS handshakes that came to nothing": [
+    fixed(10, async (count) => {
+      const material = await (await TestAuthority.make()).issue();
+      vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
+      const logger = new RecordingLogger();
+      const tls = await PeerTls.open(material, logger);
+      const failure = { cause: "untrusted", direction: "inbound", from: "other" } as const;
+      for (let each = 0; each < count; each += 1) {
+        tls.transport.onFailure({ ...failure, reason: "its certificate is of another" });
+      }
+      expect(tls.figures.tlsRefused.untrusted).toBe(count);
+      return logger.lines.length === count;
+    }),
+  ],
+  "Lines in the log about refused actions of the admin service": [
+    fixed(10, (count) => {
+      const lines = linesOf(count, (logger) => {
+        const options = { token: "t".repeat(16), takesCertificates: false, logger };
+        const guard = new ActionGuard(options);
+        return () => expect(() => guard.check("SetInfo", null, false)).toThrow();
+      });
+      return lines === count;
+    }),
+  ],
+  "Bytes of a cached legacy record": [fixed(256, remembersRecord)],
+  "Bytes of a cached native record": [fixed(4_096, remembersNativeRecord)],
+  "Bytes of the records of one frame that are sent without compression": [
+    fixed(1_024, (bytes) => deflated(new Uint8Array(bytes)) === undefined),
+  ],
+  "Characters of the words of the other side, or of gRPC, in the message of a failed call": [
+    fixed(200, (length) => {
+      const details = "x".repeat(length);
+      return callError("a:1", { code: status.INTERNAL, details }).message.endsWith(`: ${details}`);
+    }),
+  ],
+  "Characters of what a check command writes": [
+    fixed(1_024, async (length) => {
+      const command = `printf a; head -c ${length - 1} /dev/zero | tr '\\0' x; exit 1`;
+      const result = await commandCheck(command)(new AbortController().signal);
+      return result.type === "failing" && result.reason.includes(`a${"x".repeat(length - 1)}`);
+    }),
+  ],
+  "Versions that may be an original's own count": [
+    fixed(2 ** 24 - 1, (version) => mayBeLegacy(record(ADDRESS, version))),
+  ],
+  "Characters of the name of a request": [fixed(256, (length) => isHandled("n".repeat(length)))],
+  "Requests that one handler works on at once, and that wait for it": [
+    fixed(65_536, (concurrency) => isHandled("task", { concurrency })),
+    fixed(65_536, (maxWaiting) => isHandled("task", { maxWaiting })),
+  ],
+};
+
+const DURATIONS: Readonly<Record<string, readonly Row[]>> = {
+  "How far ahead of our clock the generation of another may lie": [
+    fixed(24 * 3_600_000, (leadMs) => isBelieved({ generation: OWN.generation + leadMs })),
+  ],
+  "How far ahead another may say that we started before people are told": [
+    fixed(3_600_000, (leadMs) => !isToldOfStart(leadMs)),
+  ],
+  "How far our clock may be from that of most others before theirs is taken": [
+    fixed(12 * 3_600_000, (leadMs) => !isCorrected(leadMs)),
+  ],
+  "How far ahead of our clock a dead member's record may expire": [
+    fixed(60 * 24 * 60, (expiresAt) => isBelieved({ status: "failed", expiresAt })),
+  ],
+};
+
+for (const [subject, rows] of Object.entries({ ...BOUNDS, ...DURATIONS })) {
+  testRows(Object.fromEntries(rows.map((row, index) => [`${subject} ${index + 1}`, row])));
+}

@@ -1,0 +1,101 @@
+// A key or a token that is given in the wrong form or place appears in no error, cause, log or report.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { inspect } from "node:util";
+import { Peer } from "gossip";
+import { startAdmin } from "gossip/admin";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { shownPath, shownUrl } from "../../../src/peer/security/secrets.js";
+import { TestAuthority } from "../../support/certificates.js";
+import { gossip } from "../../support/command.js";
+import { testFolder } from "../../support/folder.js";
+import { errorOf } from "../../support/peers.js";
+
+const tls = await (await TestAuthority.make()).issue();
+const TOKEN = "c0rrect-h0rse-battery-staple";
+const BODY = tls.key.split("\n").slice(1, -2);
+const BASE64 = Buffer.from(tls.key).toString("base64");
+const DER = Buffer.from(BODY.join(""), "base64");
+const PARTS = [TOKEN, BODY[1].slice(0, 20), BASE64.slice(100, 120), DER.toString("hex", 40, 50)];
+
+function expectNoSecret(output: unknown): void {
+  const text = inspect(output, { depth: 9, maxStringLength: null });
+  expect(PARTS.filter((part) => text.includes(part))).toEqual([]);
+}
+
+describe("the library", () => {
+  test.each([
+    ["base64", { tls: { ...tls, key: BASE64 } }],
+    ["the lines of PEM alone", { tls: { ...tls, key: BODY.join("\n") } }],
+    ["hex", { tls: { ...tls, key: DER.toString("hex") } }],
+    ["damaged PEM", { tls: { ...tls, key: tls.key.replaceAll("\n", "^M") } }],
+    ["base64 as the certificate", { tls: { ...tls, cert: BASE64 } }],
+    ["PEM as the certificate", { tls: { ...tls, cert: tls.key } }],
+    ["base64 as all of tls", { tls: BASE64 }],
+    ["PEM as another option", { cluster: tls.key.repeat(2) }],
+  ])("does not repeat a key that is given as %s", async (_, options) => {
+    const error = await errorOf(Peer.start({ address: "127.0.0.1:0", ...options } as never));
+    expect(error.message).toMatch(/^(tls|cluster)/);
+    expectNoSecret(error);
+  });
+
+  test("keeps secrets out of a failed reload, its log, and the errors of the admin service", async () => {
+    const lines: unknown[] = [];
+    const log = (...line: unknown[]) => void lines.push(line);
+    const logger = { debug: log, info: log, warn: log, error: log };
+    const peer = await Peer.start({ address: "127.0.0.1:0", tls, logger });
+    onTestFinished(() => peer.stop());
+    expectNoSecret(await errorOf(peer.reloadTls({ ...tls, key: BASE64 })));
+    expect(inspect(lines)).toContain("not reloaded");
+    expectNoSecret(lines);
+    const wrong = [{ token: `${TOKEN}\n` }, { tls: BASE64 }, { tls: { ...tls, key: BASE64 } }];
+    for (const options of wrong) {
+      const starting = startAdmin(peer, { address: "127.0.0.1:0", ...options } as never);
+      expectNoSecret(await errorOf(starting));
+    }
+  });
+
+  test("shows what evidently is a path, and a URL without its secrets", () => {
+    const paths = ["a-key.pem", "/none/tls.key", "./token", join(testFolder(), "none/token")];
+    expect(paths.map(shownPath)).toEqual(paths);
+    for (const secret of [TOKEN, "/9j+abc/defghijklmnop==", "eyJhbGci.eyJzdWIi.SflKxwRJSMeKKF2"]) {
+      expect(shownPath(secret)).toBe("[hidden]");
+    }
+    expect(shownUrl("http://a:b@c@host/x?deep=1&api_key=k")).toBe(
+      "http://[hidden]@host/x?deep=1&api_key=[hidden]",
+    );
+  });
+});
+
+describe("the command", () => {
+  const AGENT = ["agent", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0"];
+  const ASK = ["members", "--admin", "127.0.0.1:1"];
+  const withKey = (key: string) => ({
+    GOSSIP_TLS_CA: tls.ca,
+    GOSSIP_TLS_CERT: tls.cert,
+    GOSSIP_TLS_KEY: key,
+  });
+  const secrets = {
+    ...withKey(tls.key),
+    GOSSIP_ADMIN_TOKEN_FILE: TOKEN,
+    GOSSIP_CHECK_HTTP: `http://me:${TOKEN}@127.0.0.1:1/`,
+  };
+
+  test.each([
+    ["agent --check", [...AGENT, "--check"], secrets, "[hidden]"],
+    ["agent --check --json", [...AGENT, "--check", "--json"], secrets, "[hidden]"],
+    ["agent, a key as base64", AGENT, withKey(BASE64), "tls.key [hidden] cannot be read"],
+    ["agent, a token as its file", [...AGENT, "--admin-token-file", TOKEN], {}, "[hidden]"],
+    ["agent, a mistyped flag", [...AGENT, `--admin-token=${TOKEN}`], {}, "'--admin-token'"],
+    ["agent, a key without its flag", [...AGENT, tls.key], {}, "unknown option"],
+    ["members, a key as base64", ASK, withKey(BASE64), "--tls-key"],
+    ["members, a key as the token", [...ASK, "--admin-token-file", "key.pem"], {}, "no token"],
+  ])("prints no secret: %s", async (_, argv, env, expected) => {
+    const cwd = testFolder();
+    writeFileSync(join(cwd, "key.pem"), tls.key);
+    const ended = await gossip(argv, { cwd, env });
+    expect(ended.stdout + ended.stderr).toContain(expected);
+    expectNoSecret(ended);
+  });
+});

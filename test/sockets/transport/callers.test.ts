@@ -1,0 +1,43 @@
+// How a caller is identified for its share of this peer's resources: by its certificate, wherever it calls from.
+
+import { expect, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
+import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
+import { type TlsMaterial, TransportTls } from "../../../src/transport/tls/transport-tls.js";
+import { TestAuthority } from "../../support/certificates.js";
+import { eventually } from "../../support/eventually.js";
+import { closedAtEnd } from "./calling.js";
+import { hostLinks, TestLink } from "./linking.js";
+
+function transportWith(material: TlsMaterial | undefined): GrpcTransport {
+  const tls = material && new TransportTls(material);
+  return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls }));
+}
+
+/** Opens one link with each of the callers' materials, and returns the callers as the host identifies them. */
+async function callersOf(
+  host: TlsMaterial | undefined,
+  callers: readonly (TlsMaterial | undefined)[],
+): Promise<(string | undefined)[]> {
+  const { address, links } = await hostLinks(transportWith(host));
+  for (const [index, material] of callers.entries()) {
+    TestLink.open(transportWith(material), { address }).send("hello");
+    await eventually(() => expect(links).toHaveLength(index + 1));
+  }
+  return links.map(({ link }) => link.caller);
+}
+
+test("all connections with one certificate are one caller, and a renewed one is the same", async () => {
+  const authority = await TestAuthority.make();
+  const one = { peerIds: ["127.0.0.1:1"] };
+  const [first, renewed] = [await authority.issue(one), await authority.issue(one)];
+  const other = await authority.issue({ peerIds: ["127.0.0.1:2"] });
+  const [a, b, c, d] = await callersOf(await authority.issue(), [first, first, renewed, other]);
+  expect(a).toBe("127.0.0.1:1");
+  expect([b, c]).toEqual([a, a]);
+  expect(d).toBe("127.0.0.1:2");
+});
+
+test("without certificates, all connections from one IP address are one caller", async () => {
+  expect(await callersOf(undefined, [undefined, undefined])).toEqual(["127.0.0.1", "127.0.0.1"]);
+});

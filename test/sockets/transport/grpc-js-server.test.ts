@@ -1,0 +1,125 @@
+// Our calls against a grpc-js server, to check gRPC's semantics against another implementation.
+// grpc-server.test.ts has the other direction.
+
+import {
+  Metadata,
+  Server,
+  ServerCredentials,
+  type ServerDuplexStream,
+  type ServerOptions,
+  status,
+} from "@grpc/grpc-js";
+import { expect, onTestFinished, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
+import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
+import { eventually } from "../../support/eventually.js";
+import { callBy, closedAtEnd, errorOf, message, STREAM, textsOf } from "./calling.js";
+
+type Call = ServerDuplexStream<Buffer, Buffer>;
+
+const identity = (bytes: Buffer): Buffer => bytes;
+const METHOD = {
+  path: STREAM,
+  requestStream: true,
+  responseStream: true,
+  requestSerialize: identity,
+  requestDeserialize: identity,
+  responseSerialize: identity,
+  responseDeserialize: identity,
+};
+
+async function serve(method: (call: Call) => void, options: ServerOptions = {}) {
+  const server = new Server(options);
+  onTestFinished(() => server.forceShutdown());
+  server.addService({ method: METHOD }, { method });
+  const port = await new Promise<number>((resolve, reject) => {
+    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
+      error === null ? resolve(bound) : reject(error),
+    );
+  });
+  const address = `127.0.0.1:${port}`;
+  const caller = closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, maxMessageBytes: 1_000 }));
+  const call = (request: Partial<Parameters<typeof callBy>[1]> = {}) =>
+    callBy(caller, { address, messages: [message("ping")], ...request });
+  return { server, call };
+}
+
+function echo(call: Call): void {
+  call.on("data", (bytes) => call.write(bytes)).on("end", () => call.end());
+}
+
+test.each([
+  [status.NOT_FOUND, "CALL_FAILED"],
+  [status.UNAVAILABLE, "CALL_UNREACHABLE"],
+  [status.UNIMPLEMENTED, "CALL_UNSUPPORTED"],
+  [status.DEADLINE_EXCEEDED, "CALL_TIMEOUT"],
+])(
+  "the status %i is %s, with its details, even in a trailers-only response",
+  async (code, expected) => {
+    for (const hasBody of [false, true]) {
+      const { call } = await serve((one) => {
+        if (hasBody) one.write(Buffer.from("half"));
+        one.emit("error", { code, details: "100 % über" });
+      });
+      const error = errorOf(await call());
+      expect([error.code, error.message]).toEqual([
+        expected,
+        expect.stringContaining("100 % über"),
+      ]);
+    }
+  },
+);
+
+test("an unknown method is CALL_UNSUPPORTED", async () => {
+  const { call } = await serve(echo);
+  expect(errorOf(await call({ method: "/no.Such/Method" })).code).toBe("CALL_UNSUPPORTED");
+});
+
+test("the server learns the deadline, and sees the call cancelled", async () => {
+  const calls: Call[] = [];
+  const { call } = await serve((one) => calls.push(one));
+  expect(errorOf(await call({ timeoutMs: 1_000 })).code).toBe("CALL_TIMEOUT");
+  await eventually(() => expect(calls[0]?.cancelled).toBe(true));
+  expect(Number(calls[0]?.getDeadline())).toBeLessThan(Number.POSITIVE_INFINITY);
+});
+
+test("a message above the limit of either side fails that call alone", async () => {
+  const { call } = await serve(echo, { "grpc.max_receive_message_length": 2_000 });
+  for (const bytes of [1_001, 2_001]) {
+    const error = errorOf(await call({ messages: [new Uint8Array(bytes)] }));
+    expect(error.message).toMatch(new RegExp(`RESOURCE_EXHAUSTED.*${bytes} vs ${bytes - 1}`));
+    expect(textsOf(await call())).toEqual(["ping"]);
+  }
+});
+
+test("metadata in headers and trailers is ignored", async () => {
+  const metadata = Metadata.fromHttp2Headers({ trace: "1", "blob-bin": "AAEC" });
+  const { call } = await serve((one) => {
+    one.sendMetadata(metadata);
+    one.on("data", (bytes) => one.write(bytes)).on("end", () => one.end(metadata));
+  });
+  expect(textsOf(await call())).toEqual(["ping"]);
+});
+
+test("calls beyond the server's concurrent streams wait for their turn", async () => {
+  const { call } = await serve(echo, { "grpc.max_concurrent_streams": 1 });
+  await call();
+  const outcomes = await Promise.all(Array.from({ length: 8 }, () => call()));
+  expect(outcomes.flatMap(textsOf)).toEqual(Array(8).fill("ping"));
+});
+
+test("a pending call is answered after a GOAWAY", async () => {
+  const { server, call } = await serve((one) => {
+    server.tryShutdown(() => {});
+    echo(one);
+  });
+  expect(textsOf(await call())).toEqual(["ping"]);
+  expect(errorOf(await call()).code).toBe("CALL_UNREACHABLE");
+});
+
+test("keepalive pings of the server are acknowledged", async () => {
+  const options = { "grpc.keepalive_time_ms": 10, "grpc.keepalive_timeout_ms": 1_000 };
+  // Without acks the server would end the connection before it answers.
+  const { call } = await serve((one) => setTimeout(echo, 1_500, one), options);
+  expect(textsOf(await call())).toEqual(["ping"]);
+});

@@ -1,0 +1,33 @@
+// Connections that end in garbage leave nothing in memory. Node keeps an HTTP/2 session until it is destroyed.
+
+import { connect as connectHttp2 } from "node:http2";
+import { queryObjects } from "node:v8";
+import { expect, test } from "vitest";
+import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
+import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
+import { eventually } from "../../support/eventually.js";
+import { closedAtEnd, echo, listenWith } from "./calling.js";
+import { RawCaller } from "./raw-caller.js";
+
+const CALLERS = 20;
+
+/** Counts the sessions that are in memory after garbage collection, of clients and servers alike. */
+async function sessionCounter(address: string): Promise<() => number> {
+  const session = connectHttp2(`http://${address}`);
+  await new Promise((resolve) => session.once("connect", resolve).once("close", resolve));
+  const Http2Session = Object.getPrototypeOf(session.constructor);
+  session.destroy();
+  return () => queryObjects(Http2Session, { format: "count" });
+}
+
+test("callers that send garbage and disconnect leave no session in memory", async () => {
+  const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
+  const count = await sessionCounter(address);
+  const before = count();
+  for (let index = 0; index < CALLERS; index += 1) {
+    const caller = await RawCaller.connect(address);
+    await new Promise((resolve) => caller.socket.write(Buffer.alloc(200, 1), resolve));
+    caller.socket.destroy();
+  }
+  await eventually(() => expect(count()).toBeLessThan(before + CALLERS / 2));
+});
