@@ -1,7 +1,7 @@
 // The defaults of a release still hold: those that it lists, and those that show only in behaviour.
 
 import { deepEqual } from "node:assert/strict";
-import type { Peer } from "gossip";
+import type { Peer, Subscription } from "gossip";
 import type * as Simulation from "gossip/simulator";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { checkedSettings, load } from "./build.js";
@@ -35,9 +35,10 @@ async function defaultsOf(build: BuiltRevision): Promise<Record<string, unknown>
 async function observed({ Simulator }: typeof Simulation): Promise<object> {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const peer: Peer = sim.peer(0).peer;
+  const startMs = peer.environment.now();
   const seen: Record<string, unknown> = { owners: peer.owners("key").length };
   const timed = (name: string) => () => {
-    seen[name] ??= Math.round(peer.environment.now() / 1_000);
+    seen[name] ??= Math.round((peer.environment.now() - startMs) / 1_000);
   };
 
   let running = 0;
@@ -57,25 +58,26 @@ async function observed({ Simulator }: typeof Simulation): Promise<object> {
   for (const [name, size] of Object.entries(sizes)) {
     for (let count = 0; count < 500; count += 1) peer.topic(name).publish(new Uint8Array(size));
   }
-  for (const [second, forMs] of [
-    [1, 1_000],
-    [59, 58_000],
-    [61, 2_000],
-  ] as const) {
-    await sim.runForAsync(forMs);
+  for (const second of [1, 59, 61]) {
+    await sim.runForAsync(second * 1_000 - (peer.environment.now() - startMs));
     seen["handlers that run at once"] ??= running;
     for (const name of Object.keys(sizes)) {
       for (const from of [undefined, "retained"]) {
         const key = `${name} messages from ${from ?? "the default"} after ${second} s`;
-        const events = peer.topic(name).subscribe({ from });
-        let count = 0;
-        void (async () => {
-          for await (const { type } of events) if (type === "message") count += 1;
-        })();
-        await sim.runForAsync(10);
-        seen[key] = count;
+        void countMessages(peer.topic(name).subscribe({ from }), seen, key);
       }
     }
   }
+  await sim.runForAsync(1_000);
   return seen;
+}
+
+async function countMessages(
+  events: Subscription<unknown>,
+  seen: Record<string, unknown>,
+  key: string,
+) {
+  let count = 0;
+  seen[key] = count;
+  for await (const { type } of events) if (type === "message") seen[key] = ++count;
 }
