@@ -111,6 +111,11 @@ export class Mesh implements MessageSide {
     this.#sent = { onSent, cancel: this.#environment.setTimer(() => this.#endSent(), withinMs) };
   }
 
+  setBlocked(address: string, isBlocked: boolean): void {
+    if (isBlocked === this.context.blocked.has(address)) return;
+    this.run((now) => this.#core.onBlocked(address, isBlocked, now));
+  }
+
   /** Recovers from a lost timer. */
   checkWake(): void {
     this.#wakeUp.check();

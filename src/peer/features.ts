@@ -7,6 +7,7 @@ import type { Feature, FeatureContext } from "../mesh/feature.js";
 import { PeerPresence } from "../presence/peer-presence.js";
 import { PeerRegistry } from "../registry/peer-registry.js";
 import type { AnyRequestsContext } from "../requests/any-request.js";
+import { AskMembers } from "../requests/ask-members.js";
 import type { HandlersContext } from "../requests/handlers.js";
 import { Requests } from "../requests/requests.js";
 import type { GroupsContext } from "../shards/shard-groups.js";
@@ -28,10 +29,12 @@ export interface FeatureHost
 export function newFeatures(host: FeatureHost) {
   const registry = new PeerRegistry(host);
   const requests = new Requests({ ...host, registry });
-  const context = { ...host, registry, requests };
+  const askMembers = new AskMembers({ ...host, requests });
+  const context = { ...host, registry, requests, askMembers };
   return {
     registry,
     requests,
+    askMembers,
     topics: new PeerTopics(context),
     maps: new PeerMaps({ ...context, file: host.mapFile }),
     presence: new PeerPresence(context),

@@ -15,6 +15,7 @@ import { Mesh } from "../mesh/mesh.js";
 import { AnyRequests } from "../requests/any-request.js";
 import { CallReports } from "../routing/call-reports.js";
 import { weightOf } from "../routing/core/owner-candidates.js";
+import { BLOCKED_REASON } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
@@ -107,7 +108,7 @@ export class PeerRuntime {
     this.anyRequests = new AnyRequests({ ...host, ...this.features });
     this.updateAcks = new UpdateAcks({
       ...host,
-      requests: this.features.requests,
+      ...this.features,
       neighbours: () => this.engine.linkDetails().map((link) => link.address),
       versionOf: (member) => this.engine.detail(member)?.version ?? 0,
     });
@@ -322,6 +323,8 @@ export class PeerRuntime {
     this.setup.observer?.onMemberEvent(event);
     this.setup.keeper?.onChange();
     this.members.onEvent(event);
+    const { address, status, reason } = event.member;
+    this.mesh.setBlocked(address, status === "live" && reason === BLOCKED_REASON);
     const judgedAnew = this.callReports.onMemberEvent(event);
     this.#onOwnersChanged();
     this.#tellReaders(event);

@@ -15,6 +15,7 @@ import {
   type ValueOptions,
 } from "../base/values/value-options.js";
 import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 
@@ -161,7 +162,9 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
     const { registry, join } = this.#parts;
-    return kept(registry.confirmed(options, () => join.hasJoined()));
+    return kept(
+      registry.confirmed(options, { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED }),
+    );
   }
 
   get #registry() {

@@ -1,9 +1,16 @@
 // The registry as the other features use it.
 
 import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import type { Spares } from "../mesh/core/confirmation.js";
 import type { Feature, FeatureContext } from "../mesh/feature.js";
 import { Registry } from "./core/registry.js";
 import { registryCodec } from "./registry-codec.js";
+
+/** The conditions of {@link PeerRegistry.confirmed}. */
+interface Confirming {
+  isJoined?(): boolean;
+  readonly spares?: Spares;
+}
 
 /** The registry of one peer. */
 export class PeerRegistry implements Feature {
@@ -31,7 +38,10 @@ export class PeerRegistry implements Feature {
   }
 
   /** Waits until `isJoined`, and then until this peer and all live members have each other's entries. */
-  async confirmed(options: WaitOptions, isJoined = (): boolean => true): Promise<void> {
+  async confirmed(
+    options: WaitOptions,
+    { isJoined = () => true, spares }: Confirming = {},
+  ): Promise<void> {
     const { mesh, join } = this.#context;
     let cancel: (() => void) | undefined;
     let isDone = false;
@@ -40,7 +50,7 @@ export class PeerRegistry implements Feature {
       this.#waits.lookSoon();
     };
     const isReached = (): boolean => {
-      if (isJoined()) cancel ??= mesh.run((now) => this.core.confirm(onDone, now));
+      if (isJoined()) cancel ??= mesh.run((now) => this.core.confirm(onDone, now, spares));
       return isDone;
     };
     const whyNot = (): string =>

@@ -9,6 +9,7 @@ import type { WaitOptions } from "../base/waits.js";
 import type { Member } from "../membership/core/table/member.js";
 import type { MemberFilter } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
+import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { HandlerDirectory } from "./handler-directory.js";
@@ -93,7 +94,9 @@ export class AnyRequests {
   async #learnMore(wait: WaitOptions): Promise<void> {
     const { join, waitFor, registry } = this.#context;
     try {
-      await (join.isSeeking ? waitFor(() => !join.isSeeking, wait) : registry.confirmed(wait));
+      await (join.isSeeking
+        ? waitFor(() => !join.isSeeking, wait)
+        : registry.confirmed(wait, { spares: ONCE_SUPPLIED }));
     } catch (error) {
       if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
     }

@@ -4,6 +4,7 @@ import { GossipError, stopped } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
+import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { Service } from "../mesh/core/service.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
@@ -154,8 +155,8 @@ export class ShardGroups implements Feature, Service {
     // After the first confirmation every member has stopped sending here, and after the second it has our refusals.
     const { registry, environment, leaveTimeoutMs } = this.context;
     await withTimeout(environment, leaveTimeoutMs, this.#stopped.signal, async (signal) => {
-      await registry.confirmed({ signal });
-      await registry.confirmed({ signal });
+      await registry.confirmed({ signal }, { spares: ONCE_SUPPLIED });
+      await registry.confirmed({ signal }, { spares: ONCE_SUPPLIED });
     }).catch(() => {});
     host.stop(stopped());
     if (this.#hosts.get(group) === host) this.#hosts.delete(group);

@@ -12,6 +12,7 @@ import type { Standing } from "./core/shard-candidate.js";
 import { ShardClaims } from "./core/shard-claims.js";
 import type { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId } from "./core/shard-entries.js";
+import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
 import { fetchParcel, PIECE_REQUEST, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
@@ -72,7 +73,8 @@ export class ShardHost<State = unknown> {
       registry: {
         set: (...entry) => this.#announce(() => registry.set(...entry)),
         delete: (...entry) => registry.delete(...entry),
-        confirm: (onDone, now) => registry.confirm(onDone, now),
+        confirm: (onDone, now) =>
+          registry.confirm(onDone, now, registry.sparingAllWithout(CANDIDATES_TABLE, group)),
       },
       wake: () => this.wake(),
       open: (shard, state) => this.#later(() => this.#open(shard, state)),

@@ -186,7 +186,7 @@ export class PeerTopics implements Feature {
     const { registry, join, logger } = this.#context;
     knownOptions("ready", options, WAIT_OPTIONS, logger);
     // A peer that is still joining does not yet list the members that must confirm.
-    await registry.confirmed(options, () => !join.isLearning);
+    await registry.confirmed(options, { isJoined: () => !join.isLearning });
     return this.#confirmation();
   }
 

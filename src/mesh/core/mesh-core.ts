@@ -26,6 +26,7 @@ export class MeshCore {
   readonly #services: AnyService[] = [];
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();
+  readonly #blocked = new Set<string>();
   #effects: MeshEffect[] = [];
 
   constructor(given: Pick<ServiceContext, "membership" | "limits" | "process" | "random">) {
@@ -33,6 +34,7 @@ export class MeshCore {
     this.context = {
       ...given,
       links,
+      blocked: this.#blocked,
       hasRoom: (linkId) => !this.#fullLinks.has(linkId),
       send: (linkId, message) => this.#effects.push({ type: "send", linkId, message }),
       reject: (reason, example, count = 1) =>
@@ -74,6 +76,12 @@ export class MeshCore {
     const route = this.#routes.get(message.type);
     if (link === undefined || route === undefined || !isServedOn(link, route.service)) return;
     route.handle(link, message as never, now);
+  }
+
+  onBlocked(address: string, isBlocked: boolean, now: number): void {
+    if (isBlocked) this.#blocked.add(address);
+    else this.#blocked.delete(address);
+    this.onFact({ type: "member-blocked" }, now);
   }
 
   onFact(fact: MeshFact, now: number): void {

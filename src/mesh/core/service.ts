@@ -19,6 +19,8 @@ export type MeshFact =
   | { readonly type: "link-room"; readonly link: ReadyLink }
   | { readonly type: "link-over"; readonly link: ReadyLink }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" }
+  /** {@link ServiceContext.blocked} has changed. */
+  | { readonly type: "member-blocked" }
   /** The wall clock jumped ahead of `now`: it was set, or the machine slept. */
   | { readonly type: "clock-stepped"; readonly byMs: number };
 
@@ -55,6 +57,8 @@ export interface ServiceContext {
   readonly membership: Membership;
   readonly limits: Limits;
   readonly links: ReadyLinks;
+  /** The live members that announce a blocked application thread, this peer included. */
+  readonly blocked: ReadonlySet<string>;
   /** The random number of this process, as sent in its hellos. */
   readonly process: number;
   readonly random: Random;

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { memberMap } from "../../membership/member-map.js";
 import type { Requests } from "../../requests/requests.js";
 import { UpdateAcks } from "./update-acks.js";
 
@@ -20,15 +19,13 @@ test("pending questions are capped per member, without blocking other members", 
   const updateAcks = new UpdateAcks({
     address: "10.0.0.1:7946",
     requests: requests as unknown as Requests,
-    members: () => memberMap([]),
-    neighbours: () => [],
     versionOf: () => version,
-    join: { isSeeking: false },
+    join: { observe: () => {} },
     environment: { now: () => 0, setTimer: () => () => {} },
   });
   const wanted = Buffer.from("7");
   const waiting = Array.from({ length: 64 }, () => ask(wanted, asker()));
-  await expect(ask(wanted, asker())).rejects.toThrow("too many of yours wait here");
+  await expect(ask(wanted, asker())).rejects.toThrow("too many updates");
   waiting.push(ask(wanted, asker("10.0.0.3:7946")));
   version = 7;
   updateAcks.onCoreChanged();

@@ -1,7 +1,9 @@
-// Confirms that every member has our entries, and that we have theirs. The request floods the overlay, and
+// Confirms that the members have our entries, and that we have theirs. The request floods the overlay, and
 // each acknowledgement returns along the path on which the request first arrived.
 
 import { setLatest } from "../../base/core/latest-entries.js";
+import type { Spares } from "../../mesh/core/confirmation.js";
+import { ConfirmationTally } from "../../mesh/core/confirmation.js";
 import type { RegistryContext } from "./registry-context.js";
 import { type AcksFrame, type ConfirmFrame, type Head, headLists } from "./registry-frames.js";
 import type { RegistryLinks } from "./registry-links.js";
@@ -12,14 +14,18 @@ const MAX_RETRY_MS = 2_000;
 /** Called when a confirmation is complete. */
 export type OnConfirmed = (now: number) => void;
 
-/** Our confirmation under way. Each retry is a new round, and acknowledgements of any round count. */
+interface Waiter {
+  readonly onDone: OnConfirmed;
+  readonly spares: Spares | undefined;
+}
+
+/** One request of ours. Each retry is a new round, and acknowledgements of any later round count. */
 interface OwnRequest {
-  readonly seq: number;
   readonly firstRound: number;
-  readonly waiters: Set<OnConfirmed>;
+  readonly waiters: Set<Waiter>;
+  readonly confirmation: ConfirmationTally;
+  /** The acknowledged heads that our copies have not reached yet. */
   readonly acks: Map<string, Head>;
-  retryMs: number;
-  retryAtMs: number;
 }
 
 /** The latest request of another member. */
@@ -45,9 +51,18 @@ export class Confirmations {
   readonly #heard = new Map<string, HeardRequest>();
   /** Requests of others for which an acknowledgement has to be sent, now or later. */
   readonly #open = new Set<string>();
-  /** One request runs at a time, so that a stream of new ones cannot starve a slow member. */
-  #own: OwnRequest | undefined;
-  #queued = new Set<OnConfirmed>();
+  /**
+   * A request begins only when the others wait for blocked members at most, so that a stream of new ones cannot
+   * starve a slow member.
+   */
+  #own: OwnRequest[] = [];
+  #queued = new Set<Waiter>();
+  #mayBegin = true;
+  #seq = 0;
+  #retryMs = FIRST_RETRY_MS;
+  #retryAtMs = Number.POSITIVE_INFINITY;
+  /** The generation in which each member last acknowledged any request. */
+  readonly #acknowledged = new Map<string, number>();
   #queuedAtMs = 0;
   #round = 0;
   #isDue = false;
@@ -56,18 +71,29 @@ export class Confirmations {
     this.#parts = parts;
   }
 
-  /** The members that the confirmation under way is waiting for. */
+  /** The members that the oldest request is waiting for. */
   get awaited(): string[] {
-    const own = this.#own;
-    if (own === undefined) return [];
-    return [...this.#parts.context.members.generations.keys()].filter(
-      (address) => !this.#isDone(own, address),
+    return [...(this.#own[0]?.confirmation.awaited() ?? [])];
+  }
+
+  /**
+   * Whether we have all that a blocked member wrote before it was blocked. Only a member that ran beside it can
+   * have seen that: this peer, or one that has confirmed.
+   */
+  knowsEntriesOf(address: string, confirmed: ReadonlyMap<string, number>): boolean {
+    const { context, hasReached } = this.#parts;
+    const generation = context.members.generations.get(address) ?? 0;
+    const isOlder = (other: number): boolean => other < generation;
+    return (
+      this.#acknowledged.get(address) === generation ||
+      hasReached({ owner: address, generation, seq: 1 }) ||
+      [context.generation(), ...confirmed.values()].some(isOlder)
     );
   }
 
-  add(onDone: OnConfirmed, now: number): () => void {
+  add(onDone: OnConfirmed, spares: Spares | undefined, now: number): () => void {
     const waiters = this.#queued;
-    const waiter: OnConfirmed = (now) => onDone(now);
+    const waiter = { onDone, spares };
     waiters.add(waiter);
     this.#queuedAtMs = now;
     return () => {
@@ -106,11 +132,7 @@ export class Confirmations {
     const { context } = this.#parts;
     this.#isDue = true;
     if (asker === context.address) {
-      if (this.#own === undefined || round < this.#own.firstRound) return;
-      for (const head of heads) {
-        const isNew = this.#own.acks.get(head.owner)?.generation !== head.generation;
-        if (isNew && this.#isListed(head)) this.#own.acks.set(head.owner, head);
-      }
+      for (const head of heads) if (this.#isListed(head)) this.#onAck(head, round);
       return;
     }
     const request = this.#heard.get(asker);
@@ -120,54 +142,84 @@ export class Confirmations {
   }
 
   nextAtMs(): number {
-    return (
-      this.#own?.retryAtMs ?? (this.#queued.size > 0 ? this.#queuedAtMs : Number.POSITIVE_INFINITY)
-    );
+    return this.#mayBegin && this.#queued.size > 0 ? this.#queuedAtMs : this.#retryAtMs;
   }
 
   /** Requests begin here and not in `update`, so that the calls of one turn share a request. */
   onTimeout(now: number): void {
-    if (this.#own === undefined && this.#queued.size > 0) {
-      const { seq } = this.#parts.commit();
-      const retry = { retryMs: FIRST_RETRY_MS, retryAtMs: now };
-      this.#own = {
-        seq,
-        firstRound: this.#round + 1,
-        waiters: this.#queued,
-        acks: new Map(),
-        ...retry,
-      };
-      this.#queued = new Set();
-      this.#isDue = true;
+    if (!this.#mayBegin || this.#queued.size === 0) {
+      if (now >= this.#retryAtMs) this.#ask(true, now);
+      return;
     }
-    if (this.#own !== undefined && now >= this.#own.retryAtMs) this.#ask(this.#own, now);
+    const { context, links, commit } = this.#parts;
+    const audience = { members: () => context.members.generations, blocked: context.blocked };
+    this.#own.push({
+      firstRound: this.#round + 1,
+      waiters: this.#queued,
+      confirmation: new ConfirmationTally(audience),
+      acks: new Map(),
+    });
+    this.#queued = new Set();
+    this.#seq = commit().seq;
+    this.#retryMs = FIRST_RETRY_MS;
+    this.#mayBegin = false;
+    this.#isDue = true;
+    this.#ask(!links.reachesAll, now);
   }
 
   update(now: number): void {
     if (!this.#isDue) return;
     this.#isDue = false;
     for (const asker of this.#open) if (this.#answer(asker)) this.#open.delete(asker);
-    const own = this.#own;
-    if (own === undefined) return;
-    for (const address of own.waiters.size === 0
-      ? []
-      : this.#parts.context.members.generations.keys()) {
-      if (!this.#isDone(own, address)) return;
-    }
-    this.#own = undefined;
-    for (const onDone of own.waiters) onDone(now);
+    if (this.#own.length === 0) return;
+    for (const own of this.#own) this.#settle(own, now);
+    this.#own = this.#own.filter(({ waiters }) => waiters.size > 0);
+    this.#mayBegin = this.#own.every(({ confirmation }) => confirmation.isComplete(() => true));
+    if (this.#own.length === 0) this.#retryAtMs = Number.POSITIVE_INFINITY;
   }
 
-  #ask(own: OwnRequest, now: number): void {
+  /** The first acknowledgement stays, because our copy may never reach the latest head of a busy member. */
+  #onAck(head: Head, round: number): void {
+    const { owner, generation } = head;
+    setLatest(this.#acknowledged, owner, generation, this.#parts.context.maxMembers);
+    for (const { firstRound, acks } of this.#own) {
+      if (round >= firstRound && acks.get(owner)?.generation !== generation) acks.set(owner, head);
+    }
+  }
+
+  #settle({ acks, confirmation, waiters }: OwnRequest, now: number): void {
+    for (const [owner, head] of acks) {
+      if (!this.#parts.hasReached(head)) continue;
+      confirmation.confirmed.set(owner, head.generation);
+      acks.delete(owner);
+    }
+    if (!confirmation.isComplete(() => true)) return;
+    for (const waiter of waiters) {
+      const spares: Spares = (address, confirmed) =>
+        !this.#isBehind(address) && waiter.spares?.(address, confirmed) === true;
+      if (confirmation.isComplete(spares) && waiters.delete(waiter)) waiter.onDone(now);
+    }
+  }
+
+  /** Whether we must catch up first: this peer was blocked itself, or a neighbour has newer entries of the member. */
+  #isBehind(address: string): boolean {
+    const { context, links, hasReached } = this.#parts;
+    if (context.blocked.has(context.address)) return true;
+    return [...links.used.values()].some(({ offers }) => {
+      const offer = offers.get(address);
+      return offer !== undefined && this.#isListed(offer) && !hasReached(offer);
+    });
+  }
+
+  #ask(isRelayed: boolean, now: number): void {
     const { context, links } = this.#parts;
     this.#round += 1;
-    const isRelayed = this.#round > own.firstRound || !links.reachesAll;
-    const head = { owner: context.address, generation: context.generation(), seq: own.seq };
+    const head = { owner: context.address, generation: context.generation(), seq: this.#seq };
     for (const linkId of links.used.keys()) {
       context.send(linkId, { type: "registry-confirm", head, round: this.#round, isRelayed });
     }
-    own.retryAtMs = now + own.retryMs;
-    own.retryMs = Math.min(2 * own.retryMs, MAX_RETRY_MS);
+    this.#retryAtMs = now + this.#retryMs;
+    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
   }
 
   /** Sends the acknowledgements that are ready. Returns false while ours is not. */
@@ -185,11 +237,6 @@ export class Confirmations {
     }
     request.acks = [];
     return request.isAcknowledged;
-  }
-
-  #isDone({ acks }: OwnRequest, address: string): boolean {
-    const ack = acks.get(address);
-    return ack !== undefined && this.#parts.hasReached(ack);
   }
 
   #isListed({ owner, generation }: Head): boolean {

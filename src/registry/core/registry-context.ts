@@ -7,6 +7,7 @@ import type { RegistryFrame } from "./registry-frames.js";
 /** The member list and the links, as the registry uses them. */
 export interface RegistryContext {
   readonly address: string;
+  readonly blocked: ReadonlySet<string>;
   readonly maxMembers: number;
   readonly members: CapableMembers;
   generation(): number;

@@ -215,3 +215,45 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     expect([unconfirmed, ...net.nodes.flatMap(({ rejected }) => rejected)]).toEqual([0]);
   },
 );
+
+describe("a blocked member", () => {
+  /** Node 2 is blocked after its write: it stays listed, and its links are silent. */
+  function withBlocked(key) {
+    const net = new MessagesNet(3);
+    registryOf(net, 2).set("candidates", key, Uint8Array.of(1), net.now);
+    net.run(1_000);
+    net.split((index) => index === 2);
+    net.nodes[0].core.onBlocked(net.nodes[2].address, true, net.now);
+    const done = [];
+    const confirm = (name, spares) => {
+      registryOf(net, 0).confirm(() => done.push(name), net.now, spares);
+      net.run(50);
+    };
+    return {
+      net,
+      done,
+      confirm,
+      spares: registryOf(net, 0).sparingAllWithout("candidates", "job"),
+    };
+  }
+
+  it("holds up only the confirmations that need it", () => {
+    const { done, confirm, spares } = withBlocked("other job");
+    confirm("all");
+    confirm("candidates", spares);
+    expect(done).toEqual(["candidates"]);
+  });
+
+  it("is needed if it is a candidate", () => {
+    const { done, confirm, spares } = withBlocked("job");
+    confirm("candidates", spares);
+    expect(done).toEqual([]);
+  });
+
+  it("is needed by a peer that was blocked itself", () => {
+    const { net, done, confirm, spares } = withBlocked("other job");
+    net.nodes[0].core.onBlocked(net.nodes[0].address, true, net.now);
+    confirm("candidates", spares);
+    expect(done).toEqual([]);
+  });
+});

@@ -5,6 +5,7 @@ import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { CapableMembers } from "../../mesh/core/capable-members.js";
+import type { Spares } from "../../mesh/core/confirmation.js";
 import type {
   Service,
   ServiceContext,
@@ -65,6 +66,7 @@ export class Registry implements Service<RegistryFrame> {
 
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }) => this.#links.add(link.linkId, link.address),
+    "member-blocked": () => this.#confirmations.recheck(),
     "link-over": ({ link }) => {
       this.#links.delete(link.linkId);
       this.#copies.onLinkOver(link.linkId);
@@ -136,9 +138,16 @@ export class Registry implements Service<RegistryFrame> {
    * those that it had made by then. So of two members that each write and confirm, at least one sees the
    * other's entry. Returns a function that cancels the call.
    */
-  confirm(onDone: OnConfirmed, now: number): () => void {
+  confirm(onDone: OnConfirmed, now: number, spares?: Spares): () => void {
     this.#activate(now);
-    return this.#confirmations.add(onDone, now);
+    return this.#confirmations.add(onDone, spares, now);
+  }
+
+  /** Spares the blocked members that are known to have no entry for this key. */
+  sparingAllWithout(table: string, key: string): Spares {
+    return (address, confirmed) =>
+      !this.ownersOf(table, key).has(address) &&
+      this.#confirmations.knowsEntriesOf(address, confirmed);
   }
 
   /** The members that {@link confirm} is waiting for. */

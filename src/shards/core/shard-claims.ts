@@ -1,6 +1,6 @@
 // The claim protocol of one member for one group of shards.
 //
-// Invariant: a member opens a shard only after every live member has confirmed its claim, and then only if
+// Invariant: a member opens a shard only after every candidate has confirmed its claim, and then only if
 // (a) it sees no other claim, or (b) the holder has closed the shard and handed it to this claim. Of two confirmed
 // claims at least one sees the other, and a holder keeps its claim until its successor holds the shard.
 //

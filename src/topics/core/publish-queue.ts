@@ -1,6 +1,7 @@
 // The messages that this peer has published and others have not confirmed. In each round the publisher sends a
 // check to members, and their confirmations free the queue. `flush`, `send` and `leave` all wait for rounds.
 
+import { ONCE_SUPPLIED } from "../../mesh/core/confirmation.js";
 import type { HeldLog } from "./log-table.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
 import { MemberChannels } from "./member-channels.js";
@@ -215,9 +216,13 @@ export class PublishQueue {
     if (context.membership.liveMembers().size === 0) return true;
     if (this.#registry === "reading") return false;
     this.#registry = "reading";
-    context.registry.confirm(() => {
-      this.#registry = "read";
-    }, now);
+    context.registry.confirm(
+      () => {
+        this.#registry = "read";
+      },
+      now,
+      ONCE_SUPPLIED,
+    );
     return false;
   }
 

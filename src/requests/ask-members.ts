@@ -1,0 +1,108 @@
+// Asks the members that matter with a request, and again after a failure, until each has answered.
+
+import type { FailureReason } from "../base/core/errors.js";
+import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import type { Spares } from "../mesh/core/confirmation.js";
+import { ConfirmationTally } from "../mesh/core/confirmation.js";
+import type { Feature, FeatureContext } from "../mesh/feature.js";
+import type { Reply } from "./core/question-target.js";
+import type { Requests } from "./requests.js";
+
+const FIRST_RETRY_MS = 20;
+const MAX_RETRY_MS = 1_000;
+
+/** What to ask, and whom. */
+export interface MembersQuestion {
+  /** A built-in request. It may run more than once. */
+  readonly name: string;
+  readonly value: Uint8Array;
+  /** The generation of each live member that matters. Those that join meanwhile are asked too. */
+  members(): ReadonlyMap<string, number>;
+  readonly spares?: Spares;
+  /** Ends the wait at this number of answers, and not before. */
+  readonly count?: number | undefined;
+  /** Whether a failure shows that the member need not answer. */
+  isExcused?(reason: FailureReason): boolean;
+  /** If it throws, the answer does not count. */
+  onAnswer?(value: Uint8Array, from: string): void;
+}
+
+/** The questions of one peer. */
+export class AskMembers implements Feature {
+  readonly #context: FeatureContext & { readonly requests: Requests };
+  readonly #waits: Waits;
+
+  constructor(context: FeatureContext & { readonly requests: Requests }) {
+    const { mesh, environment } = context;
+    let members: unknown;
+    this.#context = context;
+    this.#waits = new Waits(environment);
+    mesh.add({
+      facts: { "member-blocked": () => this.#waits.lookSoon() },
+      update: () => {
+        if (this.#waits.size === 0 || members === mesh.context.membership.liveMembers()) return;
+        members = mesh.context.membership.liveMembers();
+        this.#waits.lookSoon();
+      },
+    });
+  }
+
+  /** @throws GossipError NOT_READY, which names the members that have not answered; STOPPED. */
+  async ask(question: MembersQuestion, options: WaitOptions): Promise<void> {
+    const { mesh, requests, environment } = this.#context;
+    const { name, value, members, spares, count } = question;
+    const confirmation = new ConfirmationTally({ members, blocked: mesh.context.blocked });
+    const prepared = requests.prepare(name, value, {});
+    /** The generations of the members that are asked, or that wait for a retry. */
+    const asked = new Map<string, number | undefined>();
+    const cancels: (() => void)[] = [];
+    let [answers, retryMs] = [0, FIRST_RETRY_MS];
+    const askAgain = (address: string): void => {
+      asked.delete(address);
+      this.#waits.lookSoon();
+    };
+    const onReply = (reply: Reply): void => {
+      const { from } = reply;
+      if (!isSettled(reply, question)) {
+        cancels.push(environment.setTimer(() => askAgain(from), retryMs));
+        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+        return;
+      }
+      if (reply.type === "answered") answers += 1;
+      confirmation.confirmed.set(from, asked.get(from) ?? 0);
+      askAgain(from);
+    };
+    const isDone = (): boolean => {
+      if (count === undefined ? confirmation.isComplete(spares) : answers >= count) return true;
+      const targets = [...confirmation.awaited()].filter((address) => !asked.has(address));
+      const generations = members();
+      for (const address of targets) asked.set(address, generations.get(address));
+      if (targets.length > 0)
+        cancels.push(requests.ask(prepared, targets, { onReply, onGivenUp() {} }));
+      return false;
+    };
+    const whyNot = (): string =>
+      confirmation.isComplete(spares)
+        ? `only ${answers} of ${count} members have confirmed`
+        : noConfirmation([...confirmation.awaited(spares)]);
+    try {
+      await this.#waits.until(isDone, options, whyNot);
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  stop(): void {
+    this.#waits.stop();
+  }
+}
+
+function isSettled(reply: Reply, { isExcused, onAnswer }: MembersQuestion): boolean {
+  if (reply.type === "failed") return isExcused?.(reply.reason) === true;
+  try {
+    onAnswer?.(reply.payload.data, reply.from);
+    return true;
+  } catch {
+    return false;
+  }
+}
