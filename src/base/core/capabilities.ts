@@ -11,6 +11,8 @@ export const CAPABILITIES = {
   requestHeaders: 32,
   /** Shards and singletons, and the owner rules that came with them. */
   shards: 64,
+  /** Tunnels through other members, as their end and as a relay. */
+  tunnels: 128,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

@@ -13,7 +13,7 @@ import type { Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file gossip/v1/gossip.proto.
  */
 export const file_gossip_v1_gossip: GenFile = /*@__PURE__*/
-  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCLZBAoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIqCgpzaGFyZWRfbWFwGAUgASgLMhQuZ29zc2lwLnYxLlNoYXJlZE1hcEgAEjIKDnRvcGljX21lc3NhZ2VzGAggASgLMhguZ29zc2lwLnYxLlRvcGljTWVzc2FnZXNIABIsCgt0b3BpY19oZWFkcxgJIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0hlYWRzSAASLAoLdG9waWNzX2hhc2gYCiABKAsyFS5nb3NzaXAudjEuVG9waWNzSGFzaEgAEjAKDXRvcGljX3JlcXVlc3QYCyABKAsyFy5nb3NzaXAudjEuVG9waWNSZXF1ZXN0SAASLAoLdG9waWNfcHJ1bmUYDCABKAsyFS5nb3NzaXAudjEuVG9waWNQcnVuZUgAEi4KDHRvcGljX2RpcmVjdBgNIAEoCzIWLmdvc3NpcC52MS5Ub3BpY0RpcmVjdEgAEiwKC3RvcGljX2NoZWNrGA4gASgLMhUuZ29zc2lwLnYxLlRvcGljQ2hlY2tIABIwCg10b3BpY19jb25maXJtGA8gASgLMhcuZ29zc2lwLnYxLlRvcGljQ29uZmlybUgAQgYKBGtpbmQiMgoNVG9waWNNZXNzYWdlcxIhCgRydW5zGAEgAygLMhMuZ29zc2lwLnYxLlRvcGljUnVuIq4CCghUb3BpY1J1bhINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIMCgRiYXNlGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEhMKC2Jvcm5fYWdlX21zGAcgASgEEhkKEXJldGFpbmVkX21lc3NhZ2VzGAggASgEEhYKDnJldGFpbmVkX2J5dGVzGAkgASgEEhMKC3JldGFpbmVkX21zGAogASgEEg0KBXNwYXJlGAsgASgIEikKCG1lc3NhZ2VzGAwgAygLMhcuZ29zc2lwLnYxLlRvcGljTWVzc2FnZRImCgdiYXRjaGVzGA0gAygLMhUuZ29zc2lwLnYxLlRvcGljQmF0Y2giTgoKVG9waWNCYXRjaBINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSEAoIc3RyaXBwZWQYAyABKAgSDwoHZW50cmllcxgEIAEoDCJCCgtUb3BpY0RpcmVjdBIiCgRydW5zGAEgAygLMhQuZ29zc2lwLnYxLkRpcmVjdFJ1bhIPCgdxdWVyaWVzGAIgAygJIogBCglEaXJlY3RSdW4SDQoFdG9waWMYASABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIOCgZtaXNzZWQYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSJAoFYmF0Y2gYDSABKAsyFS5nb3NzaXAudjEuVG9waWNCYXRjaCI9CgpUb3BpY0NoZWNrEiMKBWhlYWRzGAEgAygLMhQuZ29zc2lwLnYxLlRvcGljSGVhZBIKCgJpZBgCIAEoBCIaCgxUb3BpY0NvbmZpcm0SCgoCaWQYASABKAQiagoMVG9waWNNZXNzYWdlEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBItCghlbmNvZGluZxgDIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYBCABKAwiUQoKVG9waWNIZWFkcxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSDgoGdXJnZW50GAIgASgIEg4KBmFza2luZxgDIAEoCCKEAQoJVG9waWNIZWFkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGhlYWQYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBCIaCgpUb3BpY3NIYXNoEgwKBGhhc2gYASABKA0iNAoMVG9waWNSZXF1ZXN0EiQKBndhbnRlZBgBIAMoCzIULmdvc3NpcC52MS5XYW50ZWRMb2ciTAoJV2FudGVkTG9nEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGZyb20YBCABKAQiLAoKVG9waWNQcnVuZRIeCgRsb2dzGAEgAygLMhAuZ29zc2lwLnYxLkxvZ0lkIjoKBUxvZ0lkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEIuMDCghSZWdpc3RyeRImCgRraW5kGAEgASgOMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LktpbmQSJwoFaGVhZHMYAiADKAsyGC5nb3NzaXAudjEuUmVnaXN0cnkuSGVhZBIrCgdjaGFuZ2VzGAMgAygLMhouZ29zc2lwLnYxLlJlZ2lzdHJ5LkNoYW5nZRIMCgRmcm9tGAQgASgEEg4KBm9mZnNldBgFIAEoDRIQCghoYXNfbW9yZRgGIAEoCBINCgVhc2tlchgHIAEoCRINCgVyb3VuZBgIIAEoBBIPCgdyZWxheWVkGAkgASgIGjYKBEhlYWQSDQoFb3duZXIYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBILCgNzZXEYAyABKAQaUQoGQ2hhbmdlEhIKBXRhYmxlGAEgASgJSACIAQESCwoDa2V5GAIgASgJEhIKBXZhbHVlGAMgASgMSAGIAQFCCAoGX3RhYmxlQggKBl92YWx1ZSJvCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDgoKS0lORF9GRVRDSBACEhAKDEtJTkRfQ0hBTkdFUxADEhAKDEtJTkRfQ09ORklSTRAEEg0KCUtJTkRfQUNLUxAFIt0DCglTaGFyZWRNYXASJwoEa2luZBgBIAEoDjIZLmdvc3NpcC52MS5TaGFyZWRNYXAuS2luZBIMCgRuYW1lGAIgASgJEhMKC2xpZmV0aW1lX21zGAMgASgEEigKBWhlYWRzGAQgAygLMhkuZ29zc2lwLnYxLlNoYXJlZE1hcC5IZWFkEisKB2VudHJpZXMYBSADKAsyGi5nb3NzaXAudjEuU2hhcmVkTWFwLkVudHJ5EgwKBGZyb20YBiABKAQSEAoIaGFzX21vcmUYByABKAgaNAoESGVhZBIOCgZ3cml0ZXIYASABKAQSCwoDc2VxGAIgASgEEg8KB2tlcHRfbXMYAyABKA0abAoFRW50cnkSCwoDa2V5GAEgASgJEhIKBXZhbHVlGAIgASgMSACIAQESCgoCbXMYAyABKAQSDwoHY291bnRlchgEIAEoBBIOCgZ3cml0ZXIYBSABKAQSCwoDc2VxGAYgASgEQggKBl92YWx1ZSJpCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDQoJS0lORF9QVVNIEAISDgoKS0lORF9GRVRDSBADEg0KCUtJTkRfUEFHRRAEEg0KCUtJTkRfTkVYVBAFIo4CCgdSZXF1ZXN0Eg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSDQoFYXNrZXIYAyABKAkSDAoEbmFtZRgEIAEoCRIjCgdwYXlsb2FkGAUgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSEgoKdGltZW91dF9tcxgGIAEoDRINCgVlbmRlZBgHIAMoBBIdCgVyb3V0ZRgIIAMoCzIOLmdvc3NpcC52MS5Ib3ASDQoFZXBvY2gYCSABKAkSEAoIa2V5X2hhc2gYCiABKA0SDQoFd2hlcmUYCyABKAkSFAoMaXNfYW55X2Vwb2NoGAwgASgIEgsKA2tleRgNIAEoCRIPCgdoZWFkZXJzGA4gASgMIk4KA0hvcBIPCgdhZGRyZXNzGAEgASgJEg0KBWJlbG93GAIgASgNEhMKC3JlbGF5c19vbmx5GAMgASgIEhIKCmdlbmVyYXRpb24YBCABKAQikwEKB1BheWxvYWQSLQoIZW5jb2RpbmcYASABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAIgASgMIksKCEVuY29kaW5nEhgKFEVOQ09ESU5HX1VOU1BFQ0lGSUVEEAASEgoORU5DT0RJTkdfQllURVMQARIRCg1FTkNPRElOR19KU09OEAIiSgoHQW5zd2VycxIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEiIKB2Fuc3dlcnMYAyADKAsyES5nb3NzaXAudjEuQW5zd2VyIrUCCgZBbnN3ZXISDwoHYWRkcmVzcxgBIAEoCRIqCgdvdXRjb21lGAIgASgOMhkuZ29zc2lwLnYxLkFuc3dlci5PdXRjb21lEiMKB3BheWxvYWQYAyABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBIMCgRjb2RlGAQgASgJEg4KBnJlYXNvbhgFIAEoCSKqAQoHT3V0Y29tZRIXChNPVVRDT01FX1VOU1BFQ0lGSUVEEAASFAoQT1VUQ09NRV9BTlNXRVJFRBABEhYKEk9VVENPTUVfTk9fSEFORExFUhACEhMKD09VVENPTUVfUkVGVVNFRBADEhoKFk9VVENPTUVfSEFORExFUl9GQUlMRUQQBBIQCgxPVVRDT01FX0xPU1QQBRIVChFPVVRDT01FX1JFU1RBUlRFRBAGIiUKBkNhbmNlbBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEItYBCgVIZWxsbxIPCgdjbHVzdGVyGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBITCgttaW5fdmVyc2lvbhgEIAEoDRITCgttYXhfdmVyc2lvbhgFIAEoDRIRCglvcmlnaW5hbHMYBiADKAkSDQoFY2xvY2sYByABKAQSDwoHcHJvY2VzcxgIIAEoBBITCgtjbHVzdGVyX2lkcxgJIAMoBBIPCgdtZXJnaW5nGAogASgIEhQKDGNhcGFiaWxpdGllcxgLIAEoDSIrCgtGaW5nZXJwcmludBINCgVsYW5lcxgBIAEoDBINCgVjb3VudBgCIAEoDSJBCgVQcm9iZRILCgNzZXEYASABKA0SKwoLZmluZ2VycHJpbnQYAiABKAsyFi5nb3NzaXAudjEuRmluZ2VycHJpbnQi/QEKC1Byb2JlQW5zd2VyEgsKA3NlcRgBIAEoDRI1Cgpjb21wYXJpc29uGAIgASgOMiEuZ29zc2lwLnYxLlByb2JlQW5zd2VyLkNvbXBhcmlzb24SDwoHc3ltYm9scxgDIAEoDBIRCglhZGRyZXNzZXMYBCADKAkSEgoKdHVybl9pbl9tcxgFIAEoDSJyCgpDb21wYXJpc29uEhoKFkNPTVBBUklTT05fVU5TUEVDSUZJRUQQABIYChRDT01QQVJJU09OX0RJRkZFUkVOVBABEhkKFUNPTVBBUklTT05fV0hPTEVfTElTVBACEhMKD0NPTVBBUklTT05fQlVTWRADIjoKDlN5bWJvbHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg0KBWNvdW50GAMgASgNIjUKB1N5bWJvbHMSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDwoHc3ltYm9scxgDIAEoDCI6Cg5SZWNvcmRzUmVxdWVzdBILCgNzZXEYASABKA0SDgoGaGFzaGVzGAIgASgMEgsKA2FsbBgDIAEoCCJgCgdSZWNvcmRzEgsKA3NlcRgBIAEoDRIoCgdyZWNvcmRzGAIgAygLMhcuZ29zc2lwLnYxLk1lbWJlclJlY29yZBIQCghkZWZsYXRlZBgDIAEoDBIMCgRsYXN0GAQgASgIImcKBlJ1bW9ycxIoCgdyZWNvcmRzGAEgAygLMhcuZ29zc2lwLnYxLk1lbWJlclJlY29yZBINCgVmaXJzdBgCIAEoCBITCgt1bmNvbmZpcm1lZBgDIAEoCBIPCgdhZ2VzX3VzGAQgAygNItsCCgxNZW1iZXJSZWNvcmQSDwoHYWRkcmVzcxgBIAEoCRISCgpnZW5lcmF0aW9uGAIgASgEEhMKC2luY2FybmF0aW9uGAMgASgNEg8KB3ZlcnNpb24YBCABKA0SLgoGc3RhdHVzGAUgASgOMh4uZ29zc2lwLnYxLk1lbWJlclJlY29yZC5TdGF0dXMSDAoEbmFtZRgGIAEoCRIqCghtZXRhZGF0YRgHIAMoCzIYLmdvc3NpcC52MS5NZXRhZGF0YUVudHJ5EhIKCmV4cGlyZXNfYXQYCCABKA0SFQoNc2luY2VfdmVyc2lvbhgJIAEoDSJrCgZTdGF0dXMSFgoSU1RBVFVTX1VOU1BFQ0lGSUVEEAASDwoLU1RBVFVTX0xJVkUQARIPCgtTVEFUVVNfTEVGVBACEhEKDVNUQVRVU19GQUlMRUQQAxIUChBTVEFUVVNfRk9SR09UVEVOEAQiaQoNTWV0YWRhdGFFbnRyeRILCgNrZXkYASABKAkSDgoEdGV4dBgCIAEoCUgAEg4KBGRhdGEYAyABKAxIABIRCgdkZWxldGVkGAQgASgISAASDwoHdmVyc2lvbhgFIAEoDUIHCgV2YWx1ZSJYCg1JbmRpcmVjdFByb2JlEgsKA3NlcRgBIAEoDRIPCgdhZGRyZXNzGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSFQoNcXVhbGl0eV9jaGVjaxgEIAEoDSK8AQoOSW5kaXJlY3RSZXN1bHQSCwoDc2VxGAEgASgNEjAKBnJlc3VsdBgCIAEoDjIgLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdC5SZXN1bHQSDAoEbGF0ZRgDIAEoDSJdCgZSZXN1bHQSFgoSUkVTVUxUX1VOU1BFQ0lGSUVEEAASFAoQUkVTVUxUX1JFQUNIQUJMRRABEhEKDVJFU1VMVF9TSUxFTlQQAhISCg5SRVNVTFRfUkVGVVNFRBADIhkKB0dvb2RieWUSDgoGcmVhc29uGAEgASgJIhsKDExpbmtzUmVxdWVzdBILCgNzZXEYASABKA0iIQoOU2lsZW50T3JpZ2luYWwSDwoHYWRkcmVzcxgBIAEoCSI6CgVMaW5rcxILCgNzZXEYASABKA0SJAoFbGlua3MYAiADKAsyFS5nb3NzaXAudjEuTGlua1JlcG9ydCLeAQoKTGlua1JlcG9ydBIPCgdhZGRyZXNzGAEgASgJEhAKCG91dGJvdW5kGAIgASgIEhEKCW5laWdoYm91chgDIAEoCBIVCg1yb3VuZF90cmlwX3VzGAQgASgNEhUKDXNpbGVudF9mb3JfbXMYBSABKA0SKgoFcHJvYmUYBiABKA4yGy5nb3NzaXAudjEuTGlua1JlcG9ydC5Qcm9iZSJACgVQcm9iZRIVChFQUk9CRV9VTlNQRUNJRklFRBAAEhAKDFBST0JFX1RJTUVMWRABEg4KClBST0JFX0xBVEUQAjI4CgZHb3NzaXASLgoETGluaxIQLmdvc3NpcC52MS5GcmFtZRoQLmdvc3NpcC52MS5GcmFtZSgBMAFiBnByb3RvMw");
+  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCL+BAoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIqCgpzaGFyZWRfbWFwGAUgASgLMhQuZ29zc2lwLnYxLlNoYXJlZE1hcEgAEjIKDnRvcGljX21lc3NhZ2VzGAggASgLMhguZ29zc2lwLnYxLlRvcGljTWVzc2FnZXNIABIsCgt0b3BpY19oZWFkcxgJIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0hlYWRzSAASLAoLdG9waWNzX2hhc2gYCiABKAsyFS5nb3NzaXAudjEuVG9waWNzSGFzaEgAEjAKDXRvcGljX3JlcXVlc3QYCyABKAsyFy5nb3NzaXAudjEuVG9waWNSZXF1ZXN0SAASLAoLdG9waWNfcHJ1bmUYDCABKAsyFS5nb3NzaXAudjEuVG9waWNQcnVuZUgAEi4KDHRvcGljX2RpcmVjdBgNIAEoCzIWLmdvc3NpcC52MS5Ub3BpY0RpcmVjdEgAEiwKC3RvcGljX2NoZWNrGA4gASgLMhUuZ29zc2lwLnYxLlRvcGljQ2hlY2tIABIwCg10b3BpY19jb25maXJtGA8gASgLMhcuZ29zc2lwLnYxLlRvcGljQ29uZmlybUgAEiMKBnR1bm5lbBgHIAEoCzIRLmdvc3NpcC52MS5UdW5uZWxIAEIGCgRraW5kIt8BCgZUdW5uZWwSJAoEa2luZBgBIAEoDjIWLmdvc3NpcC52MS5UdW5uZWwuS2luZBIKCgJpZBgCIAEoBBINCgVyb3V0ZRgDIAMoCRILCgNzZXEYBCABKAQSDAoEZGF0YRgFIAEoDCJ5CgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX09GRkVSEAESDwoLS0lORF9BQ0NFUFQQAhINCglLSU5EX09QRU4QAxINCglLSU5EX0RBVEEQBBIMCghLSU5EX0FDSxAFEg4KCktJTkRfQ0xPU0UQBiIyCg1Ub3BpY01lc3NhZ2VzEiEKBHJ1bnMYASADKAsyEy5nb3NzaXAudjEuVG9waWNSdW4irgIKCFRvcGljUnVuEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEg0KBWZpcnN0GAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQSGQoRcmV0YWluZWRfbWVzc2FnZXMYCCABKAQSFgoOcmV0YWluZWRfYnl0ZXMYCSABKAQSEwoLcmV0YWluZWRfbXMYCiABKAQSDQoFc3BhcmUYCyABKAgSKQoIbWVzc2FnZXMYDCADKAsyFy5nb3NzaXAudjEuVG9waWNNZXNzYWdlEiYKB2JhdGNoZXMYDSADKAsyFS5nb3NzaXAudjEuVG9waWNCYXRjaCJOCgpUb3BpY0JhdGNoEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBIQCghzdHJpcHBlZBgDIAEoCBIPCgdlbnRyaWVzGAQgASgMIkIKC1RvcGljRGlyZWN0EiIKBHJ1bnMYASADKAsyFC5nb3NzaXAudjEuRGlyZWN0UnVuEg8KB3F1ZXJpZXMYAiADKAkiiAEKCURpcmVjdFJ1bhINCgV0b3BpYxgBIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEg0KBWZpcnN0GAQgASgEEg4KBm1pc3NlZBgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBIkCgViYXRjaBgNIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0JhdGNoIj0KClRvcGljQ2hlY2sSIwoFaGVhZHMYASADKAsyFC5nb3NzaXAudjEuVG9waWNIZWFkEgoKAmlkGAIgASgEIhoKDFRvcGljQ29uZmlybRIKCgJpZBgBIAEoBCJqCgxUb3BpY01lc3NhZ2USDQoFY2xvY2sYASABKAQSDgoGYWdlX21zGAIgASgEEi0KCGVuY29kaW5nGAMgASgOMhsuZ29zc2lwLnYxLlBheWxvYWQuRW5jb2RpbmcSDAoEZGF0YRgEIAEoDCJRCgpUb3BpY0hlYWRzEiMKBWhlYWRzGAEgAygLMhQuZ29zc2lwLnYxLlRvcGljSGVhZBIOCgZ1cmdlbnQYAiABKAgSDgoGYXNraW5nGAMgASgIIoQBCglUb3BpY0hlYWQSDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDAoEaGVhZBgEIAEoBBIMCgRiYXNlGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEhMKC2Jvcm5fYWdlX21zGAcgASgEIhoKClRvcGljc0hhc2gSDAoEaGFzaBgBIAEoDSI0CgxUb3BpY1JlcXVlc3QSJAoGd2FudGVkGAEgAygLMhQuZ29zc2lwLnYxLldhbnRlZExvZyJMCglXYW50ZWRMb2cSDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDAoEZnJvbRgEIAEoBCIsCgpUb3BpY1BydW5lEh4KBGxvZ3MYASADKAsyEC5nb3NzaXAudjEuTG9nSWQiOgoFTG9nSWQSDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQi4wMKCFJlZ2lzdHJ5EiYKBGtpbmQYASABKA4yGC5nb3NzaXAudjEuUmVnaXN0cnkuS2luZBInCgVoZWFkcxgCIAMoCzIYLmdvc3NpcC52MS5SZWdpc3RyeS5IZWFkEisKB2NoYW5nZXMYAyADKAsyGi5nb3NzaXAudjEuUmVnaXN0cnkuQ2hhbmdlEgwKBGZyb20YBCABKAQSDgoGb2Zmc2V0GAUgASgNEhAKCGhhc19tb3JlGAYgASgIEg0KBWFza2VyGAcgASgJEg0KBXJvdW5kGAggASgEEg8KB3JlbGF5ZWQYCSABKAgaNgoESGVhZBINCgVvd25lchgBIAEoCRISCgpnZW5lcmF0aW9uGAIgASgEEgsKA3NlcRgDIAEoBBpRCgZDaGFuZ2USEgoFdGFibGUYASABKAlIAIgBARILCgNrZXkYAiABKAkSEgoFdmFsdWUYAyABKAxIAYgBAUIICgZfdGFibGVCCAoGX3ZhbHVlIm8KBEtpbmQSFAoQS0lORF9VTlNQRUNJRklFRBAAEg4KCktJTkRfSEVBRFMQARIOCgpLSU5EX0ZFVENIEAISEAoMS0lORF9DSEFOR0VTEAMSEAoMS0lORF9DT05GSVJNEAQSDQoJS0lORF9BQ0tTEAUi3QMKCVNoYXJlZE1hcBInCgRraW5kGAEgASgOMhkuZ29zc2lwLnYxLlNoYXJlZE1hcC5LaW5kEgwKBG5hbWUYAiABKAkSEwoLbGlmZXRpbWVfbXMYAyABKAQSKAoFaGVhZHMYBCADKAsyGS5nb3NzaXAudjEuU2hhcmVkTWFwLkhlYWQSKwoHZW50cmllcxgFIAMoCzIaLmdvc3NpcC52MS5TaGFyZWRNYXAuRW50cnkSDAoEZnJvbRgGIAEoBBIQCghoYXNfbW9yZRgHIAEoCBo0CgRIZWFkEg4KBndyaXRlchgBIAEoBBILCgNzZXEYAiABKAQSDwoHa2VwdF9tcxgDIAEoDRpsCgVFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBARIKCgJtcxgDIAEoBBIPCgdjb3VudGVyGAQgASgEEg4KBndyaXRlchgFIAEoBBILCgNzZXEYBiABKARCCAoGX3ZhbHVlImkKBEtpbmQSFAoQS0lORF9VTlNQRUNJRklFRBAAEg4KCktJTkRfSEVBRFMQARINCglLSU5EX1BVU0gQAhIOCgpLSU5EX0ZFVENIEAMSDQoJS0lORF9QQUdFEAQSDQoJS0lORF9ORVhUEAUijgIKB1JlcXVlc3QSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBBINCgVhc2tlchgDIAEoCRIMCgRuYW1lGAQgASgJEiMKB3BheWxvYWQYBSABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBISCgp0aW1lb3V0X21zGAYgASgNEg0KBWVuZGVkGAcgAygEEh0KBXJvdXRlGAggAygLMg4uZ29zc2lwLnYxLkhvcBINCgVlcG9jaBgJIAEoCRIQCghrZXlfaGFzaBgKIAEoDRINCgV3aGVyZRgLIAEoCRIUCgxpc19hbnlfZXBvY2gYDCABKAgSCwoDa2V5GA0gASgJEg8KB2hlYWRlcnMYDiABKAwiTgoDSG9wEg8KB2FkZHJlc3MYASABKAkSDQoFYmVsb3cYAiABKA0SEwoLcmVsYXlzX29ubHkYAyABKAgSEgoKZ2VuZXJhdGlvbhgEIAEoBCKTAQoHUGF5bG9hZBItCghlbmNvZGluZxgBIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYAiABKAwiSwoIRW5jb2RpbmcSGAoURU5DT0RJTkdfVU5TUEVDSUZJRUQQABISCg5FTkNPRElOR19CWVRFUxABEhEKDUVOQ09ESU5HX0pTT04QAiJKCgdBbnN3ZXJzEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSIgoHYW5zd2VycxgDIAMoCzIRLmdvc3NpcC52MS5BbnN3ZXIitQIKBkFuc3dlchIPCgdhZGRyZXNzGAEgASgJEioKB291dGNvbWUYAiABKA4yGS5nb3NzaXAudjEuQW5zd2VyLk91dGNvbWUSIwoHcGF5bG9hZBgDIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEgwKBGNvZGUYBCABKAkSDgoGcmVhc29uGAUgASgJIqoBCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABIUChBPVVRDT01FX0FOU1dFUkVEEAESFgoST1VUQ09NRV9OT19IQU5ETEVSEAISEwoPT1VUQ09NRV9SRUZVU0VEEAMSGgoWT1VUQ09NRV9IQU5ETEVSX0ZBSUxFRBAEEhAKDE9VVENPTUVfTE9TVBAFEhUKEU9VVENPTUVfUkVTVEFSVEVEEAYiJQoGQ2FuY2VsEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQi1gEKBUhlbGxvEg8KB2NsdXN0ZXIYASABKAkSDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhMKC21pbl92ZXJzaW9uGAQgASgNEhMKC21heF92ZXJzaW9uGAUgASgNEhEKCW9yaWdpbmFscxgGIAMoCRINCgVjbG9jaxgHIAEoBBIPCgdwcm9jZXNzGAggASgEEhMKC2NsdXN0ZXJfaWRzGAkgAygEEg8KB21lcmdpbmcYCiABKAgSFAoMY2FwYWJpbGl0aWVzGAsgASgNIisKC0ZpbmdlcnByaW50Eg0KBWxhbmVzGAEgASgMEg0KBWNvdW50GAIgASgNIkEKBVByb2JlEgsKA3NlcRgBIAEoDRIrCgtmaW5nZXJwcmludBgCIAEoCzIWLmdvc3NpcC52MS5GaW5nZXJwcmludCL9AQoLUHJvYmVBbnN3ZXISCwoDc2VxGAEgASgNEjUKCmNvbXBhcmlzb24YAiABKA4yIS5nb3NzaXAudjEuUHJvYmVBbnN3ZXIuQ29tcGFyaXNvbhIPCgdzeW1ib2xzGAMgASgMEhEKCWFkZHJlc3NlcxgEIAMoCRISCgp0dXJuX2luX21zGAUgASgNInIKCkNvbXBhcmlzb24SGgoWQ09NUEFSSVNPTl9VTlNQRUNJRklFRBAAEhgKFENPTVBBUklTT05fRElGRkVSRU5UEAESGQoVQ09NUEFSSVNPTl9XSE9MRV9MSVNUEAISEwoPQ09NUEFSSVNPTl9CVVNZEAMiOgoOU3ltYm9sc1JlcXVlc3QSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDQoFY291bnQYAyABKA0iNQoHU3ltYm9scxILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRIPCgdzeW1ib2xzGAMgASgMIjoKDlJlY29yZHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIOCgZoYXNoZXMYAiABKAwSCwoDYWxsGAMgASgIImAKB1JlY29yZHMSCwoDc2VxGAEgASgNEigKB3JlY29yZHMYAiADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEhAKCGRlZmxhdGVkGAMgASgMEgwKBGxhc3QYBCABKAgiZwoGUnVtb3JzEigKB3JlY29yZHMYASADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEg0KBWZpcnN0GAIgASgIEhMKC3VuY29uZmlybWVkGAMgASgIEg8KB2FnZXNfdXMYBCADKA0i2wIKDE1lbWJlclJlY29yZBIPCgdhZGRyZXNzGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSEwoLaW5jYXJuYXRpb24YAyABKA0SDwoHdmVyc2lvbhgEIAEoDRIuCgZzdGF0dXMYBSABKA4yHi5nb3NzaXAudjEuTWVtYmVyUmVjb3JkLlN0YXR1cxIMCgRuYW1lGAYgASgJEioKCG1ldGFkYXRhGAcgAygLMhguZ29zc2lwLnYxLk1ldGFkYXRhRW50cnkSEgoKZXhwaXJlc19hdBgIIAEoDRIVCg1zaW5jZV92ZXJzaW9uGAkgASgNImsKBlN0YXR1cxIWChJTVEFUVVNfVU5TUEVDSUZJRUQQABIPCgtTVEFUVVNfTElWRRABEg8KC1NUQVRVU19MRUZUEAISEQoNU1RBVFVTX0ZBSUxFRBADEhQKEFNUQVRVU19GT1JHT1RURU4QBCJpCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRIOCgR0ZXh0GAIgASgJSAASDgoEZGF0YRgDIAEoDEgAEhEKB2RlbGV0ZWQYBCABKAhIABIPCgd2ZXJzaW9uGAUgASgNQgcKBXZhbHVlIlgKDUluZGlyZWN0UHJvYmUSCwoDc2VxGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIVCg1xdWFsaXR5X2NoZWNrGAQgASgNIrwBCg5JbmRpcmVjdFJlc3VsdBILCgNzZXEYASABKA0SMAoGcmVzdWx0GAIgASgOMiAuZ29zc2lwLnYxLkluZGlyZWN0UmVzdWx0LlJlc3VsdBIMCgRsYXRlGAMgASgNIl0KBlJlc3VsdBIWChJSRVNVTFRfVU5TUEVDSUZJRUQQABIUChBSRVNVTFRfUkVBQ0hBQkxFEAESEQoNUkVTVUxUX1NJTEVOVBACEhIKDlJFU1VMVF9SRUZVU0VEEAMiGQoHR29vZGJ5ZRIOCgZyZWFzb24YASABKAkiGwoMTGlua3NSZXF1ZXN0EgsKA3NlcRgBIAEoDSIhCg5TaWxlbnRPcmlnaW5hbBIPCgdhZGRyZXNzGAEgASgJIjoKBUxpbmtzEgsKA3NlcRgBIAEoDRIkCgVsaW5rcxgCIAMoCzIVLmdvc3NpcC52MS5MaW5rUmVwb3J0It4BCgpMaW5rUmVwb3J0Eg8KB2FkZHJlc3MYASABKAkSEAoIb3V0Ym91bmQYAiABKAgSEQoJbmVpZ2hib3VyGAMgASgIEhUKDXJvdW5kX3RyaXBfdXMYBCABKA0SFQoNc2lsZW50X2Zvcl9tcxgFIAEoDRIqCgVwcm9iZRgGIAEoDjIbLmdvc3NpcC52MS5MaW5rUmVwb3J0LlByb2JlIkAKBVByb2JlEhUKEVBST0JFX1VOU1BFQ0lGSUVEEAASEAoMUFJPQkVfVElNRUxZEAESDgoKUFJPQkVfTEFURRACMjgKBkdvc3NpcBIuCgRMaW5rEhAuZ29zc2lwLnYxLkZyYW1lGhAuZ29zc2lwLnYxLkZyYW1lKAEwAWIGcHJvdG8z");
 
 /**
  * One message on a link.
@@ -237,6 +237,14 @@ export type Message = Message$1<"gossip.v1.Message"> & {
      */
     value: TopicConfirm;
     case: "topicConfirm";
+  } | {
+    /**
+     * Needs the capability 128.
+     *
+     * @generated from field: gossip.v1.Tunnel tunnel = 7;
+     */
+    value: Tunnel;
+    case: "tunnel";
   } | { case: undefined; value?: undefined };
 };
 
@@ -246,6 +254,105 @@ export type Message = Message$1<"gossip.v1.Message"> & {
  */
 export const MessageSchema: GenMessage<Message> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 2);
+
+/**
+ * Carries a stream of messages between two members that cannot link, through others that only forward it.
+ *
+ * @generated from message gossip.v1.Tunnel
+ */
+export type Tunnel = Message$1<"gossip.v1.Tunnel"> & {
+  /**
+   * @generated from field: gossip.v1.Tunnel.Kind kind = 1;
+   */
+  kind: Tunnel_Kind;
+
+  /**
+   * Drawn at random by the member that offers.
+   *
+   * @generated from field: uint64 id = 2;
+   */
+  id: bigint;
+
+  /**
+   * The sender, the relays and the receiver: 3 to 16 addresses.
+   *
+   * @generated from field: repeated string route = 3;
+   */
+  route: string[];
+
+  /**
+   * Numbers the pieces of each direction from 1. A missing piece or acknowledgement ends the tunnel.
+   *
+   * @generated from field: uint64 seq = 4;
+   */
+  seq: bigint;
+
+  /**
+   * @generated from field: bytes data = 5;
+   */
+  data: Uint8Array;
+};
+
+/**
+ * Describes the message gossip.v1.Tunnel.
+ * Use `create(TunnelSchema)` to create a new message.
+ */
+export const TunnelSchema: GenMessage<Tunnel> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 3);
+
+/**
+ * @generated from enum gossip.v1.Tunnel.Kind
+ */
+export enum Tunnel_Kind {
+  /**
+   * @generated from enum value: KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Tries a route. The last member sends KIND_ACCEPT back, and keeps no state.
+   *
+   * @generated from enum value: KIND_OFFER = 1;
+   */
+  OFFER = 1,
+
+  /**
+   * @generated from enum value: KIND_ACCEPT = 2;
+   */
+  ACCEPT = 2,
+
+  /**
+   * Opens a tunnel on the first route that was accepted.
+   *
+   * @generated from enum value: KIND_OPEN = 3;
+   */
+  OPEN = 3,
+
+  /**
+   * A piece of the stream, or an empty one as a probe. KIND_ACK answers each.
+   *
+   * @generated from enum value: KIND_DATA = 4;
+   */
+  DATA = 4,
+
+  /**
+   * @generated from enum value: KIND_ACK = 5;
+   */
+  ACK = 5,
+
+  /**
+   * From either end, or from a relay that cannot forward.
+   *
+   * @generated from enum value: KIND_CLOSE = 6;
+   */
+  CLOSE = 6,
+}
+
+/**
+ * Describes the enum gossip.v1.Tunnel.Kind.
+ */
+export const Tunnel_KindSchema: GenEnum<Tunnel_Kind> = /*@__PURE__*/
+  enumDesc(file_gossip_v1_gossip, 3, 0);
 
 /**
  * Messages of topics. Those of one publisher on one topic, in one life of it, are a log: numbered from 1 on,
@@ -266,7 +373,7 @@ export type TopicMessages = Message$1<"gossip.v1.TopicMessages"> & {
  * Use `create(TopicMessagesSchema)` to create a new message.
  */
 export const TopicMessagesSchema: GenMessage<TopicMessages> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 3);
+  messageDesc(file_gossip_v1_gossip, 4);
 
 /**
  * Some messages of a log, one after another.
@@ -358,7 +465,7 @@ export type TopicRun = Message$1<"gossip.v1.TopicRun"> & {
  * Use `create(TopicRunSchema)` to create a new message.
  */
 export const TopicRunSchema: GenMessage<TopicRun> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 4);
+  messageDesc(file_gossip_v1_gossip, 5);
 
 /**
  * Consecutive messages, which peers store and relay without decoding them.
@@ -399,7 +506,7 @@ export type TopicBatch = Message$1<"gossip.v1.TopicBatch"> & {
  * Use `create(TopicBatchSchema)` to create a new message.
  */
 export const TopicBatchSchema: GenMessage<TopicBatch> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 5);
+  messageDesc(file_gossip_v1_gossip, 6);
 
 /**
  * Messages without retention, from their publisher to a member with a subscriber.
@@ -425,7 +532,7 @@ export type TopicDirect = Message$1<"gossip.v1.TopicDirect"> & {
  * Use `create(TopicDirectSchema)` to create a new message.
  */
 export const TopicDirectSchema: GenMessage<TopicDirect> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 6);
+  messageDesc(file_gossip_v1_gossip, 7);
 
 /**
  * Its log is separate from a retained one of the same topic, publisher and generation.
@@ -473,7 +580,7 @@ export type DirectRun = Message$1<"gossip.v1.DirectRun"> & {
  * Use `create(DirectRunSchema)` to create a new message.
  */
 export const DirectRunSchema: GenMessage<DirectRun> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 7);
+  messageDesc(file_gossip_v1_gossip, 8);
 
 /**
  * Asks for a TopicConfirm once the receiver has all that came before on this link, and has reached these heads.
@@ -499,7 +606,7 @@ export type TopicCheck = Message$1<"gossip.v1.TopicCheck"> & {
  * Use `create(TopicCheckSchema)` to create a new message.
  */
 export const TopicCheckSchema: GenMessage<TopicCheck> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 8);
+  messageDesc(file_gossip_v1_gossip, 9);
 
 /**
  * @generated from message gossip.v1.TopicConfirm
@@ -516,7 +623,7 @@ export type TopicConfirm = Message$1<"gossip.v1.TopicConfirm"> & {
  * Use `create(TopicConfirmSchema)` to create a new message.
  */
 export const TopicConfirmSchema: GenMessage<TopicConfirm> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 9);
+  messageDesc(file_gossip_v1_gossip, 10);
 
 /**
  * @generated from message gossip.v1.TopicMessage
@@ -554,7 +661,7 @@ export type TopicMessage = Message$1<"gossip.v1.TopicMessage"> & {
  * Use `create(TopicMessageSchema)` to create a new message.
  */
 export const TopicMessageSchema: GenMessage<TopicMessage> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 10);
+  messageDesc(file_gossip_v1_gossip, 11);
 
 /**
  * How far the sender has some logs.
@@ -587,7 +694,7 @@ export type TopicHeads = Message$1<"gossip.v1.TopicHeads"> & {
  * Use `create(TopicHeadsSchema)` to create a new message.
  */
 export const TopicHeadsSchema: GenMessage<TopicHeads> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 11);
+  messageDesc(file_gossip_v1_gossip, 12);
 
 /**
  * @generated from message gossip.v1.TopicHead
@@ -638,7 +745,7 @@ export type TopicHead = Message$1<"gossip.v1.TopicHead"> & {
  * Use `create(TopicHeadSchema)` to create a new message.
  */
 export const TopicHeadSchema: GenMessage<TopicHead> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 12);
+  messageDesc(file_gossip_v1_gossip, 13);
 
 /**
  * How far the sender has all logs, as one number, when a link begins: where both have the same, nothing more
@@ -658,7 +765,7 @@ export type TopicsHash = Message$1<"gossip.v1.TopicsHash"> & {
  * Use `create(TopicsHashSchema)` to create a new message.
  */
 export const TopicsHashSchema: GenMessage<TopicsHash> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 13);
+  messageDesc(file_gossip_v1_gossip, 14);
 
 /**
  * Asks for messages of logs, and for all that follow.
@@ -677,7 +784,7 @@ export type TopicRequest = Message$1<"gossip.v1.TopicRequest"> & {
  * Use `create(TopicRequestSchema)` to create a new message.
  */
 export const TopicRequestSchema: GenMessage<TopicRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 14);
+  messageDesc(file_gossip_v1_gossip, 15);
 
 /**
  * @generated from message gossip.v1.WantedLog
@@ -711,7 +818,7 @@ export type WantedLog = Message$1<"gossip.v1.WantedLog"> & {
  * Use `create(WantedLogSchema)` to create a new message.
  */
 export const WantedLogSchema: GenMessage<WantedLog> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 15);
+  messageDesc(file_gossip_v1_gossip, 16);
 
 /**
  * The sender gets the messages of these logs sooner from others: to announce them is enough.
@@ -730,7 +837,7 @@ export type TopicPrune = Message$1<"gossip.v1.TopicPrune"> & {
  * Use `create(TopicPruneSchema)` to create a new message.
  */
 export const TopicPruneSchema: GenMessage<TopicPrune> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 16);
+  messageDesc(file_gossip_v1_gossip, 17);
 
 /**
  * @generated from message gossip.v1.LogId
@@ -757,7 +864,7 @@ export type LogId = Message$1<"gossip.v1.LogId"> & {
  * Use `create(LogIdSchema)` to create a new message.
  */
 export const LogIdSchema: GenMessage<LogId> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 17);
+  messageDesc(file_gossip_v1_gossip, 18);
 
 /**
  * Replicates the entries that each member owns. Only sent to peers with capability 4.
@@ -820,7 +927,7 @@ export type Registry = Message$1<"gossip.v1.Registry"> & {
  * Use `create(RegistrySchema)` to create a new message.
  */
 export const RegistrySchema: GenMessage<Registry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 18);
+  messageDesc(file_gossip_v1_gossip, 19);
 
 /**
  * @generated from message gossip.v1.Registry.Head
@@ -849,7 +956,7 @@ export type Registry_Head = Message$1<"gossip.v1.Registry.Head"> & {
  * Use `create(Registry_HeadSchema)` to create a new message.
  */
 export const Registry_HeadSchema: GenMessage<Registry_Head> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 18, 0);
+  messageDesc(file_gossip_v1_gossip, 19, 0);
 
 /**
  * @generated from message gossip.v1.Registry.Change
@@ -880,7 +987,7 @@ export type Registry_Change = Message$1<"gossip.v1.Registry.Change"> & {
  * Use `create(Registry_ChangeSchema)` to create a new message.
  */
 export const Registry_ChangeSchema: GenMessage<Registry_Change> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 18, 1);
+  messageDesc(file_gossip_v1_gossip, 19, 1);
 
 /**
  * @generated from enum gossip.v1.Registry.Kind
@@ -931,7 +1038,7 @@ export enum Registry_Kind {
  * Describes the enum gossip.v1.Registry.Kind.
  */
 export const Registry_KindSchema: GenEnum<Registry_Kind> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 18, 0);
+  enumDesc(file_gossip_v1_gossip, 19, 0);
 
 /**
  * A message about one map: a table of last-writer-wins registers that every member holds whole.
@@ -982,7 +1089,7 @@ export type SharedMap = Message$1<"gossip.v1.SharedMap"> & {
  * Use `create(SharedMapSchema)` to create a new message.
  */
 export const SharedMapSchema: GenMessage<SharedMap> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19);
+  messageDesc(file_gossip_v1_gossip, 20);
 
 /**
  * Each write of the writer up to `seq` is held, has been replaced by one that is held, or has expired.
@@ -1013,7 +1120,7 @@ export type SharedMap_Head = Message$1<"gossip.v1.SharedMap.Head"> & {
  * Use `create(SharedMap_HeadSchema)` to create a new message.
  */
 export const SharedMap_HeadSchema: GenMessage<SharedMap_Head> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19, 0);
+  messageDesc(file_gossip_v1_gossip, 20, 0);
 
 /**
  * Of two entries of a key, the one with the greater (ms, counter, writer, seq) wins.
@@ -1063,7 +1170,7 @@ export type SharedMap_Entry = Message$1<"gossip.v1.SharedMap.Entry"> & {
  * Use `create(SharedMap_EntrySchema)` to create a new message.
  */
 export const SharedMap_EntrySchema: GenMessage<SharedMap_Entry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19, 1);
+  messageDesc(file_gossip_v1_gossip, 20, 1);
 
 /**
  * @generated from enum gossip.v1.SharedMap.Kind
@@ -1114,7 +1221,7 @@ export enum SharedMap_Kind {
  * Describes the enum gossip.v1.SharedMap.Kind.
  */
 export const SharedMap_KindSchema: GenEnum<SharedMap_Kind> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 19, 0);
+  enumDesc(file_gossip_v1_gossip, 20, 0);
 
 /**
  * Asks the handlers of that name at members, each of which answers once.
@@ -1221,7 +1328,7 @@ export type Request = Message$1<"gossip.v1.Request"> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20);
+  messageDesc(file_gossip_v1_gossip, 21);
 
 /**
  * @generated from message gossip.v1.Hop
@@ -1260,7 +1367,7 @@ export type Hop = Message$1<"gossip.v1.Hop"> & {
  * Use `create(HopSchema)` to create a new message.
  */
 export const HopSchema: GenMessage<Hop> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 21);
+  messageDesc(file_gossip_v1_gossip, 22);
 
 /**
  * What an application sends, as bytes.
@@ -1284,7 +1391,7 @@ export type Payload = Message$1<"gossip.v1.Payload"> & {
  * Use `create(PayloadSchema)` to create a new message.
  */
 export const PayloadSchema: GenMessage<Payload> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 22);
+  messageDesc(file_gossip_v1_gossip, 23);
 
 /**
  * @generated from enum gossip.v1.Payload.Encoding
@@ -1314,7 +1421,7 @@ export enum Payload_Encoding {
  * Describes the enum gossip.v1.Payload.Encoding.
  */
 export const Payload_EncodingSchema: GenEnum<Payload_Encoding> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 22, 0);
+  enumDesc(file_gossip_v1_gossip, 23, 0);
 
 /**
  * What came of a question at some of those who were asked, on its way back.
@@ -1343,7 +1450,7 @@ export type Answers = Message$1<"gossip.v1.Answers"> & {
  * Use `create(AnswersSchema)` to create a new message.
  */
 export const AnswersSchema: GenMessage<Answers> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 23);
+  messageDesc(file_gossip_v1_gossip, 24);
 
 /**
  * @generated from message gossip.v1.Answer
@@ -1384,7 +1491,7 @@ export type Answer = Message$1<"gossip.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 24);
+  messageDesc(file_gossip_v1_gossip, 25);
 
 /**
  * @generated from enum gossip.v1.Answer.Outcome
@@ -1440,7 +1547,7 @@ export enum Answer_Outcome {
  * Describes the enum gossip.v1.Answer.Outcome.
  */
 export const Answer_OutcomeSchema: GenEnum<Answer_Outcome> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 24, 0);
+  enumDesc(file_gossip_v1_gossip, 25, 0);
 
 /**
  * The asker waits no longer.
@@ -1464,7 +1571,7 @@ export type Cancel = Message$1<"gossip.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 25);
+  messageDesc(file_gossip_v1_gossip, 26);
 
 /**
  * Who speaks, first thing on a link.
@@ -1544,7 +1651,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
   merging: boolean;
 
   /**
-   * What the peer can beside membership, added up: 1 for requests and questions, 2 for topics.
+   * What the peer can beside membership, as the sum of its bits in src/base/core/capabilities.ts.
    *
    * @generated from field: uint32 capabilities = 11;
    */
@@ -1556,7 +1663,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 26);
+  messageDesc(file_gossip_v1_gossip, 27);
 
 /**
  * A fingerprint of everything a peer knows: the sum of its records' hashes, and their count.
@@ -1582,7 +1689,7 @@ export type Fingerprint = Message$1<"gossip.v1.Fingerprint"> & {
  * Use `create(FingerprintSchema)` to create a new message.
  */
 export const FingerprintSchema: GenMessage<Fingerprint> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 27);
+  messageDesc(file_gossip_v1_gossip, 28);
 
 /**
  * The begin of an exchange, which is also the probe of the other side.
@@ -1608,7 +1715,7 @@ export type Probe = Message$1<"gossip.v1.Probe"> & {
  * Use `create(ProbeSchema)` to create a new message.
  */
 export const ProbeSchema: GenMessage<Probe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 28);
+  messageDesc(file_gossip_v1_gossip, 29);
 
 /**
  * @generated from message gossip.v1.ProbeAnswer
@@ -1649,7 +1756,7 @@ export type ProbeAnswer = Message$1<"gossip.v1.ProbeAnswer"> & {
  * Use `create(ProbeAnswerSchema)` to create a new message.
  */
 export const ProbeAnswerSchema: GenMessage<ProbeAnswer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 29);
+  messageDesc(file_gossip_v1_gossip, 30);
 
 /**
  * @generated from enum gossip.v1.ProbeAnswer.Comparison
@@ -1688,7 +1795,7 @@ export enum ProbeAnswer_Comparison {
  * Describes the enum gossip.v1.ProbeAnswer.Comparison.
  */
 export const ProbeAnswer_ComparisonSchema: GenEnum<ProbeAnswer_Comparison> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 29, 0);
+  enumDesc(file_gossip_v1_gossip, 30, 0);
 
 /**
  * Asks for more coded symbols, from an index on.
@@ -1717,7 +1824,7 @@ export type SymbolsRequest = Message$1<"gossip.v1.SymbolsRequest"> & {
  * Use `create(SymbolsRequestSchema)` to create a new message.
  */
 export const SymbolsRequestSchema: GenMessage<SymbolsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 30);
+  messageDesc(file_gossip_v1_gossip, 31);
 
 /**
  * @generated from message gossip.v1.Symbols
@@ -1744,7 +1851,7 @@ export type Symbols = Message$1<"gossip.v1.Symbols"> & {
  * Use `create(SymbolsSchema)` to create a new message.
  */
 export const SymbolsSchema: GenMessage<Symbols> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 31);
+  messageDesc(file_gossip_v1_gossip, 32);
 
 /**
  * Asks for the records with these hashes (8 bytes each), or with `all` for the whole list.
@@ -1773,7 +1880,7 @@ export type RecordsRequest = Message$1<"gossip.v1.RecordsRequest"> & {
  * Use `create(RecordsRequestSchema)` to create a new message.
  */
 export const RecordsRequestSchema: GenMessage<RecordsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 32);
+  messageDesc(file_gossip_v1_gossip, 33);
 
 /**
  * Records that answer a request, or that the other side lacks.
@@ -1811,7 +1918,7 @@ export type Records = Message$1<"gossip.v1.Records"> & {
  * Use `create(RecordsSchema)` to create a new message.
  */
 export const RecordsSchema: GenMessage<Records> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 33);
+  messageDesc(file_gossip_v1_gossip, 34);
 
 /**
  * Changes on their way through the cluster.
@@ -1854,7 +1961,7 @@ export type Rumors = Message$1<"gossip.v1.Rumors"> & {
  * Use `create(RumorsSchema)` to create a new message.
  */
 export const RumorsSchema: GenMessage<Rumors> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 34);
+  messageDesc(file_gossip_v1_gossip, 35);
 
 /**
  * What is known of one peer.
@@ -1921,7 +2028,7 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
  * Use `create(MemberRecordSchema)` to create a new message.
  */
 export const MemberRecordSchema: GenMessage<MemberRecord> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 35);
+  messageDesc(file_gossip_v1_gossip, 36);
 
 /**
  * @generated from enum gossip.v1.MemberRecord.Status
@@ -1959,7 +2066,7 @@ export enum MemberRecord_Status {
  * Describes the enum gossip.v1.MemberRecord.Status.
  */
 export const MemberRecord_StatusSchema: GenEnum<MemberRecord_Status> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 35, 0);
+  enumDesc(file_gossip_v1_gossip, 36, 0);
 
 /**
  * @generated from message gossip.v1.MetadataEntry
@@ -2008,7 +2115,7 @@ export type MetadataEntry = Message$1<"gossip.v1.MetadataEntry"> & {
  * Use `create(MetadataEntrySchema)` to create a new message.
  */
 export const MetadataEntrySchema: GenMessage<MetadataEntry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 36);
+  messageDesc(file_gossip_v1_gossip, 37);
 
 /**
  * Asks a watcher what it knows of a member that did not answer the asker.
@@ -2044,7 +2151,7 @@ export type IndirectProbe = Message$1<"gossip.v1.IndirectProbe"> & {
  * Use `create(IndirectProbeSchema)` to create a new message.
  */
 export const IndirectProbeSchema: GenMessage<IndirectProbe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 37);
+  messageDesc(file_gossip_v1_gossip, 38);
 
 /**
  * What a watcher knows.
@@ -2075,7 +2182,7 @@ export type IndirectResult = Message$1<"gossip.v1.IndirectResult"> & {
  * Use `create(IndirectResultSchema)` to create a new message.
  */
 export const IndirectResultSchema: GenMessage<IndirectResult> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 38);
+  messageDesc(file_gossip_v1_gossip, 39);
 
 /**
  * @generated from enum gossip.v1.IndirectResult.Result
@@ -2112,7 +2219,7 @@ export enum IndirectResult_Result {
  * Describes the enum gossip.v1.IndirectResult.Result.
  */
 export const IndirectResult_ResultSchema: GenEnum<IndirectResult_Result> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 38, 0);
+  enumDesc(file_gossip_v1_gossip, 39, 0);
 
 /**
  * The last frame on a link.
@@ -2131,7 +2238,7 @@ export type Goodbye = Message$1<"gossip.v1.Goodbye"> & {
  * Use `create(GoodbyeSchema)` to create a new message.
  */
 export const GoodbyeSchema: GenMessage<Goodbye> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 39);
+  messageDesc(file_gossip_v1_gossip, 40);
 
 /**
  * Asks the other side for its own links: for a person who looks. A peer that does not know this kind
@@ -2151,7 +2258,7 @@ export type LinksRequest = Message$1<"gossip.v1.LinksRequest"> & {
  * Use `create(LinksRequestSchema)` to create a new message.
  */
 export const LinksRequestSchema: GenMessage<LinksRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 40);
+  messageDesc(file_gossip_v1_gossip, 41);
 
 /**
  * A member that speaks the legacy protocol only did not answer the sender: who is told asks it at once. A
@@ -2171,7 +2278,7 @@ export type SilentOriginal = Message$1<"gossip.v1.SilentOriginal"> & {
  * Use `create(SilentOriginalSchema)` to create a new message.
  */
 export const SilentOriginalSchema: GenMessage<SilentOriginal> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 41);
+  messageDesc(file_gossip_v1_gossip, 42);
 
 /**
  * The links of the peer that sends it; those to its neighbours first where there are too many.
@@ -2195,7 +2302,7 @@ export type Links = Message$1<"gossip.v1.Links"> & {
  * Use `create(LinksSchema)` to create a new message.
  */
 export const LinksSchema: GenMessage<Links> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 42);
+  messageDesc(file_gossip_v1_gossip, 43);
 
 /**
  * One link, as the peer at one end of it tells.
@@ -2251,7 +2358,7 @@ export type LinkReport = Message$1<"gossip.v1.LinkReport"> & {
  * Use `create(LinkReportSchema)` to create a new message.
  */
 export const LinkReportSchema: GenMessage<LinkReport> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 43);
+  messageDesc(file_gossip_v1_gossip, 44);
 
 /**
  * @generated from enum gossip.v1.LinkReport.Probe
@@ -2281,7 +2388,7 @@ export enum LinkReport_Probe {
  * Describes the enum gossip.v1.LinkReport.Probe.
  */
 export const LinkReport_ProbeSchema: GenEnum<LinkReport_Probe> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 43, 0);
+  enumDesc(file_gossip_v1_gossip, 44, 0);
 
 /**
  * Served by every peer beside the seed contract of gossip.proto, on the same port.
