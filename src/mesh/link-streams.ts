@@ -26,12 +26,15 @@ const MAX_UNREAD = 64;
 /** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
 
+/** The links and tunnels, as streams use them. */
+export type StreamLinks = Omit<MessageLinks, "checkClock" | "use" | "onSettled">;
+
 /** The dependencies of {@link LinkStreams}. */
 export interface LinkStreamsContext {
   readonly environment: Pick<Environment, "now" | "setTimer">;
   readonly codec: MessageCodec;
   readonly limits: Pick<Limits, "maxFramesPerSecond" | "maxUnsentBytes">;
-  readonly links: MessageLinks;
+  readonly links: StreamLinks;
   onMessage(linkId: number, message: Message): void;
   /** Many messages of one frame have been handled, and more follow. */
   onBatch(): void;

@@ -10,10 +10,12 @@ import type { Environment } from "../transport/host/environment.js";
 import type { Membership } from "./core/member-lookup.js";
 import type { MeshEffect } from "./core/mesh-core.js";
 import { MeshCore } from "./core/mesh-core.js";
+import { Paths } from "./core/paths.js";
 import type { Message, Service, ServiceContext } from "./core/service.js";
-import { LinkStreams } from "./link-streams.js";
+import { LinkStreams, type StreamLinks } from "./link-streams.js";
 import type { FrameCodec, MessageLimits } from "./message-codec.js";
 import { MessageCodec } from "./message-codec.js";
+import { TUNNEL_CODEC } from "./tunnel-codec.js";
 
 /** What membership provides to the mesh. */
 export interface MeshBase {
@@ -51,9 +53,11 @@ export class Mesh implements MessageSide {
     this.#environment = environment;
     this.#core = new MeshCore({ membership, limits, process, random: environment.random });
     this.context = this.#core.context;
+    const paths = new Paths(this.context, this);
+    this.add(paths, () => TUNNEL_CODEC);
     this.#streams = new LinkStreams({
       environment,
-      links,
+      links: this.#withTunnels(links, paths),
       codec: this.#codec,
       limits: { ...limits, maxUnsentBytes },
       onMessage: (linkId, message) => this.#core.onMessage(linkId, message, environment.now()),
@@ -164,6 +168,29 @@ export class Mesh implements MessageSide {
     this.#base.links.onSettled();
   }
 
+  #withTunnels(links: MessageLinks, paths: Paths): StreamLinks {
+    return {
+      isOpen: (linkId) => paths.get(linkId) !== undefined || links.isOpen(linkId),
+      unsentBytes: (linkId) => paths.get(linkId)?.unacknowledgedBytes ?? links.unsentBytes(linkId),
+      send: (linkId, data) => {
+        const tunnel = paths.get(linkId);
+        if (tunnel === undefined) links.send(linkId, data);
+        else this.run((now) => paths.send(tunnel, data.slice(), now));
+      },
+      onHeld: (linkId, bytes) => {
+        const tunnel = paths.get(linkId);
+        if (tunnel === undefined) links.onHeld(linkId, bytes);
+        else this.run(() => paths.onHeld(tunnel, bytes));
+      },
+      close: (linkId, reason) => {
+        const tunnel = paths.get(linkId);
+        if (tunnel === undefined) links.close(linkId, reason);
+        else this.run(() => paths.close(tunnel));
+      },
+      onRejected: links.onRejected,
+    };
+  }
+
   #runServices(): void {
     this.#isStepDue = true;
     if (this.#isDraining) return;
@@ -174,8 +201,9 @@ export class Mesh implements MessageSide {
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
         this.#isStepDue ||= effects.length > 0;
+        // What a tunnel takes here needs another step.
+        if (!this.#isStepDue) this.#streams.flush();
       }
-      this.#streams.flush();
     } finally {
       this.#isDraining = false;
     }
@@ -186,7 +214,7 @@ export class Mesh implements MessageSide {
       case "send":
         return this.#streams.add(effect.linkId, effect.message);
       case "use-link":
-        return this.#base.links.use(effect.address);
+        return this.#base.links.use(effect.address, effect.isAwaited);
       case "rejected":
         return this.#base.links.onRejected(undefined, effect.rejection);
       case "call":

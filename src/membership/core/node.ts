@@ -69,14 +69,20 @@ export class Node extends NodeView {
     this.#parts.inquiries.ask(id, address, timeoutMs, now);
   }
 
-  /**
-   * Opens a link to that member for requests, or keeps the present one from closing as idle. Each link has one `link-ready`
-   * effect.
-   */
-  useLink(address: string, now: number): void {
+  /** Opens a link to that member for messages, or keeps it open. With `isAwaited`, its links must show that they work. */
+  useLink(address: string, isAwaited: boolean, now: number): void {
+    const { control, links, silentLinks } = this.#parts;
     this.#enter(now);
-    const link = this.#parts.control.linkTo(address, now);
+    const link = control.linkTo(address, now);
     if (link !== undefined) link.usedAtMs = now;
+    if (isAwaited)
+      for (const each of links.readyBefore(address, Infinity)) silentLinks.watch(each, now);
+  }
+
+  /** Messages were sent on that link. Returns true if the next timeout has moved. */
+  onMessagesSent(linkId: number, now: number): boolean {
+    const link = this.#parts.links.get(linkId);
+    return link !== undefined && this.#parts.silentLinks.watch(link, now);
   }
 
   /** True until we know whether a legacy peer listens at a seed's address. */

@@ -4,6 +4,7 @@ import { Detector } from "./detection/detector.js";
 import { LongAbsence } from "./detection/long-absence.js";
 import { Periods } from "./detection/periods.js";
 import { Prober } from "./detection/prober.js";
+import { SilentLinks } from "./detection/silent-links.js";
 import { Stalls } from "./detection/stalls.js";
 import { ExchangePartner } from "./exchanges/exchange-partner.js";
 import { ExchangeSchedule } from "./exchanges/exchange-schedule.js";
@@ -45,6 +46,7 @@ export function wire(options: NodeOptions, now: number) {
   const stalls = new Stalls(tables);
   const periods = new Periods(tables, now);
   const prober = new Prober({ ...tables, control, newcomers });
+  const silentLinks = new SilentLinks({ ...tables, control, prober });
   const absence = new LongAbsence({ ...tables, prober }, now);
   const detector = new Detector({ ...tables, control, newcomers, rumorSender, prober });
 
@@ -82,6 +84,7 @@ export function wire(options: NodeOptions, now: number) {
     newcomers,
     rumorSender,
     prober,
+    silentLinks,
     periods,
     absence,
     // A lone peer believes a single clock, so it compares before the detector lists a linked member again.

@@ -19,8 +19,8 @@ export interface MessageLinks {
   onHeld(linkId: number, bytes: number): void;
   /** Notifies membership and the mesh if the machine slept. */
   checkClock(): void;
-  /** Opens a link to the member, or keeps it open. */
-  use(address: string): void;
+  /** Opens a link to the member, or keeps it open. With `isAwaited`, a link that stays silent is replaced. */
+  use(address: string, isAwaited: boolean): void;
   onRejected(linkId: number | undefined, rejection: Rejection): void;
   /** Closes a link whose stream can no longer be decoded. */
   close(linkId: number, reason: string): void;

@@ -77,12 +77,15 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     return {
       isOpen: (linkId) => this.links.get(linkId) !== undefined,
       unsentBytes: (linkId) => this.links.get(linkId)?.link.unsentBytes ?? 0,
-      send: (linkId, data) => this.links.send(linkId, { type: "messages", data }),
+      send: (linkId, data) => {
+        this.links.send(linkId, { type: "messages", data });
+        if (this.#core.onMessagesSent(linkId, this.now())) this.#isDrainDue = true;
+      },
       onHeld: (linkId, bytes) => this.links.onMessagesHeld(linkId, bytes),
       checkClock: () => this.checkClock(),
-      use: (address) => {
+      use: (address, isAwaited) => {
         this.#isDrainDue = true;
-        this.#core.useLink(address, this.now());
+        this.#core.useLink(address, isAwaited, this.now());
       },
       onRejected: (linkId, rejection) =>
         this.onRejected(rejection, this.links.get(linkId ?? 0)?.partner ?? "a peer"),

@@ -42,8 +42,8 @@ export class CapableMembers {
     this.generations = generations;
     const before = this.#ownNeighbours;
     this.#ownNeighbours = generations.size < live.size ? this.#findNeighbours() : undefined;
-    for (const address of this.#ownNeighbours ?? []) links.want(address, now);
-    for (const address of before ?? []) links.release(address);
+    for (const address of this.#ownNeighbours ?? []) links.want(address, now, "keeping");
+    for (const address of before ?? []) links.release(address, "keeping");
     return true;
   }
 

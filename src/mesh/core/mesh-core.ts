@@ -9,7 +9,7 @@ import type { MeshFact, Message, Service, ServiceContext } from "./service.js";
 export type MeshEffect =
   | { readonly type: "send"; readonly linkId: number; readonly message: Message }
   /** Open a link to the member, or keep the existing one open. */
-  | { readonly type: "use-link"; readonly address: string }
+  | { readonly type: "use-link"; readonly address: string; readonly isAwaited: boolean }
   | { readonly type: "rejected"; readonly rejection: Rejection }
   | { readonly type: "call"; readonly call: () => void };
 
@@ -30,13 +30,18 @@ export class MeshCore {
   #effects: MeshEffect[] = [];
 
   constructor(given: Pick<ServiceContext, "membership" | "limits" | "process" | "random">) {
-    const links = new ReadyLinks((address) => this.#effects.push({ type: "use-link", address }));
+    const links = new ReadyLinks((address, isAwaited, now) => {
+      this.#effects.push({ type: "use-link", address, isAwaited });
+      const isMissing = isAwaited && links.directTo(address) === undefined;
+      if (isMissing) this.onFact({ type: "link-wanted", address }, now);
+    });
     this.context = {
       ...given,
       links,
       blocked: this.#blocked,
       hasRoom: (linkId) => !this.#fullLinks.has(linkId),
       send: (linkId, message) => this.#effects.push({ type: "send", linkId, message }),
+      report: (fact, now) => this.onFact(fact, now),
       reject: (reason, example, count = 1) =>
         this.#effects.push({ type: "rejected", rejection: { reason, count, example } }),
       later: (call) => this.#effects.push({ type: "call", call }),

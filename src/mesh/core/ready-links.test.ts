@@ -20,7 +20,7 @@ function newLinks() {
 
 test("a wanted link is requested until it is ready, and then kept alive", () => {
   const { links, usedBy } = newLinks();
-  links.want("a", 0);
+  links.want("a", 0, "keeping");
   expect(usedBy(0)).toEqual(["a"]);
   expect(usedBy(LINK_RETRY_MS - 1)).toEqual([]);
   expect(usedBy(LINK_RETRY_MS)).toEqual(["a"]);

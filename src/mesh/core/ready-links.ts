@@ -6,23 +6,37 @@ import type { ReadyLink } from "../../membership/core/links/link-details.js";
 export const MAX_LINKS_WANTED = 32;
 /** The retry interval for a link that is needed but missing. */
 export const LINK_RETRY_MS = 250;
-/** How often a link that awaits an answer is refreshed, so that it is not closed as idle. */
+/** How often a link that is only kept is refreshed, so that it is not closed as idle. */
 export const LINK_REFRESH_MS = 5_000;
+/** How often a link on which an answer is awaited must show that it works. */
+export const LINK_CHECK_MS = 1_000;
+/** The ids of direct links are lower. */
+export const FIRST_TUNNEL_ID = 2 ** 48;
+
+type UseLink = (address: string, isAwaited: boolean, now: number) => void;
+
+interface Wish {
+  /** The number of users that wait for the member. */
+  waiting: number;
+  /** The number of users that only keep a link of their overlay. */
+  keeping: number;
+  /** When to request the link next. */
+  dueAtMs: number;
+}
 
 /** Tracks the ready links by address, and requests the missing ones. */
 export class ReadyLinks {
-  readonly #use: (address: string) => void;
+  readonly #use: UseLink;
   readonly #links = new Map<number, ReadyLink>();
   /** Newest last. If a link hangs, a second one is opened beside it. */
   readonly #byAddress = new Map<string, ReadyLink[]>();
   /** For each member, the link that brought its latest request. */
   readonly #askedOver = new Map<string, ReadyLink>();
-  /** For each member that needs a link: the number of users, and when to request it next. */
-  readonly #wishes = new Map<string, { count: number; dueAtMs: number }>();
+  readonly #wishes = new Map<string, Wish>();
   #dueAtMs = Number.POSITIVE_INFINITY;
 
   /** `use` opens a link to a member, or keeps it open. */
-  constructor(use: (address: string) => void) {
+  constructor(use: UseLink) {
     this.#use = use;
   }
 
@@ -30,8 +44,13 @@ export class ReadyLinks {
     return this.#links.get(linkId);
   }
 
+  /** The newest direct link to a member, or else the newest tunnel. */
   to(address: string): ReadyLink | undefined {
-    return this.#byAddress.get(address)?.at(-1);
+    return this.directTo(address) ?? this.#byAddress.get(address)?.at(-1);
+  }
+
+  directTo(address: string): ReadyLink | undefined {
+    return this.#byAddress.get(address)?.findLast(isDirect);
   }
 
   onRequest(link: ReadyLink): void {
@@ -50,11 +69,11 @@ export class ReadyLinks {
     return this.#links.values();
   }
 
-  /** The addresses whose newest link matches. */
+  /** The addresses whose newest direct link matches. */
   addressesWhere(isSuch: (link: ReadyLink) => boolean): string[] {
-    return [...this.#byAddress.values()].flatMap((links) => {
-      const latest = links.at(-1);
-      return latest !== undefined && isSuch(latest) ? [latest.address] : [];
+    return [...this.#byAddress.keys()].filter((address) => {
+      const link = this.directTo(address);
+      return link !== undefined && isSuch(link);
     });
   }
 
@@ -72,12 +91,9 @@ export class ReadyLinks {
     this.#links.delete(linkId);
     if (this.#askedOver.get(link.address) === link) this.#askedOver.delete(link.address);
     const others = this.#byAddress.get(link.address)?.filter((other) => other !== link) ?? [];
-    if (others.length > 0) {
-      this.#byAddress.set(link.address, others);
-      return link;
-    }
-    this.#byAddress.delete(link.address);
-    const wish = this.#wishes.get(link.address);
+    if (others.length > 0) this.#byAddress.set(link.address, others);
+    else this.#byAddress.delete(link.address);
+    const wish = others.some(isDirect) ? undefined : this.#wishes.get(link.address);
     if (wish !== undefined) {
       wish.dueAtMs = now;
       this.#dueAtMs = now;
@@ -85,23 +101,25 @@ export class ReadyLinks {
     return link;
   }
 
-  /** Requests a link to the member. Each call must be matched by a {@link release}. */
-  want(address: string, now: number): void {
-    const wish = this.#wishes.get(address);
-    if (wish !== undefined) {
-      wish.count += 1;
-      return;
-    }
-    const dueAtMs = this.#byAddress.has(address) ? now + LINK_REFRESH_MS : now;
-    this.#wishes.set(address, { count: 1, dueAtMs });
-    this.#dueAtMs = Math.min(this.#dueAtMs, dueAtMs);
+  /**
+   * Requests a path to a member that the caller waits for: a link that is watched, or else a tunnel. A user that is
+   * only `keeping` gets a link if there can be one, at no cost. Each call must be matched by a {@link release}.
+   */
+  want(address: string, now: number, role: "waiting" | "keeping" = "waiting"): void {
+    const wish = this.#wishes.get(address) ?? { waiting: 0, keeping: 0, dueAtMs: Infinity };
+    this.#wishes.set(address, wish);
+    wish[role] += 1;
+    if (wish[role] > 1) return;
+    const pauseMs = this.directTo(address) === undefined ? 0 : pauseOf(wish);
+    wish.dueAtMs = Math.min(wish.dueAtMs, now + pauseMs);
+    this.#dueAtMs = Math.min(this.#dueAtMs, wish.dueAtMs);
   }
 
-  release(address: string): void {
+  release(address: string, role: "waiting" | "keeping" = "waiting"): void {
     const wish = this.#wishes.get(address);
     if (wish === undefined) return;
-    wish.count -= 1;
-    if (wish.count === 0) this.#wishes.delete(address);
+    wish[role] -= 1;
+    if (wish.waiting + wish.keeping === 0) this.#wishes.delete(address);
   }
 
   /** The time of a released wish stays: one idle wake-up costs less than a timer for each request. */
@@ -119,10 +137,18 @@ export class ReadyLinks {
       if (!isThere) missing += 1;
       if (!isThere && missing > MAX_LINKS_WANTED) continue;
       if (now >= wish.dueAtMs) {
-        wish.dueAtMs = now + (isThere ? LINK_REFRESH_MS : LINK_RETRY_MS);
-        this.#use(address);
+        wish.dueAtMs = now + (this.directTo(address) === undefined ? LINK_RETRY_MS : pauseOf(wish));
+        this.#use(address, wish.waiting > 0, now);
       }
       this.#dueAtMs = Math.min(this.#dueAtMs, wish.dueAtMs);
     }
   }
+}
+
+function isDirect({ linkId }: ReadyLink): boolean {
+  return linkId < FIRST_TUNNEL_ID;
+}
+
+function pauseOf({ waiting }: Wish): number {
+  return waiting > 0 ? LINK_CHECK_MS : LINK_REFRESH_MS;
 }

@@ -18,6 +18,10 @@ export type MeshFact =
   /** The send queue of a link was full, and has room again. */
   | { readonly type: "link-room"; readonly link: ReadyLink }
   | { readonly type: "link-over"; readonly link: ReadyLink }
+  /** A service waits for a member to which there is no direct link. It recurs until there is one. */
+  | { readonly type: "link-wanted"; readonly address: string }
+  /** Dialling that member has not helped, and it is time to try ways through others. It recurs too. */
+  | { readonly type: "member-unreached"; readonly address: string }
   | { readonly type: "member-dead"; readonly address: string; readonly status: "failed" | "left" }
   /** {@link ServiceContext.blocked} has changed. */
   | { readonly type: "member-blocked" }
@@ -65,6 +69,8 @@ export interface ServiceContext {
   /** Whether the send queue of a link has room. */
   hasRoom(linkId: number): boolean;
   send<Frame extends Message>(linkId: number, frame: Frame): void;
+  /** Delivers a fact to all services at once. */
+  report(fact: MeshFact, now: number): void;
   /** Counts and logs input that the service has dropped. */
   reject(reason: RejectionReason, example: string, count?: number): void;
   /** Calls back after the current step, when the callee may use the service again. */

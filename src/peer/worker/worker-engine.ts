@@ -169,7 +169,7 @@ export class WorkerEngine {
       },
       onHeld: (...argv) => post("onHeld", ...argv),
       onRejected: (...argv) => post("onRejected", ...argv),
-      use: (address) => post("use", address),
+      use: (...argv) => post("use", ...argv),
       close: (linkId, reason) => {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);

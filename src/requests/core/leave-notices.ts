@@ -3,19 +3,12 @@
 // The notice is a request with a reserved name, so an older release acknowledges at once, with "no-handler".
 
 import { NO_PAYLOAD } from "../../base/core/payload.js";
-import type { Random } from "../../base/core/random.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import { drawQuestionId, emptyRequest, type QuestionId, type RequestMessage } from "./message.js";
+import type { ServiceContext } from "../../mesh/core/service.js";
+import { drawQuestionId, emptyRequest, type QuestionId } from "./message.js";
 
 /** The request name of a notice. */
 export const LEAVE_NOTICE = "gossip/leaving";
-
-/** The dependencies of {@link LeaveNotices}. */
-export interface LeaveNoticesContext {
-  readonly process: number;
-  readonly random: Random;
-  send(linkId: number, message: RequestMessage): void;
-}
 
 interface Notice extends QuestionId {
   readonly address: string;
@@ -24,13 +17,13 @@ interface Notice extends QuestionId {
 
 /** Both sides of the handshake. */
 export class LeaveNotices {
-  readonly #context: LeaveNoticesContext;
+  readonly #context: ServiceContext;
   /** The ids of our unacknowledged notices, by link. */
   readonly #sent = new Map<number, number>();
   /** The notices of others, by link. */
   readonly #received = new Map<number, Notice>();
 
-  constructor(context: LeaveNoticesContext) {
+  constructor(context: ServiceContext) {
     this.#context = context;
   }
 

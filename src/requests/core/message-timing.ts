@@ -3,16 +3,11 @@
 /** The default and the maximum timeout of a question. */
 export const REQUEST_TIMEOUT_MS = 10_000;
 export const MAX_REQUEST_TIMEOUT_MS = 3_600_000;
-/** After this long without a link to a member, and then this often, a way through other members is tried. */
-export const DETOUR_AFTER_MS = 1_000;
 /** How long an answer is kept for an asker whose link broke before it arrived. */
 export const ANSWER_KEPT_MS = 60_000;
 /** How long after the asker's deadline a copy of a question may still arrive over a bad connection. */
 export const LATE_COPY_MS = 10_000;
 /** How long a relay holds answers while it waits for the rest. */
 export const ANSWERS_FLUSH_MS = 5;
-
-// Used by messages/incoming-requests.ts.
-
 /** The interval between sweeps for expired requests. */
 export const SWEEP_MS = 1_000;

@@ -1,10 +1,16 @@
 // The frames of requests. src/requests/request-codec.ts encodes them, and
 // proto/gossip/v1/gossip.proto says what each field means.
 
+import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { Payload } from "../../base/core/payload.js";
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Random } from "../../base/core/random.js";
 import { REQUEST_TIMEOUT_MS } from "./message-timing.js";
+
+/** Requests hear of every link, so that one to a peer without them fails at once. */
+export function knowsRequests({ capabilities }: { readonly capabilities: number }): boolean {
+  return (capabilities & CAPABILITIES.requests) !== 0;
+}
 
 /** Identifies a question. Each process numbers its own. */
 export interface QuestionId {

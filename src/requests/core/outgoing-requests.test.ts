@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
-import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
+import { CAPABILITIES, OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { NO_PAYLOAD } from "../../base/core/payload.js";
 import type { Answer, Outcome, Request } from "./message.js";
-import { ANSWER_KEPT_MS, DETOUR_AFTER_MS } from "./message-timing.js";
+import { ANSWER_KEPT_MS } from "./message-timing.js";
 import {
   MAX_ASKED_BY_OWN_LINK,
   MAX_ASKED_BYTES,
@@ -99,7 +99,7 @@ describe("a question to one member", () => {
   test("requests a link if there is none, and is sent once the link is ready", () => {
     const lone = new LoneMessagesCore();
     expect(lone.ask([OTHER]).effects).toEqual([]);
-    expect(lone.wait(0)).toEqual([{ type: "use-link", address: OTHER }]);
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: OTHER, isAwaited: true }]);
     expect(requests(lone.link())).toHaveLength(1);
   });
 
@@ -278,7 +278,7 @@ describe("a question to many", () => {
     expect(asked.map(({ address }) => address).sort()).toEqual(others.slice(0, half).sort());
     expect(asked.every(({ generation }) => generation !== 0)).toBe(true);
     // A member that may have crashed is asked over its own link.
-    expect(lone.wait(0)).toEqual([{ type: "use-link", address: first }]);
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: first, isAwaited: true }]);
   });
 
   test("uses direct links for members without a route", () => {
@@ -286,7 +286,7 @@ describe("a question to many", () => {
     const { id } = lone.ask(all);
     const [lost = ""] = others;
     lone.hear(answers(id, { address: lost, outcome: LOST }), 1);
-    expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost }]);
+    expect(lone.wait(0)).toEqual([{ type: "use-link", address: lost, isAwaited: true }]);
   });
 
   test("accepts a member's answer only from the relay on its route", () => {
@@ -342,15 +342,18 @@ test("an unanswered request is repeated on a fresh link while the old one is sti
   expect(requests(lone.link(2, OTHER, OWN_CAPABILITIES)).get(2)?.id).toBe(id);
 });
 
-describe("a request to a member without a link", () => {
+describe("a request to a member of 0.2.0 without a link", () => {
   const relay = addressOf(3);
 
   function searching() {
     const lone = new LoneMessagesCore();
     lone.overlay = { [relay]: [OTHER], [OTHER]: [relay] };
+    lone.capabilities.set(OTHER, OWN_CAPABILITIES & ~CAPABILITIES.tunnels);
     lone.link(3, relay, OWN_CAPABILITIES);
     const { id } = lone.ask([OTHER]);
-    const trial = requests(lone.wait(DETOUR_AFTER_MS)).get(3);
+    const trial = requests(lone.tell("onFact", { type: "member-unreached", address: OTHER })).get(
+      3,
+    );
     expect(trial?.name).toBe("");
     return { lone, id, trialId: trial?.id ?? 0 };
   }

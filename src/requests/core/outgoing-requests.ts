@@ -2,14 +2,12 @@
 // until it times out.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
-import type { Limits } from "../../base/core/limits.js";
-import type { Random } from "../../base/core/random.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import type { Membership } from "../../mesh/core/member-lookup.js";
-import type { ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { ServiceContext } from "../../mesh/core/service.js";
+import type { Way } from "../../mesh/core/ways.js";
 import { AnswerAcks } from "./answer-acks.js";
-import { Detours, routeOver, type Way } from "./detours.js";
-import { type Answers, drawQuestionId, type RequestMessage } from "./message.js";
+import { Detours, routeOver } from "./detours.js";
+import { type Answers, drawQuestionId, knowsRequests, type RequestMessage } from "./message.js";
 import {
   type Asked,
   bytesOf,
@@ -32,18 +30,9 @@ import { RequestWindows } from "./request-windows.js";
 import { routesTo } from "./routes.js";
 
 /** The dependencies of {@link OutgoingRequests}. */
-export interface OutgoingContext {
-  readonly membership: Membership;
-  readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember" | "maxUnsentBytesOfAll">;
-  readonly links: ReadyLinks;
-  /** The number of this process. */
-  readonly process: number;
-  readonly random: Random;
-  /** Whether the member at the other end of a link knows requests. */
-  isCapable(link: ReadyLink): boolean;
+export interface OutgoingContext extends ServiceContext {
   /** Whether the member at the other end of a link takes no new requests, because it leaves. */
   isLeaving(link: ReadyLink): boolean;
-  send(linkId: number, message: RequestMessage): void;
   /** Asks our own handlers. */
   sendToSelf(message: RequestMessage, now: number): void;
   onReply(id: number, reply: Reply): void;
@@ -90,11 +79,7 @@ export class OutgoingRequests {
         context.onIdle(address);
       },
     });
-    this.#detours = new Detours({
-      ...context,
-      canRelay: (address) => this.#isCurrent(address),
-      isNeeded: (address) => this.loadOf(address) > 0,
-    });
+    this.#detours = new Detours(context);
   }
 
   /** The number of questions under way. */
@@ -162,6 +147,10 @@ export class OutgoingRequests {
     this.#windows.admit(now);
   }
 
+  onUnreached(address: string): void {
+    if (this.loadOf(address) > 0) this.#detours.search(address);
+  }
+
   /** The member leaves, so requests that were not sent yet fail and can go elsewhere. */
   onMemberLeaving(address: string, now: number): void {
     for (const target of targetsOf(this.#asked.values())) {
@@ -210,7 +199,6 @@ export class OutgoingRequests {
   }
 
   onTimeout(now: number): void {
-    this.#detours.onTimeout(now);
     if (now < this.#dueAtMs) return;
     this.#dueAtMs = Number.POSITIVE_INFINITY;
     for (const asked of this.#asked.values()) {
@@ -222,7 +210,7 @@ export class OutgoingRequests {
 
   /** The deadline of an ended question stays: one idle wake-up costs less than a timer for each request. */
   nextAtMs(): number {
-    return Math.min(this.#dueAtMs, this.#detours.nextAtMs());
+    return this.#dueAtMs;
   }
 
   /** Whether a member knows headers and remembers its refusals. */
@@ -270,7 +258,7 @@ export class OutgoingRequests {
     targets: readonly Target[],
     now: number,
   ): ReadonlyMap<string, Way> | undefined {
-    const { links, membership, isCapable, isLeaving } = this.#context;
+    const { links, membership, isLeaving } = this.#context;
     const others = targets.map(({ address }) => address).filter((to) => to !== membership.address);
     const unlinked = others.filter((address) => links.to(address) === undefined);
     if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
@@ -280,7 +268,7 @@ export class OutgoingRequests {
     const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
     const { trees, ways } = routesTo({
       targets: new Set(others),
-      linked: links.addressesWhere((link) => isCapable(link) && !isLeaving(link)),
+      linked: links.addressesWhere((link) => knowsRequests(link) && !isLeaving(link)),
       overlay,
       avoided: new Set([...asked.avoided, ...older, membership.address]),
     });
@@ -319,7 +307,7 @@ export class OutgoingRequests {
     if (isOver(asked, now)) return;
     if (address === membership.address) return this.#sendToSelf(target, now);
     const direct = links.to(address);
-    const way = direct === undefined ? this.#detours.wayTo(address, now) : NOBODY;
+    const way = direct === undefined ? this.#detours.ways.get(address) : NOBODY;
     const link = direct ?? links.to(way?.[0] ?? "");
     if (link === undefined || way === undefined) return;
     if (target.generation === undefined && !this.#checkFit(target, direct)) return;
@@ -335,7 +323,7 @@ export class OutgoingRequests {
   /** Whether a member takes a new request. Otherwise the target fails. */
   #checkFit(target: Target, link: ReadyLink | undefined): boolean {
     const { asked, address } = target;
-    if (link !== undefined && !this.#context.isCapable(link)) {
+    if (link !== undefined && !knowsRequests(link)) {
       this.#fail(target, tooOld(address, "requests"));
     } else if (asked.question.headers !== undefined && !this.#isCurrent(address)) {
       this.#fail(target, tooOld(address, "headers"));

@@ -1,32 +1,18 @@
 // Relays a question to many: passes it down the tree, and sends the answers back up together.
 
-import type { Limits } from "../../base/core/limits.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import type { ReadyLinks } from "../../mesh/core/ready-links.js";
-import type {
-  Answer,
-  Answers,
-  Hop,
-  Outcome,
-  QuestionId,
-  Request,
-  RequestMessage,
+import type { ServiceContext } from "../../mesh/core/service.js";
+import {
+  type Answer,
+  type Answers,
+  type Hop,
+  knowsRequests,
+  type Outcome,
+  type QuestionId,
+  type Request,
 } from "./message.js";
 import { ANSWERS_FLUSH_MS } from "./message-timing.js";
 import { treesBelow } from "./routes.js";
-
-/** The dependencies of {@link RelayedQuestions}. */
-export interface RelayContext {
-  /** Our own address. */
-  readonly address: string;
-  readonly limits: Pick<Limits, "maxRequests" | "maxRequestsPerMember">;
-  readonly links: ReadyLinks;
-  /** Whether the member at the other end of a link supports requests. */
-  isCapable(link: ReadyLink): boolean;
-  /** Whether a link has room for more. */
-  hasRoom(linkId: number): boolean;
-  send(linkId: number, message: RequestMessage): void;
-}
 
 /** A question that we forwarded. */
 interface Relayed extends QuestionId {
@@ -51,7 +37,7 @@ export const MAX_WAITING_ANSWER_BYTES = 65_536;
 
 /** The questions that this peer relays. */
 export class RelayedQuestions {
-  readonly #context: RelayContext;
+  readonly #context: ServiceContext;
   /** By question, then by sender: an asker that loses one route finds others, which may meet here. */
   readonly #relayed = new Map<string, Map<string, Relayed>>();
   /** The total weight of each sender's questions. */
@@ -60,7 +46,7 @@ export class RelayedQuestions {
   #size = 0;
   #dueAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(context: RelayContext) {
+  constructor(context: ServiceContext) {
     this.#context = context;
   }
 
@@ -82,7 +68,7 @@ export class RelayedQuestions {
       );
       return this.#answer(replyTo, request, answers);
     }
-    const { address } = this.#context;
+    const { address } = this.#context.membership;
     if (!own.relaysOnly) relayed.waiting.set(address, new Set([address]));
     const asker = request.asker === "" ? replyTo : request.asker;
     for (const tree of trees) this.#forward(relayed, { ...request, asker, route: tree }, now);
@@ -92,7 +78,7 @@ export class RelayedQuestions {
   /** Our own handler has answered. Returns false if the caller must send that answer separately. */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
     if (this.#size === 0) return false;
-    const { address } = this.#context;
+    const { address } = this.#context.membership;
     let isTaken = false;
     for (const relayed of this.#ofQuestion(question)) {
       if (!relayed.waiting.delete(address)) continue;
@@ -185,17 +171,17 @@ export class RelayedQuestions {
   /** A sender that asks only us wants our answer at once, not batched with those that we still wait for. */
   #answerAlone(question: QuestionId): void {
     for (const relayed of this.#ofQuestion(question)) {
-      if (relayed.waiting.delete(this.#context.address)) this.#settle(relayed);
+      if (relayed.waiting.delete(this.#context.membership.address)) this.#settle(relayed);
     }
   }
 
   #forward(relayed: Relayed, request: Request, now: number): void {
     const [child] = request.route;
     if (child === undefined) return;
-    const { links, isCapable, hasRoom } = this.#context;
+    const { links, hasRoom } = this.#context;
     const link = links.to(child.address);
     // A link that stays full gets cut, and other peers' questions must not cost us a neighbour.
-    if (link === undefined || !isCapable(link) || !hasRoom(link.linkId)) {
+    if (link === undefined || !knowsRequests(link) || !hasRoom(link.linkId)) {
       return this.#add(relayed, lost(child.address), now);
     }
     const waiting = relayed.waiting.get(child.address) ?? [];

@@ -1,6 +1,5 @@
 // Requests as a service: it routes inputs to the asking, answering and relaying sides.
 
-import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type {
   Service,
@@ -12,6 +11,7 @@ import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./inco
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
 import {
   BUILT_IN_REQUESTS,
+  knowsRequests,
   type Outcome,
   type QuestionId,
   type Request,
@@ -68,6 +68,7 @@ export class RequestsCore implements Service<RequestMessage> {
       this.#relayed.onLinkOver(link, now);
       this.#outgoing.onLinkOver(link, now);
     },
+    "member-unreached": ({ address }) => this.#outgoing.onUnreached(address),
     "member-dead": ({ address, status }, now) => {
       this.#outgoing.onMemberDead(address, status, now);
       this.#incoming.onMemberDead(address, now);
@@ -84,10 +85,9 @@ export class RequestsCore implements Service<RequestMessage> {
     this.#emit = emit;
     this.#context = context;
     this.#notices = new LeaveNotices(context);
-    this.#relayed = new RelayedQuestions({ ...context, isCapable, address: membership.address });
+    this.#relayed = new RelayedQuestions(context);
     this.#outgoing = new OutgoingRequests({
       ...context,
-      isCapable,
       // A leaving member stays while it waits for one of our handlers, so that handler can still call it.
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.#incoming.isAwaited(address),
@@ -188,7 +188,7 @@ export class RequestsCore implements Service<RequestMessage> {
   }
 
   #notify(link: ReadyLink): void {
-    if (this.#isNotifying && isCapable(link)) this.#notices.send(link);
+    if (this.#isNotifying && knowsRequests(link)) this.#notices.send(link);
   }
 
   #onLeaveNotice(link: ReadyLink, notice: Request, now: number): void {
@@ -228,9 +228,4 @@ export class RequestsCore implements Service<RequestMessage> {
     const link = links.backTo(replyTo);
     if (link !== undefined) send(link.linkId, message);
   }
-}
-
-/** Requests hear of every link, so that one to a peer without them fails at once. */
-function isCapable({ capabilities }: ReadyLink): boolean {
-  return (capabilities & CAPABILITIES.requests) !== 0;
 }

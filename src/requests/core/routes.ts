@@ -2,6 +2,7 @@
 // recipient.
 
 import type { Overlay } from "../../mesh/core/member-lookup.js";
+import { shortestWays } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";
 
 /** The input of a route search. */
@@ -22,21 +23,9 @@ export interface Routes {
   readonly ways: ReadonlyMap<string, readonly string[]>;
 }
 
-const NOBODY: readonly string[] = [];
-
 /** The shortest routes to the targets, so that each depends on as few relays as possible. */
 export function routesTo({ targets, linked, overlay, avoided }: RouteSearch): Routes {
-  const ways = new Map<string, readonly string[]>();
-  for (const address of linked) {
-    if (overlay.has(address) && !avoided.has(address)) ways.set(address, NOBODY);
-  }
-  // Breadth-first: the loop also visits the entries added during it.
-  for (const [address, before] of ways) {
-    const way = [...before, address];
-    for (const next of overlay.get(address) ?? NOBODY) {
-      if (!ways.has(next) && !avoided.has(next)) ways.set(next, way);
-    }
-  }
+  const ways = shortestWays(linked, overlay, (address) => !avoided.has(address));
   return { trees: treesOf(targets, ways), ways: waysTo(targets, ways) };
 }
 

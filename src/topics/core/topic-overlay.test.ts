@@ -69,7 +69,7 @@ it("a peer requests a link only to a current neighbour, and only after its first
   const lone = new LoneMessagesCore();
   expect(lone.wait(100)).toEqual([]);
   lone.publish("t", VALUE, DEFAULT_RETENTION);
-  expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER });
+  expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER, isAwaited: false });
   lone.neighbours = new Set();
   lone.core.topics.update(lone.now);
   expect(lone.wait(20_000)).toEqual([]);

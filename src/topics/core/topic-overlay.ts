@@ -109,12 +109,13 @@ export class TopicOverlay {
   #wantLinks(neighbours: ReadonlySet<string>, now: number): void {
     const { links } = this.#context;
     for (const address of this.#wanted) {
-      if (!neighbours.has(address) && this.#wanted.delete(address)) links.release(address);
+      if (!neighbours.has(address) && this.#wanted.delete(address))
+        links.release(address, "keeping");
     }
     for (const address of neighbours) {
       if (this.#used.has(address) || this.#wanted.has(address)) continue;
       this.#wanted.add(address);
-      links.want(address, now);
+      links.want(address, now, "keeping");
     }
   }
 

@@ -144,7 +144,7 @@ export class Detector implements Module {
       onReachedBy: (watcher, address, now) => {
         const message = `${table.own.address} cannot reach ${address}, though ${watcher} can: check the routes and firewalls between the two`;
         context.warnings.raise("member-unreachable", address, message, now, "may-settle");
-        // Requests take a detour only when there is no link.
+        // Messages go through other members only when there is no link.
         context.control.closeHung(address);
       },
       declareFailed: (...declared) => this.#declareFailed(...declared),

@@ -1,0 +1,214 @@
+// The path to a member that this peer cannot link to: a tunnel through other members, which the services use like
+// any link. A tunnel opens only after an offer has come back over its route, so nothing is sent to a member that has
+// crashed. It ends when a direct link is ready, and sends nothing while it is idle.
+
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { MessageSide } from "../../membership/driver/message-links.js";
+import { FIRST_TUNNEL_ID, LINK_CHECK_MS } from "./ready-links.js";
+import type { Service, ServiceContext, ServiceFacts, ServiceFrames } from "./service.js";
+import { Tunnel, type TunnelFrame } from "./tunnel.js";
+import { WAYS_TRIED_AT_ONCE, waysToTry } from "./ways.js";
+
+/** After this long without a link to a live member, and then this often, ways through other members are tried. */
+const SEARCH_AFTER_MS = 1_000;
+/** What a relay adds to a link that is full. Beyond it the tunnels end, so that they cannot cost it the link. */
+const MAX_RELAYED_BACKLOG_BYTES = 1_048_576;
+/** The approximate memory of a frame beside its piece. */
+const FRAME_OVERHEAD_BYTES = 512;
+
+/** Hears of tunnels what membership reports of links. */
+export type TunnelListener = Pick<
+  MessageSide,
+  "onLinkReady" | "onLinkOver" | "onData" | "onDrained"
+>;
+
+interface Search {
+  dueAtMs: number;
+  /** The ids of the latest offers. */
+  offers: number[];
+}
+
+/** The tunnels that end at this peer, and the forwarding of others. */
+export class Paths implements Service<TunnelFrame> {
+  readonly #context: ServiceContext;
+  readonly #listener: TunnelListener;
+  /** By link id. */
+  readonly #tunnels = new Map<number, Tunnel>();
+  readonly #searches = new Map<string, Search>();
+  /** The bytes forwarded to each link since it became full. */
+  readonly #backlogs = new Map<number, number>();
+  #nextLinkId = FIRST_TUNNEL_ID;
+
+  readonly frames: ServiceFrames<TunnelFrame> = {
+    "tunnel-offer": this.#handler((link, frame) => this.#reply(link, frame, "tunnel-accept")),
+    "tunnel-accept": this.#handler((link, frame, from) => {
+      if (this.#searches.get(from)?.offers.includes(frame.id) !== true) return;
+      this.#reply(link, frame, "tunnel-open");
+      this.#open(link, frame, from);
+    }),
+    "tunnel-open": this.#handler((link, frame, from) => {
+      // Both ends may open one at the same moment. An older one is stale.
+      for (const stale of this.#to(from).slice(0, -1)) this.close(stale);
+      this.#open(link, frame, from);
+    }),
+    "tunnel-data": this.#handler((link, frame, from) => {
+      const { seq = 0, data } = frame;
+      const tunnel = this.#find(from, frame);
+      if (tunnel === undefined) return this.#reply(link, frame, "tunnel-close");
+      if (!tunnel.onPiece(seq)) return this.close(tunnel);
+      this.#send(tunnel, { type: "tunnel-ack", seq });
+      if (data !== undefined)
+        this.#context.later(() => this.#listener.onData(tunnel.link.linkId, data));
+    }),
+    "tunnel-ack": this.#handler((_, frame, from, now) => {
+      const tunnel = this.#find(from, frame);
+      if (tunnel === undefined) return;
+      if (!tunnel.onAck(frame.seq ?? 0, now)) return this.close(tunnel);
+      this.#context.later(() => this.#listener.onDrained(tunnel.link.linkId));
+    }),
+    "tunnel-close": this.#handler((_, frame, from) => {
+      const tunnel = this.#find(from, frame);
+      if (tunnel !== undefined) this.#end(tunnel);
+    }),
+  };
+
+  readonly facts: ServiceFacts = {
+    "link-ready": ({ link }) => {
+      if (link.linkId < FIRST_TUNNEL_ID) this.#forget(link.address);
+    },
+    "link-room": ({ link }) => void this.#backlogs.delete(link.linkId),
+    "link-over": ({ link }) => {
+      this.#backlogs.delete(link.linkId);
+      for (const tunnel of this.#tunnels.values()) if (tunnel.carrier === link) this.#end(tunnel);
+    },
+    "link-wanted": ({ address }, now) => this.#onWanted(address, now),
+    "member-dead": ({ address }) => {
+      for (const tunnel of this.#tunnels.values())
+        if (tunnel.route.includes(address)) this.close(tunnel);
+      this.#searches.delete(address);
+    },
+  };
+
+  constructor(context: ServiceContext, listener: TunnelListener) {
+    this.#context = context;
+    this.#listener = listener;
+  }
+
+  get(linkId: number): Tunnel | undefined {
+    return this.#tunnels.get(linkId);
+  }
+
+  /** Sends a piece of the message stream, or a probe without one. */
+  send(tunnel: Tunnel, data: Uint8Array | undefined, now: number): void {
+    const seq = tunnel.onSent(data?.length ?? 0, now);
+    this.#send(tunnel, { type: "tunnel-data", seq, ...(data && { data }) });
+  }
+
+  /** The tunnels share `limits.maxUnsentBytesOfAll`, and the one that exceeds it ends. */
+  onHeld(tunnel: Tunnel, bytes: number): void {
+    tunnel.heldBytes = bytes;
+    let total = 0;
+    for (const { heldBytes } of this.#tunnels.values()) total += heldBytes;
+    if (total > this.#context.limits.maxUnsentBytesOfAll) this.close(tunnel);
+  }
+
+  close(tunnel: Tunnel): void {
+    this.#send(tunnel, { type: "tunnel-close" });
+    this.#end(tunnel);
+  }
+
+  nextAtMs(): number {
+    let atMs = Number.POSITIVE_INFINITY;
+    for (const { deadlineMs } of this.#tunnels.values()) atMs = Math.min(atMs, deadlineMs);
+    return atMs;
+  }
+
+  onTimeout(now: number): void {
+    for (const tunnel of this.#tunnels.values()) if (now >= tunnel.deadlineMs) this.close(tunnel);
+  }
+
+  #onWanted(address: string, now: number): void {
+    const { membership, random, send, report } = this.#context;
+    const tunnel = this.#to(address).at(-1);
+    if (tunnel !== undefined) {
+      if (now - tunnel.sentAtMs >= LINK_CHECK_MS) this.send(tunnel, undefined, now);
+      return;
+    }
+    if (membership.statusOf(address) !== "live") return;
+    const search = this.#searches.get(address) ?? { dueAtMs: now + SEARCH_AFTER_MS, offers: [] };
+    this.#searches.set(address, search);
+    if (now < search.dueAtMs) return;
+    search.dueAtMs = now + SEARCH_AFTER_MS;
+    report({ type: "member-unreached", address }, now);
+    if ((membership.capabilitiesOf(address) & CAPABILITIES.tunnels) === 0) return;
+    // The offers of the last round may still be accepted over a slow line.
+    search.offers = search.offers.slice(-WAYS_TRIED_AT_ONCE);
+    for (const [link, way] of waysToTry(this.#context, address, CAPABILITIES.tunnels)) {
+      const id = Math.floor(random() * 2 ** 52);
+      search.offers.push(id);
+      send(link.linkId, { type: "tunnel-offer", id, route: [membership.address, ...way, address] });
+    }
+  }
+
+  /** Forwards the frames for others, and handles those that a live member sent to this peer. */
+  #handler(handle: (link: ReadyLink, frame: TunnelFrame, from: string, now: number) => void) {
+    return (link: ReadyLink, frame: TunnelFrame, now: number): void => {
+      const { membership } = this.#context;
+      const { route } = frame;
+      const index = route.indexOf(membership.address);
+      // So no frame can go round in a circle, and no tunnel runs inside another.
+      if (route[index - 1] !== link.address || link.linkId >= FIRST_TUNNEL_ID) return;
+      const [from = "", next] = [route[0], route[index + 1]];
+      if (next !== undefined) this.#forward(link, frame, next);
+      else if (from !== link.address && membership.statusOf(from) === "live")
+        handle(link, frame, from, now);
+    };
+  }
+
+  #forward(source: ReadyLink, frame: TunnelFrame, next: string): void {
+    const { links, hasRoom, send } = this.#context;
+    const link = links.directTo(next);
+    if (link !== undefined && (link.capabilities & CAPABILITIES.tunnels) !== 0) {
+      if (hasRoom(link.linkId)) return send(link.linkId, frame);
+      const bytes = (this.#backlogs.get(link.linkId) ?? 0) + (frame.data?.length ?? 0);
+      this.#backlogs.set(link.linkId, bytes + FRAME_OVERHEAD_BYTES);
+      if (bytes < MAX_RELAYED_BACKLOG_BYTES) return send(link.linkId, frame);
+    }
+    if (frame.type !== "tunnel-close") this.#reply(source, frame, "tunnel-close");
+  }
+
+  #reply({ linkId }: ReadyLink, { id, route }: TunnelFrame, type: TunnelFrame["type"]): void {
+    this.#context.send(linkId, { type, id, route: route.toReversed() });
+  }
+
+  #send({ carrier, id, route }: Tunnel, frame: Omit<TunnelFrame, "id" | "route">): void {
+    this.#context.send(carrier.linkId, { ...frame, id, route });
+  }
+
+  #to(address: string): Tunnel[] {
+    return [...this.#tunnels.values()].filter(({ link }) => link.address === address);
+  }
+
+  #find(address: string, { id }: TunnelFrame): Tunnel | undefined {
+    return this.#to(address).find((tunnel) => tunnel.id === id);
+  }
+
+  #open(carrier: ReadyLink, frame: TunnelFrame, address: string): void {
+    const capabilities = this.#context.membership.capabilitiesOf(address);
+    const link = { linkId: this.#nextLinkId++, address, process: 0, capabilities };
+    this.#tunnels.set(link.linkId, new Tunnel(frame, link, carrier));
+    // If the tunnel ends, the next search begins at once.
+    this.#searches.set(address, { dueAtMs: 0, offers: [] });
+    this.#context.later(() => this.#listener.onLinkReady(link));
+  }
+
+  #forget(address: string): void {
+    for (const tunnel of this.#to(address)) this.close(tunnel);
+    this.#searches.delete(address);
+  }
+
+  #end({ link: { linkId } }: Tunnel): void {
+    if (this.#tunnels.delete(linkId)) this.#context.later(() => this.#listener.onLinkOver(linkId));
+  }
+}

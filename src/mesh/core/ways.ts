@@ -1,0 +1,50 @@
+// Finds ways through other members, along the links of the overlay.
+
+import { randomIndex } from "../../base/core/random.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { Overlay } from "./member-lookup.js";
+import type { ServiceContext } from "./service.js";
+
+/** The members that forward a frame, beginning with one that we are linked to. */
+export type Way = readonly string[];
+
+export const WAYS_TRIED_AT_ONCE = 3;
+
+/** The shortest way to each member that can be reached from the `linked` ones, the nearest first. */
+export function shortestWays(
+  linked: Iterable<string>,
+  overlay: Overlay,
+  isUsable: (address: string) => boolean,
+): Map<string, Way> {
+  const ways = new Map<string, Way>();
+  for (const address of linked)
+    if (overlay.has(address) && isUsable(address)) ways.set(address, []);
+  // Breadth-first: the loop also visits the entries added during it.
+  for (const [address, before] of ways) {
+    const way = [...before, address];
+    for (const next of overlay.get(address) ?? []) {
+      if (!ways.has(next) && isUsable(next)) ways.set(next, way);
+    }
+  }
+  return ways;
+}
+
+/** A few ways to a member, each with a random first link, through members that have the capability. */
+export function* waysToTry(
+  { membership, links, random }: ServiceContext,
+  address: string,
+  capability: number,
+): Generator<[ReadyLink, Way]> {
+  const overlay = membership.overlay();
+  const canRelay = (each: string): boolean =>
+    each !== membership.address && (membership.capabilitiesOf(each) & capability) !== 0;
+  const linked = links.addressesWhere((link) => link.address !== address && canRelay(link.address));
+  for (let tried = 0; tried < WAYS_TRIED_AT_ONCE && linked.length > 0; tried++) {
+    const first = linked.splice(randomIndex(linked.length, random), 1);
+    const way = shortestWays(first, overlay, (each) => each === address || canRelay(each)).get(
+      address,
+    );
+    const link = links.directTo(way?.[0] ?? "");
+    if (way !== undefined && link !== undefined) yield [link, way];
+  }
+}
