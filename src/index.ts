@@ -73,6 +73,7 @@ export type { FrameKind } from "./membership/driver/frame-counters.js";
 export type { LinkCandidate } from "./membership/driver/link-admission.js";
 export type { AskedMember, MemberFilter } from "./membership/member-filter.js";
 export type { MemberMap } from "./membership/member-map.js";
+export type { JoinStage } from "./mesh/core/join.js";
 export type {
   Convicted,
   EvidenceHeard,

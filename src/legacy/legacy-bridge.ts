@@ -19,6 +19,8 @@ import { LegacyTransport } from "./legacy-transport.js";
 
 /** Maximum number of legacy peers that a hello names. */
 const MAX_HELLO_PEERS = 64;
+/** Legacy peers may list silent addresses without end, so a join waits only this long for their dials. */
+const MAX_SEARCH_MS = 5_000;
 
 /** What the bridge needs from its peer. */
 export interface BridgeSetup extends LegacySetup {
@@ -36,6 +38,9 @@ export class LegacyBridge implements BridgeHooks {
   readonly #environment: Environment;
   readonly #transport: LegacyTransport;
   readonly #isSeedDialectOff: boolean;
+  /** Set when the first legacy peer is listed. */
+  #searchUntilMs: number | undefined;
+  #wasSearching = false;
 
   /** `drainNative` carries out the native core's effects, and is called after each input to that core. */
   constructor(setup: BridgeSetup, native: Node, drainNative: () => void) {
@@ -55,6 +60,16 @@ export class LegacyBridge implements BridgeHooks {
     this.#transport = new LegacyTransport(transport, (to) => this.#findDialect(to), native);
     const listener = this.#listener(setup.listener);
     this.driver = new LegacyDriver(this.core, { ...setup, listener }, this.#transport);
+  }
+
+  /** True while a native member may still be among those that the legacy peers list. */
+  get isSearching(): boolean {
+    if (this.core.liveCount === 1) return false;
+    const now = this.#environment.now();
+    this.#searchUntilMs ??= now + MAX_SEARCH_MS;
+    if (now >= this.#searchUntilMs) return false;
+    // A native member is listed only after the exchange on its link.
+    return this.core.isDialling || this.#native.sizes.links > 0;
   }
 
   shown<Listed extends Member>(members: Iterable<Listed>): Listed[] {
@@ -124,6 +139,10 @@ export class LegacyBridge implements BridgeHooks {
           this.#drainNative();
         }
         listener.onCoreChanged();
+        // The join is updated after steps of the native core.
+        const wasSearching = this.#wasSearching;
+        this.#wasSearching = this.isSearching;
+        if (wasSearching && !this.#wasSearching) this.#drainNative();
       },
       onMemberEvent: (event) => {
         if (event.member.address !== this.core.address) this.#onMemberEvent(event, listener);

@@ -44,6 +44,11 @@ export class MapFile {
     this.#logger = options.logger;
   }
 
+  /** Whether {@link read} has found maps that are not loaded yet. */
+  get hasMaps(): boolean {
+    return this.#loaded.length > 0;
+  }
+
   /** Reads what an earlier boot left. Never rejects. */
   async read(): Promise<void> {
     try {

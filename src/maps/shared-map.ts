@@ -180,6 +180,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
+    this.#parts.join.fitInto(options.timeoutMs);
     return kept(this.#parts.waits.mapArrived(this.#id, options));
   }
 
@@ -218,6 +219,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       }
       signal?.throwIfAborted();
       write();
+      this.#parts.join.fitInto(timeoutMs);
       await waits.writesSeen(this.#id, { timeoutMs, signal });
     };
     return kept(writeAndWait());

@@ -35,8 +35,6 @@ import { Readiness } from "./readiness.js";
 import { serveSelfReport } from "./self-report.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
-/** How long a restarted peer waits for a member of its snapshot before it trusts what is on its disk. */
-const FORMER_MEMBERS_WAIT_MS = 3_000;
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
 
 /** The runtime of one peer. */
@@ -91,7 +89,8 @@ export class PeerRuntime {
     });
     [this.engine, this.mesh] = this.#newEngine(address);
     this.mesh.add(this.join);
-    this.seeds = new Seeds(this.engine, limits.maxSeeds, environment);
+    const hasMemory = this.#hasFormerMembers || setup.mapFile?.hasMaps === true;
+    this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, hasMemory);
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
     this.ownership = new Ownership({
@@ -220,23 +219,31 @@ export class PeerRuntime {
     return this.#stopping;
   }
 
+  get #hasFormerMembers(): boolean {
+    return (this.setup.beginning?.formerMembers.length ?? 0) > 0;
+  }
+
   #newJoin(): Join {
-    const { environment, beginning } = this.setup;
+    const { options, environment } = this.setup;
     const facts: JoinFacts = {
       others: () => this.members.others,
       leadsToOthers: () => !this.#hasSeeds || this.seeds.leadToOthers,
       isListComplete: () => this.engine.isListComplete,
       seedFaults: () => this.seeds.faults,
     };
-    const waitsForFormer = (beginning?.formerMembers.length ?? 0) > 0;
-    const untilMs = waitsForFormer ? environment.now() + FORMER_MEMBERS_WAIT_MS : undefined;
-    const join = new Join({ later: (call) => this.mesh.context.later(call) }, facts, untilMs);
-    join.observe(() => this.readiness.look());
+    const byPort = options.address.endsWith(":0") ? undefined : "fixed-port";
+    const join = new Join(
+      { later: (call) => this.mesh.context.later(call), run: (call) => this.mesh.run(call) },
+      facts,
+      this.#hasFormerMembers ? "saved-members" : byPort,
+      environment.now(),
+    );
+    join.observe(() => this.#onOwnersChanged());
     return join;
   }
 
   #featureHost(address: string): FeatureHost {
-    const { options, environment, beginning, mapFile } = this.setup;
+    const { options, environment, mapFile } = this.setup;
     const { mesh, join, callbacks, readiness } = this;
     return {
       mesh,
@@ -250,7 +257,7 @@ export class PeerRuntime {
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
       stallMs: options.probeTimeoutMs,
       values: this.#values,
-      hasFormerMembers: (beginning?.formerMembers.length ?? 0) > 0,
+      hasFormerMembers: this.#hasFormerMembers,
       hasFixedPort: !options.address.endsWith(":0"),
       members: (where) => this.members.live(where),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
@@ -275,7 +282,6 @@ export class PeerRuntime {
       isTelling: options.failureDetection !== "immediate",
       cordonFile,
       whyNotJoined: () => whyNotJoined(this),
-      seedFaults: () => this.seeds.faults,
       join: this.join,
       joiningBefore: () => {
         const joining = [...this.members.live("joining").keys()];

@@ -35,8 +35,6 @@ export interface ReadinessContext {
   readonly cordonFile: CordonFile | undefined;
   /** Why this peer is not part of a cluster; undefined if it is. */
   whyNotJoined(): string | undefined;
-  /** The errors of the seeds that did not answer; empty if all did. */
-  seedFaults(): string;
   readonly join: Join;
   /** The number of joining members whose address sorts before ours. */
   joiningBefore(): number;
@@ -211,7 +209,7 @@ export class Readiness {
     this.#waits.look();
   }
 
-  /** A peer that only listens for former members takes work meanwhile. Once true, this stays true. */
+  /** A peer that only listens takes work meanwhile. Once true, this stays true. */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
     const { join, whyNotJoined } = this.#context;
@@ -252,12 +250,12 @@ export class Readiness {
   }
 
   #whyNot(): string {
-    const reason = this.#context.whyNotJoined();
-    if (reason !== undefined) {
-      const seedFaults = this.#context.seedFaults();
-      return seedFaults === "" ? reason : `${reason} (${seedFaults})`;
-    }
-    if (!this.#hasAgreed) return "its list does not agree with that of another member yet";
+    const { join, whyNotJoined } = this.#context;
+    const reason = whyNotJoined();
+    if (reason !== undefined)
+      return join.isSeeking ? `${reason}. It waits for ${join.waitsFor}` : reason;
+    if (!this.#hasAgreed)
+      return `it waits for ${join.waitsFor ?? "its turn among the joining members"}`;
     if (this.#cordonReason !== undefined) return "it is cordoned";
     if (this.#healthFault !== undefined) return `it does not serve: ${this.#healthFault}`;
     return "its application has not called setReady()";

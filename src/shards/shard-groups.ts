@@ -84,7 +84,6 @@ export class ShardGroups implements Feature, Service {
       this.waits.lookSoon();
     });
     context.mesh.add(this);
-    context.join.observe(() => this.onStandingChanged());
   }
 
   /** Aborted when the peer stops. */

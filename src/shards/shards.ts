@@ -226,6 +226,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
       knownOptions("shards.request", options, REQUEST_OPTIONS, groups.context.logger),
     );
     const claim = { epoch: String(this.count), keyHash: shard, key };
+    groups.context.join.fitInto(options.timeoutMs);
     groups.onRequestStart();
     try {
       return await askOwner(this.#sourceOf(shard), options, (address, timeoutMs, signal) =>

@@ -275,7 +275,11 @@ test.each(["leaves", "crashes"])(
     expect(readinessOf(last)).toEqual({ isReady: true });
     if (how === "crashes") last.forget(first.address);
     await last.ready();
-    expect(last.health()).toEqual({ isJoined: true, score: expect.any(Number) });
+    expect(last.health()).toEqual({
+      isJoined: true,
+      stage: expect.any(String),
+      score: expect.any(Number),
+    });
     expect(last.isOwner("key")).toBe(true);
   },
 );

@@ -87,7 +87,7 @@ forEachFailureDetection((kind) => {
 
   test("a peer is joined without seeds, or once one has answered or another is listed", async () => {
     const alone = await startPeer();
-    expect(alone.health()).toEqual({ isJoined: true, score: 0 });
+    expect(alone.health()).toEqual({ isJoined: true, stage: "alone", score: 0 });
 
     const lost = await startPeer({ seeds: [await unusedAddress()] });
     expect(lost.health().isJoined).toBe(false);

@@ -62,13 +62,18 @@ export class LegacyCore extends LegacyView {
     return this.#leave.hasEnded;
   }
 
+  /** True while addresses that others list wait for their dial, or are being dialled. */
+  get isDialling(): boolean {
+    return !this.state.dials.isIdle;
+  }
+
   /** The sizes of the bounded collections. */
   get sizes() {
     return {
       live: this.liveCount,
       dead: this.state.members.deadCount,
       candidates: this.state.dials.waiting,
-      seeds: this.#seeds.size,
+      seeds: this.state.seeds.size,
       calls: this.#calls.size,
     };
   }
@@ -315,8 +320,8 @@ export class LegacyCore extends LegacyView {
     if (this.#isLive(address)) peerStatistics.onAnswered(address, now - begunAtMs, true);
     this.#thirdParty.forgetCandidate(address);
     if (purpose.type === "seed") {
-      if (isPing) this.#seeds.onPong(purpose.seed, now);
-      else this.#seeds.onDialEnded(purpose.seed, undefined, now);
+      if (isPing) this.#seeds.onPong({ seed: purpose.seed, address }, now);
+      else this.#seeds.onDialEnded({ seed: purpose.seed, address }, undefined, now);
     } else if (purpose.type === "dial") {
       this.#onTried(address, undefined);
       dials.end(address);
@@ -333,7 +338,7 @@ export class LegacyCore extends LegacyView {
     const isOvertaken = lastContactMs !== undefined && lastContactMs > begunAtMs;
     if (!this.#leave.isBegun && !isOvertaken) members.remove(address, failure.reason, now);
     if (purpose.type === "seed") {
-      this.#seeds.onDialEnded(purpose.seed, failure, now);
+      this.#seeds.onDialEnded({ seed: purpose.seed, address }, failure, now);
     } else if (purpose.type === "dial") {
       this.#onTried(address, failure.reason);
       const version = this.#thirdParty.candidate(address)?.version ?? heldVersion;

@@ -22,10 +22,22 @@ export interface JoinFacts {
   seedFaults(): string;
 }
 
+/** Why members may find a peer that knows no other address. */
+export type FoundBy = "fixed-port" | "saved-members";
+
+/** How long it listens. Members redial a seed that has gone once a second, and it dials saved members itself. */
+const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
+
+interface JoinContext extends Pick<ServiceContext, "later"> {
+  /** Calls back with the present time, and has the services updated afterwards. */
+  run(call: (now: number) => void): void;
+}
+
 /** The join of one peer. */
 export class Join implements Service {
-  readonly #context: Pick<ServiceContext, "later">;
+  readonly #context: JoinContext;
   readonly #facts: JoinFacts;
+  readonly #foundBy: FoundBy | undefined;
   readonly #observers: (() => void)[] = [];
   /** Infinity once the peer has stopped listening. */
   #listensUntilMs: number;
@@ -33,10 +45,11 @@ export class Join implements Service {
   #hasAgreed = false;
   #hasJoined = false;
 
-  constructor(context: Pick<ServiceContext, "later">, facts: JoinFacts, listensUntilMs = Infinity) {
+  constructor(context: JoinContext, facts: JoinFacts, foundBy: FoundBy | undefined, now: number) {
     this.#context = context;
     this.#facts = facts;
-    this.#listensUntilMs = listensUntilMs;
+    this.#foundBy = foundBy;
+    this.#listensUntilMs = foundBy === undefined ? Infinity : now + LISTEN_MS[foundBy];
   }
 
   get stage(): JoinStage {
@@ -83,17 +96,34 @@ export class Join implements Service {
     return this.#hasJoined;
   }
 
-  /** Calls back after each change of the stage. */
+  /** Calls back after each change of the stage or of {@link hasJoined}. */
   observe(onChange: () => void): void {
     this.#observers.push(onChange);
   }
 
+  /**
+   * A call that needs the join has this timeout. Listening on a fixed port is only a precaution, which must not make
+   * the call fail: it takes at most half of the time.
+   */
+  fitInto(timeoutMs: number | undefined): void {
+    if (this.#foundBy !== "fixed-port" || this.#listensUntilMs === Infinity) return;
+    if (timeoutMs === undefined || !(timeoutMs >= 0)) return;
+    this.#context.run((now) => {
+      if (this.stage === "listening" || this.stage === "met")
+        this.#listensUntilMs = Math.min(this.#listensUntilMs, now + Math.floor(timeoutMs / 2));
+      this.update(now);
+    });
+  }
+
   update(now: number): void {
     if (this.#reported === "agreed") return;
-    if (now >= this.#listensUntilMs) this.#listensUntilMs = Infinity;
+    const isOver = now >= this.#listensUntilMs;
+    if (isOver || this.stage === "agreed") this.#listensUntilMs = Infinity;
     const { stage } = this;
-    if (stage === "agreed") this.#listensUntilMs = Infinity;
-    if (stage === this.#reported) return;
+    // A newcomer that arrives meanwhile does not prolong the precaution.
+    const isFirst = isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
+    this.#hasJoined ||= isFirst;
+    if (stage === this.#reported && !isFirst) return;
     this.#reported = stage;
     for (const onChange of this.#observers) this.#context.later(onChange);
   }

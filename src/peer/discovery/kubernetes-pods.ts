@@ -2,6 +2,7 @@
 
 import { isIPv6 } from "node:net";
 import { knownOptions } from "../../base/call-options.js";
+import { parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { KubernetesClient, KubernetesOptions } from "../../transport/kubernetes-client.js";
 import { namedSource, type SeedSource } from "./seed-source.js";
@@ -16,7 +17,11 @@ export interface KubernetesPodsOptions extends KubernetesOptions {
 
 interface Pod {
   readonly metadata?: { readonly deletionTimestamp?: string };
-  readonly status?: { readonly phase?: string; readonly podIP?: string };
+  readonly status?: {
+    readonly phase?: string;
+    readonly podIP?: string;
+    readonly podIPs?: readonly { readonly ip: string }[];
+  };
 }
 
 /**
@@ -35,7 +40,7 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     throw new GossipError("INVALID_OPTION", "port must be a whole number from 1 to 65535");
   }
   let client: KubernetesClient | undefined;
-  return namedSource(`k8s://${selector}`, async (signal) => {
+  return namedSource(`k8s://${selector}`, async (signal, own) => {
     // Loaded late, so that importing `gossip` does not load node:https.
     client ??= new (await import("../../transport/kubernetes-client.js")).KubernetesClient(
       connection,
@@ -47,7 +52,7 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
       permission: '"list" on pods',
       signal,
     });
-    const hosts = (list?.items ?? []).flatMap(hostOf);
+    const hosts = (list?.items ?? []).flatMap((pod) => hostOf(pod, own));
     if (hosts.length > 0)
       return hosts.map((host) => (port === undefined ? host : `${host}:${port}`));
     // An empty answer would make each pod a cluster of its own.
@@ -56,9 +61,12 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   });
 }
 
-function hostOf({ metadata, status: { phase, podIP } = {} }: Pod): string[] {
+function hostOf({ metadata, status: { phase, podIP, podIPs = [] } = {} }: Pod, own = ""): string[] {
   // A pod that has ended still shows its address, which another pod may have by now.
   const hasEnded = phase === "Succeeded" || phase === "Failed";
   if (!podIP || hasEnded || metadata?.deletionTimestamp !== undefined) return [];
-  return [isIPv6(podIP) ? `[${podIP}]` : podIP];
+  // The peer of a dual-stack pod may listen in one family only: presumably the same as ours.
+  const family = parseAddress(own)?.hostType;
+  const ip = podIPs.find(({ ip }) => (isIPv6(ip) ? "ipv6" : "ipv4") === family)?.ip ?? podIP;
+  return [isIPv6(ip) ? `[${ip}]` : ip];
 }

@@ -8,8 +8,12 @@ import type { Environment } from "../../transport/host/environment.js";
 /**
  * Returns addresses to join through, as `host:port`; a bare host gets this peer's port. The peer polls it for as
  * long as it runs, and each answer replaces the last. `signal` aborts after 10 s, and when the peer stops.
+ * `own` is the address that the peer advertises, once it has one.
  */
-export type SeedSource = (signal: AbortSignal) => Promise<readonly string[]> | readonly string[];
+export type SeedSource = (
+  signal: AbortSignal,
+  own?: string,
+) => Promise<readonly string[]> | readonly string[];
 
 /** The latest result of a {@link SeedSource}. */
 export interface SourceState {
@@ -43,7 +47,7 @@ export function namedSource(name: string, source: SeedSource): SeedSource {
 export async function askSource(
   source: SeedSource,
   port: number,
-  { timeoutMs, polling }: { readonly timeoutMs: number; readonly polling: AbortController },
+  { timeoutMs, polling, own }: { timeoutMs: number; polling: AbortController; own?: string },
   { setTimer }: Pick<Environment, "setTimer">,
 ): Promise<SourceAnswer> {
   const cancel = setTimer(
@@ -55,7 +59,10 @@ export async function askSource(
     signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   });
   try {
-    return checkedAnswer(await Promise.race([aborted, (async () => await source(signal))()]), port);
+    return checkedAnswer(
+      await Promise.race([aborted, (async () => await source(signal, own))()]),
+      port,
+    );
   } catch (error) {
     return { error: thrownText(error) };
   } finally {

@@ -18,6 +18,8 @@ export interface SourceUser {
   /** How many addresses are dialled in one attempt. */
   readonly maxAddresses: number;
   members(): ReadonlyMap<string, unknown>;
+  /** Whether a dial has found no other peer at the address. */
+  isTried(address: string): boolean;
   /** The addresses to dial from now on. */
   suggest(addresses: readonly string[]): void;
   onError(error: string): void;
@@ -49,7 +51,7 @@ export class SourcePoller {
     const polling = new AbortController();
     this.#cancel = () => polling.abort();
     const port = parseAddress(address)?.port ?? 0;
-    const wait = { timeoutMs: TIMEOUT_MS, polling };
+    const wait = { timeoutMs: TIMEOUT_MS, polling, own: address };
     const { addresses, error } = await askSource(this.#source, port, wait, environment);
     if (this.#isStopped) return;
     const answer = addresses && { addresses, answeredAtMs: environment.wallClockMs() };
@@ -80,8 +82,10 @@ export class SourcePoller {
     }
     // Strangers come first, because dialling them joins two groups. Each poll takes another sample.
     const members = this.#user.members();
+    const isKnown = (address: string) =>
+      (members.has(address) && members.size > 1) || this.#user.isTried(address);
     const ranked = addresses
-      .map((address) => ({ address, rank: Number(members.has(address)) + environment.random() }))
+      .map((address) => ({ address, rank: Number(isKnown(address)) + environment.random() }))
       .sort((a, b) => a.rank - b.rank);
     // An empty answer means that this peer is the first.
     suggest(

@@ -46,7 +46,7 @@ export abstract class NativeEngine extends Engine {
 
   override get isListComplete(): boolean {
     this.#hasMatched ||= this.native.exchangeOutcomes.same > this.#matchesBefore;
-    return this.#hasMatched || this.native.liveCount === 1;
+    return this.#hasMatched || (this.native.liveCount === 1 && !this.bridge.isSearching);
   }
 
   get hasLeft() {

@@ -32,16 +32,6 @@ export class MemberList {
     return this.#others ?? "none";
   }
 
-  /** True if all other members have failed and are still remembered. Either they or this peer are cut off. */
-  get hasLostAll(): boolean {
-    return this.#others === "failed" && this.#remembersFailed;
-  }
-
-  /** True if all others have left or were forgotten by an operator, so that this peer is the whole cluster. */
-  get isLast(): boolean {
-    return this.#others === "left";
-  }
-
   get #remembersFailed(): boolean {
     return this.#engine.details().some((member) => member.status === "failed");
   }

@@ -10,6 +10,7 @@ import { SourcePoller } from "../discovery/source-poller.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { ResolvedOptions } from "../options/options.js";
 import { checkDialAddress } from "../options/options.js";
+import { LoneSeed } from "./lone-seed.js";
 
 /** A seed, and how the latest attempt at it ended. */
 export interface SeedAttempt {
@@ -40,9 +41,6 @@ export type SeedEnd =
       readonly nextByMs: number;
     };
 
-/** How long a name must resolve only to this peer before it counts as the sole replica: others may be starting too. */
-const SOLE_REPLICA_MS = 3_000;
-
 /** What a poll of a seed source needs from its peer. */
 interface PollSetup {
   readonly options: ResolvedOptions;
@@ -62,8 +60,8 @@ export class Seeds {
   readonly #maxSeeds: number;
   readonly #environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">;
   readonly #ends = new Map<string, SeedEnd | undefined>();
-  /** Names that resolve only to this peer: since when, and whether that has lasted. */
-  readonly #ownNames = new Map<string, { readonly sinceMs: number; readonly hasLasted: boolean }>();
+  readonly #hasMemory: boolean;
+  readonly #lone = new Map<string, LoneSeed>();
   readonly #waiters = new Map<string, SeedWaiter[]>();
   readonly #pollers = new Map<string, SourcePoller>();
 
@@ -71,7 +69,9 @@ export class Seeds {
     engine: Pick<EngineApi, "address" | "addSeed">,
     maxSeeds: number,
     environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">,
+    hasMemory = false,
   ) {
+    this.#hasMemory = hasMemory;
     this.#engine = engine;
     this.#maxSeeds = maxSeeds;
     this.#environment = environment;
@@ -98,7 +98,7 @@ export class Seeds {
   /** Whether any seed leads to another peer. A seed list that all peers share includes our own address. */
   get leadToOthers(): boolean {
     return [...this.#ends.keys()].some(
-      (seed) => seed !== this.#engine.address && this.#ownNames.get(seed)?.hasLasted !== true,
+      (seed) => seed !== this.#engine.address && this.#lone.get(seed)?.isLone !== true,
     );
   }
 
@@ -120,6 +120,7 @@ export class Seeds {
       environment,
       maxAddresses: options.limits.maxAddressesPerSeed,
       members,
+      isTried: (each) => (this.#lone.get(seed)?.findings.get(each) ?? "other") !== "other",
       suggest: (addresses) => {
         network.suggest?.(seed, addresses);
         this.dial(seed);
@@ -164,11 +165,12 @@ export class Seeds {
   onOutcome(outcome: SeedOutcome): void {
     const { seed } = outcome;
     const atMs = this.#environment.wallClockMs();
-    if (outcome.type === "seed-answered" && outcome.isSelf === true) {
-      const now = this.#environment.now();
-      const sinceMs = this.#ownNames.get(seed)?.sinceMs ?? now;
-      this.#ownNames.set(seed, { sinceMs, hasLasted: now - sinceMs >= SOLE_REPLICA_MS });
-    } else this.#ownNames.delete(seed);
+    if (outcome.findings !== undefined) {
+      const lone = this.#lone.get(seed) ?? new LoneSeed(this.#hasMemory);
+      this.#lone.set(seed, lone);
+      const listed = this.#pollers.get(seed)?.state.addresses ?? [];
+      lone.onAttempt(outcome.findings, listed, this.#environment.now());
+    }
     if (outcome.type === "seed-answered") {
       this.#ends.set(seed, { type: "answered", atMs });
       for (const waiter of this.#takeWaiters(seed)) waiter.resolve();

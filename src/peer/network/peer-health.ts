@@ -1,8 +1,8 @@
 // A peer's health, which decides whether it is given work.
 
+import type { Join, JoinStage } from "../../mesh/core/join.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { MemberList } from "../members/member-list.js";
-import type { Seeds } from "../members/seeds.js";
 import type { PeerSetup } from "./peer-setup.js";
 
 /** The result of {@link Peer.health}. */
@@ -13,6 +13,10 @@ export interface PeerHealth {
    * others failed. Also false once its certificate expires, and once it leaves or stops.
    */
   readonly isJoined: boolean;
+  /** How far the join has come. Shards open, and maps are ready, once it is `agreed` or `alone`. */
+  readonly stage?: JoinStage;
+  /** What the join waits for; undefined if nothing. */
+  readonly waitsFor?: string | undefined;
   /** Why the peer has not joined, and what to do; undefined once it has. */
   readonly reason?: string | undefined;
   /**
@@ -35,42 +39,35 @@ interface HealthSources {
   readonly setup: Pick<PeerSetup, "environment" | "network">;
   readonly engine: EngineApi;
   readonly members: MemberList;
-  readonly seeds: Seeds;
+  readonly join: Join;
   readonly isEnding: boolean;
 }
+
+const CUT_OFF = "all others that it listed have failed, or it is cut off from them";
 
 /** The health of a peer now. */
 export function healthOf(sources: HealthSources): PeerHealth {
   const { healthScore, warnings } = sources.engine;
   const reason = whyNotJoined(sources);
+  const { stage, waitsFor } = sources.join;
   return {
     isJoined: reason === undefined,
-    ...(isCutOff(sources) ? { isCutOff: true } : {}),
+    stage,
+    ...(waitsFor === undefined ? {} : { waitsFor }),
+    ...(reason === CUT_OFF ? { isCutOff: true } : {}),
     score: healthScore,
     ...(reason === undefined ? {} : { reason }),
     ...(warnings.length === 0 ? {} : { warnings }),
   };
 }
 
-/** Whether the peer's only problem is that it has lost all other members. */
-function isCutOff(sources: HealthSources): boolean {
-  const { engine, members, isEnding } = sources;
-  if (isEnding || engine.listSize > 1 || !members.hasLostAll) return false;
-  return ownFault(sources) === undefined;
-}
-
-function ownFault({ setup: { environment, network }, engine }: HealthSources): string | undefined {
-  return network.tls?.fault(environment.wallClockMs()) ?? engine.whyUnlisted;
-}
-
 /** Why a peer is not part of a cluster; undefined if it is. */
 export function whyNotJoined(sources: HealthSources): string | undefined {
-  const { engine, members, seeds } = sources;
+  const { engine, members, join, setup } = sources;
   if (sources.isEnding) return "it leaves or has stopped";
-  const fault = ownFault(sources);
-  if (fault !== undefined || engine.listSize > 1) return fault;
-  if (members.hasLostAll)
-    return "all others that it listed have failed, or it is cut off from them";
-  if (members.isLast || !seeds.leadToOthers) return undefined;
+  const fault = setup.network.tls?.fault(setup.environment.wallClockMs()) ?? engine.whyUnlisted;
+  if (fault !== undefined) return fault;
+  if (members.others === "failed") return CUT_OFF;
+  if (!join.isSeeking) return undefined;
   return "it lists nobody but itself: see that one of its seeds runs and can be reached from here";
 }

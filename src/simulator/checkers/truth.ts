@@ -97,8 +97,14 @@ export class TruthChecker implements StepObserver {
     const isLone = this.#lone.has(peer) || (peer.hasSeeds && !this.#last.has(peer));
     const isAlone = peer.listSize === 1 && isLone;
     if (isJoined === (isListed && !isAlone)) return;
-    // A sole replica: each seed answered, and led to nobody else.
-    const isAnswered = peer.peer.seeds().every(({ ended }) => ended?.type === "answered");
+    // The first member: each seed answered and led to nobody else, or it is a name that lists this peer.
+    const isAnswered = peer.peer
+      .seeds()
+      .every(
+        ({ seed, ended }) =>
+          ended?.type === "answered" ||
+          (!peer.seedAddresses.includes(seed) && peer.seedAddresses.includes(peer.advertised)),
+      );
     if (isJoined && isListed && isAnswered && !this.#lone.has(peer)) return;
     const what = isJoined
       ? "is joined, and lists nobody, or is listed by nobody"

@@ -78,7 +78,7 @@ test("a peer whose certificate ends says so, and is joined no longer", async () 
   expect(peer.health().reason).toMatch(/^our certificate has expired .* renew it/);
   await eventually(() => expect(logger.messages).toContain(peer.health().reason));
   await peer.reloadTls(sound);
-  expect(peer.health()).toEqual({ isJoined: true, score: 0 });
+  expect(peer.health()).toEqual({ isJoined: true, stage: "agreed", score: 0 });
 });
 
 test("a certificate for another host than that dialled is refused", async () => {

@@ -40,6 +40,10 @@ export class DialQueue {
     return this.#waiting.size;
   }
 
+  get isIdle(): boolean {
+    return this.#waiting.size + this.#underWay.size === 0;
+  }
+
   /** True if the address is queued or being dialled. */
   has(address: string): boolean {
     return this.#waiting.has(address) || this.#underWay.has(address);

@@ -3,7 +3,7 @@
 
 import { parseAddress } from "../../../base/core/address.js";
 import type { Limits } from "../../../base/core/limits.js";
-import type { SeedOutcome, SeedSchedule } from "./seed-schedule.js";
+import type { SeedDial, SeedOutcome, SeedSchedule } from "./seed-schedule.js";
 
 /** The result of looking up a seed's name. If there are no addresses, the look-up failed for `reason`. */
 export interface SeedResolved {
@@ -34,6 +34,9 @@ export interface DialFailure {
 const YIELDED =
   "another process goes by our address, and this one keeps still until that has ended";
 
+/** How Node and the simulator report that nothing listens. Silence and a failed handshake read otherwise. */
+const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
+
 /** The dependencies of {@link SeedDials}. */
 export interface SeedDialsContext {
   /** Our own address. */
@@ -62,10 +65,6 @@ export class SeedDials {
     this.#context = context;
   }
 
-  get size(): number {
-    return this.#context.schedule.size;
-  }
-
   /** When the next seed is due; undefined when all are under way, or there is none. */
   nextAtMs(): number | undefined {
     return this.#context.schedule.nextAtMs();
@@ -77,11 +76,6 @@ export class SeedDials {
     if (this.#context.hasYielded()) this.#tell({ type: "seed-failed", seed, reason: YIELDED });
     else this.onTimeout(now);
     return true;
-  }
-
-  /** A member died, so the seeds may know more. */
-  hurry(now: number): void {
-    this.#context.schedule.hurry(now);
   }
 
   /** Stops dialling, because this peer is leaving. */
@@ -100,10 +94,14 @@ export class SeedDials {
   }
 
   onResolved(input: SeedResolved, now: number): void {
-    const addresses = input.addresses.slice(0, this.#context.limits.maxAddressesPerSeed);
+    const { limits, schedule } = this.#context;
+    const addresses = input.addresses.slice(0, limits.maxAddressesPerSeed);
+    // A peer may be at an address that is never dialled.
+    const skipped = input.addresses[addresses.length];
+    if (skipped !== undefined) schedule.onFound(input.seed, skipped, "other");
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
     // Forget its old addresses: a peer that later takes one of them was never named as a seed.
-    this.#context.schedule.setAddresses(input.seed, []);
+    schedule.setAddresses(input.seed, []);
     this.#tell(this.#failed(input.seed, input, now));
   }
 
@@ -124,16 +122,19 @@ export class SeedDials {
     const seeds = this.#untried.get(address) ?? [];
     this.#untried.delete(address);
     const failed = failure === undefined ? undefined : { reason: failure };
-    for (const seed of seeds) this.onDialEnded(seed, failed, now);
+    for (const seed of seeds) this.onDialEnded({ seed, address }, failed, now);
   }
 
   /** A dial for a seed has succeeded or failed. */
-  onDialEnded(seed: string, failure: DialFailure | undefined, now: number): void {
+  onDialEnded({ seed, address }: SeedDial, failure: DialFailure | undefined, now: number): void {
+    const isClosed = failure !== undefined && PORT_CLOSED.test(failure.reason);
+    this.#context.schedule.onFound(seed, address, isClosed ? "closed" : "other");
     this.#endDial(failure ? this.#failed(seed, failure, now) : this.#answered(seed, now), now);
   }
 
   /** A seed's address answered only a ping: a peer is there, but we learnt nothing from it. */
-  onPong(seed: string, now: number): void {
+  onPong({ seed, address }: SeedDial, now: number): void {
+    this.#context.schedule.onFound(seed, address, "other");
     this.#endDial(this.#context.schedule.onAnswered(seed, false, now), now);
   }
 
@@ -148,10 +149,8 @@ export class SeedDials {
     const { schedule } = this.#context;
     schedule.setAddresses(seed, addresses);
     const others = addresses.filter((address) => address !== this.#context.address);
-    if (others.length === 0) {
-      const outcome = this.#answered(seed, now);
-      return this.#tell(outcome?.type === "seed-answered" ? { ...outcome, isSelf: true } : outcome);
-    }
+    if (others.length < addresses.length) schedule.onFound(seed, this.#context.address, "self");
+    if (others.length === 0) return this.#tell(this.#answered(seed, now));
     schedule.onResolved(seed, others);
     this.#dial(now);
   }
@@ -168,6 +167,7 @@ export class SeedDials {
         continue;
       }
       schedule.endDial();
+      schedule.onFound(next.seed, next.address, "other");
       this.#tell(this.#answered(next.seed, now));
     }
   }
@@ -184,6 +184,7 @@ export class SeedDials {
   }
 
   #tell(outcome: SeedOutcome | undefined): void {
-    if (outcome !== undefined) this.#context.emit(outcome);
+    const { schedule, emit } = this.#context;
+    if (outcome !== undefined) emit({ ...outcome, findings: schedule.findingsOf(outcome.seed) });
   }
 }

@@ -5,6 +5,15 @@ import type { Limits } from "../../../base/core/limits.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
 import { SEED_BACKOFF, type Timing } from "../../../base/core/shared-timing.js";
 
+/** A seed that has gone may restart, and listens only briefly before it acts alone. So it is redialled this often. */
+const REDIAL_MS = 900;
+const REDIAL_FOR_MS = 300_000;
+/** In a large cluster each member redials less often, so that all together dial about 30 times a second. */
+const REDIAL_MS_PER_MEMBER = 30;
+
+/** What the dial of an address found: this peer, a closed port, or anything else. */
+export type SeedFinding = "self" | "closed" | "other";
+
 /** A seed and the state of its current attempt. */
 interface SeedEntry {
   readonly seed: string;
@@ -19,6 +28,9 @@ interface SeedEntry {
   answered: boolean;
   /** Whether one of these answers was a whole exchange. */
   exchanged: boolean;
+  findings: Map<string, SeedFinding>;
+  /** Set by a death that may be the seed's. `address`: the dead member, until it is listed again. */
+  redial?: { address: string | undefined; readonly maxMs: number; readonly untilMs: number };
 }
 
 /** One address of a seed, to be dialled. */
@@ -28,20 +40,19 @@ export interface SeedDial {
 }
 
 /** How an attempt to reach a seed ended. */
-export type SeedOutcome =
-  | {
-      readonly type: "seed-answered";
-      readonly seed: string;
-      /** The seed leads only to this peer. */
-      readonly isSelf?: true;
-    }
+export type SeedOutcome = {
+  readonly seed: string;
+  /** By address, once all dials of the attempt have ended. */
+  readonly findings?: ReadonlyMap<string, SeedFinding> | undefined;
+} & (
+  | { readonly type: "seed-answered" }
   | {
       readonly type: "seed-failed";
-      readonly seed: string;
       readonly reason: string;
       /** The underlying error, if any. */
       readonly cause?: unknown;
-    };
+    }
+);
 
 /** The seeds with the time at which each is due. */
 export class SeedSchedule {
@@ -92,6 +103,7 @@ export class SeedSchedule {
       pending: 0,
       answered: false,
       exchanged: false,
+      findings: new Map(),
     });
     return true;
   }
@@ -113,6 +125,7 @@ export class SeedSchedule {
       entry.pending = 1;
       entry.answered = false;
       entry.exchanged = false;
+      entry.findings = new Map();
       due.push(entry.seed);
     }
     return due;
@@ -147,6 +160,38 @@ export class SeedSchedule {
     }
   }
 
+  /** A member has failed or left. It may be a seed that answered so far, also under another address. */
+  onGone(address: string, liveCount: number, now: number): void {
+    this.hurry(now);
+    const maxMs = Math.max(REDIAL_MS, REDIAL_MS_PER_MEMBER * liveCount);
+    if (maxMs >= SEED_BACKOFF.maxMs) return;
+    for (const entry of this.#seeds.values()) {
+      const isNamed = entry.addresses?.includes(address) === true;
+      if (!isNamed && entry.failures > 0) continue;
+      const dead = isNamed ? address : entry.redial?.address;
+      entry.redial = { address: dead, maxMs, untilMs: now + REDIAL_FOR_MS };
+      entry.dueMs = Math.min(entry.dueMs, now + this.#random() * maxMs);
+    }
+  }
+
+  onListed(address: string): void {
+    for (const { redial } of this.#seeds.values()) {
+      if (redial?.address === address) redial.address = undefined;
+    }
+  }
+
+  /** Records the first finding of the current attempt at an address. */
+  onFound(seed: string, address: string, finding: SeedFinding): void {
+    const findings = this.#seeds.get(seed)?.findings;
+    if (findings?.has(address) === false) findings.set(address, finding);
+  }
+
+  /** The findings of the latest attempt; undefined while it goes on. */
+  findingsOf(seed: string): ReadonlyMap<string, SeedFinding> | undefined {
+    const entry = this.#seeds.get(seed);
+    return entry?.pending === 0 ? entry.findings : undefined;
+  }
+
   /**
    * Records an answered dial, which gives an outcome at once. If it answered only a ping, with no exchange, we learnt
    * nothing and the seed is due again soon.
@@ -173,12 +218,16 @@ export class SeedSchedule {
   #onDialEnded(entry: SeedEntry, now: number): boolean {
     entry.pending -= 1;
     if (entry.pending > 0) return false;
-    if (entry.exchanged) {
+    const redial = now < (entry.redial?.untilMs ?? now) ? entry.redial : undefined;
+    // A member that leaves still answers for a moment.
+    const isAway = entry.addresses?.some((address) => address === redial?.address) === true;
+    if (entry.exchanged && !isAway) {
       entry.failures = 0;
       entry.dueMs = now + this.#timing.seedPeriodMs * (0.75 + this.#random() / 2);
     } else {
       entry.failures += 1;
-      entry.dueMs = now + backoffMs(entry.failures, SEED_BACKOFF, this.#random);
+      const range = { ...SEED_BACKOFF, maxMs: redial?.maxMs ?? SEED_BACKOFF.maxMs };
+      entry.dueMs = now + backoffMs(entry.failures, range, this.#random);
     }
     return true;
   }

@@ -33,8 +33,10 @@ export class SeedLinks implements Module {
       for (const link of this.#context.links.values()) this.#onHeard(link, now);
     },
     "dial-ended": (ended, now) => this.#onDialEnded(ended, now),
-    "member-changed": ({ change: { wasListed, isListed } }, now) => {
-      if (wasListed && !isListed) this.dials.hurry(now);
+    "member-changed": ({ change: { address, wasListed, isListed } }, now) => {
+      const { seedSchedule, table } = this.#context;
+      if (isListed) seedSchedule.onListed(address);
+      else if (wasListed) seedSchedule.onGone(address, table.liveCount, now);
     },
   };
 
@@ -70,10 +72,12 @@ export class SeedLinks implements Module {
 
   #onDialEnded({ address, purpose, outcome, reason }: DialEnded, now: number): void {
     if (purpose.type === "seed") {
-      if (outcome === "legacy") this.dials.onOtherDialect(purpose.seed, address);
-      else this.dials.onDialEnded(purpose.seed, outcome === "failed" ? { reason } : undefined, now);
+      const { seed } = purpose;
+      if (outcome === "legacy") return this.dials.onOtherDialect(seed, address);
+      if (outcome === "self") this.#context.seedSchedule.onFound(seed, address, "self");
+      this.dials.onDialEnded({ seed, address }, outcome === "failed" ? { reason } : undefined, now);
     } else if (purpose.type === "dialect" && outcome !== "legacy") {
-      const dialect = outcome === "served" ? "native" : "unreachable";
+      const dialect = outcome === "failed" ? "unreachable" : "native";
       this.#context.outbox.emit({ type: "dialect", address, dialect });
     }
   }

@@ -23,8 +23,8 @@ export interface DialEnded {
   readonly type: "dial-ended";
   readonly address: string;
   readonly purpose: LinkPurpose;
-  /** `legacy`: the other side does not speak the native protocol. */
-  readonly outcome: "served" | "failed" | "legacy";
+  /** `legacy`: the other side does not speak the native protocol. `self`: it is this process. */
+  readonly outcome: "served" | "self" | "failed" | "legacy";
   readonly reason: string;
 }
 

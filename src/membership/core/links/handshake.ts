@@ -44,7 +44,7 @@ export class Handshake implements Module {
     if (address === this.#context.address) {
       // It is this process, perhaps through an alias as a seed, or a rival. The dialling end must find out too.
       this.#reply(link, now);
-      control.serve(link);
+      control.serve(link, isOurs);
       control.close(link, "linked to itself");
       return outbox.report({ type: "own-address-claimed", link, hello, isOurs });
     }

@@ -139,8 +139,8 @@ export class LinkControl implements Module {
   }
 
   /** Reports that the link has served its purpose. It stays open for other uses. */
-  serve(link: LinkState): void {
-    this.#endDial(link, "served", "");
+  serve(link: LinkState, isSelf = false): void {
+    this.#endDial(link, isSelf ? "self" : "served", "");
   }
 
   close(link: LinkState, reason: string): void {

@@ -35,7 +35,8 @@ export class SelfCorrection implements Module, ConflictActions {
       this.#conflict.onAnswer({ isOurs, generation, ip }, isAtOurs, now);
     },
     "dial-ended": ({ purpose, outcome }, now) => {
-      if (purpose.type === "own-address" && outcome !== "served") this.#conflict.onNoAnswer(now);
+      const isAnswered = outcome === "served" || outcome === "self";
+      if (purpose.type === "own-address" && !isAnswered) this.#conflict.onNoAnswer(now);
     },
   };
 

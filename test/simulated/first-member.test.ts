@@ -1,0 +1,171 @@
+// A peer acts alone only once it has reason to think that it is the first member.
+
+import { describe, expect, test } from "vitest";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+
+const text = (value: string) => Buffer.from(value);
+const NAME = "pods.test:7946";
+
+/** Hosts shards, and counts those that open empty. */
+function host({ peer }: SimPeer, opens = { empty: 0 }) {
+  const open = (_: number, bytes?: Uint8Array) => {
+    if (bytes === undefined) opens.empty += 1;
+    return {};
+  };
+  const shards = peer.shards("carts", { count: 8, open, close: () => text("state"), onError() {} });
+  shards.handle("get", {}, () => text("answer"));
+  return shards;
+}
+
+/** Runs until the promise has settled, and returns its value. */
+async function settle<Value>(sim: Simulator, promise: Promise<Value>): Promise<Value> {
+  let isSettled = false;
+  const end = () => (isSettled = true);
+  promise.then(end, end);
+  for (let step = 0; step < 1_000 && !isSettled; step += 1) await sim.runForAsync(20);
+  expect(isSettled).toBe(true);
+  return await promise;
+}
+
+describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (awayMs) => {
+  test.each([
+    [2, "leave"],
+    [5, "leave"],
+    [5, "crash"],
+  ] as const)("to %i members after a %s, and finds their state", async (peers, how) => {
+    const sim = new Simulator({ seed: awayMs + peers, peers });
+    const seed = sim.peer(0);
+    const opens = { empty: 0 };
+    for (const peer of sim.peers) host(peer, opens);
+    await settle(sim, sim.peer(1).peer.map("flags").set("a", text("chosen"), { seenBy: "all" }));
+    await sim.runForAsync(5_000);
+    opens.empty = 0;
+    if (how === "leave") await settle(sim, seed.peer.leave());
+    else sim.crash(seed);
+    await sim.runForAsync(awayMs);
+
+    sim.restart(seed);
+    host(seed, opens);
+    const flags = seed.peer.map("flags");
+    expect(
+      await settle(
+        sim,
+        flags.ready().then(() => flags.has("a")),
+      ),
+    ).toBe(true);
+    await sim.runForAsync(5_000);
+    expect(seed.peer.stats().shardsOpen).toBeGreaterThan(0);
+    if (how === "leave") expect(opens.empty).toBe(0);
+  });
+});
+
+test("a seed that has gone is redialled every second for five minutes, and then less often", () => {
+  const sim = new Simulator({ seed: 1, peers: 2 });
+  sim.runFor(5_000);
+  sim.leave(sim.peer(0));
+  const { counters } = sim.peer(1).host;
+  const dialsIn = (durationMs: number) => {
+    const before = counters.dials;
+    sim.runFor(durationMs);
+    return counters.dials - before;
+  };
+  for (let second = 0; second < 300; second += 1) expect(dialsIn(1_000)).toBeGreaterThan(0);
+  expect(dialsIn(60_000)).toBeLessThan(30);
+});
+
+describe("a peer on a fixed port without seeds", () => {
+  test("is ready and owns keys at once, and listens before it opens shards", async () => {
+    const sim = new Simulator({ seed: 1, peers: 1, options: { ready: "auto" } });
+    const { peer } = sim.peer(0);
+    host(sim.peer(0));
+    await settle(sim, peer.ready());
+    expect(peer.owner("key")?.address).toBe(peer.address);
+    expect(peer.health()).toMatchObject({ isJoined: true, stage: "listening" });
+    expect(peer.health().waitsFor).toMatch(/to find it/);
+    await sim.runForAsync(1_800);
+    expect(peer.stats().shardsOpen).toBe(0);
+    await sim.runForAsync(300);
+    expect([peer.health().stage, peer.stats().shardsOpen]).toEqual(["alone", 8]);
+  });
+
+  describe.each([1, 2])("among %i", (peers) => {
+    const wait = { timeoutMs: 100 };
+    test.each<[string, (sim: SimPeer) => Promise<unknown>]>([
+      ["a map's ready()", ({ peer }) => peer.map("flags").ready(wait)],
+      ["a write", ({ peer }) => peer.map("flags").set("a", text("b"), { seenBy: "all", ...wait })],
+      ["presence's ready()", ({ peer }) => peer.presence("users").ready(wait)],
+      ["a request to a shard", (sim) => host(sim).request("key", "get", text(""), wait)],
+    ])("does not fail %s with a short timeout", async (_, call) => {
+      const sim = new Simulator({ seed: 1, peers });
+      await settle(sim, call(sim.peer(0)));
+    });
+  });
+});
+
+test.each([0, 2])("a legacy seed with %i native members behind it", async (natives) => {
+  const seedsOf = (index: number) => (index > natives ? [] : [natives + 1]);
+  const sim = new Simulator({
+    seed: 1,
+    peers: natives + 1,
+    originals: 1,
+    seedsOf,
+    start: "stopped",
+  });
+  for (const process of sim.processes.slice(1).reverse()) process.start();
+  const opens = { empty: 0 };
+  for (const peer of sim.running) host(peer, opens);
+  await sim.runForAsync(10_000);
+  opens.empty = 0;
+  sim.peer(0).start();
+  host(sim.peer(0), opens);
+  await sim.runForAsync(3_000);
+  expect(sim.peer(0).peer.stats().shardsOpen).toBeGreaterThan(0);
+  expect(opens.empty).toBe(natives === 0 ? 8 : 0);
+});
+
+describe("beside addresses without a peer", () => {
+  const addresses = [0, 1, 2].map((index) => Simulator.addressOf(index));
+  const ips = addresses.map((address) => address.split(":")[0] ?? "");
+  const start = (seeds: string[], listed = ips) => {
+    const dns = { "pods.test": listed };
+    const sim = new Simulator({
+      seed: 1,
+      peers: 3,
+      start: "stopped",
+      dns,
+      options: { dataDir: "data" },
+      seedNamesOf: () => seeds,
+    });
+    sim.peer(0).start();
+    return sim;
+  };
+  const stageAfter = (sim: Simulator, durationMs: number) => {
+    sim.runFor(durationMs);
+    return sim.peer(0).peer.health().stage;
+  };
+
+  test("a peer that its seed name lists is the first member after 10 s of refusals", () => {
+    const sim = start([NAME]);
+    expect([stageAfter(sim, 9_900), stageAfter(sim, 5_500)]).toEqual(["seeking", "alone"]);
+  });
+
+  test("it waits if the list is static, or if the name does not list it", () => {
+    expect(stageAfter(start(addresses), 60_000)).toBe("seeking");
+    expect(stageAfter(start([NAME], ips.slice(1)), 60_000)).toBe("seeking");
+  });
+
+  test("it waits if an address is silent", () => {
+    const sim = start([NAME]);
+    sim.partition([sim.peer(0)], [sim.peer(1)]);
+    expect(stageAfter(sim, 60_000)).toBe("seeking");
+  });
+
+  test("it waits if it has saved members", () => {
+    const sim = start([NAME]);
+    sim.peer(1).start();
+    sim.runFor(5_000);
+    for (const peer of sim.running) sim.crash(peer);
+    sim.restart(sim.peer(0));
+    expect(stageAfter(sim, 60_000)).toBe("seeking");
+  });
+});
