@@ -1,6 +1,8 @@
 // Shards between processes on loopback: request rate, pause in a move, takeover after kill -9, and idle traffic.
+//   --only transfer   runs only the move of 128 MB
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
 import { median, quantile } from "../src/simulator/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
 import { printColumns } from "./support/report.js";
@@ -8,18 +10,17 @@ import { printColumns } from "./support/report.js";
 const COUNT = 1_024;
 const STATE_BYTES = 100_000;
 const IDLE_MS = 10_000;
+const LARGE = { count: 128, stateBytes: 1_000_000 };
 
+const { values: flags } = parseArgs({ options: { only: { type: "string" } } });
+
+type Load = Record<"cpuMs" | "lateMs", number>;
 type Sent = Record<"bytes" | "probes", number>;
 
 const start = (): Child => fork(new URL("shards/member.ts", import.meta.url), []);
-await using first = start();
-await using second = start();
-await using client = start();
-const address = await first.call("start", []);
-for (const member of [second, client]) await member.call("start", [address]);
 
 /** All bytes for each probe. Bytes a second would depend on whether one more probe falls into the window. */
-async function idleBytes(): Promise<number> {
+async function idleBytes(first: Child, second: Child): Promise<number> {
   await sleep(3_000);
   await Promise.all([first, second].map((member) => member.call("sentSinceLast")));
   await sleep(IDLE_MS);
@@ -30,47 +31,92 @@ async function idleBytes(): Promise<number> {
   return (a.bytes + b.bytes) / (a.probes + b.probes);
 }
 
-async function untilAllAt(member: Child): Promise<void> {
-  while ((await member.call("open")) !== COUNT + 1) await sleep(20);
+async function untilAllAt(member: Child, count = COUNT): Promise<void> {
+  while ((await member.call("open")) !== count + 1) await sleep(20);
 }
 
-const idleWithout = await idleBytes();
-await first.call("hold", COUNT, STATE_BYTES);
-await untilAllAt(first);
-const idleWith = await idleBytes();
+async function measureRequestsAndMoves(): Promise<void> {
+  await using first = start();
+  await using second = start();
+  await using client = start();
+  const address = await first.call("start", []);
+  for (const member of [second, client]) await member.call("start", [address]);
 
-const ratios: number[] = [];
-for (let round = 0; round < 9; round += 1) {
-  const plain = Number(await client.call("rate", address, COUNT, 500));
-  ratios.push(Number(await client.call("rate", null, COUNT, 500)) / plain);
+  const idleWithout = await idleBytes(first, second);
+  await first.call("hold", COUNT, STATE_BYTES);
+  await untilAllAt(first);
+  const idleWith = await idleBytes(first, second);
+
+  const ratios: number[] = [];
+  for (let round = 0; round < 9; round += 1) {
+    const plain = Number(await client.call("rate", address, COUNT, 500));
+    ratios.push(Number(await client.call("rate", null, COUNT, 500)) / plain);
+  }
+
+  await second.call("hold", COUNT, STATE_BYTES);
+  await first.call("cordon");
+  await untilAllAt(second);
+  const pauses: number[] = [];
+  for (let round = 0; round < 4; round += 1) {
+    const [from, to] = round % 2 === 0 ? [second, first] : [first, second];
+    await client.call("startCalling");
+    await to.call("uncordon");
+    await from.call("cordon");
+    await untilAllAt(to);
+    pauses.push(...(await client.call<number[]>("stopCalling")));
+  }
+
+  await first.call("uncordon");
+  await sleep(3_000);
+  const killedAt = Date.now();
+  second.kill();
+  await untilAllAt(first);
+  const takeoverMs = (await first.call<number>("lastOpenAt")) - killedAt;
+
+  printColumns({
+    "1,024 shards of 100 kB": {
+      "requests a second, over plain request": median(ratios),
+      "a caller's longest wait in a move, median ms": median(pauses),
+      "a caller's longest wait in a move, p99 ms": quantile(pauses, 0.99),
+      "kill -9 until all shards and the singleton run, ms": takeoverMs,
+      "idle bytes, over no shards": idleWith / idleWithout,
+    },
+  });
 }
 
-await second.call("hold", COUNT, STATE_BYTES);
-await first.call("cordon");
-await untilAllAt(second);
-const pauses: number[] = [];
-for (let round = 0; round < 4; round += 1) {
-  const [from, to] = round % 2 === 0 ? [second, first] : [first, second];
-  await client.call("startCalling");
-  await to.call("uncordon");
-  await from.call("cordon");
-  await untilAllAt(to);
-  pauses.push(...(await client.call<number[]>("stopCalling")));
+/** Moves all shards back and forth. The load is that of the busier process. */
+async function measureTransfer(): Promise<void> {
+  await using first = start();
+  await using second = start();
+  const members = [first, second];
+  await second.call("start", [await first.call("start", [])]);
+  await second.call("cordon");
+  for (const member of members) await member.call("hold", LARGE.count, LARGE.stateBytes);
+  await untilAllAt(first, LARGE.count);
+  const moves: (Load & { rate: number })[] = [];
+  for (let round = 0; round < 5; round += 1) {
+    const [from, to] = round % 2 === 0 ? [first, second] : [second, first];
+    await sleep(500);
+    await Promise.all(members.map((member) => member.call("loadSinceLast")));
+    const startedAt = Date.now();
+    await Promise.all([to.call("uncordon"), from.call("cordon")]);
+    await untilAllAt(to, LARGE.count);
+    const tookMs = (await to.call<number>("lastOpenAt")) - startedAt;
+    const loads = await Promise.all(members.map((member) => member.call<Load>("loadSinceLast")));
+    moves.push({
+      rate: (LARGE.count * LARGE.stateBytes) / 1_000 / tookMs,
+      cpuMs: Math.max(...loads.map(({ cpuMs }) => cpuMs)),
+      lateMs: Math.max(...loads.map(({ lateMs }) => lateMs)),
+    });
+  }
+  printColumns({
+    "128 shards of 1 MB, median of 5 moves": {
+      "MB a second": median(moves.map(({ rate }) => rate)),
+      "CPU time, ms": median(moves.map(({ cpuMs }) => cpuMs)),
+      "event loop delay at p99, ms": median(moves.map(({ lateMs }) => lateMs)),
+    },
+  });
 }
 
-await first.call("uncordon");
-await sleep(3_000);
-const killedAt = Date.now();
-second.kill();
-await untilAllAt(first);
-const takeoverMs = (await first.call<number>("lastOpenAt")) - killedAt;
-
-printColumns({
-  "1,024 shards of 100 kB": {
-    "requests a second, over plain request": median(ratios),
-    "a caller's longest wait in a move, median ms": median(pauses),
-    "a caller's longest wait in a move, p99 ms": quantile(pauses, 0.99),
-    "kill -9 until all shards and the singleton run, ms": takeoverMs,
-    "idle bytes, over no shards": idleWith / idleWithout,
-  },
-});
+if (flags.only !== "transfer") await measureRequestsAndMoves();
+await measureTransfer();

@@ -1,5 +1,6 @@
 // One member of the shards benchmark. Times are milliseconds since 1970, which the processes of one machine share.
 
+import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Peer, type Shards } from "gossip";
 import { serve } from "../../test/support/child.js";
@@ -9,6 +10,8 @@ let peer: Peer;
 let shards: Shards<Uint8Array>;
 let lastOpenAt = 0;
 let sent = { bytes: 0, probes: 0 };
+const delays = monitorEventLoopDelay({ resolution: 1 });
+let cpu = process.cpuUsage();
 let isCalling = false;
 let callers: Promise<number>[] = [];
 
@@ -69,6 +72,14 @@ serve({
   stopCalling() {
     isCalling = false;
     return Promise.all(callers);
+  },
+  loadSinceLast() {
+    const { user, system } = process.cpuUsage(cpu);
+    const load = { cpuMs: (user + system) / 1_000, lateMs: delays.percentile(99) / 1e6 };
+    cpu = process.cpuUsage();
+    delays.reset();
+    delays.enable();
+    return load;
   },
   sentSinceLast() {
     const { bytesOut, framesOut } = peer.stats();

@@ -4,10 +4,11 @@
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
+import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
+import type { AskMembers, MembersQuestion } from "../requests/ask-members.js";
 import { MAP_REQUEST } from "../requests/core/message.js";
 import { REQUEST_TIMEOUT_MS } from "../requests/core/message-timing.js";
-import { Question } from "../requests/question.js";
 import type { Requests } from "../requests/requests.js";
 import type { MapId } from "./core/map-frames.js";
 import type { MapTable } from "./core/map-table.js";
@@ -18,9 +19,11 @@ const HANDLER_BOUNDS = { concurrency: 4_096, maxWaiting: 4_096 };
 /** Transfers are whole, so a member that has reached the newest heads of another has the older ones too. */
 const MAX_ANSWERED_HEADS = 128;
 const HEAD_JSON_BYTES = 40;
-const RETRY_MS = 20;
 /** The wait for heads, after which the members are asked again: their holder may have died. It doubles. */
 const FIRST_ARRIVAL_MS = 1_000;
+
+/** A plain value, because an error would capture a stack for each wait. */
+const ENDED = "nobody waits any longer";
 
 type Heads = readonly (readonly [writer: number, seq: number])[];
 
@@ -28,19 +31,16 @@ type Heads = readonly (readonly [writer: number, seq: number])[];
 export interface MapWaitsContext extends FeatureContext {
   readonly maps: Maps;
   readonly requests: Requests;
+  readonly askMembers: AskMembers;
 }
 
 /** Work in the background, for as long as somebody waits for it. */
-interface Task {
-  waiters: number;
-  /** The members that have not answered. */
-  awaited: Iterable<string>;
-}
-
-/** The writes of one map share one question at a time. */
-interface WriteTask extends Task {
-  seenSeq: number;
-  isAsking: boolean;
+class Task extends AbortController {
+  waiters = 0;
+  /** The members that have answered the latest question. */
+  readonly answered = new Set<string>();
+  /** For writes: the last one that all members have. */
+  seenSeq = 0;
 }
 
 /** The waits of one peer, and its answers to those of others. */
@@ -50,7 +50,10 @@ export class MapWaits {
   readonly #callers: Waits;
   /** Checked when something arrives. */
   readonly #arrivals: Waits;
-  readonly #writes = new WeakMap<MapTable, WriteTask>();
+  /** The writes of one map share one question at a time. */
+  readonly #writes = new WeakMap<MapTable, Task>();
+  /** All calls of `ready()` share the wait for the neighbours' maps. */
+  #supplied: Promise<void> | undefined;
 
   constructor(context: MapWaitsContext) {
     this.#context = context;
@@ -75,42 +78,43 @@ export class MapWaits {
     );
   }
 
-  mapArrived(id: MapId, options: WaitOptions): Promise<void> {
-    const fetch = async (task: Task): Promise<void> => {
-      for (let waitMs = FIRST_ARRIVAL_MS; task.waiters > 0; ) {
-        const held = this.#holds(id);
-        const hadJoined = this.#context.join.hasJoined();
-        const heads = await this.#askAll(task, id, []);
-        // While the member list may be incomplete, empty answers prove nothing.
-        if (heads.length === 0 && !hadJoined) await this.#joined(() => !held && this.#holds(id));
-        else if (await this.arrives(() => this.#hasReached(id, heads), waitMs)) return;
-        else waitMs *= 2;
-      }
-    };
-    return this.#run(fetch, options, (task) => task.awaited);
+  async mapArrived(id: MapId, options: WaitOptions): Promise<void> {
+    const task = new Task();
+    let isDone = false;
+    try {
+      const ended = this.#callers.until(
+        () => isDone,
+        options,
+        () => this.#whyNot(task),
+      );
+      const fetching = this.#fetch(id, task).then(() => {
+        isDone = true;
+        this.#callers.lookSoon();
+      });
+      await Promise.all([ended, fetching]);
+    } finally {
+      task.abort(ENDED);
+    }
   }
 
   async writesSeen(id: MapId, { timeoutMs, signal }: WaitOptions): Promise<void> {
     const table = this.#context.maps.store.get(id);
     if (table === undefined) return;
     const seq = table.seqOf(table.ownWriter);
-    const task = this.#writes.get(table) ?? {
-      waiters: 0,
-      awaited: [],
-      seenSeq: 0,
-      isAsking: false,
-    };
+    const running = this.#writes.get(table);
+    const task = running === undefined || running.signal.aborted ? new Task() : running;
     this.#writes.set(table, task);
     task.waiters += 1;
-    if (!task.isAsking) void kept(this.#confirmWrites(table, task));
+    if (task !== running) void kept(this.#confirmWrites(table, task));
     try {
       await this.#callers.until(
         () => task.seenSeq >= seq,
         { timeoutMs: timeoutMs ?? REQUEST_TIMEOUT_MS, signal },
-        () => `${this.#whyNot(task.awaited)}. The write stays, and spreads when it can`,
+        () => `${this.#whyNot(task)}. The write stays, and spreads when it can`,
       );
     } finally {
       task.waiters -= 1;
+      if (task.waiters === 0) task.abort(ENDED);
     }
   }
 
@@ -119,79 +123,63 @@ export class MapWaits {
     this.#arrivals.stop();
   }
 
-  async #confirmWrites(table: MapTable, task: WriteTask): Promise<void> {
-    task.isAsking = true;
+  async #fetch(id: MapId, task: Task): Promise<void> {
+    const { mesh, maps, join } = this.#context;
+    const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now));
+    for (let waitMs = FIRST_ARRIVAL_MS; ; ) {
+      const held = this.#holds(id);
+      const hadJoined = join.hasJoined();
+      const heads = await this.#askAll(task, id, []);
+      // While the member list may be incomplete, empty answers prove nothing.
+      if (heads.length === 0 && !hadJoined) {
+        await this.#joined(task, () => !held && this.#holds(id));
+        continue;
+      }
+      this.#supplied ??= this.#arrivals.until(isSupplied, {}, String).finally(() => {
+        this.#supplied = undefined;
+      });
+      await this.#supplied;
+      if (await this.arrives(() => this.#hasReached(id, heads), waitMs)) return;
+      waitMs *= 2;
+    }
+  }
+
+  async #confirmWrites(table: MapTable, task: Task): Promise<void> {
     try {
-      await this.#joined();
-      while (task.waiters > 0 && task.seenSeq < table.seqOf(table.ownWriter)) {
+      await this.#joined(task);
+      do {
         const seq = table.seqOf(table.ownWriter);
         await this.#askAll(task, table.id, [[table.ownWriter, seq]]);
-        if ([...task.awaited].length > 0 || !this.#context.join.hasJoined()) continue;
         task.seenSeq = seq;
-        this.#callers.look();
-      }
+        this.#callers.lookSoon();
+      } while (task.seenSeq < table.seqOf(table.ownWriter));
     } finally {
-      task.isAsking = false;
+      task.abort(ENDED);
     }
   }
 
-  async #run(
-    work: (task: Task) => Promise<void>,
-    options: WaitOptions,
-    awaited: (task: Task) => Iterable<string>,
-  ): Promise<void> {
-    const task: Task = { waiters: 1, awaited: [] };
-    let isDone = false;
-    try {
-      const ended = this.#callers.until(
-        () => isDone,
-        options,
-        () => this.#whyNot(awaited(task)),
-      );
-      const working = work(task).then(() => {
-        isDone = true;
-        this.#callers.look();
-      });
-      await Promise.all([ended, working]);
-    } finally {
-      task.waiters = 0;
-    }
+  #joined({ signal }: Task, isEnough = (): boolean => false): Promise<void> {
+    const { join } = this.#context;
+    return this.#arrivals.until(() => join.hasJoined() || isEnough(), { signal }, String);
   }
 
-  async #joined(isEnough = (): boolean => false): Promise<void> {
-    await this.#arrivals.until(() => this.#context.join.hasJoined() || isEnough(), {}, String);
-  }
-
-  /** Rejects at the stop, which ends the task. */
-  async #pause(): Promise<void> {
-    const pause = this.#arrivals.until(() => false, { timeoutMs: RETRY_MS }, String);
-    await pause.catch((error: GossipError) => {
-      if (error.code === "STOPPED") throw error;
-    });
-  }
-
-  /** Asks until each live member has answered, or nobody waits. Returns the heads of all answers. */
+  /** Returns the heads of all answers. Only a write needs the answer of a blocked member. */
   async #askAll(task: Task, { name, lifetimeMs }: MapId, wanted: Heads): Promise<Heads> {
-    const { requests, maps, environment } = this.#context;
-    const value = Buffer.from(JSON.stringify([name, lifetimeMs, wanted]));
-    const prepared = requests.prepare(MAP_REQUEST, value, {});
-    const answered = new Map<string, number | undefined>();
+    const { askMembers, maps, environment } = this.#context;
     const heads: Heads[] = [];
-    for (;;) {
-      const members = maps.members(environment.now());
-      const targets = [...members.keys()].filter((at) => answered.get(at) !== members.get(at));
-      task.awaited = targets;
-      if (targets.length === 0 || task.waiters === 0) return heads.flat();
-      const silent = new Set(targets);
-      for await (const reply of new Question<Uint8Array>(requests, prepared, targets)) {
-        if (reply.type !== "answered") continue;
-        heads.push(headsOf(JSON.parse(Buffer.from(reply.value).toString())));
-        answered.set(reply.from, members.get(reply.from));
-        silent.delete(reply.from);
-        task.awaited = silent;
-      }
-      if (silent.size > 0) await this.#pause();
-    }
+    task.answered.clear();
+    const question: MembersQuestion = {
+      name: MAP_REQUEST,
+      value: Buffer.from(JSON.stringify([name, lifetimeMs, wanted])),
+      members: () => maps.members(environment.now()),
+      ...(wanted.length === 0 && { spares: ONCE_SUPPLIED }),
+      onAnswer: (value, from) => {
+        heads.push(headsOf(JSON.parse(Buffer.from(value).toString())));
+        task.answered.add(from);
+      },
+    };
+    await askMembers.ask(question, { signal: task.signal });
+    return heads.flat();
   }
 
   async #answer(asked: Uint8Array, request: { signal: AbortSignal }): Promise<Uint8Array> {
@@ -217,9 +205,9 @@ export class MapWaits {
     return heads.every(([writer, seq]) => (table?.seqOf(writer) ?? 0) >= seq);
   }
 
-  #whyNot(members: Iterable<string>): string {
-    const awaited = [...members];
-    const { join } = this.#context;
+  #whyNot({ answered }: Task): string {
+    const { join, maps, environment } = this.#context;
+    const awaited = [...maps.members(environment.now()).keys()].filter((at) => !answered.has(at));
     if (!join.hasJoined())
       return `this peer has not joined its cluster: it waits for ${join.waitsFor}`;
     return awaited.length === 0 ? "the entries are still on their way" : noConfirmation(awaited);

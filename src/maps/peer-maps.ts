@@ -6,6 +6,7 @@ import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
+import type { AskMembers } from "../requests/ask-members.js";
 import type { Requests } from "../requests/requests.js";
 import { type MapId, textOf } from "./core/map-frames.js";
 import type { MapsListener } from "./core/maps.js";
@@ -32,6 +33,7 @@ export interface MapFigures {
 /** What maps need from their peer. */
 export interface MapsContext extends FeatureContext {
   readonly requests: Requests;
+  readonly askMembers: AskMembers;
   readonly values: ValuesContext;
   readonly file: MapFile | undefined;
 }
@@ -114,28 +116,29 @@ export class PeerMaps implements Feature {
     for (const watcher of this.#watchers) watcher.close();
   }
 
-  /** Refuses further writes, and calls back once the neighbours have all maps. */
+  /** Refuses further writes, and calls back once the neighbours have all maps, or have stopped taking them. */
   #handOver(onDone: () => void): void {
     const { maps, waits, environment, logger, join, leaveTimeoutMs } = this.#parts;
     this.#isLeaving = true;
     if (maps.store.tables.size === 0) return onDone();
-    const lacking = maps.handOver(environment.now());
+    const stateAt = maps.handOver(environment.now());
     // A peer that has not found its cluster yet is the only holder of its writes.
     const leastMembers = join.isLearning ? 1 : 0;
     const isDone = (): boolean => {
       const now = environment.now();
-      return maps.members(now).size >= leastMembers && lacking(now).length === 0;
+      return maps.members(now).size >= leastMembers && stateAt(now).lacking.length === 0;
     };
-    if (isDone()) return onDone();
-    void waits.arrives(isDone, leaveTimeoutMs / 2).then((hasArrived) => {
+    const goOn = (hasProgressed: boolean): void => {
       if (this.#isStopped) return;
-      if (!hasArrived) {
-        const members = lacking(environment.now());
-        const who = members.length === 0 ? "any member" : members.join(", ");
-        logger.warn({ members }, `leaving without a confirmation of the maps from ${who}`);
-      }
+      if (isDone()) return onDone();
+      const { lacking: members, progress } = stateAt(environment.now());
+      const hasMoved = (): boolean => stateAt(environment.now()).progress > progress || isDone();
+      if (hasProgressed) return void waits.arrives(hasMoved, leaveTimeoutMs / 2).then(goOn);
+      const who = members.length === 0 ? "any member" : members.join(", ");
+      logger.warn({ members }, `leaving without a confirmation of the maps from ${who}`);
       onDone();
-    });
+    };
+    goOn(true);
   }
 
   #listener(): MapsListener {

@@ -174,7 +174,8 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   /**
-   * Resolves once this peer has joined, and has what the live members held of this map when they were asked.
+   * Resolves once this peer has joined, and has what the live members held of this map when they were asked, and
+   * all maps of its neighbours. It does without a member whose application thread is blocked, once another has answered.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */

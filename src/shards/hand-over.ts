@@ -1,9 +1,11 @@
 // Carries the state of a closed shard to its next holder, in pieces. The next holder asks for each piece, so a
-// request can be repeated safely.
+// request can be repeated safely. All fetches from one member share a window.
 
 import * as v from "valibot";
 import { GossipError } from "../base/core/errors.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import { TransferWindow } from "../mesh/core/transfer-window.js";
+import type { Requests } from "../requests/requests.js";
 import type { Parcel } from "./core/shard-slot.js";
 
 /** The name of the request for a piece. */
@@ -11,6 +13,10 @@ export const PIECE_REQUEST = "gossip/shard-state";
 export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
 /** The parcel's id and its length, as two doubles. The length is -1 without state. */
 const HEAD_BYTES = 16;
+/** The answer with a piece fits one frame, so that its receiver need not put it together. */
+const PIECE_BYTES = 32_000;
+const MIN_FIRST_PIECE_BYTES = 4_096;
+const WINDOW_BYTES = 1_024 * 1_024;
 
 const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 export const PIECE_SCHEMA: StandardSchema<PieceRequest> = v.object({
@@ -44,26 +50,89 @@ export function pieceOf(
   return { bytes, isLast: offset + data.length >= (state?.length ?? 0) };
 }
 
+/** The fetches from one member. */
+interface Source {
+  readonly window: TransferWindow;
+  /** Follows the size of the latest state, so that many small shards move at once, and few large ones pause. */
+  firstPieceBytes: number;
+  fetchCount: number;
+}
+
+/** By peer, and by the address of the holder. */
+const SOURCES = new WeakMap<Requests, Map<string, Source>>();
+
 /** Fetches all pieces. Resolves with undefined if the holder refuses, which it does with an empty answer. */
 export async function fetchParcel(
-  askFrom: (offset: number) => Promise<unknown>,
+  requests: Requests,
+  from: string,
+  claim: Omit<PieceRequest, "offset" | "maxBytes">,
+  signal: AbortSignal,
 ): Promise<Parcel | undefined> {
-  let parcel: Parcel | undefined;
-  for (let offset = 0; ; ) {
-    const bytes = await askFrom(offset);
-    if (bytes === undefined) return undefined;
-    const { id, length, data } = readPiece(bytes);
-    if (length < 0) return { id, state: undefined };
-    if (offset === 0) parcel = { id, state: new Uint8Array(length) };
-    if (parcel?.id !== id) {
-      // The holder has reopened and closed the shard between two pieces.
-      offset = 0;
-      continue;
-    }
-    parcel.state?.set(data, offset);
-    offset += data.length;
-    if (offset >= length) return parcel;
+  const sources = SOURCES.get(requests) ?? new Map<string, Source>();
+  const source = sources.get(from) ?? {
+    window: new TransferWindow(WINDOW_BYTES),
+    firstPieceBytes: PIECE_BYTES,
+    fetchCount: 0,
+  };
+  SOURCES.set(requests, sources.set(from, source));
+  const ask = async (offset: number, bytes: number): Promise<unknown> => {
+    const request: PieceRequest = { ...claim, offset, maxBytes: HEAD_BYTES + bytes };
+    return await requests.request(from, requests.prepare(PIECE_REQUEST, request, { signal }));
+  };
+  source.fetchCount += 1;
+  try {
+    return await new Promise((resolve, reject) => fetchPieces(source, ask, resolve, reject));
+  } finally {
+    source.fetchCount -= 1;
+    if (source.fetchCount === 0) sources.delete(from);
   }
+}
+
+function fetchPieces(
+  source: Source,
+  ask: (offset: number, bytes: number) => Promise<unknown>,
+  resolve: (parcel: Parcel | undefined) => void,
+  reject: (error: unknown) => void,
+): void {
+  const { window } = source;
+  let parcel: Parcel | undefined;
+  let missingBytes = 0;
+  let isOver = false;
+  const start = (offset: number, bytes: number): number => {
+    if (isOver) return 0;
+    void ask(offset, bytes)
+      .then((answer) => onAnswer(answer, offset, offset + bytes))
+      .catch((error: unknown) => {
+        isOver = true;
+        reject(error);
+      })
+      .then(() => {
+        window.release(bytes);
+        window.fill();
+      });
+    return bytes;
+  };
+  const onAnswer = (answer: unknown, offset: number, askedEnd: number): void => {
+    isOver ||= answer === undefined;
+    if (isOver) return resolve(undefined);
+    const { id, length, data } = readPiece(answer);
+    const end = parcel === undefined ? length : askedEnd;
+    if (parcel === undefined) {
+      parcel = { id, state: length < 0 ? undefined : new Uint8Array(length) };
+      missingBytes = length;
+      source.firstPieceBytes = Math.min(PIECE_BYTES, Math.max(MIN_FIRST_PIECE_BYTES, length));
+    }
+    if (parcel.id !== id) throw new Error("the holder has reopened the shard between two pieces");
+    parcel.state?.set(data, offset);
+    missingBytes -= data.length;
+    if (missingBytes <= 0) return resolve(parcel);
+    // After a later piece this finds a rest only if the holder has a low `maxPayloadBytes`.
+    for (let at = offset + data.length; at < end; at += PIECE_BYTES) {
+      window.proceed(() => start(at, Math.min(PIECE_BYTES, end - at)));
+    }
+  };
+  window.begin(() => start(0, source.firstPieceBytes));
+  window.fill();
 }
 
 function readPiece(answer: unknown): { id: number; length: number; data: Uint8Array } {
@@ -72,7 +141,8 @@ function readPiece(answer: unknown): { id: number; length: number; data: Uint8Ar
     const head = new DataView(buffer, byteOffset);
     const [id, length] = [head.getFloat64(0), head.getFloat64(8)];
     const data = new Uint8Array(buffer, byteOffset + HEAD_BYTES, byteLength - HEAD_BYTES);
-    if (Number.isFinite(id) && length <= MAX_STATE_BYTES) return { id, length, data };
+    const isStuck = length > 0 && data.length === 0;
+    if (Number.isFinite(id) && length <= MAX_STATE_BYTES && !isStuck) return { id, length, data };
   }
   throw new GossipError("INVALID_VALUE", "a piece of a shard's state is malformed");
 }

@@ -14,7 +14,7 @@ import type { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
-import { fetchParcel, PIECE_REQUEST, type PieceRequest, pieceOf } from "./hand-over.js";
+import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { ShardFaults } from "./shard-faults.js";
 
@@ -261,16 +261,11 @@ export class ShardHost<State = unknown> {
     claim: { shard: number; claimId: number },
     signal: AbortSignal,
   ): Promise<void> {
-    const { requests, environment, limits } = this.#context;
-    const maxBytes = limits.maxPayloadBytes;
-    const ask = (offset: number): Promise<unknown> => {
-      const request: PieceRequest = { group: this.#group, ...claim, offset, maxBytes };
-      return requests.request(from, requests.prepare(PIECE_REQUEST, request, { signal }));
-    };
+    const { requests, environment } = this.#context;
     while (!signal.aborted) {
       let parcel: Parcel | undefined;
       try {
-        parcel = await fetchParcel(ask);
+        parcel = await fetchParcel(requests, from, { group: this.#group, ...claim }, signal);
       } catch {
         await pause(environment, FETCH_RETRY_MS, signal);
         continue;

@@ -1,5 +1,7 @@
 // The messages and bounds of shared maps. src/maps/map-codec.ts encodes them.
 
+import { pageAt } from "../../mesh/core/transfer-window.js";
+
 /** Identifies a map. Maps with one name and different lifetimes are different maps. */
 export interface MapId {
   readonly name: string;
@@ -63,12 +65,10 @@ export function textOf({ name, lifetimeMs }: MapId): string {
 /** Splits a delta into at least one page. */
 export function* pagesOf({ id, heads, entries }: MapDelta): Generator<MapFrame, undefined> {
   for (let page = 0, end = 0, hasMore = true; hasMore; page += 1) {
-    const start = end;
-    for (let bytes = 0, entry = entries[end]; entry && bytes < PAGE_BYTES; entry = entries[++end]) {
-      bytes += sizeOf(entry);
-    }
+    const some = pageAt(entries, end, PAGE_BYTES, sizeOf);
+    end += some.length;
     hasMore = end < entries.length || (page + 1) * MAX_HEADS < heads.length;
-    const some = heads.slice(page * MAX_HEADS, (page + 1) * MAX_HEADS);
-    yield { type: "map-page", id, heads: some, entries: entries.slice(start, end), hasMore };
+    const someHeads = heads.slice(page * MAX_HEADS, (page + 1) * MAX_HEADS);
+    yield { type: "map-page", id, heads: someHeads, entries: some, hasMore };
   }
 }

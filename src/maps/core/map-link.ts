@@ -1,6 +1,8 @@
-// Replication of maps over one link: what the other end holds, what it has not been told, and one transfer in
-// each direction.
+// Replication of maps over one link: what the other end holds, what it has not been told, and the transfers in
+// both directions. Fetches are answered in their order, and after the announcements that were due.
 
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { ReplicaLink } from "../../mesh/core/replica-links.js";
 import {
   MAX_HEADS,
   type MapDelta,
@@ -15,39 +17,42 @@ import {
 import type { MapStore } from "./map-store.js";
 import { HEAD_BYTES, type MapTable, TABLE_BYTES } from "./map-table.js";
 
-/** The wait for a page, after which another link may fetch the same map. */
-const FETCH_TIMEOUT_MS = 1_000;
 /** The pause after a transfer that did not fit. */
 const REFUSED_MS = 60_000;
-/** The announced heads that are remembered for one link, and the heads sent in one step. */
+/** The announced heads that are remembered for one link. */
 const MAX_OFFERED_BYTES = 64 * 1_024 * 1_024;
-const MAX_ANNOUNCED_BYTES = 2 * 1_024 * 1_024;
+/** Unanswered fetches on one link, by {@link bytesOf}: as we send them, and as we accept them. */
+const MAX_ASKED_BYTES = 1_024 * 1_024;
+const MAX_UNANSWERED_BYTES = 4 * MAX_ASKED_BYTES;
+/** Any map would do: the answer to its fetch shows that the other end has announced all that it holds. */
+const MARKER: MapId = { name: "gossip/marker", lifetimeMs: 0 };
 
 /** What a link needs from its peer. */
 export interface MapLinkContext {
   readonly store: MapStore;
   send(frame: MapFrame): void;
   onRefused(id: MapId): void;
+  onProgress(): void;
 }
 
 interface Offer {
   readonly id: MapId;
   /** By writer. */
   readonly seqs: Map<number, number>;
+  /** Release 0.2.0 drops a transfer of many pages for the next fetch. None follows this map's until it has ended. */
+  wasDropped?: boolean;
 }
 
 interface Fetch extends MapDelta {
+  readonly offer: Offer;
+  readonly askedBytes: number;
   readonly heads: MapHead[];
   readonly entries: MapEntry[];
   byteLength: number;
-  deadlineMs: number;
 }
 
 /** One link in use. */
-export class MapLink {
-  readonly address: string;
-  /** Our fetch under way. */
-  fetch: Fetch | undefined;
+export class MapLink extends ReplicaLink<Fetch> {
   pausedUntilMs = Number.NEGATIVE_INFINITY;
   readonly #context: MapLinkContext;
   /** The heads that the other end has announced, by map. */
@@ -55,17 +60,28 @@ export class MapLink {
   #offeredBytes = 0;
   /** The offers that may be ahead of our tables. */
   readonly #unchecked = new Set<Offer>();
-  /** The writers whose heads the other end has not been told. */
+  readonly #marker: Offer = { id: MARKER, seqs: new Map() };
+  /** What {@link hasSupplied} waits for: first the marker, and then the offers that came before its answer. */
+  #owed: Set<Offer> | undefined;
+  #lastFetch: Fetch | undefined;
+  #askedBytes = 0;
+  #unansweredBytes = 0;
+  /** The writers whose heads the other end has not been told, and those of these tables that are not queued yet. */
   readonly #unannounced = new Map<MapTable, Set<number>>();
-  #pages: Iterator<MapFrame, undefined> | undefined;
+  #unqueued: MapTable[] = [];
 
-  constructor(address: string, context: MapLinkContext) {
-    this.address = address;
+  constructor(link: ReadyLink, context: MapLinkContext) {
+    super(link);
     this.#context = context;
   }
 
-  get hasUnannounced(): boolean {
-    return this.#unannounced.size > 0;
+  /** Whether this peer has all maps that the other end held at the first call, as far as they fit. */
+  hasSupplied(now: number): boolean {
+    if (this.#owed === undefined) {
+      this.#owed = new Set([this.#marker]);
+      this.#unchecked.add(this.#marker);
+    }
+    return this.#owed.size === 0 || now < this.pausedUntilMs;
   }
 
   /** Whether the other end has announced these heads, as far as they still have entries. */
@@ -87,90 +103,96 @@ export class MapLink {
     if (this.#isAhead(id, heads)) this.#unchecked.add(offer);
   }
 
-  /** Fetches the next map of which the other end has more, unless `isBusy` says that another link does. */
-  fetchNext(isBusy: (id: MapId) => boolean, now: number): void {
-    if (this.fetch !== undefined || now < this.pausedUntilMs) return;
-    for (const offer of this.#unchecked) {
+  /** Fetches the maps of which the other end has more, unless `isBusy` says that a link does already. */
+  fetchMore(isBusy: (text: string) => boolean, now: number): void {
+    for (const offer of now < this.pausedUntilMs ? [] : this.#unchecked) {
+      const isHeldBack = this.#lastFetch?.offer.wasDropped === true;
+      if (isHeldBack || this.#askedBytes >= MAX_ASKED_BYTES) return;
       const { id, seqs } = offer;
-      if (isBusy(id)) continue;
+      const text = textOf(id);
+      if (this.fetches.has(text) || (offer !== this.#marker && isBusy(text))) continue;
       this.#unchecked.delete(offer);
       const table = this.#context.store.get(id);
-      if (![...seqs].some(([writer, seq]) => seq > (table?.seqOf(writer) ?? 0))) continue;
-      const deadlineMs = now + FETCH_TIMEOUT_MS;
-      this.fetch = { id, heads: [], entries: [], byteLength: 0, deadlineMs };
+      const isAhead = [...seqs].some(([writer, seq]) => seq > (table?.seqOf(writer) ?? 0));
+      if (!isAhead && offer !== this.#marker) {
+        if (this.#owed?.delete(offer)) this.#context.onProgress();
+        continue;
+      }
       // Leaving out a head is safe: its entries are sent again.
       const heads = table?.heads(now).slice(0, MAX_HEADS) ?? [];
-      return this.#context.send({ type: "map-fetch", id, heads, entries: [] });
+      const askedBytes = bytesOf({ heads, entries: [] });
+      this.#askedBytes += askedBytes;
+      this.#lastFetch = { id, offer, askedBytes, heads: [], entries: [], byteLength: 0 };
+      this.addFetch(text, this.#lastFetch, now);
+      this.#context.send({ type: "map-fetch", id, heads, entries: [] });
     }
   }
 
   /** Returns the whole delta with its last page. */
-  onPage({ id, heads, entries, hasMore }: MapFrame, now: number): MapDelta | undefined {
-    const { fetch } = this;
-    if (fetch === undefined || textOf(fetch.id) !== textOf(id)) return undefined;
+  onPage(page: MapFrame, now: number): MapDelta | undefined {
+    const { id, heads, entries } = page;
+    const fetch = this.fetches.get(textOf(id));
+    if (fetch === undefined) return undefined;
+    this.onAnswered(now);
+    for (const earlier of this.fetches.values()) {
+      if (earlier === fetch) break;
+      earlier.offer.wasDropped = true;
+      this.#unchecked.add(earlier.offer);
+      this.#endFetch(earlier);
+    }
     for (const head of heads) fetch.heads.push(head);
-    fetch.byteLength += HEAD_BYTES * heads.length;
-    for (const entry of entries) {
-      fetch.entries.push(entry);
-      fetch.byteLength += sizeOf(entry);
-    }
-    if (fetch.byteLength > this.#context.store.maxBytes) this.refuse(id, now);
-    else if (hasMore === true) {
-      fetch.deadlineMs = now + FETCH_TIMEOUT_MS;
-      this.#context.send({ type: "map-next", id, heads: [], entries: [] });
-    } else {
-      this.fetch = undefined;
-      return fetch;
-    }
-    return undefined;
+    for (const entry of entries) fetch.entries.push(entry);
+    fetch.byteLength += bytesOf(page);
+    const isTooLarge = fetch.byteLength > this.#context.store.maxBytes;
+    if (page.hasMore === true && !isTooLarge)
+      return void this.#context.send({ type: "map-next", id, heads: [], entries: [] });
+    this.#endFetch(fetch);
+    if (isTooLarge) return void this.refuse(id, now);
+    if (fetch.offer === this.#marker) {
+      const fetched = Array.from(this.fetches.values(), ({ offer }) => offer);
+      this.#owed = new Set([...this.#unchecked, ...fetched]);
+    } else this.#owed?.delete(fetch.offer);
+    return fetch;
   }
 
   /** Gives up a transfer that does not fit, and tries again later. */
   refuse(id: MapId, now: number): void {
     const offer = this.#offers.get(textOf(id));
     if (offer !== undefined) this.#unchecked.add(offer);
-    this.fetch = undefined;
     this.pausedUntilMs = now + REFUSED_MS;
     this.#context.onRefused(id);
   }
 
-  /** Begins a transfer of the state at this moment. Two pages travel at once, so that both ends work in parallel. */
-  onFetch({ id, heads }: MapFrame, now: number): void {
-    const delta = this.#context.store.get(id)?.since(heads, now);
-    this.#pages = pagesOf(delta ?? { id, heads: [], entries: [] });
-    this.sendPage();
-    this.sendPage();
-  }
-
-  sendPage(): void {
-    const page = this.#pages?.next().value;
-    if (page?.hasMore !== true) this.#pages = undefined;
-    if (page !== undefined) this.#context.send(page);
+  /** Queues a transfer. It carries the state at the moment of its first page. */
+  onFetch(fetch: MapFrame): void {
+    const { id, heads } = fetch;
+    const { store, onRefused } = this.#context;
+    if (this.#unansweredBytes > MAX_UNANSWERED_BYTES) return onRefused(id);
+    this.#unansweredBytes += bytesOf(fetch);
+    this.announce();
+    this.window.begin((now) => {
+      this.#unansweredBytes -= bytesOf(fetch);
+      const delta = store.get(id)?.since(heads, now) ?? { id, heads: [], entries: [] };
+      return this.#sendPage(pagesOf(delta));
+    });
   }
 
   announceLater(table: MapTable, heads: readonly MapHead[]): void {
     const writers = this.#unannounced.get(table) ?? new Set();
+    if (!this.#unannounced.has(table)) this.#unqueued.push(table);
     for (const { writer } of heads) writers.add(writer);
     this.#unannounced.set(table, writers);
   }
 
-  announce(now: number): void {
-    let bytes = 0;
-    for (const [table, writers] of this.#unannounced) {
-      if (bytes > MAX_ANNOUNCED_BYTES) return;
-      this.#unannounced.delete(table);
-      const heads = table.heads(now, writers);
-      bytes += TABLE_BYTES + HEAD_BYTES * heads.length;
-      for (const page of heads.length === 0 ? [] : pagesOf({ id: table.id, heads, entries: [] })) {
-        this.#context.send({ ...page, type: "map-heads", hasMore: false });
-      }
-    }
+  announce(): void {
+    for (const table of this.#unqueued) this.window.begin((now) => this.#sendHeads(table, now));
+    this.#unqueued = [];
   }
 
   /** Forgets the offers for heads that the store has forgotten. */
   prune(): void {
     for (const [text, offer] of this.#offers) {
-      if (this.#unchecked.has(offer) || this.fetch !== undefined) continue;
+      if (this.#unchecked.has(offer) || this.fetches.has(text)) continue;
       const table = this.#context.store.tables.get(text);
       for (const writer of offer.seqs.keys()) {
         if (!table?.seqOf(writer) && offer.seqs.delete(writer)) this.#offeredBytes -= HEAD_BYTES;
@@ -179,8 +201,40 @@ export class MapLink {
     }
   }
 
+  #endFetch({ id, askedBytes }: Fetch): void {
+    this.fetches.delete(textOf(id));
+    this.#askedBytes -= askedBytes;
+    if (this.fetches.size === 0) this.#lastFetch = undefined;
+  }
+
+  #sendPage(pages: Iterator<MapFrame, undefined>): number {
+    const page = pages.next().value;
+    if (page === undefined) return 0;
+    if (page.hasMore === true) this.window.proceed(() => this.#sendPage(pages));
+    this.#context.send(page);
+    return bytesOf(page);
+  }
+
+  #sendHeads(table: MapTable, now: number): number {
+    const heads = table.heads(now, this.#unannounced.get(table));
+    const delta = { id: table.id, heads, entries: [] };
+    this.#unannounced.delete(table);
+    for (const page of heads.length === 0 ? [] : pagesOf(delta)) {
+      this.#context.send({ ...page, type: "map-heads", hasMore: false });
+    }
+    return bytesOf(delta);
+  }
+
   #isAhead(id: MapId, heads: readonly MapHead[]): boolean {
     const table = this.#context.store.get(id);
     return heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0));
   }
+}
+
+/** The size that a frame counts as. */
+function bytesOf({ heads, entries }: Omit<MapDelta, "id">): number {
+  return entries.reduce(
+    (sum, entry) => sum + sizeOf(entry),
+    TABLE_BYTES + HEAD_BYTES * heads.length,
+  );
 }

@@ -5,6 +5,7 @@
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { CapableMembers } from "../../mesh/core/capable-members.js";
+import { ReplicaLinks } from "../../mesh/core/replica-links.js";
 import type {
   Service,
   ServiceContext,
@@ -18,7 +19,6 @@ import {
   type MapId,
   PAGE_BYTES,
   sizeOf,
-  textOf,
 } from "./map-frames.js";
 import { MapLink } from "./map-link.js";
 import type { StoreListener } from "./map-store.js";
@@ -36,6 +36,14 @@ export interface MapsListener extends StoreListener {
   onProgress(): void;
 }
 
+/** The state of a hand-over. */
+export interface HandOver {
+  /** The neighbours that still lack something. */
+  readonly lacking: readonly string[];
+  /** Grows with each map and each page that a neighbour takes. */
+  readonly progress: number;
+}
+
 /** The maps of one peer. */
 export class Maps implements Service<MapFrame> {
   readonly capability = CAPABILITIES.maps;
@@ -43,44 +51,42 @@ export class Maps implements Service<MapFrame> {
   readonly #context: ServiceContext;
   readonly #listener: MapsListener;
   readonly #members: CapableMembers;
-  /** Links to neighbours, and links on which the other end has spoken first. */
-  readonly #links = new Map<number, MapLink>();
-  readonly #unusedLinks = new Map<number, string>();
-  #neighbours: ReadonlySet<string> | undefined;
+  readonly #links: ReplicaLinks<MapLink>;
   /** This turn's writes. Beyond one page they are only announced, and each neighbour fetches at its own pace. */
   readonly #unsent = new Map<MapTable, { readonly from: number; readonly entries: MapEntry[] }>();
   #unsentBytes = 0;
   #announceAtMs = NEVER;
   #nextAtMs = NEVER;
   #pruneAtMs = 0;
+  #pagesTaken = 0;
 
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
     "map-push": this.#handler((link, frame, now) => this.#onPush(link, frame, now)),
-    "map-fetch": this.#handler((link, frame, now) => link.onFetch(frame, now)),
-    "map-next": this.#handler((link) => link.sendPage()),
+    "map-fetch": this.#handler((link, frame) => link.onFetch(frame)),
+    "map-next": this.#handler((link, _, now) => {
+      this.#pagesTaken += 1;
+      link.onPageTaken(now);
+    }),
     "map-page": this.#handler((link, frame, now) => {
       const delta = link.onPage(frame, now);
       if (delta !== undefined) this.#onFetched(link, delta, now);
     }),
   };
 
-  readonly facts: ServiceFacts = {
-    "link-ready": ({ link }) => {
-      this.#unusedLinks.set(link.linkId, link.address);
-      this.#neighbours = undefined;
-    },
-    "link-over": ({ link }) => {
-      this.#unusedLinks.delete(link.linkId);
-      this.#links.delete(link.linkId);
-    },
-  };
+  readonly facts: ServiceFacts;
 
   constructor(context: ServiceContext, listener: MapsListener) {
     const { limits, process, membership } = context;
     this.#context = context;
     this.#listener = listener;
     this.#members = new CapableMembers(context, this.capability);
+    const onChange = (): void => listener.onProgress();
+    this.#links = new ReplicaLinks(context, {
+      open: (link, now) => this.#open(link, now),
+      onChange,
+    });
+    this.facts = { ...this.#links.facts, "member-blocked": onChange, "member-dead": onChange };
     const { maxMapBytes } = limits;
     this.store = new MapStore({ maxMapBytes, process, wallMs: membership.wallMs }, listener);
   }
@@ -91,22 +97,39 @@ export class Maps implements Service<MapFrame> {
     return this.#members.generations;
   }
 
-  /** Returns a function that names the neighbours which still lack something of what this peer holds now. */
-  handOver(now: number): (now: number) => string[] {
+  /** Whether this peer has all maps of its serving neighbours. An {@link update} must follow. */
+  isSupplied(now: number): boolean {
+    this.#followMembers(now);
+    const links = [...this.#links.used.values()];
+    if (links.length === 0) return this.#members.generations.size === 0;
+    const lacking = links.filter((link) => !link.hasSupplied(now));
+    return lacking.every(({ address }) => this.#context.blocked.has(address));
+  }
+
+  /** Returns a function that tells how far the neighbours have taken over what this peer holds now. */
+  handOver(now: number): (now: number) => HandOver {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
     );
+    /** For each member, the number of maps at the start of `held` that it has. */
+    const reached = new Map<string, number>();
+    // Pages of later writes by others must not keep this peer for ever.
+    const maxPages =
+      this.#pagesTaken + (this.#links.used.size + 1) * (this.store.byteLength / PAGE_BYTES);
+    let count = 0;
     return (at) => {
       const members = this.members(at);
       // A worker reports its first neighbours later than it lists them.
       const { neighbours } = this.#members;
       const lacking = new Set(neighbours.size > 0 ? neighbours : members.keys());
-      for (const link of this.#links.values()) {
-        if (held.every(([table, heads]) => link.hasReached(table, heads)))
-          lacking.delete(link.address);
+      for (const link of this.#links.used.values()) {
+        let index = reached.get(link.address) ?? 0;
+        for (let map = held[index]; map && link.hasReached(...map); map = held[++index]) count += 1;
+        reached.set(link.address, index);
+        if (index === held.length) lacking.delete(link.address);
       }
-      return [...lacking];
+      return { lacking: [...lacking], progress: count + Math.min(this.#pagesTaken, maxPages) };
     };
   }
 
@@ -122,35 +145,41 @@ export class Maps implements Service<MapFrame> {
   }
 
   nextAtMs(): number {
-    return this.#nextAtMs;
+    return Math.min(this.#nextAtMs, this.#links.nextAtMs());
+  }
+
+  onTimeout(): void {
+    this.#links.onTimeout();
   }
 
   /** A peer without maps does not even read the member list. */
   update(now: number): void {
     this.#nextAtMs = NEVER;
-    if (this.store.tables.size === 0 && this.#links.size === 0) return;
+    if (this.store.tables.size === 0 && this.#links.used.size === 0) return;
     this.#followMembers(now);
     this.#pushWrites(now);
     if (now >= this.#pruneAtMs) {
       this.#pruneAtMs = now + PRUNE_PERIOD_MS;
       this.store.prune(now);
-      for (const link of this.#links.values()) link.prune();
+      for (const link of this.#links.used.values()) link.prune();
     }
-    if (now >= this.#announceAtMs) this.#announce(now);
-    let nextAtMs = Math.min(this.#announceAtMs, this.store.expire(now));
-    const isBusy = (id: MapId): boolean => this.#isFetching(id, now);
-    for (const link of this.#links.values()) {
-      link.fetchNext(isBusy, now);
-      const atMs = link.fetch?.deadlineMs ?? link.pausedUntilMs;
-      if (atMs > now) nextAtMs = Math.min(nextAtMs, atMs);
+    if (now >= this.#announceAtMs) {
+      this.#announceAtMs = NEVER;
+      for (const link of this.#links.used.values()) link.announce();
     }
-    this.#nextAtMs = nextAtMs;
+    this.#nextAtMs = Math.min(this.#announceAtMs, this.store.expire(now));
+    const isBusy = (text: string): boolean => this.#links.isFetching(text, now);
+    for (const link of this.#links.used.values()) {
+      link.fetchMore(isBusy, now);
+      if (link.pausedUntilMs > now) this.#nextAtMs = Math.min(this.#nextAtMs, link.pausedUntilMs);
+    }
+    this.#links.sendPages(now);
   }
 
   /** Every frame puts its link to use. */
   #handler(handle: (link: MapLink, frame: MapFrame, now: number) => void) {
     return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
-      const link = this.#use(linkId, now);
+      const link = this.#links.use(linkId, now);
       if (link === undefined) return;
       this.#members.update(now);
       handle(link, frame, now);
@@ -159,27 +188,17 @@ export class Maps implements Service<MapFrame> {
   }
 
   #followMembers(now: number): void {
-    const members = this.#members;
-    members.update(now);
-    if (members.neighbours === this.#neighbours) return;
-    this.#listener.onProgress();
-    this.#neighbours = members.neighbours;
-    for (const [linkId, address] of this.#unusedLinks) {
-      if (members.neighbours.has(address)) this.#use(linkId, now);
-    }
+    this.#members.update(now);
+    this.#links.follow(this.#members.neighbours, now);
   }
 
-  /** Begins to use a link with all heads, so that a write that was lost with an earlier link is noticed. */
-  #use(linkId: number, now: number): MapLink | undefined {
-    const address = this.#unusedLinks.get(linkId);
-    if (address === undefined) return this.#links.get(linkId);
-    const link = new MapLink(address, {
+  #open(ready: ReadyLink, now: number): MapLink {
+    const link = new MapLink(ready, {
       store: this.store,
-      send: (frame) => this.#context.send(linkId, frame),
+      send: (frame) => this.#context.send(ready.linkId, frame),
       onRefused: ({ name }) => this.#context.reject("maps-full", name),
+      onProgress: () => this.#listener.onProgress(),
     });
-    this.#unusedLinks.delete(linkId);
-    this.#links.set(linkId, link);
     for (const table of this.store.tables.values()) link.announceLater(table, table.heads(now));
     this.#announceAtMs = now;
     return link;
@@ -225,27 +244,12 @@ export class Maps implements Service<MapFrame> {
     isChosen: (link: MapLink) => boolean,
     atMs: number,
   ): void {
-    for (const [linkId, link] of this.#links) {
+    for (const [linkId, link] of this.#links.used) {
       if (isChosen(link) && this.#context.hasRoom(linkId)) this.#context.send(linkId, frame);
       else {
         link.announceLater(table, frame.heads);
         this.#announceAtMs = Math.min(this.#announceAtMs, atMs);
       }
     }
-  }
-
-  #announce(now: number): void {
-    this.#announceAtMs = NEVER;
-    for (const [linkId, link] of this.#links) {
-      if (this.#context.hasRoom(linkId)) link.announce(now);
-      if (link.hasUnannounced) this.#announceAtMs = now + LAZY_ANNOUNCE_MS;
-    }
-  }
-
-  #isFetching(id: MapId, now: number): boolean {
-    for (const { fetch } of this.#links.values()) {
-      if (fetch && fetch.deadlineMs > now && textOf(fetch.id) === textOf(id)) return true;
-    }
-    return false;
   }
 }

@@ -4,6 +4,7 @@ import { type Change, type Head, sizeOf } from "./registry-frames.js";
 
 /** The log is no larger than the entries, because a snapshot would then be cheaper. */
 const MIN_LOG_BYTES = 4_096;
+/** After a snapshot was served, the log may pass this once: its reader needs all changes since. */
 const MAX_LOG_BYTES = 1_024 * 1_024;
 
 interface Batch {
@@ -26,6 +27,7 @@ export class OwnerEntries {
   readonly #tables = new Map<string, Map<string, Uint8Array>>();
   #log: Batch[] = [];
   #logBytes = 0;
+  #maxLogBytes = MAX_LOG_BYTES;
 
   constructor(owner: string, generation: number) {
     this.head = { owner, generation, seq: 0 };
@@ -62,13 +64,17 @@ export class OwnerEntries {
       this.#logBytes += byteLength;
     }
     this.head = { ...this.head, seq };
-    const maxBytes = Math.min(MAX_LOG_BYTES, Math.max(MIN_LOG_BYTES, this.byteLength));
+    if (this.#logBytes > this.byteLength) this.#maxLogBytes = MAX_LOG_BYTES;
+    const maxBytes = Math.min(this.#maxLogBytes, Math.max(MIN_LOG_BYTES, this.byteLength));
     while (this.#logBytes > maxBytes) this.#logBytes -= this.#log.shift()?.byteLength ?? 0;
   }
 
   since(seq: number): Delta {
     const first = seq === 0 ? -1 : this.#log.findLastIndex(({ from }) => from <= seq);
-    if (first < 0) return { head: this.head, from: 0, changes: this.all() };
+    if (first < 0) {
+      this.#maxLogBytes = Number.POSITIVE_INFINITY;
+      return { head: this.head, from: 0, changes: this.all() };
+    }
     const changes = latestOf(this.#log.slice(first).flatMap((batch) => batch.changes));
     return { head: this.head, from: seq, changes };
   }

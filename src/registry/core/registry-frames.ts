@@ -46,7 +46,7 @@ export interface AcksFrame {
 export type RegistryFrame =
   /** The copies that the sender holds, or those of them that have changed. */
   | { readonly type: "registry-heads"; readonly heads: readonly Head[] }
-  /** Asks for the changes after `head`, or for their next page. */
+  /** Asks for the changes after `head`. With an offset, it acknowledges the pages before that. */
   | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
   | ChangesFrame
   | ConfirmFrame

@@ -1,65 +1,53 @@
 // The sending side of replication: announces the copies that this peer holds, and serves them in pages.
 
-import { setLatest } from "../../base/core/latest-entries.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { ReplicaLink, ReplicaLinks } from "../../mesh/core/replica-links.js";
+import { pageAt } from "../../mesh/core/transfer-window.js";
 import type { Delta, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
-import { type ChangesFrame, type Head, headLists, PAGE_BYTES, sizeOf } from "./registry-frames.js";
+import {
+  type Change,
+  type ChangesFrame,
+  type Head,
+  headLists,
+  PAGE_BYTES,
+  sizeOf,
+} from "./registry-frames.js";
 
-/** Fetches under way on one link. With the page size, this bounds the bytes that wait on it. */
-export const MAX_FETCHES = 16;
 /** When every member hears from the owner itself, announcements only repair a loss, and can wait. */
 const LAZY_ANNOUNCE_MS = 200;
 
-/** A link that carries the registry. */
-export interface RegistryLink {
-  readonly linkId: number;
-  readonly address: string;
-  /** The copies that the other end has announced, by owner. */
-  readonly offers: Map<string, Head>;
-  /** Transfers of several pages to the other end, by owner. Each is one consistent state. */
-  readonly transfers: Map<string, Delta>;
-  fetchCount: number;
+/** Our fetch of one owner's entries. */
+export interface Fetch {
+  /** The sequence number of our copy when we asked. */
+  readonly seq: number;
+  received?: Delta & { readonly changes: Change[]; byteLength: number };
 }
 
-/** The links in use: those to neighbours, and those on which the other end has spoken first. */
-export class RegistryLinks {
-  readonly used = new Map<number, RegistryLink>();
+/** A link that carries the registry. */
+export class RegistryLink extends ReplicaLink<Fetch> {
+  /** The copies that the other end has announced, by owner. */
+  readonly offers = new Map<string, Head>();
+  /** Transfers of several pages to the other end, by owner. Each is one consistent state. */
+  readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
+}
+
+/** The links of the registry. */
+export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #context: RegistryContext;
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
-  readonly #unused = new Map<number, string>();
   /** Owners whose copy has changed since it was last announced. */
   readonly #changed = new Set<string>();
   #announceAtMs = Number.POSITIVE_INFINITY;
-  #neighbours: ReadonlySet<string> | undefined;
 
-  constructor(context: RegistryContext, copies: ReadonlyMap<string, OwnerEntries>) {
+  constructor(
+    context: RegistryContext,
+    copies: ReadonlyMap<string, OwnerEntries>,
+    onChange: () => void,
+  ) {
+    super(context, { open: (link) => this.#open(link), onChange });
     this.#context = context;
     this.#copies = copies;
-  }
-
-  add(linkId: number, address: string): void {
-    this.#unused.set(linkId, address);
-    this.#neighbours = undefined;
-  }
-
-  delete(linkId: number): void {
-    this.#unused.delete(linkId);
-    this.used.delete(linkId);
-  }
-
-  /** Begins to use a link with all heads, so that a change that was lost with an earlier link is noticed. */
-  use(linkId: number): RegistryLink | undefined {
-    const address = this.#unused.get(linkId);
-    if (address === undefined) return this.used.get(linkId);
-    this.#unused.delete(linkId);
-    const link = { linkId, address, offers: new Map(), transfers: new Map(), fetchCount: 0 };
-    this.used.set(linkId, link);
-    const heads = Array.from(this.#copies.values(), ({ head }) => head);
-    this.#sendHeads(
-      link,
-      heads.filter(({ seq }) => seq > 0),
-    );
-    return link;
   }
 
   /** Whether there is a link in use to every member. */
@@ -84,21 +72,20 @@ export class RegistryLinks {
     this.#announceAtMs = Math.min(this.#announceAtMs, isUrgent ? now : now + LAZY_ANNOUNCE_MS);
   }
 
-  onFetch(link: RegistryLink, { owner, generation, seq }: Head, offset: number): void {
+  /** The first page goes at once, so that a small change never waits behind a snapshot. */
+  onFetch(link: RegistryLink, { owner, generation, seq }: Head, offset: number, now: number): void {
+    if (offset > 0) return link.onPageTaken(now);
     const copy = this.#copies.get(owner);
     if (copy?.head.generation !== generation || copy.head.seq <= seq) {
       return this.#sendHeads(link, [this.#headOf(owner)]);
     }
-    const begun = offset === 0 ? undefined : link.transfers.get(owner);
-    const delta = begun ?? copy.since(seq);
-    const page = pageOf(delta, begun === undefined ? 0 : offset);
-    if (page.hasMore) setLatest(link.transfers, owner, delta, MAX_FETCHES);
-    else link.transfers.delete(owner);
-    this.#context.send(link.linkId, page);
+    const isQueued = link.transfers.has(owner);
+    link.transfers.set(owner, { delta: copy.since(seq), offset: 0 });
+    if (!isQueued) this.#sendPage(link, owner);
   }
 
-  nextAtMs(): number {
-    return this.#announceAtMs;
+  override nextAtMs(): number {
+    return Math.min(this.#announceAtMs, super.nextAtMs());
   }
 
   update(now: number): void {
@@ -108,10 +95,26 @@ export class RegistryLinks {
       this.#announceAtMs = Number.POSITIVE_INFINITY;
       for (const link of this.used.values()) this.#sendHeads(link, heads);
     }
-    const { neighbours } = this.#context.members;
-    if (neighbours === this.#neighbours) return;
-    this.#neighbours = neighbours;
-    for (const [linkId, address] of this.#unused) if (neighbours.has(address)) this.use(linkId);
+    this.follow(this.#context.members.neighbours, now);
+    this.sendPages(now);
+  }
+
+  #open(ready: ReadyLink): RegistryLink {
+    const link = new RegistryLink(ready);
+    const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
+    this.#sendHeads(link, heads);
+    return link;
+  }
+
+  #sendPage(link: RegistryLink, owner: string): number {
+    const transfer = link.transfers.get(owner);
+    if (transfer === undefined) return 0;
+    const page = pageOf(transfer.delta, transfer.offset);
+    transfer.offset += page.changes.length;
+    if (page.hasMore) link.window.proceed(() => this.#sendPage(link, owner));
+    else link.transfers.delete(owner);
+    this.#context.send(link.linkId, page);
+    return PAGE_BYTES;
   }
 
   #headOf(owner: string): Head {
@@ -125,12 +128,7 @@ export class RegistryLinks {
 }
 
 function pageOf({ head, from, changes: all }: Delta, offset: number): ChangesFrame {
-  let end = offset;
-  for (let bytes = 0; bytes < PAGE_BYTES; end += 1) {
-    const change = all[end];
-    if (change === undefined) break;
-    bytes += sizeOf(change);
-  }
-  const changes = all.slice(offset, end);
-  return { type: "registry-changes", head, from, offset, changes, hasMore: end < all.length };
+  const changes = pageAt(all, offset, PAGE_BYTES, sizeOf);
+  const hasMore = offset + changes.length < all.length;
+  return { type: "registry-changes", head, from, offset, changes, hasMore };
 }

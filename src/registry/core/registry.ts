@@ -54,9 +54,9 @@ export class Registry implements Service<RegistryFrame> {
     "registry-changes": this.#handler((link, frame, now) => {
       if (this.#admits(frame.head, now)) this.#copies.onChanges(link, frame, now);
     }),
-    "registry-fetch": this.#handler((link, { head, offset }) => {
+    "registry-fetch": this.#handler((link, { head, offset }, now) => {
       this.#commit();
-      this.#links.onFetch(link, head, offset);
+      this.#links.onFetch(link, head, offset, now);
     }),
     "registry-confirm": this.#handler(({ linkId }, frame) =>
       this.#confirmations.onConfirm(linkId, frame),
@@ -64,14 +64,7 @@ export class Registry implements Service<RegistryFrame> {
     "registry-acks": this.#handler((_, frame) => this.#confirmations.onAcks(frame)),
   };
 
-  readonly facts: ServiceFacts = {
-    "link-ready": ({ link }) => this.#links.add(link.linkId, link.address),
-    "member-blocked": () => this.#confirmations.recheck(),
-    "link-over": ({ link }) => {
-      this.#links.delete(link.linkId);
-      this.#copies.onLinkOver(link.linkId);
-    },
-  };
+  readonly facts: ServiceFacts;
 
   constructor(mesh: ServiceContext) {
     const { membership } = mesh;
@@ -84,7 +77,7 @@ export class Registry implements Service<RegistryFrame> {
     this.#context = context;
     this.#own = new OwnerEntries(context.address, 0);
     const copies = new Map([[context.address, this.#own]]);
-    const links = new RegistryLinks(context, copies);
+    const links = new RegistryLinks(context, copies, () => this.#copies.onLinksChanged());
     this.#links = links;
     this.#copies = new RegistryCopies({ context, copies, links, index: this.#index });
     this.#confirmations = new Confirmations({
@@ -93,6 +86,7 @@ export class Registry implements Service<RegistryFrame> {
       hasReached: (head) => this.#copies.hasReached(head),
       commit: () => this.#commit(),
     });
+    this.facts = { ...links.facts, "member-blocked": () => this.#confirmations.recheck() };
   }
 
   /** The members that have set a key, this one included. The map is live: copy it to keep it. */
@@ -168,6 +162,8 @@ export class Registry implements Service<RegistryFrame> {
     if (!this.#isActive) return;
     this.#followMembers(now);
     this.#commit();
+    this.#links.onTimeout();
+    this.#copies.onTimeout(now);
     this.#confirmations.onTimeout(now);
   }
 
@@ -183,7 +179,7 @@ export class Registry implements Service<RegistryFrame> {
   #handler<Frame>(handle: (link: RegistryLink, frame: Frame, now: number) => void) {
     return ({ linkId }: ReadyLink, frame: Frame, now: number): void => {
       this.#activate(now);
-      const link = this.#links.use(linkId);
+      const link = this.#links.use(linkId, now);
       if (link === undefined) return;
       this.#confirmations.recheck();
       handle(link, frame, now);

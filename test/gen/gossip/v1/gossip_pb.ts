@@ -1006,7 +1006,8 @@ export enum Registry_Kind {
   HEADS = 1,
 
   /**
-   * Asks for the changes after the one head, from `offset` on.
+   * Asks for the changes after the one head. With `offset`, it acknowledges the pages before that. Pages follow as
+   * the link takes them; release 0.2.0 sends one for each acknowledgement.
    *
    * @generated from enum value: KIND_FETCH = 2;
    */
@@ -1196,7 +1197,8 @@ export enum SharedMap_Kind {
   PUSH = 2,
 
   /**
-   * Asks for everything beyond the sender's heads. The answer begins with two pages.
+   * Asks for everything beyond the sender's heads. Fetches are answered in order, after the heads that were due.
+   * Release 0.2.0 sends two pages at once, and drops the rest when the next fetch comes.
    *
    * @generated from enum value: KIND_FETCH = 3;
    */
@@ -1210,7 +1212,7 @@ export enum SharedMap_Kind {
   PAGE = 4,
 
   /**
-   * Asks for one more page.
+   * Acknowledges a page that is not the last, which lets one more go.
    *
    * @generated from enum value: KIND_NEXT = 5;
    */
