@@ -1,5 +1,6 @@
 // The topics of one peer's application, from its first message to its leave.
 
+import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
@@ -10,14 +11,21 @@ import { noConfirmation, WAIT_OPTIONS, type WaitOptions, Waits } from "../base/w
 import type { MemberMap } from "../membership/member-map.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import { patternFault, selectorOf } from "./core/topic-patterns.js";
+import type { ReadFrom } from "./core/local-subscribers.js";
+import { patternFault, type Selector, selectorOf } from "./core/topic-patterns.js";
+import { TopicPositions } from "./core/topic-positions.js";
 import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/topic-timing.js";
 import { Topics } from "./core/topics.js";
 import { knowsBatches } from "./core/topics-context.js";
-import { Publisher } from "./publisher.js";
-import type { Confirmation, Subscription } from "./subscription.js";
-import { Subscriptions } from "./subscriptions.js";
-import { type SubscriptionOptions, Topic, type TopicOptions, type TopicParts } from "./topic.js";
+import { Publisher, tooManyTopics } from "./publisher.js";
+import { type Confirmation, type Subscription, TopicSubscription } from "./subscription.js";
+import {
+  type SubscriptionOptions,
+  type SubscriptionSettings,
+  Topic,
+  type TopicOptions,
+  type TopicParts,
+} from "./topic.js";
 import { topicCodec } from "./topic-codec.js";
 import { TopicCounters, type TopicStats, topicDetail } from "./topic-stats.js";
 
@@ -51,6 +59,7 @@ export class PeerTopics implements Feature {
   readonly #counters: TopicCounters;
   readonly #waits: Waits;
   readonly #parts: TopicParts;
+  readonly #subscriptions = new Set<TopicSubscription>();
   #isLeaving = false;
   #isStopped = false;
   #cancelLeave = (): void => {};
@@ -89,12 +98,11 @@ export class PeerTopics implements Feature {
     this.#context = context;
     this.#counters = counters;
     this.#waits = new Waits(environment);
-    const shared = { limits, mesh, topics, counters };
     this.#parts = {
       logger,
       maxPayloadBytes: limits.maxPayloadBytes,
-      publisher: new Publisher({ ...shared, environment }),
-      subscriptions: new Subscriptions({ ...shared, ready: (options) => this.#ready(options) }),
+      publisher: new Publisher(context, topics, counters),
+      subscribe: (selector, settings) => this.#subscribe(selector, settings),
       inspect: (topic) => topicDetail(topics.table.of(topic), this.#commit()),
     };
   }
@@ -129,7 +137,7 @@ export class PeerTopics implements Feature {
       const message = `the pattern "${pattern}" is malformed: ${fault}. Write it like "room.*" or "room.>"`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    return this.#parts.subscriptions.add(selectorOf(pattern), options) as Subscription<
+    return this.#subscribe(selectorOf(pattern), options) as Subscription<
       ReceivedValue<Schema, Value>
     >;
   }
@@ -168,10 +176,35 @@ export class PeerTopics implements Feature {
     this.#waits.stop();
     this.#parts.publisher.close();
     this.#commit();
-    this.#parts.subscriptions.stop();
+    for (const subscription of this.#subscriptions) subscription.end();
     if (!this.#isLeaving || length === 0) return;
     const message = `left with ${length} published messages that may not have been delivered: ${this.#whyUnconfirmed()}`;
     this.#context.logger.warn({ messages: length }, message);
+  }
+
+  #subscribe(selector: Selector, settings: SubscriptionSettings): TopicSubscription {
+    const { limits, mesh } = this.#context;
+    const { schema, codec, from = "now", signal } = settings;
+    if (this.#isStopped) throw stopped();
+    const start = startOf(from, selector);
+    if (!selector.isPattern && !mesh.run((now) => this.core.admits(selector.name, now)))
+      throw tooManyTopics(limits);
+    const subscription = new TopicSubscription({
+      schema,
+      codec,
+      ready: (options) => this.#ready(options),
+      open: (onItem) => mesh.run((now) => this.core.subscribe(selector, start, onItem, now)),
+      onRead: (item) => this.#counters.onRead(item),
+      onEnd: (reader) => {
+        stopListening();
+        this.#subscriptions.delete(subscription);
+        if (!this.#isStopped) mesh.run((now) => this.core.unsubscribe(reader, now));
+      },
+    });
+    const stopListening = onAbort(signal, () => void subscription.return());
+    this.#subscriptions.add(subscription);
+    if (signal?.aborted === true) void subscription.return();
+    return subscription;
   }
 
   /** Commits the messages of this turn, so that they show in the logs. Returns the time. */
@@ -197,8 +230,19 @@ export class PeerTopics implements Feature {
   }
 
   #whyUnconfirmed(): string {
-    const { awaited } = this.core.queue;
+    const awaited = Array.from(this.core.queue.channels.linked, ({ address }) => address);
     if (awaited.length > 0) return noConfirmation(awaited);
     return "this peer has not joined its cluster, or an older member is slow";
   }
+}
+
+function startOf(from: string, selector: Selector): ReadFrom {
+  if (from === "now" || from === "retained") return from;
+  const positions = TopicPositions.parse(String(from), selector);
+  if (typeof positions !== "string") return positions;
+  const message =
+    positions === "malformed"
+      ? 'from is neither "now" nor "retained" nor the cursor of a message'
+      : `from is a cursor of another topic or pattern than "${selector.name}": keep one cursor for each`;
+  throw new GossipError("INVALID_OPTION", message);
 }

@@ -6,8 +6,7 @@ import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { RateLimit } from "../base/core/rate-limit.js";
 import { MAX_TIMER_MS } from "../base/platform-timers.js";
 import type { WaitOptions } from "../base/waits.js";
-import type { Mesh } from "../mesh/mesh.js";
-import type { Environment } from "../transport/host/environment.js";
+import type { FeatureContext } from "../mesh/feature.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
 import type { Topics } from "./core/topics.js";
@@ -18,15 +17,6 @@ import type { TopicCounters } from "./topic-stats.js";
 const TURN_MS = 20;
 /** It also pauses after about as much as a link writes in one turn. Subscribers would idle otherwise. */
 const TURN_BYTES = 110_000;
-
-/** The dependencies of a {@link Publisher}. */
-export interface PublisherParts {
-  readonly limits: Limits;
-  readonly mesh: Mesh;
-  readonly topics: Topics;
-  readonly environment: Pick<Environment, "now" | "setTimer" | "nextTurn">;
-  readonly counters: TopicCounters;
-}
 
 /** A call of `send` that waits. */
 interface WaitingSend {
@@ -43,7 +33,8 @@ interface Turn {
 
 /** Publishes for all topics of one peer. */
 export class Publisher {
-  readonly #parts: PublisherParts;
+  readonly #context: FeatureContext;
+  readonly #counters: TopicCounters;
   readonly #topics: Topics;
   /** Only if the application has set a limit. */
   readonly #rate: RateLimit | undefined;
@@ -53,18 +44,19 @@ export class Publisher {
   #cancelWake: (() => void) | undefined;
   #isClosed = false;
 
-  constructor(parts: PublisherParts) {
-    const { limits, environment } = parts;
+  constructor(context: FeatureContext, topics: Topics, counters: TopicCounters) {
+    const { limits, environment } = context;
     const isLimited = limits.maxPublishedPerSecond < DEFAULT_LIMITS.maxPublishedPerSecond;
-    this.#parts = parts;
-    this.#topics = parts.topics;
+    this.#context = context;
+    this.#counters = counters;
+    this.#topics = topics;
     this.#rate = isLimited
       ? new RateLimit(limits.maxPublishedPerSecond, environment.now())
       : undefined;
   }
 
   publish(topic: string, content: MessageContent, retention: Retention | undefined): string {
-    const { limits } = this.#parts;
+    const { limits } = this.#context;
     const now = this.#admit(topic);
     // An update frees the messages that no member has to confirm.
     if (this.#isFull(content)) this.#topics.update(now);
@@ -110,7 +102,7 @@ export class Publisher {
 
   /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
   release(): void {
-    for (const waiting of this.#waiting) this.#parts.mesh.run(waiting.publish);
+    for (const waiting of this.#waiting) this.#context.mesh.run(waiting.publish);
   }
 
   onRoom(): void {
@@ -126,7 +118,7 @@ export class Publisher {
 
   /** Returns the time. */
   #admit(topic: string): number {
-    const { limits, mesh } = this.#parts;
+    const { limits, mesh } = this.#context;
     if (this.#isClosed) throw stopped();
     return mesh.run((now) => {
       if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
@@ -136,7 +128,9 @@ export class Publisher {
 
   #isFull({ payload }: MessageContent): boolean {
     const { byteLength } = this.#topics.queue;
-    return byteLength > 0 && byteLength + payload.length > this.#parts.limits.maxPublishQueueBytes;
+    return (
+      byteLength > 0 && byteLength + payload.length > this.#context.limits.maxPublishQueueBytes
+    );
   }
 
   #add(
@@ -146,14 +140,14 @@ export class Publisher {
     now: number,
   ): string {
     const { log, sequence } = this.#topics.publish(topic, content, retention, now);
-    this.#parts.counters.onPublished(topic);
+    this.#counters.onPublished(topic);
     this.#turnAt(now).bytes += content.payload.length;
     return messageId(log, sequence);
   }
 
   #turnAt(now: number): Turn {
     if (this.#turn !== undefined) return this.#turn;
-    const { environment } = this.#parts;
+    const { environment } = this.#context;
     const ended = new Promise<void>((resolve) => {
       const end = (): void => {
         this.#turn = undefined;
@@ -190,20 +184,20 @@ export class Publisher {
       this.#waiting.add(waiting);
       this.#wakeIn(0);
       const cancelTimer = isTimed
-        ? this.#parts.environment.setTimer(onTimeout, timeoutMs)
+        ? this.#context.environment.setTimer(onTimeout, timeoutMs)
         : undefined;
     });
   }
 
   #wakeIn(delayMs: number): void {
     if (this.#waiting.size === 0 || this.#cancelWake !== undefined) return;
-    this.#cancelWake = this.#parts.environment.setTimer(() => {
+    this.#cancelWake = this.#context.environment.setTimer(() => {
       this.#cancelWake = undefined;
-      const now = this.#parts.environment.now();
+      const now = this.#context.environment.now();
       for (const waiting of this.#waiting) {
         if (this.#topics.queue.isPressed) return;
         if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
-        this.#parts.mesh.run(waiting.publish);
+        this.#context.mesh.run(waiting.publish);
       }
     }, delayMs);
   }

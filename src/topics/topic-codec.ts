@@ -6,6 +6,7 @@ import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
 import { ENCODINGS, MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
+import { NativeFields } from "../base/protobuf/native-fields.js";
 import { utf8Length } from "../base/protobuf/utf8.js";
 import type { FrameCodec } from "../mesh/message-codec.js";
 import { BatchWriter, checkedEntries } from "./core/message-batch.js";
@@ -43,75 +44,9 @@ const MAX_AGE_MS = 2 ** 40;
 const MAX_RUN_PARTS = 16_384;
 /** Addresses that are remembered as valid. */
 const MAX_CHECKED_ORIGINS = 1_024;
-/** The fields of the messages here have numbers below 16. */
-const MAX_TAG = 0x7f;
-const NOTHING = new Uint8Array(0);
-
-/** The fields of a small message. */
-class Fields {
-  /** The tag, start and end of each field with a length, one after the other. */
-  readonly #parts: number[] = [];
-  readonly #numbers: number[] = [];
-  readonly #reader: ByteReader;
-
-  constructor(reader: ByteReader, end: number) {
-    this.#reader = reader;
-    while (reader.position < end) {
-      const tag = reader.number();
-      if (tag < 8 || tag > MAX_TAG) reader.skip(tag);
-      else if ((tag & 7) === 0) this.#numbers[tag >> 3] = wholeNumber(reader);
-      else if ((tag & 7) !== 2) reader.skip(tag);
-      else {
-        const size = reader.size();
-        this.#parts.push(tag, reader.position, reader.position + size);
-        reader.position += size;
-      }
-    }
-    reader.expectEnd(end);
-  }
-
-  number(tag: number): number {
-    return this.#numbers[tag >> 3] ?? 0;
-  }
-
-  age(tag: number): number {
-    return Math.min(this.number(tag), MAX_AGE_MS);
-  }
-
-  text(tag: number): string {
-    return this.#reader.text(this.#seek(tag));
-  }
-
-  /** A view of the frame. */
-  bytes(tag: number): Uint8Array {
-    const size = this.#seek(tag);
-    return size === 0 ? NOTHING : this.#reader.view(size);
-  }
-
-  /** Calls back with the reader at each field of that tag, until the callback returns false. */
-  each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
-    const parts = this.#parts;
-    for (let index = 0; index < parts.length; index += 3) {
-      if (parts[index] !== tag) continue;
-      this.#reader.position = parts[index + 1] ?? 0;
-      if (!visit(this.#reader, parts[index + 2] ?? 0)) return;
-    }
-  }
-
-  /** Moves the reader to the last field of that tag, and returns its size. */
-  #seek(tag: number): number {
-    const parts = this.#parts;
-    for (let index = parts.length - 3; index >= 0; index -= 3) {
-      if (parts[index] !== tag) continue;
-      this.#reader.position = parts[index + 1] ?? 0;
-      return (parts[index + 2] ?? 0) - this.#reader.position;
-    }
-    return 0;
-  }
-}
 
 /** Reads what a frame says about one log; a reason instead if that is malformed. */
-type ReadLog<About> = (id: LogId, fields: Fields) => About | RejectionReason;
+type ReadLog<About> = (id: LogId, fields: NativeFields) => About | RejectionReason;
 
 export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
   const topics = new TopicFrameReader(limits);
@@ -141,36 +76,31 @@ class TopicFrameReader {
     end: number,
     rejections: RejectionCounter,
   ): TopicFrame {
-    const fields = new Fields(reader, end);
+    const fields = new NativeFields(reader, end);
     const logs = <About extends object>(read: ReadLog<About>): About[] =>
       this.#logs(fields, type !== "topic-direct", read, rejections);
     switch (type) {
       case "topics-hash":
-        return { type, hash: fields.number(TOPICS_HASH.hash) };
+        return { type, hash: fields.safeInteger(TOPICS_HASH.hash) };
       case "topic-messages":
         return { type, runs: logs(readRun) };
       case "topic-heads": {
-        const isUrgent = fields.number(TOPIC_HEADS.urgent) !== 0;
-        return {
-          type,
-          heads: logs(readHead),
-          isUrgent,
-          isAsking: fields.number(TOPIC_HEADS.asking) !== 0,
-        };
+        const isUrgent = fields.flag(TOPIC_HEADS.urgent);
+        return { type, heads: logs(readHead), isUrgent, isAsking: fields.flag(TOPIC_HEADS.asking) };
       }
       case "topic-request":
         return {
           type,
-          wanted: logs((id, about) => ({ ...id, from: about.number(WANTED_LOG.from) })),
+          wanted: logs((id, about) => ({ ...id, from: about.safeInteger(WANTED_LOG.from) })),
         };
       case "topic-prune":
         return { type, logs: logs((id) => id) };
       case "topic-direct":
         return { type, runs: logs(readDirectRun), queries: readQueries(fields) };
       case "topic-check":
-        return { type, id: fields.number(TOPIC_CHECK.id), heads: logs(readHead) };
+        return { type, id: fields.safeInteger(TOPIC_CHECK.id), heads: logs(readHead) };
       case "topic-confirm":
-        return { type, id: fields.number(TOPIC_CONFIRM.id) };
+        return { type, id: fields.safeInteger(TOPIC_CONFIRM.id) };
       default:
         return type satisfies never;
     }
@@ -178,7 +108,7 @@ class TopicFrameReader {
 
   /** All kinds of frames list their logs in their first field. */
   #logs<About extends object>(
-    frame: Fields,
+    frame: NativeFields,
     hasOrigin: boolean,
     read: ReadLog<About>,
     rejections: RejectionCounter,
@@ -190,12 +120,12 @@ class TopicFrameReader {
         rejections.add("too-many-records", "logs of topics");
         return false;
       }
-      const fields = new Fields(reader, end);
+      const fields = new NativeFields(reader, end);
       const topic = fields.text(LOG_ID.topic);
       const origin = hasOrigin ? fields.text(LOG_ID.origin) : "";
       const fault = topicFault(topic) ?? (hasOrigin ? this.#originFault(origin) : undefined);
       const log =
-        fault ?? read({ topic, origin, generation: fields.number(LOG_ID.generation) }, fields);
+        fault ?? read({ topic, origin, generation: fields.safeInteger(LOG_ID.generation) }, fields);
       if (typeof log === "string") rejections.add(log, `${origin} ${topic}`);
       else logs.push(log);
       return true;
@@ -219,21 +149,27 @@ function topicFault(topic: string): RejectionReason | undefined {
   return topic === "" || isLong ? "topic-malformed" : undefined;
 }
 
-function readRun({ topic, origin, generation }: LogId, fields: Fields): TopicRun | RejectionReason {
-  const first = Math.max(1, fields.number(TOPIC_RUN.first));
-  const base = Math.max(1, fields.number(TOPIC_RUN.base));
+function readRun(
+  { topic, origin, generation }: LogId,
+  fields: NativeFields,
+): TopicRun | RejectionReason {
+  const first = Math.max(1, fields.safeInteger(TOPIC_RUN.first));
+  const base = Math.max(1, fields.safeInteger(TOPIC_RUN.base));
   const packed = readBatches(fields, TOPIC_RUN.batches);
   const batches = packed.length > 0 ? packed : readUnpacked(fields);
   if (typeof batches === "string") return batches;
   if (batches.length > MAX_RUN_PARTS) return "too-many-records";
   if (base > first || !endsSafely(first, batches)) return "sequence-out-of-range";
   const retention = {
-    messages: fields.number(TOPIC_RUN.retainedMessages),
-    bytes: fields.number(TOPIC_RUN.retainedBytes),
-    forMs: fields.number(TOPIC_RUN.retainedMs),
+    messages: fields.safeInteger(TOPIC_RUN.retainedMessages),
+    bytes: fields.safeInteger(TOPIC_RUN.retainedBytes),
+    forMs: fields.safeInteger(TOPIC_RUN.retainedMs),
   };
-  const [lostAgeMs, bornAgeMs] = [fields.age(TOPIC_RUN.lostAgeMs), fields.age(TOPIC_RUN.bornAgeMs)];
-  const isSpare = fields.number(TOPIC_RUN.spare) !== 0;
+  const [lostAgeMs, bornAgeMs] = [
+    ageOf(fields, TOPIC_RUN.lostAgeMs),
+    ageOf(fields, TOPIC_RUN.bornAgeMs),
+  ];
+  const isSpare = fields.flag(TOPIC_RUN.spare);
   const isPacked = packed.length > 0;
   return {
     topic,
@@ -250,9 +186,12 @@ function readRun({ topic, origin, generation }: LogId, fields: Fields): TopicRun
   };
 }
 
-function readDirectRun({ topic, generation }: LogId, fields: Fields): DirectRun | RejectionReason {
-  const first = fields.number(DIRECT_RUN.first);
-  const missed = fields.number(DIRECT_RUN.missed);
+function readDirectRun(
+  { topic, generation }: LogId,
+  fields: NativeFields,
+): DirectRun | RejectionReason {
+  const first = fields.safeInteger(DIRECT_RUN.first);
+  const missed = fields.safeInteger(DIRECT_RUN.missed);
   const batches = readBatches(fields, DIRECT_RUN.batch);
   if (missed >= first || !endsSafely(first, batches)) return "sequence-out-of-range";
   return {
@@ -260,12 +199,12 @@ function readDirectRun({ topic, generation }: LogId, fields: Fields): DirectRun 
     generation,
     first,
     missed,
-    lostAgeMs: fields.age(DIRECT_RUN.lostAgeMs),
+    lostAgeMs: ageOf(fields, DIRECT_RUN.lostAgeMs),
     batch: batches.at(-1),
   };
 }
 
-function readQueries(fields: Fields): string[] {
+function readQueries(fields: NativeFields): string[] {
   const queries: string[] = [];
   fields.each(
     TOPIC_DIRECT.queries,
@@ -275,33 +214,36 @@ function readQueries(fields: Fields): string[] {
 }
 
 /** The entries are views of the frame: the core copies those that are new. */
-function readBatches(run: Fields, tag: number): SentBatch[] {
+function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {
-    const fields = new Fields(reader, end);
-    const isStripped = fields.number(TOPIC_BATCH.stripped) !== 0;
+    const fields = new NativeFields(reader, end);
+    const isStripped = fields.flag(TOPIC_BATCH.stripped);
     const entries = checkedEntries(
-      fields.bytes(TOPIC_BATCH.entries),
-      fields.number(TOPIC_BATCH.clock),
+      fields.view(TOPIC_BATCH.entries),
+      fields.safeInteger(TOPIC_BATCH.clock),
       isStripped,
     );
-    return batches.push({ entries, ageMs: fields.age(TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
+    return batches.push({ entries, ageMs: ageOf(fields, TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
   });
   return batches;
 }
 
 /** Packs the separate messages of release 070bc21: consecutive ones of one age share a batch. */
-function readUnpacked(run: Fields): SentBatch[] | RejectionReason {
+function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
   const batches: SentBatch[] = [];
   const writer = new BatchWriter();
   let fault: RejectionReason | undefined;
   let count = 0;
   let ageMs = 0;
   run.each(TOPIC_RUN.messages, (reader, end) => {
-    const fields = new Fields(reader, end);
-    const encoding = ENCODINGS[fields.number(TOPIC_MESSAGE.encoding)] ?? "bytes";
-    const content = { encoding, payload: fields.bytes(TOPIC_MESSAGE.data) };
-    const [clock, ownAgeMs] = [fields.number(TOPIC_MESSAGE.clock), fields.age(TOPIC_MESSAGE.ageMs)];
+    const fields = new NativeFields(reader, end);
+    const encoding = ENCODINGS[fields.safeInteger(TOPIC_MESSAGE.encoding)] ?? "bytes";
+    const content = { encoding, payload: fields.view(TOPIC_MESSAGE.data) };
+    const [clock, ownAgeMs] = [
+      fields.safeInteger(TOPIC_MESSAGE.clock),
+      ageOf(fields, TOPIC_MESSAGE.ageMs),
+    ];
     // The fixed limit, not ours: peers with different limits must agree on a log.
     if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
     if (++count > MAX_RUN_PARTS) fault = "too-many-records";
@@ -323,26 +265,24 @@ function endsSafely(first: number, batches: readonly SentBatch[]): boolean {
 
 function readHead(
   { topic, origin, generation }: LogId,
-  fields: Fields,
+  fields: NativeFields,
 ): TopicHead | RejectionReason {
-  const base = Math.max(1, fields.number(TOPIC_HEAD.base));
-  const head = fields.number(TOPIC_HEAD.head);
+  const base = Math.max(1, fields.safeInteger(TOPIC_HEAD.base));
+  const head = fields.safeInteger(TOPIC_HEAD.head);
   // Everything below such a base would count as lost.
   if (base > head + 1) return "sequence-out-of-range";
-  const lostAgeMs = fields.age(TOPIC_HEAD.lostAgeMs);
+  const lostAgeMs = ageOf(fields, TOPIC_HEAD.lostAgeMs);
   return {
     topic,
     origin,
     generation,
     base,
     lostAgeMs,
-    bornAgeMs: fields.age(TOPIC_HEAD.bornAgeMs),
+    bornAgeMs: ageOf(fields, TOPIC_HEAD.bornAgeMs),
     head,
   };
 }
 
-function wholeNumber(reader: ByteReader): number {
-  const value = reader.number();
-  if (!Number.isSafeInteger(value)) throw new Error("A number is above 2^53.");
-  return value;
+function ageOf(fields: NativeFields, tag: number): number {
+  return Math.min(fields.safeInteger(tag), MAX_AGE_MS);
 }

@@ -20,9 +20,9 @@ import type { WaitOptions } from "../base/waits.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
 import { DEFAULT_RETENTION } from "./core/topic-log.js";
+import type { Selector } from "./core/topic-patterns.js";
 import type { Publisher } from "./publisher.js";
 import type { Subscription } from "./subscription.js";
-import type { Subscriptions } from "./subscriptions.js";
 import type { TopicDetail } from "./topic-stats.js";
 
 /** Options of {@link Peer.topic}. */
@@ -58,12 +58,18 @@ export interface PublishOptions {
 /** Options of {@link Topic.send}. A message whose wait ends early is not published. */
 export interface SendOptions extends PublishOptions, WaitOptions {}
 
+/** All options of one subscription. */
+export interface SubscriptionSettings extends SubscriptionOptions {
+  readonly schema?: StandardSchema | undefined;
+  readonly codec?: Codec | undefined;
+}
+
 /** What the topics of one peer share. */
 export interface TopicParts {
   readonly maxPayloadBytes: number;
   readonly logger: Logger;
   readonly publisher: Publisher;
-  readonly subscriptions: Subscriptions;
+  subscribe(selector: Selector, settings: SubscriptionSettings): Subscription<unknown>;
   inspect(topic: string): TopicDetail;
 }
 
@@ -148,10 +154,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
       schema: this.#schema,
       codec: this.#codec,
     };
-    const subscription = this.#parts.subscriptions.add(
-      { name: this.name, isPattern: false },
-      settings,
-    );
+    const subscription = this.#parts.subscribe({ name: this.name, isPattern: false }, settings);
     return subscription as Subscription<ReceivedValue<Schema, Value>>;
   }
 

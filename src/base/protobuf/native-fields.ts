@@ -10,6 +10,8 @@ const MAX_UINT32 = 2 ** 32 - 1;
 /** The fields of one message. If a field occurs twice, the last one wins. */
 export class NativeFields {
   readonly #reader: ByteReader;
+  readonly #start: number;
+  readonly #end: number;
   readonly #numbers = NO_FIELDS.slice();
   readonly #starts = NO_FIELDS.slice();
   /** 0 for an absent field, since no field can end there. */
@@ -17,6 +19,8 @@ export class NativeFields {
 
   constructor(reader: ByteReader, end: number) {
     this.#reader = reader;
+    this.#start = reader.position;
+    this.#end = end;
     while (reader.position < end) this.#read(reader.number());
     reader.expectEnd(end);
   }
@@ -32,6 +36,12 @@ export class NativeFields {
     return value;
   }
 
+  safeInteger(tag: number): number {
+    const value = this.number(tag);
+    if (!Number.isSafeInteger(value)) throw new Error("A number is above 2^53.");
+    return value;
+  }
+
   flag(tag: number): boolean {
     return this.number(tag) !== 0;
   }
@@ -39,6 +49,24 @@ export class NativeFields {
   text(tag: number): string {
     const end = this.begin(tag);
     return end === undefined ? "" : this.#reader.text(end - this.#reader.position);
+  }
+
+  /** A view of the message. */
+  view(tag: number): Uint8Array {
+    const end = this.begin(tag) ?? this.#reader.position;
+    return this.#reader.view(end - this.#reader.position);
+  }
+
+  /** Calls back with the reader at each occurrence of a repeated field, until the callback returns false. */
+  each(tag: number, visit: (reader: ByteReader, end: number) => boolean): void {
+    const reader = this.#reader;
+    for (let next = this.#start; next < this.#end; ) {
+      reader.position = next;
+      const found = reader.number();
+      if (found !== tag) reader.skip(found);
+      next = found === tag ? reader.size() + reader.position : reader.position;
+      if (found === tag && !visit(reader, next)) return;
+    }
   }
 
   /** Sets the reader to a field's content, and gives its end; undefined when it is absent. */

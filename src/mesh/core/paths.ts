@@ -58,8 +58,7 @@ export class Paths implements Service<TunnelFrame> {
       if (tunnel === undefined) return this.#reply(link, frame, "tunnel-close");
       if (!tunnel.onPiece(seq)) return this.close(tunnel);
       this.#send(tunnel, { type: "tunnel-ack", seq });
-      if (data !== undefined)
-        this.#context.later(() => this.#listener.onData(tunnel.link.linkId, data));
+      if (data?.length) this.#context.later(() => this.#listener.onData(tunnel.link.linkId, data));
     }),
     "tunnel-ack": this.#handler((_, frame, from, now) => {
       const tunnel = this.#find(from, frame);

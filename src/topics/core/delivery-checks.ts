@@ -1,20 +1,12 @@
 // Answers the checks of publishers: confirms each once this peer has reached the heads that it names.
 
-import type { LogTable } from "./log-table.js";
-import type { TopicCheck, TopicHead } from "./topic-frames.js";
+import type { PartsContext } from "./parts-context.js";
+import type { TopicCheck } from "./topic-frames.js";
+import type { TopicOverlay } from "./topic-overlay.js";
 import { CHECK_STUCK_MS, PATIENT_STALL_MS } from "./topic-timing.js";
-import type { TopicsContext } from "./topics-context.js";
 
 /** The heads that wait on all links together; a check counts as one more. */
 const MAX_WAITING_HEADS = 524_288;
-
-/** The dependencies of {@link DeliveryChecks}. */
-export interface DeliveryChecksParts {
-  readonly context: TopicsContext;
-  readonly table: LogTable;
-  /** Treats heads as an announcement over that link, so that the messages are requested there. */
-  announce(linkId: number, heads: readonly TopicHead[], now: number): void;
-}
 
 /** The checks that came over one link, the oldest first. */
 interface Waiting {
@@ -30,12 +22,14 @@ interface Waiting {
 
 /** The unanswered checks of one peer. */
 export class DeliveryChecks {
-  readonly #parts: DeliveryChecksParts;
+  readonly #context: PartsContext;
+  readonly #overlay: TopicOverlay;
   readonly #waiting = new Map<number, Waiting>();
   #count = 0;
 
-  constructor(parts: DeliveryChecksParts) {
-    this.#parts = parts;
+  constructor(context: PartsContext, overlay: TopicOverlay) {
+    this.#context = context;
+    this.#overlay = overlay;
   }
 
   get nextAtMs(): number {
@@ -45,8 +39,7 @@ export class DeliveryChecks {
   }
 
   onCheck(linkId: number, address: string, check: TopicCheck, now: number): void {
-    if (this.#count >= MAX_WAITING_HEADS)
-      return this.#parts.context.reject("too-many-records", address);
+    if (this.#count >= MAX_WAITING_HEADS) return this.#context.reject("too-many-records", address);
     const waiting = this.#waiting.get(linkId) ?? {
       checks: [],
       index: 0,
@@ -79,15 +72,14 @@ export class DeliveryChecks {
         this.#count -= 1 + check.heads.length;
         waiting.index = 0;
         waiting.isAnnounced = false;
-        if (check.id !== 0)
-          this.#parts.context.send(linkId, { type: "topic-confirm", id: check.id });
+        if (check.id !== 0) this.#context.send(linkId, { type: "topic-confirm", id: check.id });
       }
       if (checks.length === 0) this.#waiting.delete(linkId);
     }
   }
 
   #isReached(linkId: number, waiting: Waiting, { heads }: TopicCheck, now: number): boolean {
-    const { table, announce } = this.#parts;
+    const { table } = this.#context;
     for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
       const reached = table.find(head)?.log.head;
       // A log for which the table has no place is never reached; its subscribers get a gap.
@@ -105,7 +97,9 @@ export class DeliveryChecks {
       else {
         waiting.announceAtMs = now + CHECK_STUCK_MS;
         waiting.isAnnounced = true;
-        announce(linkId, heads.slice(waiting.index), now);
+        // As if the publisher had announced them, so that the messages are requested there.
+        const news = { heads: heads.slice(waiting.index), isUrgent: true, isAsking: false };
+        this.#overlay.onFrame(linkId, { type: "topic-heads", ...news }, now);
       }
     }
     return true;

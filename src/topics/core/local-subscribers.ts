@@ -1,27 +1,19 @@
 // The subscribers of this peer: where each begins, which messages it gets, and when its positions expire.
 
-import type { HeldLog, LogTable } from "./log-table.js";
-import type { RemoteSubscribers } from "./remote-subscribers.js";
+import type { HeldLog } from "./log-table.js";
+import type { PartsContext } from "./parts-context.js";
 import { type QueuedPosition, SubscriberQueue } from "./subscriber-queue.js";
 import type { LogId } from "./topic-frames.js";
 import type { LogUpdate, LostMessages } from "./topic-log.js";
 import { type Selector, SelectorIndex } from "./topic-patterns.js";
 import { TopicPositions } from "./topic-positions.js";
 import { HEAD_KEPT_MS, JOIN_MS, MOST_LEAD_MS, RESUME_MS } from "./topic-timing.js";
-import type { TopicsContext } from "./topics-context.js";
 
 /** Where a subscriber begins: with what is published from now on, with all retained messages, or after a cursor. */
 export type ReadFrom = "now" | "retained" | TopicPositions;
 
 /** The dependencies of {@link LocalSubscribers}. */
-export interface LocalSubscribersParts {
-  readonly context: TopicsContext;
-  readonly table: LogTable;
-  readonly remote: RemoteSubscribers;
-  latestGeneration(origin: string, now: number): number;
-  /** When this peer first had a link to a peer with topics; Infinity before. */
-  joinedAtMs(): number;
-  isJoining(now: number): boolean;
+export interface LocalSubscribersContext extends PartsContext {
   /** Asks the publisher of a log without retention for its position. */
   query(log: LogId, now: number): void;
 }
@@ -36,14 +28,16 @@ interface Resumption {
 /** The subscriber queues of one peer. */
 export class LocalSubscribers {
   readonly index = new SelectorIndex<SubscriberQueue>();
-  /** When {@link onTimeout} has something to do. */
+  /** When {@link update} has something to do. */
   nextAtMs = Number.POSITIVE_INFINITY;
-  readonly #parts: LocalSubscribersParts;
+  readonly #context: LocalSubscribersContext;
   readonly #readers = new Set<SubscriberQueue>();
   readonly #resumptions = new Map<SubscriberQueue, Resumption>();
+  /** The result of {@link #joinEndMs} at the latest pass over the resumptions. */
+  #seenJoinEndMs: number | undefined;
 
-  constructor(parts: LocalSubscribersParts) {
-    this.#parts = parts;
+  constructor(context: LocalSubscribersContext) {
+    this.#context = context;
   }
 
   get size(): number {
@@ -56,14 +50,13 @@ export class LocalSubscribers {
    * @throws GossipError REGISTRY_FULL
    */
   add(selector: Selector, from: ReadFrom, onItem: () => void, now: number): SubscriberQueue {
-    const { context, remote, latestGeneration } = this.#parts;
-    const { maxQueuedMessages, maxRetainedBytes } = context.limits;
+    const { limits, membership, remote, latestGeneration } = this.#context;
+    const { maxQueuedMessages, maxRetainedBytes } = limits;
     remote.announce(selector, now);
     const logs = this.#logsOf(selector);
     const positions = this.#positionsOf(selector, from, logs, now);
     // A cursor may come from another machine, with another clock.
-    const cursorSinceMs =
-      now + positions.sinceWallMs - context.membership.wallMs(now) - MOST_LEAD_MS;
+    const cursorSinceMs = now + positions.sinceWallMs - membership.wallMs(now) - MOST_LEAD_MS;
     const isOfConcern = (lost: LostMessages): boolean =>
       from instanceof TopicPositions
         ? (lost.publishedAtMs ?? now) >= cursorSinceMs
@@ -89,7 +82,7 @@ export class LocalSubscribers {
     const { selector } = reader.positions;
     this.#readers.delete(reader);
     this.#resumptions.delete(reader);
-    if (this.index.delete(selector, reader)) this.#parts.remote.withdraw(selector, now);
+    if (this.index.delete(selector, reader)) this.#context.remote.withdraw(selector, now);
   }
 
   deliver(log: LogId, updates: readonly LogUpdate[], now: number): void {
@@ -115,12 +108,14 @@ export class LocalSubscribers {
   }
 
   /** Reports the positions of resumed cursors for which no log has turned up. */
-  onTimeout(now: number): void {
-    if (now < this.nextAtMs) return;
+  update(now: number): void {
+    const joinEndMs = this.#resumptions.size > 0 ? this.#joinEndMs(now) : undefined;
+    if (now < this.nextAtMs && joinEndMs === this.#seenJoinEndMs) return;
+    this.#seenJoinEndMs = joinEndMs;
     this.nextAtMs = Number.POSITIVE_INFINITY;
     for (const [reader, resumption] of this.#resumptions) {
-      if (!this.#parts.isJoining(now)) resumption.dueAtMs ??= this.#query(resumption, now);
-      const { dueAtMs = now + RESUME_MS / 8, unmatched } = resumption;
+      const dueAtMs = resumption.dueAtMs ?? joinEndMs ?? this.#query(resumption, now);
+      const { unmatched } = resumption;
       if (dueAtMs > now) {
         this.nextAtMs = Math.min(this.nextAtMs, dueAtMs);
         continue;
@@ -135,7 +130,7 @@ export class LocalSubscribers {
 
   /** Removes the positions in logs that their publishers are about to forget. False if no subscriber had a position. */
   sweep(now: number): boolean {
-    const { membership } = this.#parts.context;
+    const { membership } = this.#context;
     let hasPositions = false;
     for (const reader of this.#readers) {
       if (reader.positions.size === 0) continue;
@@ -151,12 +146,12 @@ export class LocalSubscribers {
   }
 
   #isHeld(log: LogId): boolean {
-    return log.isDirect !== true && this.#parts.table.find(log) !== undefined;
+    return log.isDirect !== true && this.#context.table.find(log) !== undefined;
   }
 
   /** Earlier generations first. */
   #logsOf(selector: Selector): HeldLog[] {
-    const { table } = this.#parts;
+    const { table } = this.#context;
     const pattern = new SelectorIndex<true>();
     pattern.add(selector, true);
     const isMatch = ({ id }: HeldLog): boolean => pattern.match(id.topic).length > 0;
@@ -167,7 +162,7 @@ export class LocalSubscribers {
   #positionsOf(selector: Selector, from: ReadFrom, logs: readonly HeldLog[], now: number) {
     const positions = new TopicPositions<QueuedPosition>(selector);
     if (from === "now") {
-      positions.sinceWallMs = Math.max(0, Math.floor(this.#parts.context.membership.wallMs(now)));
+      positions.sinceWallMs = Math.max(0, Math.floor(this.#context.membership.wallMs(now)));
       for (const { id, log } of logs) {
         positions.moveTo({
           log: id,
@@ -192,16 +187,24 @@ export class LocalSubscribers {
   }
 
   /** Returns when the answers are due. */
-  #query({ unmatched }: Resumption, now: number): number {
-    for (const { log } of unmatched) if (log.isDirect === true) this.#parts.query(log, now);
-    return now + RESUME_MS;
+  #query(resumption: Resumption, now: number): number {
+    for (const { log } of resumption.unmatched) if (log.isDirect) this.#context.query(log, now);
+    resumption.dueAtMs = now + RESUME_MS;
+    return resumption.dueAtMs;
+  }
+
+  /** The latest time at which this peer stops expecting its cluster; undefined if it has stopped. */
+  #joinEndMs(now: number): number | undefined {
+    const { isJoining, joinedAtMs, aloneAtMs } = this.#context;
+    if (isJoining(now)) return joinedAtMs() + JOIN_MS;
+    return now < joinedAtMs() && now < aloneAtMs ? aloneAtMs : undefined;
   }
 
   /** Losses from before the subscription, or from when this peer knew nobody yet, do not concern a subscriber. */
   #isOfConcern({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
     if (publishedAtMs === undefined) return true;
     if (publishedAtMs < sinceMs) return false;
-    const joinedAtMs = this.#parts.joinedAtMs();
+    const joinedAtMs = this.#context.joinedAtMs();
     return (
       bornAtMs === undefined || bornAtMs >= joinedAtMs || publishedAtMs >= joinedAtMs + JOIN_MS
     );
@@ -215,7 +218,7 @@ export class LocalSubscribers {
     const clocks = new Map<string, number>();
     for (const held of logs) {
       const { id, log } = held;
-      this.#parts.table.trimLog(held, now);
+      this.#context.table.trimLog(held, now);
       const next = reader.positions.of(id)?.next;
       const first = next === undefined ? log.retainedFirst(now) : Math.max(next, log.first);
       const key = reader.positions.keyOf(id);

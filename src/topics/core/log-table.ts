@@ -2,8 +2,6 @@
 // keeps only its head, and is forgotten ten minutes later.
 
 import { hashText } from "../../base/core/fingerprint.js";
-import type { Limits } from "../../base/core/limits.js";
-import type { RejectionReason } from "../../base/core/rejection.js";
 import type { LogId } from "./topic-frames.js";
 import { TopicLog } from "./topic-log.js";
 import {
@@ -13,6 +11,7 @@ import {
   OWN_HEAD_KEPT_MS,
   TRIM_PERIOD_MS,
 } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
 
 /** A publisher's logs, and the tree along which all of them travel. */
 export interface Publisher {
@@ -44,16 +43,12 @@ export interface HeldLog {
 }
 
 /** What a table needs from its surroundings. */
-export interface LogTableContext {
-  readonly address: string;
-  readonly limits: Pick<Limits, "maxTopics" | "maxPublishers" | "maxRetainedBytes">;
-  isLive(address: string): boolean;
+export interface LogTableContext extends TopicsContext {
   /** Whether a subscriber of this peer reads that topic. */
   isRead(topic: string): boolean;
   /** Whether a subscriber relies on the log's head, so that it must not expire. */
   isFollowed(held: HeldLog): boolean;
   onDropped(held: HeldLog): void;
-  reject(reason: RejectionReason, example: string): void;
 }
 
 /** The approximate memory of a log beside its messages and its name. */
@@ -263,14 +258,14 @@ export class LogTable {
    * others out.
    */
   #excessLog(origin: string): HeldLog | undefined {
-    const { isLive, address } = this.#context;
-    if (origin === address || !isLive(origin)) return undefined;
+    const { statusOf, address } = this.#context.membership;
+    if (origin === address || statusOf(origin) !== "live") return undefined;
     let most = (this.#publishers.get(origin)?.logs.size ?? 0) + 1;
     let excess: HeldLog | undefined;
     for (const { address: other, logs } of this.#publishers.values()) {
       const [oldest] = logs.values();
       if (other === origin || oldest?.isOwn !== false) continue;
-      if (other === address || !isLive(other)) return oldest;
+      if (other === address || statusOf(other) !== "live") return oldest;
       if (logs.size > most) [most, excess] = [logs.size, oldest];
     }
     return excess;

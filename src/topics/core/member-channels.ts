@@ -2,7 +2,7 @@
 
 import type { HeldLog } from "./log-table.js";
 import { MemberChannel } from "./member-channel.js";
-import type { RemoteSubscribers } from "./remote-subscribers.js";
+import type { PartsContext } from "./parts-context.js";
 import {
   HEAD_KEPT_MS,
   PATIENT_STALL_MS,
@@ -10,7 +10,6 @@ import {
   ROOM_PERIOD_MS,
   STALL_MS,
 } from "./topic-timing.js";
-import type { TopicsContext } from "./topics-context.js";
 import { knowsBatches } from "./topics-context.js";
 
 /** The interval between checks for members that have stalled or come back. */
@@ -18,8 +17,7 @@ const WATCH_PERIOD_MS = 250;
 
 /** The channels that have something to deliver. */
 export class MemberChannels {
-  readonly #context: TopicsContext;
-  readonly #subscribers: RemoteSubscribers;
+  readonly #context: PartsContext;
   /** Called when a channel has made progress, or is no longer waited for. */
   readonly #onChanged: (channel: MemberChannel) => void;
   readonly #channels = new Map<string, MemberChannel>();
@@ -29,13 +27,8 @@ export class MemberChannels {
   #sendAtMs = Number.POSITIVE_INFINITY;
   #watchAtMs = Number.POSITIVE_INFINITY;
 
-  constructor(
-    context: TopicsContext,
-    subscribers: RemoteSubscribers,
-    onChanged: (channel: MemberChannel) => void,
-  ) {
+  constructor(context: PartsContext, onChanged: (channel: MemberChannel) => void) {
     this.#context = context;
-    this.#subscribers = subscribers;
     this.#onChanged = onChanged;
   }
 
@@ -59,7 +52,7 @@ export class MemberChannels {
     const known = this.#channels.get(address);
     const channel =
       known ??
-      new MemberChannel(this.#context, address, this.#subscribers.generationOf(address), now);
+      new MemberChannel(this.#context, address, this.#context.remote.generationOf(address), now);
     this.#unsent.add(channel);
     if (this.#linked.has(channel)) return channel;
     if (this.#channels.size === 0) this.#watchAtMs = now + WATCH_PERIOD_MS;
@@ -69,10 +62,17 @@ export class MemberChannels {
     return channel;
   }
 
-  /** A link to that member has begun, ended, or has room again. */
+  /** A link to that member has begun or ended. */
   wake(address: string): void {
     const channel = this.#channels.get(address);
     if (channel !== undefined) this.#unsent.add(channel);
+  }
+
+  /** A full link has taken more, so the member is slow and not stalled. */
+  onLinkRoom(address: string, now: number): void {
+    const channel = this.#channels.get(address);
+    if (channel !== undefined) channel.heardAtMs = now;
+    this.wake(address);
   }
 
   /** Closes a channel that has delivered everything. */

@@ -6,22 +6,16 @@ import type { HeldLog } from "./log-table.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
 import { MemberChannels } from "./member-channels.js";
 import type { Batch } from "./message-batch.js";
-import type { RemoteSubscribers } from "./remote-subscribers.js";
+import type { PartsContext } from "./parts-context.js";
 import type { LogId } from "./topic-frames.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
-import type { TopicsContext } from "./topics-context.js";
 import { knowsBatches } from "./topics-context.js";
 
 /** The members that must confirm retained messages: all, or only the neighbours, which will pass them on. */
 export type Reach = "all" | "neighbours";
 
 /** The dependencies of {@link PublishQueue}. */
-export interface PublishQueueParts {
-  readonly context: TopicsContext;
-  readonly subscribers: RemoteSubscribers;
-  isJoining(now: number): boolean;
-  /** When this peer first had a link to a peer with topics; Infinity before. */
-  joinedAtMs(): number;
+export interface PublishQueueContext extends PartsContext {
   /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
@@ -48,15 +42,13 @@ interface Flush {
 
 /** A round begins at the latest with this share of the queue, so that confirmations arrive before it is full. */
 const ROUND_SHARE = 1 / 16;
-/** The interval between checks of whether this peer has joined. */
-const JOIN_POLL_MS = 20;
 
 /** The publish queue of one peer. */
 export class PublishQueue {
   /** Our retained logs with unconfirmed messages from before this peer had joined. */
   readonly unjoinedLogs = new Set<HeldLog>();
-  readonly #parts: PublishQueueParts;
-  readonly #channels: MemberChannels;
+  readonly channels: MemberChannels;
+  readonly #context: PublishQueueContext;
   readonly #published = { bytes: 0, messages: 0 };
   #inRounds: Totals = { bytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
@@ -74,14 +66,12 @@ export class PublishQueue {
   /** Messages without retention that wait until this peer knows the subscribers. */
   #held: { readonly log: LogId; readonly batch: Batch }[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
-  /** When messages began to wait for the join, and the time of the next check. */
-  #hold: { readonly sinceMs: number; pollAtMs: number } | undefined;
+  /** When messages began to wait for the join, and when that wait next needs a decision. */
+  #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
 
-  constructor(parts: PublishQueueParts) {
-    this.#parts = parts;
-    this.#channels = new MemberChannels(parts.context, parts.subscribers, (channel) =>
-      this.#onChannelChanged(channel),
-    );
+  constructor(context: PublishQueueContext) {
+    this.#context = context;
+    this.channels = new MemberChannels(context, (channel) => this.#onChannelChanged(channel));
   }
 
   get byteLength(): number {
@@ -95,18 +85,13 @@ export class PublishQueue {
 
   /** Whether `send` waits. The other half of the queue is left for `publish`, which cannot wait. */
   get isPressed(): boolean {
-    return this.byteLength >= this.#parts.context.limits.maxPublishQueueBytes / 2;
-  }
-
-  /** The live members that have yet to confirm something. */
-  get awaited(): string[] {
-    return Array.from(this.#channels.linked, ({ address }) => address);
+    return this.byteLength >= this.#context.limits.maxPublishQueueBytes / 2;
   }
 
   get nextAtMs(): number {
     const stallAtMs =
       (this.#rounds[0]?.waiting.size === 0 ? this.#rounds[0].startedAtMs : Infinity) + STALL_MS;
-    return Math.min(this.#channels.nextAtMs, this.#hold?.pollAtMs ?? this.#roundAtMs, stallAtMs);
+    return Math.min(this.channels.nextAtMs, this.#hold?.dueAtMs ?? this.#roundAtMs, stallAtMs);
   }
 
   /** Counts a message that is about to be added. */
@@ -120,7 +105,7 @@ export class PublishQueue {
     held.log.pinnedFrom ??= first;
     this.#changedLogs.add(held);
     this.#unflushedLogs.add(held);
-    if (this.#parts.isJoining(now)) this.unjoinedLogs.add(held);
+    if (this.#context.isJoining(now)) this.unjoinedLogs.add(held);
     this.#scheduleRound(now);
   }
 
@@ -134,7 +119,7 @@ export class PublishQueue {
   /** Queues an item for one member. A position must not overtake held messages, and is then left out. */
   addFor(address: string, item: DirectItem, now: number): void {
     if (item.type === "missed" && this.#held.length > 0) return;
-    this.#channels.open(address, now).add(item);
+    this.channels.open(address, now).add(item);
     this.#changedChannels.add(address);
     this.#scheduleRound(now);
   }
@@ -147,26 +132,15 @@ export class PublishQueue {
   }
 
   onConfirm(address: string, id: number, now: number): void {
-    const channel = this.#channels.get(address);
+    const channel = this.channels.get(address);
     if (channel === undefined) return;
-    if (channel.onConfirm(id, now)) this.#channels.open(address, now).recover(++this.#lastId);
-    this.#channels.onConfirmed(channel);
-  }
-
-  onLinkChanged(address: string): void {
-    this.#channels.wake(address);
-  }
-
-  /** A full link has taken more, so the member is slow and not stalled. */
-  onLinkRoom(address: string, now: number): void {
-    const channel = this.#channels.get(address);
-    if (channel !== undefined) channel.heardAtMs = now;
-    this.#channels.wake(address);
+    if (channel.onConfirm(id, now)) this.channels.open(address, now).recover(++this.#lastId);
+    this.channels.onConfirmed(channel);
   }
 
   onMemberDead(address: string, status: "failed" | "left", now: number): void {
-    const logs = this.#channels.get(address)?.unconfirmedLogs ?? [];
-    this.#channels.onMemberDead(address, status, now);
+    const logs = this.channels.get(address)?.unconfirmedLogs ?? [];
+    this.channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
     // The neighbour that takes its place has to confirm instead.
     for (const held of logs) this.#changedLogs.add(held);
@@ -177,18 +151,14 @@ export class PublishQueue {
   /** The table has dropped one of our logs. */
   forget(held: HeldLog): void {
     this.#unflushedLogs.delete(held);
-    this.#channels.forget(held);
-  }
-
-  onTimeout(now: number): void {
-    this.#channels.onTimeout(this.isPressed, now);
+    this.channels.forget(held);
   }
 
   /** Call after each step, once all reserved messages have been added. */
   update(now: number): void {
     if (this.#roundAtMs < Infinity || this.#flushes.size > 0) this.#beginRound(now);
     else this.#hold = undefined;
-    this.#channels.update(now);
+    this.channels.update(now);
     if (this.#rounds.length > 0) this.#endRounds(now);
     for (const flush of this.#flushes) {
       if (flush.begun?.waiting.size !== 0 || (this.#rounds[0]?.id ?? Infinity) <= flush.begun.id)
@@ -203,20 +173,20 @@ export class PublishQueue {
   }
 
   #route(log: LogId, batch: Batch, now: number): void {
-    for (const address of this.#parts.subscribers.of(log.topic)) {
+    for (const address of this.#context.remote.of(log.topic)) {
       this.addFor(address, { type: "batch", log, batch }, now);
     }
   }
 
   /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
   #knowsSubscribers(now: number): boolean {
-    const { context, isJoining, joinedAtMs } = this.#parts;
+    const { membership, registry, isJoining, joinedAtMs } = this.#context;
     if (isJoining(now)) return false;
     if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
-    if (context.membership.liveMembers().size === 0) return true;
+    if (membership.liveMembers().size === 0) return true;
     if (this.#registry === "reading") return false;
     this.#registry = "reading";
-    context.registry.confirm(
+    registry.confirm(
       () => {
         this.#registry = "read";
       },
@@ -230,11 +200,13 @@ export class PublishQueue {
     const flushes = [...this.#flushes].filter(({ begun }) => begun === undefined);
     const isEmpty = this.#published.bytes === this.#inRounds.bytes;
     const isHeld =
-      this.#held.length > 0 ? !this.#knowsSubscribers(now) : !isEmpty && this.#parts.isJoining(now);
+      this.#held.length > 0
+        ? !this.#knowsSubscribers(now)
+        : !isEmpty && this.#context.isJoining(now);
     if (isHeld) return this.#keepHeld(now);
     this.#hold = undefined;
     for (const { log, batch } of this.#held.splice(0)) this.#route(log, batch, now);
-    const { maxPublishQueueBytes } = this.#parts.context.limits;
+    const { maxPublishQueueBytes } = this.#context.limits;
     const isLarge =
       this.#published.bytes - this.#inRounds.bytes >= ROUND_SHARE * maxPublishQueueBytes;
     if (!isLarge && flushes.length === 0 && now < this.#roundAtMs) return;
@@ -243,26 +215,27 @@ export class PublishQueue {
     for (const flush of flushes) {
       flush.begun = {
         id,
-        waiting: new Map(Array.from(this.#channels.linked, (each) => [each, each.lastId])),
+        waiting: new Map(Array.from(this.channels.linked, (each) => [each, each.lastId])),
       };
     }
   }
 
   /** A peer whose seeds do not answer keeps working: a full queue is given up, and counted. */
   #keepHeld(now: number): void {
-    this.#hold ??= { sinceMs: now, pollAtMs: now };
-    const waitedMs = now - this.#hold.sinceMs;
-    if (this.#hold.pollAtMs <= now)
-      this.#hold.pollAtMs = now + (waitedMs < STALL_MS ? JOIN_POLL_MS : CONFIRM_DELAY_MS);
-    if (!this.isPressed || waitedMs < STALL_MS) return;
+    const sinceMs = this.#hold?.sinceMs ?? now;
+    const deadlinesMs = [this.#context.joinedAtMs() + JOIN_MS, sinceMs + STALL_MS];
+    this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
+    if (!this.isPressed || now < sinceMs + STALL_MS) return;
+    // The flushes that wait begin in the next step.
+    this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;
-    this.#parts.context.reject("undelivered", "this peer has not joined", count);
+    this.#context.reject("undelivered", "this peer has not joined", count);
     this.#held = [];
     this.#newRound(false, now);
   }
 
   #newRound(reachesAll: boolean, now: number): Round {
-    const { membership } = this.#parts.context;
+    const { membership } = this.#context;
     const id = ++this.#lastId;
     const heads = new Map(Array.from(this.#changedLogs, (held) => [held, held.log.head]));
     const logs = [
@@ -276,10 +249,10 @@ export class PublishQueue {
     );
     const waiting = new Set<MemberChannel>();
     for (const address of new Set([...holders, ...this.#changedChannels])) {
-      if (!holders.has(address) && this.#channels.get(address) === undefined) continue;
-      const channel = this.#channels.open(address, now);
+      if (!holders.has(address) && this.channels.get(address) === undefined) continue;
+      const channel = this.channels.open(address, now);
       channel.addCheck(id, holders.has(address) ? logs : []);
-      if (!channel.isLagging && this.#channels.linked.has(channel)) waiting.add(channel);
+      if (!channel.isLagging && this.channels.linked.has(channel)) waiting.add(channel);
     }
     this.#inRounds = { ...this.#published };
     const round = { id, startedAtMs: now, heads, waiting, ...this.#inRounds };
@@ -293,7 +266,7 @@ export class PublishQueue {
 
   #endRounds(now: number): void {
     for (let round = this.#rounds[0]; round?.waiting.size === 0; round = this.#rounds[0]) {
-      if (!this.#parts.hasSent(round.heads) && now < round.startedAtMs + STALL_MS) return;
+      if (!this.#context.hasSent(round.heads) && now < round.startedAtMs + STALL_MS) return;
       this.#rounds.shift();
       for (const [held, head] of round.heads) {
         const { log } = held;
@@ -301,12 +274,12 @@ export class PublishQueue {
         this.unjoinedLogs.delete(held);
       }
       this.#confirmed = { bytes: round.bytes, messages: round.messages };
-      this.#parts.context.onRoom();
+      this.#context.onRoom();
     }
   }
 
   #onChannelChanged(channel: MemberChannel): void {
-    const confirmedId = this.#channels.linked.has(channel) ? channel.confirmedId : Infinity;
+    const confirmedId = this.channels.linked.has(channel) ? channel.confirmedId : Infinity;
     for (const { id, waiting } of this.#rounds)
       if (channel.isLagging || id <= confirmedId) waiting.delete(channel);
     for (const { begun } of this.#flushes) {

@@ -1,7 +1,8 @@
 // Announces our position in logs to neighbours: in those that we do not push, and in all when a link begins.
 
-import type { HeldLog, LogTable } from "./log-table.js";
-import { inFrames, type TopicFrame, type TopicHead } from "./topic-frames.js";
+import type { HeldLog } from "./log-table.js";
+import type { PartsContext } from "./parts-context.js";
+import { inFrames, type TopicHead } from "./topic-frames.js";
 import type { TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
 import { ANNOUNCE_PERIOD_MS, BURST_ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
@@ -9,18 +10,11 @@ import { ANNOUNCE_PERIOD_MS, BURST_ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./
 /** Heads of the first exchange that go over a link before it is asked whether it takes more. */
 const LISTED_AT_ONCE = 2_048;
 
-/** What announcements need. */
-export interface HeadsContext {
-  readonly table: LogTable;
-  send(linkId: number, frame: TopicFrame): void;
-  hasRoom(linkId: number): boolean;
-}
-
 /** Sends the heads of a peer's logs to its neighbours. */
 export class TopicHeads {
-  readonly #context: HeadsContext;
+  readonly #context: PartsContext;
 
-  constructor(context: HeadsContext) {
+  constructor(context: PartsContext) {
     this.#context = context;
   }
 

@@ -1,10 +1,9 @@
 // Takes in the runs and heads of retained logs from neighbours, and prunes the links that only bring duplicates.
 
-import type { Limits } from "../../base/core/limits.js";
-import type { RejectionReason } from "../../base/core/rejection.js";
-import type { HeldLog, LogTable } from "./log-table.js";
+import type { HeldLog } from "./log-table.js";
 import { type Batch, batchOf } from "./message-batch.js";
-import type { LogBase, LogId, Retention, TopicFrame, TopicHead, TopicRun } from "./topic-frames.js";
+import type { PartsContext } from "./parts-context.js";
+import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
 import type { LogUpdate, TopicLog } from "./topic-log.js";
 import { TopicRepair } from "./topic-repair.js";
@@ -18,24 +17,14 @@ import {
   OWN_GENERATION_SLACK_MS,
   RUN_BYTES,
 } from "./topic-timing.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** The dependencies of {@link TopicIntake}. */
-export interface IntakeContext {
-  readonly address: string;
-  readonly table: LogTable;
-  readonly limits: Pick<Limits, "maxRetainedBytes">;
-  send(linkId: number, frame: TopicFrame): void;
-  /** Whether a subscriber of this peer reads that topic. */
-  isRead(topic: string): boolean;
-  /** Whether a log's publisher can send headers, and marks their presence in the clock. */
-  sendsHeaders(id: LogId): boolean;
+export interface IntakeContext extends PartsContext {
   /** Hands messages, or their loss, to the subscribers of this peer. */
   deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
   /** A neighbour holds a log in our name, up to `last`. */
   onOwnLogSeen(id: LogId, last: number): void;
-  /** The highest credible generation of a publisher. */
-  latestGeneration(origin: string, now: number): number;
-  reject(reason: RejectionReason, example: string): void;
 }
 
 type OnGrown = (held: HeldLog, before: number, now: number) => void;
@@ -53,7 +42,7 @@ export class TopicIntake {
     this.#onGrown = onGrown;
     this.repair = new TopicRepair({
       links,
-      request: (link, request) => context.send(link.id, request),
+      send: context.send,
       lose: (held, end, lostAtMs, now) => {
         const { head, byteLength } = held.log;
         this.#onChanged(held, { head, byteLength }, held.log.loseBefore(end, lostAtMs), now);
@@ -174,7 +163,7 @@ export class TopicIntake {
   /** Copies of the batches that end above `head`: a view would keep its whole frame alive. */
   #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
     const batches: Batch[] = [];
-    const isStripping = !run.isPacked && this.#context.sendsHeaders(run);
+    const isStripping = !run.isPacked && this.#sendsHeaders(run);
     let first = run.first;
     for (const { entries, ageMs } of run.batches) {
       if (first + entries.count > head + 1) {
@@ -185,6 +174,12 @@ export class TopicIntake {
       first += entries.count;
     }
     return batches;
+  }
+
+  /** Whether a log's publisher can send headers, and marks their presence in the clock. */
+  #sendsHeaders({ origin, generation }: LogId): boolean {
+    const { capabilitiesOf, generationOf } = this.#context.membership;
+    return knowsBatches(capabilitiesOf(origin)) && generationOf(origin) <= generation;
   }
 
   /** Only the publisher can lower the retention: another peer could make us forget its messages. */
@@ -204,7 +199,8 @@ export class TopicIntake {
 
   /** Whether to believe that a log reaches up to `last`. */
   #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
-    const { address, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
+    const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
+    const { address } = membership;
     // We continue above any generation that is claimed for us, and the others must still accept that.
     const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
     if (id.generation > latestGeneration(id.origin, now) - slackMs) {

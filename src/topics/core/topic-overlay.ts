@@ -2,29 +2,18 @@
 // cluster without topics pays nothing for them.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import type { ReadyLinks } from "../../mesh/core/ready-links.js";
+import type { ServiceContext } from "../../mesh/core/service.js";
 import type { SpreadFrame } from "./topic-frames.js";
 import type { TopicSpread } from "./topic-spread.js";
 import { GUEST_MS } from "./topic-timing.js";
-import { knowsBatches } from "./topics-context.js";
 
 /** Maximum number of guests. Each one receives everything that is published. */
 const MAX_GUESTS = 16;
 
-/** The dependencies of {@link TopicOverlay}. */
-export interface TopicOverlayContext {
-  readonly spread: TopicSpread;
-
-  readonly links: Pick<ReadyLinks, "want" | "release">;
-  /** Our neighbours. The set is replaced when they change. */
-  neighbours(): ReadonlySet<string>;
-  /** Whether the address is a live member, as far as we know. */
-  isLive(address: string): boolean;
-}
-
 /** Opens and closes links for the topics of a peer. */
 export class TopicOverlay {
-  readonly #context: TopicOverlayContext;
+  readonly #context: ServiceContext;
+  readonly #spread: TopicSpread;
   /** The links to peers that support topics, and when each became ready. */
   readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
   /** The links in use, by address. */
@@ -36,8 +25,9 @@ export class TopicOverlay {
   #neighbours: ReadonlySet<string> | undefined;
   #isActive = false;
 
-  constructor(context: TopicOverlayContext) {
+  constructor(context: ServiceContext, spread: TopicSpread) {
     this.#context = context;
+    this.#spread = spread;
   }
 
   onLinkReady(link: ReadyLink, now: number): void {
@@ -59,7 +49,8 @@ export class TopicOverlay {
     if (address === undefined) return;
     this.#isActive = true;
     const isNewGuest = !this.#used.has(address) && !this.#guests.has(address);
-    const isWelcome = this.#guests.size < MAX_GUESTS && this.#context.isLive(address);
+    const isWelcome =
+      this.#guests.size < MAX_GUESTS && this.#context.membership.statusOf(address) === "live";
     if (isNewGuest && isWelcome) {
       this.#guests.set(address, now + GUEST_MS);
       this.#neighbours = undefined;
@@ -67,7 +58,7 @@ export class TopicOverlay {
     this.update(now);
     // If there are two links, the two sides may have chosen different ones.
     const used = this.#used.get(address);
-    if (used !== undefined) this.#context.spread.onFrame(used, frame, now);
+    if (used !== undefined) this.#spread.onFrame(used, frame, now);
   }
 
   /** Something is about to be published here. */
@@ -79,26 +70,23 @@ export class TopicOverlay {
 
   /** Call when members may have changed. */
   update(now: number): void {
-    const { spread, neighbours } = this.#context;
     if (!this.#isActive) return;
-    const present = neighbours();
+    const present = this.#context.membership.neighbours();
     if (present === this.#neighbours) return;
     this.#neighbours = present;
     const isUsed = (address: string): boolean => {
       return present.has(address) || (this.#guests.get(address) ?? 0) > now;
     };
     // Use the newest link to each member: if one hangs, a second is opened beside it.
-    const latest = new Map<string, number>();
-    for (const [linkId, { address }] of this.#ready)
-      if (isUsed(address)) latest.set(address, linkId);
+    const usable = [...this.#ready.values()].filter(({ address }) => isUsed(address));
+    const latest = new Map(usable.map((link) => [link.address, link]));
     for (const [address, linkId] of this.#used) {
-      if (latest.get(address) !== linkId) this.#close(address, linkId, now);
+      if (latest.get(address)?.linkId !== linkId) this.#close(address, linkId, now);
     }
-    for (const [address, linkId] of latest) {
+    for (const [address, link] of latest) {
       if (this.#used.has(address)) continue;
-      this.#used.set(address, linkId);
-      const { sinceMs = now, capabilities = 0 } = this.#ready.get(linkId) ?? {};
-      spread.onLinkOpened(linkId, address, sinceMs, knowsBatches(capabilities));
+      this.#used.set(address, link.linkId);
+      this.#spread.onLinkOpened(link, link.sinceMs);
     }
     for (const [address, untilMs] of this.#guests) {
       if (present.has(address) || untilMs <= now) this.#guests.delete(address);
@@ -121,6 +109,6 @@ export class TopicOverlay {
 
   #close(address: string, linkId: number, now: number): void {
     this.#used.delete(address);
-    this.#context.spread.onLinkClosed(linkId, now);
+    this.#spread.onLinkClosed(linkId, now);
   }
 }

@@ -17,7 +17,7 @@ const PASS_PAUSE_MS_PER_LOG = 0.005;
 /** The dependencies of {@link TopicRepair}. */
 export interface RepairContext {
   readonly links: ReadonlyMap<number, TopicLink>;
-  request(link: TopicLink, request: TopicRequest): void;
+  send(linkId: number, request: TopicRequest): void;
   /** Gives up the missing messages below `end`, of which the latest was published at `lostAtMs`. */
   lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
 }
@@ -135,7 +135,7 @@ export class TopicRepair {
     if (this.#wanted.size === 0) return;
     for (const [link, all] of this.#wanted) {
       for (const wanted of inFrames(all))
-        this.#context.request(link, { type: "topic-request", wanted });
+        this.#context.send(link.id, { type: "topic-request", wanted });
     }
     this.#wanted.clear();
   }

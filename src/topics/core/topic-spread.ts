@@ -1,10 +1,10 @@
 // Spreads retained logs to all peers (Plumtree, over logs). Each publisher has a tree of the quickest links; the
 // other links carry announcements, and a peer requests whole ranges that it misses.
 
-import type { Limits } from "../../base/core/limits.js";
 import { RateLimit } from "../../base/core/rate-limit.js";
-import type { HeldLog, LogTable } from "./log-table.js";
-import type { LogId, SpreadFrame, TopicFrame, TopicRun } from "./topic-frames.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import type { HeldLog } from "./log-table.js";
+import type { LogId, SpreadFrame, TopicRun } from "./topic-frames.js";
 import { TopicHeads } from "./topic-heads.js";
 import { type IntakeContext, TopicIntake } from "./topic-intake.js";
 import { type LogProgress, TopicLink } from "./topic-links.js";
@@ -19,15 +19,12 @@ import {
   SPARE_BYTES_PER_SECOND,
   SPARE_COPIES_PER_SECOND,
 } from "./topic-timing.js";
+import { knowsBatches } from "./topics-context.js";
 
 /** The dependencies of {@link TopicSpread}. */
 export interface SpreadContext extends IntakeContext {
-  readonly table: LogTable;
-  readonly limits: Pick<Limits, "maxRetainedBytes">;
-  send(linkId: number, frame: TopicFrame): void;
-  hasRoom(linkId: number): boolean;
   /** Our own logs with messages that were published before this peer had joined, and are not confirmed yet. */
-  unjoinedLogs(): ReadonlySet<HeldLog>;
+  readonly unjoinedLogs: ReadonlySet<HeldLog>;
 }
 
 /** Spreads the logs of a table over the links to the neighbours. */
@@ -65,13 +62,13 @@ export class TopicSpread {
   }
 
   /** Begins to use a link to a neighbour, which exists since `sinceMs`. */
-  onLinkOpened(linkId: number, address: string, sinceMs: number, takesBatches: boolean): void {
+  onLinkOpened({ linkId, address, capabilities }: ReadyLink, sinceMs: number): void {
     const { send, table, unjoinedLogs } = this.#context;
-    const link = new TopicLink(linkId, address, sinceMs, takesBatches);
+    const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
     this.#links.set(linkId, link);
     // Also for an empty table: we ignored what the neighbour sent before we listed it.
     send(linkId, { type: "topics-hash", hash: table.hash });
-    for (const held of unjoinedLogs()) {
+    for (const held of unjoinedLogs) {
       const first = held.log.pinnedFrom ?? held.log.first;
       link.progressOf(held, first - 1).givenFrom = first;
       link.toPush.add(held);
@@ -234,7 +231,7 @@ export class TopicSpread {
     const { log, id } = held;
     table.trimLog(held, now);
     link.branchOf(held).mode = "eager";
-    const sinceMs = unjoinedLogs().has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
+    const sinceMs = unjoinedLogs.has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
     const from = wanted.from === 0 ? log.firstSince(sinceMs, now) : wanted.from;
     if (from > log.head) {
       // Nothing is retained: the neighbour must know that it need not wait.

@@ -10,6 +10,7 @@ import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
 import { BatchWriter, batchOf, copyOf, type MessageContent } from "./message-batch.js";
 import { type DirectLog, OwnLogs } from "./own-logs.js";
+import type { PartsContext } from "./parts-context.js";
 import { PublishQueue } from "./publish-queue.js";
 import { RemoteSubscribers } from "./remote-subscribers.js";
 import type { SubscriberQueue } from "./subscriber-queue.js";
@@ -17,7 +18,7 @@ import type { DirectRun, LogId, Retention, SpreadFrame, TopicFrame } from "./top
 import { isLost, type LogUpdate } from "./topic-log.js";
 import { TopicOverlay } from "./topic-overlay.js";
 import type { Selector } from "./topic-patterns.js";
-import { TopicSpread } from "./topic-spread.js";
+import { type SpreadContext, TopicSpread } from "./topic-spread.js";
 import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 import { knowsBatches } from "./topics-context.js";
@@ -84,16 +85,16 @@ export class Topics implements Service<TopicFrame> {
     "link-ready": ({ link }, now) => {
       this.#joinedAtMs = Math.min(this.#joinedAtMs, now);
       this.#overlay.onLinkReady(link, now);
-      this.queue.onLinkChanged(link.address);
+      this.queue.channels.wake(link.address);
     },
     "link-room": ({ link }, now) => {
       this.#spread.onRoom(link.linkId, now);
-      this.queue.onLinkRoom(link.address, now);
+      this.queue.channels.onLinkRoom(link.address, now);
     },
     "link-over": ({ link }, now) => {
       this.#overlay.onLinkOver(link.linkId, now);
       this.#checks.onLinkOver(link.linkId);
-      this.queue.onLinkChanged(link.address);
+      this.queue.channels.wake(link.address);
     },
     "member-dead": ({ address, status }, now) => {
       this.queue.onMemberDead(address, status, now);
@@ -106,74 +107,41 @@ export class Topics implements Service<TopicFrame> {
   };
 
   constructor(context: TopicsContext, now: number) {
-    const { membership, limits, reject } = context;
-    const { address } = membership;
-    const isLive = (member: string): boolean => membership.statusOf(member) === "live";
     const isRead = (topic: string): boolean => this.#local.index.match(topic).length > 0;
-    const shared = {
-      context,
-      joinedAtMs: () => this.#joinedAtMs,
-      isJoining: (at: number) => this.isJoining(at),
-      latestGeneration: (origin: string, at: number) => this.#latestGeneration(origin, at),
-    };
     this.#context = context;
-    const table = new LogTable({
-      ...{ address, limits, reject, isLive, isRead },
+    this.table = new LogTable({
+      ...context,
+      isRead,
       isFollowed: (held) => this.#isFollowed(held),
       onDropped: (held) => this.#onDropped(held),
     });
-    this.table = table;
-    this.#own = new OwnLogs(context, table);
+    this.#own = new OwnLogs(context, this.table);
     this.#remote = new RemoteSubscribers(context);
-    this.#local = new LocalSubscribers({
-      ...shared,
-      isJoining: (at) => this.isJoining(at) || (at < this.#joinedAtMs && at < context.aloneAtMs),
-      table,
-      remote: this.#remote,
-      query: (log, at) => this.#query(log, at),
-    });
-    this.queue = new PublishQueue({
-      ...shared,
-      subscribers: this.#remote,
-      hasSent: (heads) => this.#spread.hasSent(heads),
-    });
-    this.#spread = new TopicSpread(
-      {
-        ...{ ...context, address, table, isRead, latestGeneration: shared.latestGeneration },
-        unjoinedLogs: () => this.queue.unjoinedLogs,
-        sendsHeaders: (id) => this.#sendsHeaders(id),
-        deliver: (id, updates, at) => this.#deliver(id, updates, at),
-        onOwnLogSeen: (id, last) => this.#own.onSeen(id, last),
-      },
-      now,
-    );
-    this.#overlay = new TopicOverlay({
+    const shared: PartsContext = {
       ...context,
-      spread: this.#spread,
-      neighbours: () => membership.neighbours(),
-      isLive,
-    });
-    this.#checks = new DeliveryChecks({
-      context,
-      table,
-      announce: (linkId, heads, at) => {
-        this.#overlay.onFrame(
-          linkId,
-          { type: "topic-heads", heads, isUrgent: true, isAsking: false },
-          at,
-        );
-      },
-    });
+      table: this.table,
+      remote: this.#remote,
+      isRead,
+      joinedAtMs: () => this.#joinedAtMs,
+      isJoining: (at) => at < this.#joinedAtMs + JOIN_MS && context.join.isLearning,
+      latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
+    };
+    this.#local = new LocalSubscribers({ ...shared, query: (log, at) => this.#query(log, at) });
+    this.queue = new PublishQueue({ ...shared, hasSent: (heads) => this.#spread.hasSent(heads) });
+    const spreadContext: SpreadContext = {
+      ...shared,
+      unjoinedLogs: this.queue.unjoinedLogs,
+      deliver: (id, updates, at) => this.#deliver(id, updates, at),
+      onOwnLogSeen: (id, last) => this.#own.onSeen(id, last),
+    };
+    this.#spread = new TopicSpread(spreadContext, now);
+    this.#overlay = new TopicOverlay(context, this.#spread);
+    this.#checks = new DeliveryChecks(shared, this.#overlay);
   }
 
   nextAtMs(): number {
     const atMs = Math.min(this.#spread.nextTimeoutAtMs(), this.table.trimAtMs, this.#sweepAtMs);
     return Math.min(atMs, this.queue.nextAtMs, this.#checks.nextAtMs, this.#local.nextAtMs);
-  }
-
-  /** Whether this peer is still learning its cluster. Once it has a link, that lasts a few seconds at most. */
-  isJoining(now: number): boolean {
-    return now < this.#joinedAtMs + JOIN_MS && this.#context.join.isLearning;
   }
 
   // Calls from the application.
@@ -240,8 +208,7 @@ export class Topics implements Service<TopicFrame> {
     this.commit(now);
     this.table.trim(now);
     this.#spread.onTimeout(now);
-    this.queue.onTimeout(now);
-    this.#local.onTimeout(now);
+    this.queue.channels.onTimeout(this.queue.isPressed, now);
     if (now < this.#sweepAtMs) return;
     this.#sweepAtMs = Number.POSITIVE_INFINITY;
     this.#remote.sweep(now);
@@ -257,6 +224,7 @@ export class Topics implements Service<TopicFrame> {
     this.#dayOffsetMs = dayOffsetMs;
     this.#overlay.update(now);
     this.#checks.update(now);
+    this.#local.update(now);
     this.queue.update(now);
     if (this.#remote.hasAbsent) this.#scheduleSweep(now);
   }
@@ -374,14 +342,6 @@ export class Topics implements Service<TopicFrame> {
     this.#spread.forget(held);
     this.queue.forget(held);
     if (held.isOwn) this.#own.close(held);
-  }
-
-  #sendsHeaders({ origin, generation }: LogId): boolean {
-    const { membership } = this.#context;
-    return (
-      knowsBatches(membership.capabilitiesOf(origin)) &&
-      membership.generationOf(origin) <= generation
-    );
   }
 
   /** Logs from what is now the far future would be refused by others, and would sort after all new ones. */
