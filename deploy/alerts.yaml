@@ -44,7 +44,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} cannot keep what it knows for its next start"
-          action: Make its data directory writable, or its disk less full; its log says which.
+          action: Make its data directory writable, or free space on its disk; its log says which.
       - alert: GossipFalseAlarms
         expr: rate(gossip_refutations_total[15m]) > 0.01
         for: 15m

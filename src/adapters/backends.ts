@@ -42,7 +42,7 @@ const MAX_PORT = 65_535;
  */
 export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): readonly Backend[] {
   if (peer.isEnding)
-    throw new GossipError("STOPPED", "the peer has stopped: it knows no members any more");
+    throw new GossipError("STOPPED", "the peer has stopped, so it has no members to route to");
   const members = workingMembers(
     [...peer.members({ where }).values()].filter((member) => isPort(portOf(member, port))),
   );

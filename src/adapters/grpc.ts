@@ -188,7 +188,7 @@ class PeerResolver implements experimental.Resolver {
       const { where = "all", port } = this.#backends;
       const listed = this.#peer.members().size;
       return unavailable(
-        `none of ${listed} members serves this (${where}, with a port in ${port})`,
+        `none of ${listed} members can serve this call (${where}, with a port in ${port})`,
       );
     } catch (error) {
       return unavailable(thrownText(error));

@@ -138,6 +138,6 @@ function unknownHost(host: string): GossipError {
 }
 
 function unserved({ port }: BackendOptions): GossipError {
-  const message = `no member serves this: none that takes work tells a port in ${port}`;
+  const message = `no member can serve this request: no ready member announces a port in ${port}`;
   return new GossipError("CALL_UNREACHABLE", message);
 }

@@ -17,8 +17,7 @@ export function checkedOptions<const Schema extends v.GenericSchema>(
   // Where one is missing, and there is one that nobody knows, the name is mistyped.
   const unknown = checked.issues.find(({ expected }) => expected === "never");
   const likely = unknown && likelyKey(schema, unknown);
-  const advice =
-    likely === undefined ? "remove it, or look up how it is written" : `is it ${likely}?`;
+  const advice = likely === undefined ? "remove it, or check its spelling" : `is it ${likely}?`;
   throw errorOf(unknown ?? checked.issues[0], advice);
 }
 

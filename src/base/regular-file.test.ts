@@ -99,7 +99,7 @@ describe("reading", () => {
       ["link-to-pipe", "a pipe"],
       ["link-to-device", "a device"],
     ] as const) {
-      const fault = `is ${kind}, and no regular file`;
+      const fault = `is ${kind}, not a regular file`;
       expect(await readRegularFile(at(name), FOLLOWING)).toEqual({ type: "unfit", fault });
     }
   });
@@ -110,7 +110,7 @@ describe("reading", () => {
       "bytes",
       Buffer.from("text"),
     );
-    const fault = "is a symbolic link, and no regular file";
+    const fault = "is a symbolic link, not a regular file";
     for (const name of ["link", "link-to-pipe"]) {
       expect(await readRegularFile(at(name), NOT_FOLLOWING)).toEqual({ type: "unfit", fault });
     }
@@ -121,7 +121,7 @@ describe("reading", () => {
       const at = await folderOfKinds();
       system.onLooked = () => execFileSync("mv", [at("pipe"), at("file")]);
       const reading = await readRegularFile(at("file"), rule);
-      expect(reading).toEqual({ type: "unfit", fault: "is a pipe, and no regular file" });
+      expect(reading).toEqual({ type: "unfit", fault: "is a pipe, not a regular file" });
     }
     const at = await folderOfKinds();
     system.onLooked = () => execFileSync("ln", ["-sf", at("other"), at("file")]);
@@ -158,7 +158,7 @@ describe("replacing", () => {
   ])("leaves a non-regular file unchanged: a %s", async (name, kind) => {
     const at = await folderOfKinds();
     const before = lstatSync(at(name));
-    const fault = `${at(name)} is ${kind}, and no regular file: it is left as it is`;
+    const fault = `${at(name)} is ${kind}, not a regular file: it is left as it is`;
     await expect(replaceRegularFile(at(name), "new", 0o600)).rejects.toThrow(fault);
     expect(lstatSync(at(name))).toMatchObject({ ino: before.ino, mode: before.mode });
     expect(readFileSync(at("file"), "utf8")).toBe("text");

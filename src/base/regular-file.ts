@@ -115,7 +115,7 @@ async function checkReplaceable(path: string): Promise<void> {
 /** Why the file is not read; undefined for a regular file. */
 function kindFault(stats: Stats): string | undefined {
   if (stats.isFile()) return undefined;
-  return `is ${kindOf(stats)}, and no regular file`;
+  return `is ${kindOf(stats)}, not a regular file`;
 }
 
 function kindOf(stats: Stats): string {

@@ -1,14 +1,14 @@
 import { expect, test } from "vitest";
 import { resolveOptions } from "../peer/options/options.js";
 
-const [address, unknown] = ["127.0.0.1:0", "look up how it is written"];
+const [address, unknown] = ["127.0.0.1:0", "check its spelling"];
 
 test.each<[object, string]>([
-  [{ adress: address }, "adress is no option of a peer: is it address?"],
+  [{ adress: address }, "adress is not an option of a peer: is it address?"],
   [{ address, pingPeriod: 5 }, "is it pingPeriodMs?"],
   [
     { address, limits: { maxMember: 5 } },
-    "limits.maxMember is no option of a peer: is it maxMembers?",
+    "limits.maxMember is not an option of a peer: is it maxMembers?",
   ],
   [{ address, zebra: 1 }, unknown],
 ])("the error for %j suggests the intended option", (options, advice) => {

@@ -49,7 +49,7 @@ export class Waits {
   until(isReached: () => boolean, options: WaitOptions, whyNot: () => string): Promise<void> {
     const { signal, timeoutMs } = options;
     if (typeof isReached !== "function") {
-      const message = "what is waited for is a function that says whether it is so";
+      const message = "the condition must be a function that returns true or false";
       throw new GossipError("INVALID_OPTION", message);
     }
     return new Promise((resolve, reject) => {
@@ -69,7 +69,7 @@ export class Waits {
         wait.end(new GossipError("NOT_READY", message));
       });
       const stopListening = onAbort(signal, () =>
-        wait.end(signal?.reason ?? new Error("it was given up")),
+        wait.end(signal?.reason ?? new Error("the wait was cancelled")),
       );
       this.#waits.add(wait);
       if (this.#isOver) wait.end(stopped());
@@ -101,7 +101,7 @@ export class Waits {
   #timer(timeoutMs: number | undefined, onTimeout: () => void): () => void {
     if (timeoutMs === undefined || timeoutMs > MAX_TIMER_MS) return () => {};
     if (timeoutMs >= 0) return this.#environment.setTimer(onTimeout, timeoutMs);
-    const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 0 on`;
+    const message = `timeoutMs is ${timeoutMs}: give 0 or more milliseconds`;
     throw new GossipError("INVALID_OPTION", message);
   }
 }

@@ -70,10 +70,10 @@ describe("a text filter", () => {
     ["role=api,worker", "several values go into in (…)"],
     ["role:api", 'compared by "="'],
     ["role=a*", "no wildcards"],
-    ["load < much", "is no number"],
+    ["load < much", "is not a number"],
     ["health=failing", "health is one of serving, not-serving"],
-    ["a ! b", "cannot be read from here on at character 2"],
-    ['name="x', "cannot be read from here on at character 6"],
+    ["a ! b", "the rest cannot be parsed at character 2"],
+    ['name="x', "the rest cannot be parsed at character 6"],
   ])("%s is a syntax error", (where, message) => {
     expect(() => predicateOf(where)).toThrow(message);
   });

@@ -50,7 +50,7 @@ export function predicateOf(filter: MemberFilter | undefined): Predicate {
   if (filter === undefined) return ALL;
   if (typeof filter === "function") return (member) => filter(withMetadata(member));
   if (typeof filter !== "string") {
-    throw new GossipError("INVALID_OPTION", "where has to be a function, or text like role=api");
+    throw new GossipError("INVALID_OPTION", "where must be a function, or text like role=api");
   }
   return readFilter(filter).isPicked;
 }
@@ -63,8 +63,7 @@ export function predicateOf(filter: MemberFilter | undefined): Predicate {
 export function memberPredicateOf(filter: MemberFilter | undefined): (member: Member) => boolean {
   const isPicked = predicateOf(filter);
   if (typeof filter !== "string" || !readFilter(filter).usesDetail) return isPicked;
-  const message =
-    "where: rtt, suspected and dialect can be asked for in peer.members() and peer.ask() alone";
+  const message = "where: rtt, suspected and dialect work only in peer.members() and peer.ask()";
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -221,7 +220,7 @@ class FilterReader {
     const wanted = this.#value("a value");
     const limit = numberOf(wanted);
     if (Number.isNaN(limit) && !DOTTED.test(wanted))
-      throw this.#fault(`"${wanted}" is no number`, at + text.length);
+      throw this.#fault(`"${wanted}" is not a number`, at + text.length);
     return (member) => {
       const value = read(member);
       const difference = numberOf(value) - limit;
@@ -289,7 +288,7 @@ class FilterReader {
     while (this.#text.slice(at).trim() !== "") {
       TOKEN.lastIndex = at;
       const match = TOKEN.exec(this.#text);
-      if (match === null) throw this.#fault("it cannot be read from here on", at);
+      if (match === null) throw this.#fault("the rest cannot be parsed", at);
       const [all, mark, double, single, word = ""] = match;
       const quoted = double ?? single;
       const text = mark ?? quoted?.replace(/\\(.)/gu, "$1") ?? word;

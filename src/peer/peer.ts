@@ -353,7 +353,7 @@ export class Peer extends PeerView implements AsyncDisposable {
       const where = requestFilter("requestOwner", { ...known, key }, this.logger);
       const source: OwnerSource = {
         owner: () => ownership.owner(key, where)?.address,
-        whyNoOwner: () => "nobody owns that key: no member is ready",
+        whyNoOwner: () => "the key has no owner, because no member is ready",
         waitFor: (isReached, wait) => watchers.waitFor(isReached, wait),
         now: () => this.environment.now(),
       };
@@ -521,8 +521,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   reloadTls(tls?: TlsOptions): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup }) => {
       if (setup.network.tls !== undefined) return await setup.network.tls.reload(tls);
-      const message =
-        "tls is not among the options that this peer was started with: start it with them";
+      const message = "this peer was started without the option tls: restart it with that option";
       throw new GossipError("INVALID_OPTION", message);
     });
     return kept(reloaded);

@@ -192,7 +192,7 @@ export class Readiness {
 
   /** Sets the health that the application reports itself. */
   setHealth(fault: string | undefined): void {
-    this.#checkIsTelling("how a peer is");
+    this.#checkIsTelling("a peer's health");
     this.onChecked(fault);
   }
 

@@ -183,7 +183,7 @@ export class Handlers {
       warnOnce(this.#logger, message);
     }
     if (this.#handlers.has(name)) {
-      const message = `something handles "${name}" already: take that handler away first`;
+      const message = `"${name}" already has a handler: remove that one first`;
       throw new GossipError("INVALID_OPTION", message);
     }
     this.directory.announce(name);
@@ -234,7 +234,10 @@ export class Handlers {
     const { name, payload, headers, ownership } = request;
     const handler = this.#handlers.get(name);
     if (handler === undefined) {
-      return this.#end(serveId, failed("no-handler", "", `nothing there handles "${name}"`));
+      return this.#end(
+        serveId,
+        failed("no-handler", "", `the member has no handler for "${name}"`),
+      );
     }
     const { definition, answerUse, guard } = handler;
     const { schema, answer, codec, answerCodec = codec } = definition;
@@ -274,7 +277,7 @@ export class Handlers {
     const { maxPayloadBytes } = this.#limits;
     const checked = await schema["~standard"].validate(result);
     if (checked.issues !== undefined) {
-      const message = `the answer is not what it has to be: ${issuesText(checked.issues)}`;
+      const message = `the answer does not match its schema: ${issuesText(checked.issues)}`;
       throw new GossipError("INVALID_VALUE", message);
     }
     for (const replacement of replacementsOf(result, checked.value)) {

@@ -83,7 +83,7 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
    */
   #onGivenUp(reason: unknown): void {
     if (thrownCode(reason) === "STOPPED") {
-      const message = "this peer stopped before it answered";
+      const message = "this peer stopped before the member answered";
       for (const from of [...this.#left])
         this.#onReply({ type: "failed", from, reason: "timed-out", code: "", message });
       return;

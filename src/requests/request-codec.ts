@@ -164,7 +164,8 @@ class RequestReader {
 
 function checkRequest(request: Request): void {
   const { asker, route } = request;
-  if (asker !== "" && isToOne(request)) throw new Error("A request came over another.");
+  if (asker !== "" && isToOne(request))
+    throw new Error("A request names another asker than its sender.");
   // Such a route would loop, or deliver to one member many times.
   if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
     throw new Error("A question goes to a member twice.");
@@ -239,7 +240,7 @@ function readPayload(reader: ByteReader): Payload {
     else reader.skip(tag);
   }
   reader.expectEnd(end);
-  if (encoding === undefined) throw new Error("An encoding is not known here.");
+  if (encoding === undefined) throw new Error("An encoding is unknown.");
   return { encoding, data };
 }
 

@@ -88,7 +88,7 @@ export function definitionOf(request: string | AnyDefinition, options: AnyFormat
   const isDefined = typeof request === "object" && request !== null;
   const name = isDefined ? request.name : request;
   if (typeof name !== "string" || name === "" || name.length > MAX_REQUEST_NAME_LENGTH) {
-    const message = `the name of a request has 1 to ${MAX_REQUEST_NAME_LENGTH} characters`;
+    const message = `the name of a request must have 1 to ${MAX_REQUEST_NAME_LENGTH} characters`;
     throw new GossipError("INVALID_OPTION", message);
   }
   const defined = isDefined ? request : options;

@@ -249,7 +249,7 @@ export class Requests implements Feature {
 
   /** The peer is stopping: aborts all handlers, and gives up all our requests. */
   stop(): void {
-    const error = new GossipError("STOPPED", "the peer was stopped before the answer");
+    const error = new GossipError("STOPPED", "the peer stopped before the answer arrived");
     this.#stopped = error;
     this.#onDrained = undefined;
     this.handlers.abortAll(error);
@@ -320,7 +320,7 @@ export function answerOf(
 }
 
 function invalidAnswer(from: string, error: unknown): QuestionReply {
-  const message = `the answer of ${from} is not what it has to be: ${thrownText(error)}`;
+  const message = `the answer of ${from} does not match its schema: ${thrownText(error)}`;
   return { type: "failed", from, reason: "handler-failed", message, code: "INVALID_VALUE" };
 }
 

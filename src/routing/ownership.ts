@@ -96,7 +96,10 @@ export class Ownership {
 
   owners(key: string, { count = 1, where, spread }: OwnersOptions): readonly Member[] {
     if (!Number.isInteger(count) || count < 1) {
-      throw new GossipError("INVALID_OPTION", `count is ${count}: give a whole number from 1 on`);
+      throw new GossipError(
+        "INVALID_OPTION",
+        `count is ${count}: give a whole number of at least 1`,
+      );
     }
     const set = this.setOf(where);
     const members = this.#members ?? new Map<string, Member>();
@@ -116,11 +119,11 @@ export class Ownership {
   ): RequestOwnership | undefined {
     const isEpoch = typeof epoch === "string" && epoch !== "" && epoch.length <= MAX_EPOCH_LENGTH;
     if (epoch !== undefined && !isEpoch) {
-      throw new GossipError("INVALID_OPTION", "epoch has to be one that peer.epoch gave");
+      throw new GossipError("INVALID_OPTION", "epoch must be a value of peer.epoch");
     }
     if (key === undefined) {
       if (epoch === undefined) return undefined;
-      throw new GossipError("INVALID_OPTION", "epoch says nothing without the key: give both");
+      throw new GossipError("INVALID_OPTION", "epoch needs the option key: give both");
     }
     if (where !== undefined && this.#isOlder(receiver)) {
       const message = `${receiver} runs a release that cannot check where on a request: update it`;
@@ -134,14 +137,14 @@ export class Ownership {
   /** Why this peer, at that address, refuses a request; undefined if it owns the key. */
   refusalOf(address: string, claim: RequestOwnership): string | undefined {
     const isEpochRight = claim.isAnyEpoch === true || claim.epoch === this.epoch;
-    let reason = "it does not own that key, as it sees the members now";
+    let reason = "the member does not own that key, by its present member list";
     try {
       if (this.setOf(claim.where).ownerOf(claim.keyHash) === address) {
         if (isEpochRight) return undefined;
         reason = "the owners have changed";
       }
     } catch {
-      reason = "it cannot read the filter in where";
+      reason = "the member cannot parse the filter in where";
     }
     this.figures.ownerRefusals += 1;
     return `${reason} (its epoch is ${this.epoch})`;
@@ -218,7 +221,7 @@ export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<st
 /** @throws GossipError INVALID_OPTION unless the key is a string. */
 export function keyHashIn(key: string): number {
   if (typeof key === "string") return keyHashOf(key);
-  throw new GossipError("INVALID_OPTION", "a key has to be a string");
+  throw new GossipError("INVALID_OPTION", "a key must be a string");
 }
 
 /** Sorts first the members whose value of `key` has not occurred yet. */

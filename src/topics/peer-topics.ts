@@ -242,7 +242,7 @@ function startOf(from: string, selector: Selector): ReadFrom {
   if (typeof positions !== "string") return positions;
   const message =
     positions === "malformed"
-      ? 'from is neither "now" nor "retained" nor the cursor of a message'
+      ? 'from must be "now", "retained" or the cursor of a message'
       : `from is a cursor of another topic or pattern than "${selector.name}": keep one cursor for each`;
   throw new GossipError("INVALID_OPTION", message);
 }

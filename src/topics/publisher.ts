@@ -84,7 +84,7 @@ export class Publisher {
     if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
       throw new GossipError(
         "INVALID_OPTION",
-        `timeoutMs is ${timeoutMs}: give a number of milliseconds from 0 on`,
+        `timeoutMs is ${timeoutMs}: give 0 or more milliseconds`,
       );
     }
     signal?.throwIfAborted();

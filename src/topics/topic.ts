@@ -186,16 +186,18 @@ function checkValue(value: unknown, schema: StandardSchema): void {
   const result = schema["~standard"].validate(value);
   if ("then" in result) {
     void kept(result);
-    throw invalidValue("the schema of a topic has to check at once, and this one gives a promise");
+    throw invalidValue(
+      "the schema of a topic must be synchronous, and this one returned a promise",
+    );
   }
   if (result.issues !== undefined)
-    throw invalidValue(`the value is not what the topic takes: ${issuesText(result.issues)}`);
+    throw invalidValue(`the value does not match the topic's schema: ${issuesText(result.issues)}`);
 }
 
 function retentionOf(logger: Logger, given: TopicOptions["retain"] = true): Retention | undefined {
   if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
   if (typeof given !== "object" || given === null)
-    throw invalid("retain is false, or { messages, bytes, forMs }");
+    throw invalid("retain must be false, or { messages, bytes, forMs }");
   const known = knownOptions("a topic's retain", given, Object.keys(DEFAULT_RETENTION), logger);
   for (const [name, value] of Object.entries(known)) {
     if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) continue;

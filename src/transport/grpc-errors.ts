@@ -56,7 +56,7 @@ function withoutAddress(text: string, address: string): string {
 
 /** The error of a link whose remote certificate is no longer valid. */
 export function expiredError(from: string): GossipError {
-  const message = `${from}: the link ends with its certificate, which counts no more: renew it there`;
+  const message = `${from}: the link ends because the peer's certificate is no longer valid: renew it there`;
   return new GossipError("CALL_UNREACHABLE", message);
 }
 

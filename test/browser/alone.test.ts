@@ -27,10 +27,10 @@ test("an agent that is alone says why: each seed, what it answered, and when it 
     { seed: "10.9.9.9:7946", endedAt, nextBy, reason: "connection refused" },
     { seed: "gossip.internal:7946" },
   ];
-  const health = { joined: false, reason: "it lists nobody but itself", seeds };
+  const health = { joined: false, reason: "it has met no member", seeds };
   admin = await startMockAdmin(1, { isReadOnly: false, health });
   const { page, faults } = await openPage(browser, admin.url);
-  await page.getByText("not part of a cluster: it lists nobody but itself").waitFor();
+  await page.getByText("not part of a cluster: it has met no member").waitFor();
   const [silent, waiting] = await page.locator(".seeds li").allTextContents();
   expect(silent).toMatch(
     /^10\.9\.9\.9:7946 did not answer: connection refused; tried again within \d+ s$/,

@@ -56,7 +56,7 @@ describe.each(["light", "dark"] as const)("in %s colours", (colorScheme) => {
 
 test.each([DESK, PHONE])("an agent that is alone breaks none either, at %o", async (viewport) => {
   const seeds = [{ seed: "10.9.9.9:7946", endedAt: timestampNow(), nextBy: timestampNow() }];
-  const health = { joined: false, reason: "it lists nobody but itself", seeds };
+  const health = { joined: false, reason: "it has met no member", seeds };
   const alone = await startMockAdmin(1, { isReadOnly: false, health });
   const { page } = await openPage(browser, alone.url, { viewport });
   await page.locator(".seeds li").waitFor();

@@ -36,7 +36,9 @@ test("the five-line program forms an encrypted cluster without being told its ad
   await stranger.lines.next((line) => line.includes("did not answer"));
 
   const { stderr } = await run(third, argv, { GOSSIP_LISTEN: "0.0.0.0:7947" }).ended;
-  expect(stderr).toMatch(/decide among 172\.17\.0\.1 \(lo\), 10\.66\.0\.3 \(\w+\): set it/);
+  expect(stderr).toMatch(
+    /possible addresses \(172\.17\.0\.1 \(lo\), 10\.66\.0\.3 \(\w+\)\): set it/,
+  );
 }, 60_000);
 
 test("doctor tells a one-way pair from a cut one", async () => {

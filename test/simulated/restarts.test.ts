@@ -188,7 +188,7 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
   // Both peers warn and say what to do, and the one that yielded lists no other member.
   for (const index of [owner, claimant]) {
     const { warnings = [] } = sim.peer(index).peer.health();
-    expect(warnings.join()).toContain(`another process goes by ${address}, as this one does`);
+    expect(warnings.join()).toContain(`another process also uses the address ${address}`);
   }
   expect(sim.peer(claimant).listSize).toBe(1);
   expect(sim.peer(claimant).peer.health().isJoined).toBe(false);
@@ -200,7 +200,7 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
     .peer.addSeed(sim.peer(0).address)
     .catch((error: Error) => failures.push(error.message));
   await sim.runForAsync(10_000);
-  expect(failures.join()).toContain("another process goes by our address");
+  expect(failures.join()).toContain("another process uses this peer's address");
   expect(changes).toBe(0);
   expect(sim.peer(claimant).listSize).toBe(1);
 

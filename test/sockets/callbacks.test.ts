@@ -55,7 +55,7 @@ describe("a logger that fails", () => {
     ],
     ["rejects", () => Promise.reject(new Error("the disk is full"))],
     [
-      "throws what cannot be written",
+      "throws a value that cannot be converted to text",
       () => {
         throw Object.create(null);
       },

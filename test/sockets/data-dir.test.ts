@@ -181,7 +181,7 @@ describe("a snapshot", () => {
       const warnings = logger.lines.filter(({ level }) => level === "warn");
       expect(warnings.map(({ message }) => message)).toEqual([
         expect.stringContaining(
-          `${file} ${kind}, and no regular file: it is kept as ${file}.aside-1`,
+          `${file} ${kind}, not a regular file: it is kept as ${file}.aside-1`,
         ),
       ]);
       await peer.stop();

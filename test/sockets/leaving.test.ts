@@ -71,7 +71,7 @@ forEachFailureDetection((kind) => {
     await peer0.leave();
     expect(logger.lines).toContainEqual({
       level: "info",
-      message: "told the others that we leave",
+      message: "told the other members that this peer leaves",
       fields: expect.objectContaining({ told: 0, untold: 1 }),
     });
   });

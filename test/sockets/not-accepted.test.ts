@@ -17,5 +17,5 @@ test("a connection that is turned away is counted and logged", async () => {
   await eventually(() => expect(peer.stats().connectionsNotAccepted).toBe(3));
   const line = logger.lines.find(({ message }) => message.startsWith("a connection was not"));
   expect(line).toMatchObject({ level: "warn" });
-  expect(line?.message).toContain("limits.maxInboundConnections allows (2)");
+  expect(line?.message).toContain("limits.maxInboundConnections (2)");
 });

@@ -177,7 +177,7 @@ test("an update changes what it names, and deletes what is undefined", async () 
   peer.setInfo({ name: "c" });
   expect(peer.info).toEqual({ name: "c" });
   expect(peer.members().get(peer.address)?.phase).toBe("cordoned");
-  expect(() => peer.update({ metadata: { "gossip.phase": "ready" } })).toThrow("the package's own");
+  expect(() => peer.update({ metadata: { "gossip.phase": "ready" } })).toThrow("which is reserved");
 });
 
 test("a watch gives the members that are there, and then what becomes of them", async () => {
@@ -236,7 +236,7 @@ test("who stops, waits in vain or gives odd times is told so", async () => {
   expect(await errorCodeOf(peer.request(peer.address, "x", 1, { key: "k", epoch: "" }))).toBe(
     "INVALID_OPTION",
   );
-  expect(() => peer.watch({ where: "rtt < 5ms" })).toThrow("peer.members() and peer.ask() alone");
+  expect(() => peer.watch({ where: "rtt < 5ms" })).toThrow("only in peer.members() and peer.ask()");
   await peer.stop();
   for (const promise of [...waiting, peer.ready({ timeoutMs: 1 })]) {
     expect(await errorCodeOf(promise)).toBe("STOPPED");

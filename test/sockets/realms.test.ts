@@ -190,7 +190,7 @@ test("who may not be dialled is not, though another copy shares this one's gRPC"
   const seed = `127.0.0.1:${await portOf(server)}`;
   const peer = await startPeer({ failureDetection: "immediate", allowedAddresses: ["127.0.0.2"] });
   const error = await errorOf(peer.addSeed(seed));
-  expect(error.message).toContain("no address of it is within allowedAddresses");
+  expect(error.message).toContain("the host has no address within allowedAddresses");
   expect(connections).toBe(0);
 });
 

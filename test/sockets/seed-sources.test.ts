@@ -41,7 +41,7 @@ test("a source that fails keeps its last answer, and shows its error", async () 
 test.each([
   [undefined, "it returned undefined: return an array of host:port"],
   ["a:1", 'it returned "a:1": return an array of host:port'],
-  [[{}, "a b"], "2 of its 2 items are no host:port, such as a value of type object"],
+  [[{}, "a b"], "2 of its 2 items are not a host:port, such as a value of type object"],
   [new Array(1_000_000).fill("a:1"), "it returned 1000000 addresses: return at most 10000"],
 ])("rubbish is reported, and the peer does not count as joined: %#", async (answer, error) => {
   const peer = await startPeer({ cluster, seeds: [async () => answer as never] });
@@ -54,7 +54,7 @@ test("the valid items of an answer count, and a bare host gets the peer's port",
   const source = () => [" a\r", "", "b:1", null] as string[];
   expect(await askSource(source, 7000, wait, { setTimer: () => () => {} })).toEqual({
     addresses: ["a:7000", "b:1"],
-    error: "1 of its 4 items are no host:port, such as null",
+    error: "1 of its 4 items are not a host:port, such as null",
   });
 });
 

@@ -126,7 +126,7 @@ forEachFailureDetection((kind) => {
     const peer = await startPeer({ seeds: [seed] });
     const error = await errorOf(peer.addSeed(seed));
     expect(error).toMatchObject({ code: "SEED_UNREACHABLE" });
-    expect(error.message).toContain("it sends back what it is sent");
+    expect(error.message).toContain("the port echoes what it receives");
     expect(addressesSeenBy(peer)).toEqual([peer.address]);
   });
 

@@ -65,7 +65,7 @@ export class MemoryNetwork {
   bind(options: ListenOptions): MemoryListener {
     const parts = parseListenAddress(options.address);
     if (parts === undefined) {
-      const message = `${options.address} is no host:port to listen on: ${addressHint(options.address, "127.0.0.1:7946")}`;
+      const message = `${options.address} is not a host:port to listen on: ${addressHint(options.address, "127.0.0.1:7946")}`;
       throw new GossipError("INVALID_ADDRESS", message);
     }
     const port = parts.port === 0 ? this.#nextPort++ : parts.port;
@@ -132,7 +132,10 @@ export class MemoryTransport implements Transport {
   async listen(options: ListenOptions): Promise<number> {
     if (this.#isClosed) throw stoppedError(options.address);
     if (this.#listener !== undefined) {
-      throw new GossipError("LISTEN_FAILED", `${options.address}: this transport listens already`);
+      throw new GossipError(
+        "LISTEN_FAILED",
+        `${options.address}: this transport is already listening`,
+      );
     }
     this.#listener = this.#network.bind(options);
     return this.#listener.port;

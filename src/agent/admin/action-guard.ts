@@ -35,7 +35,7 @@ export class ActionGuard {
     if (this.#takesCertificates && isCertified) return;
     if (this.#tokenHash !== undefined && this.#isToken(authorization)) return;
     if (this.#lines.take(monotonicMs())) {
-      this.#logger.warn({ method }, `refused the action ${method}: no right token or certificate`);
+      this.#logger.warn({ method }, `refused the action ${method}: no valid token or certificate`);
     }
     throw new ConnectError(this.#advice(authorization !== null), Code.Unauthenticated);
   }
@@ -52,13 +52,13 @@ export class ActionGuard {
       "the token of the agent (--admin-token-file, or the header Authorization: Bearer)";
     const certificate = "a certificate of its CA (--tls-cert and --tls-key)";
     if (hasToken && this.#tokenHash !== undefined) {
-      return `the token is not the one of this agent: give ${token}`;
+      return `the token does not match this agent's: give ${token}`;
     }
     const ways = [
       ...(this.#tokenHash === undefined ? [] : [token]),
       ...(this.#takesCertificates ? [certificate] : []),
     ];
-    return `this agent takes actions only from those it knows: give ${ways.join(" or ")}`;
+    return `this agent requires authentication for actions: give ${ways.join(" or ")}`;
   }
 }
 

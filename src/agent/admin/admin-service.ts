@@ -403,7 +403,7 @@ export class AdminActions {
 }
 
 function notKnown(address: string): ConnectError {
-  const message = `${JSON.stringify(address)} is no member that this peer knows of: see the list of members`;
+  const message = `${JSON.stringify(address)} is not a known member: see gossip members`;
   return new ConnectError(message, Code.NotFound);
 }
 

@@ -54,7 +54,7 @@ export class EventFeed {
   #gap(position: number, dropped: number): WatchEventsResponse {
     const reason =
       dropped === 0
-        ? "the cursor is of an agent before this one: what it missed is not known"
+        ? "the cursor is from an earlier run of the agent, so the missed events are unknown"
         : "the watcher was too slow, or away for too long";
     const at = timestampOf(Date.now());
     return create(WatchEventsResponseSchema, {

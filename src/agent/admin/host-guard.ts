@@ -29,7 +29,7 @@ export class HostGuard {
   refusal(request: RequestOrigin): string | undefined {
     const { authority, origin } = request;
     const host = authority === undefined ? undefined : hostOf(authority);
-    if (host === undefined) return "the request has no Host that can be read";
+    if (host === undefined) return "the request has no valid Host header";
     if (!this.#isAllowed(host, request.localAddress)) {
       return `the host ${host} is not allowed: use a loopback address, or add it to allowedHosts (gossip agent --admin-allow-host ${host})`;
     }

@@ -111,7 +111,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
   const options: AdminOptions = checkedOptions(SCHEMA, given, optionError);
   const address = options.address ?? DEFAULT_ADMIN_ADDRESS;
   if (parseListenAddress(address) === undefined) {
-    const message = `the admin address ${JSON.stringify(address)} is no host:port to listen on: ${addressHint(address, DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT)}`;
+    const message = `the admin address ${JSON.stringify(address)} is not a host:port to listen on: ${addressHint(address, DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT)}`;
     throw new GossipError("INVALID_ADDRESS", message);
   }
   checkGuarded(address, options);
@@ -132,7 +132,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
 function checkGuarded(address: string, { token, tls, isReadOnly }: AdminOptions): void {
   const host = parseListenAddress(address)?.host.toLowerCase() ?? "";
   if (isLoopback(host) || isReadOnly === true || token !== undefined || tls !== undefined) return;
-  const message = `admin: address ${address} is not loopback, so that others could act through it: give token (--admin-token-file), tls (--tls-ca and the others), or isReadOnly (--read-only)`;
+  const message = `admin: address ${address} is not loopback, so other machines could act through it: give token (--admin-token-file), tls (--tls-ca and the others), or isReadOnly (--read-only)`;
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -140,7 +140,7 @@ function optionError(issue: v.BaseIssue<unknown>, advice: string): GossipError {
   const name = v.getDotPath(issue) ?? "options";
   const fault =
     issue.type === "strict_object"
-      ? `is no option of the admin service: ${advice}`
+      ? `is not an option of the admin service: ${advice}`
       : `${issue.message} (it is ${shownValue(name, issue.received)})`;
   return new GossipError("INVALID_OPTION", `admin: ${name} ${fault}`);
 }

@@ -91,7 +91,7 @@ export class PlainApi {
     if (route === undefined) return false;
     if (request.method !== "GET") {
       response.setHeader("Allow", "GET");
-      sendText(response, 405, `${path} can only be read: what acts is called by its method`);
+      sendText(response, 405, `${path} is read-only: call an action by the name of its method`);
       return true;
     }
     return this.#answer(route, request, response);

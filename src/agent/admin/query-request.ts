@@ -46,8 +46,8 @@ function enumOf(field: DescField): DescEnum | undefined {
 
 function unknownParameter(schema: DescMessage, name: string): ConnectError {
   const known = schema.fields.map((field) => field.jsonName);
-  const advice = known.length === 0 ? "none is taken here" : `there are ${known.join(", ")}`;
-  const message = `${JSON.stringify(name)} is no parameter of this path: ${advice}`;
+  const advice = known.length === 0 ? "it takes none" : `there are ${known.join(", ")}`;
+  const message = `${JSON.stringify(name)} is not a parameter of this path: ${advice}`;
   return new ConnectError(message, Code.InvalidArgument);
 }
 

@@ -60,7 +60,7 @@ export class ReachFeed {
   async roundTrip(address: string): Promise<number> {
     // A caller that disconnects still uses up its turn.
     if (this.#nextAskAtMs - monotonicMs() > LONGEST_TURN_MS) {
-      const message = `too many members are asked just now (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
+      const message = `too many members are being asked (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
       throw new ConnectError(message, Code.ResourceExhausted);
     }
     await this.#turn();

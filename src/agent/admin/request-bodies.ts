@@ -38,7 +38,7 @@ export class RequestBodies {
       }
       if (this.#bytes > this.#maxBytes) throw tooMany(this.#maxBytes);
       if (held.bytes > this.#maxBytesOfOne) {
-        const message = `the request has more than ${this.#maxBytesOfOne} bytes, and only asks`;
+        const message = `the request has more than ${this.#maxBytesOfOne} bytes, which is too many for a read`;
         throw new ConnectError(message, Code.ResourceExhausted);
       }
       yield piece;

@@ -26,7 +26,7 @@ export function stepText(step: HistoryStep): StepText {
     case "declared-failed":
       return { text: `we declared it failed: ${step.reason}` };
     case "out-of-reach":
-      return { text: "we do not reach it, but hear from nobody else either: it may be us" };
+      return { text: "we cannot reach it, nor any other member: the fault may be ours" };
     case "changed":
       return {
         text: `${step.by} reported that it is ${step.status}, at incarnation ${step.incarnation}`,

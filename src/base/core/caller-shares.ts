@@ -91,6 +91,6 @@ function largest<Key, Value>(
   for (const entry of entries) {
     if (found === undefined || amountOf(entry[1]) > amountOf(found[1])) found = entry;
   }
-  if (found === undefined) throw new Error("nobody holds what is held");
+  if (found === undefined) throw new Error("no caller holds the resource that is counted as held");
   return found;
 }

@@ -133,7 +133,7 @@ Object.defineProperty(GossipError, Symbol.hasInstance, {
 });
 
 /** Why a server is no peer that gives back whatever it is told. */
-export const ECHO = "it sends back what it is sent: no peer is there";
+export const ECHO = "the port echoes what it receives, so no peer listens there";
 
 /** The error for a call that comes too late. */
 export function stopped(): GossipError {

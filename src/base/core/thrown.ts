@@ -6,7 +6,9 @@ export function thrownText(thrown: unknown): string {
   const message = propertyOf(thrown, "message");
   if (typeof message === "string") return message;
   const write = (): string => Object.prototype.toString.call(thrown);
-  return attempt(() => String(thrown)) ?? attempt(write) ?? "what cannot be written";
+  return (
+    attempt(() => String(thrown)) ?? attempt(write) ?? "a value that cannot be converted to text"
+  );
 }
 
 /** The stack trace of a thrown value, or its message if it has none. */

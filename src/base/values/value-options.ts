@@ -29,7 +29,7 @@ export interface ValueOptions<
 export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
   const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
   if (bytes < 1 || bytes > maxBytes)
-    throw new GossipError("INVALID_OPTION", `${what} has 1 to ${maxBytes} bytes in UTF-8`);
+    throw new GossipError("INVALID_OPTION", `${what} must have 1 to ${maxBytes} bytes in UTF-8`);
   // UTF-8 would replace half a character, and other members would see another name.
   if (/\p{Surrogate}/u.test(name))
     throw new GossipError("INVALID_OPTION", `${what} has half of a surrogate pair`);

@@ -128,7 +128,7 @@ export class NativeFrameReader {
         reader.position = start;
         return readLinks(reader, fields.uint32(SEQ), end, this.#limits, rejections);
       default:
-        rejections.add("frame-unknown", "no kind that is known here");
+        rejections.add("frame-unknown", "an unknown kind of frame");
         return undefined;
     }
   }
@@ -188,7 +188,7 @@ export class NativeFrameReader {
       return answer({ type, addresses: this.#readAddresses(tag, reader, end, rejections) });
     }
     if (type !== undefined) return answer({ type });
-    rejections.add("frame-unknown", "a comparison that is not known here");
+    rejections.add("frame-unknown", "an unknown comparison");
     return undefined;
   }
 
@@ -305,6 +305,6 @@ function readIndirectResult(
   const late = fields.uint32(INDIRECT_RESULT.late);
   if (result !== undefined)
     return { type: "indirect-result", seq: fields.uint32(SEQ), result, late };
-  rejections.add("frame-unknown", "a result that is not known here");
+  rejections.add("frame-unknown", "an unknown probe result");
   return undefined;
 }

@@ -124,7 +124,7 @@ export abstract class Driver<Input, Effect> {
         this.log.event(effect.event);
         return this.listener.onMemberEvent(effect.event);
       case "rejected":
-        return this.onRejected(effect.rejection, "what another told us");
+        return this.onRejected(effect.rejection, "a record from another member");
       case "seed-answered":
       case "seed-failed":
         this.log.seedOutcome(effect);

@@ -57,10 +57,14 @@ export class EngineLog {
         this.#logger.info(fields, `suspect ${address}: ${event.reason}`, kind);
         break;
       case "suspicion-cleared":
-        this.#logger.info(fields, `suspect ${address} no longer: ${event.reason}`, kind);
+        this.#logger.info(fields, `no longer suspect ${address}: ${event.reason}`, kind);
         break;
       case "self-refuted":
-        this.#logger.warn(fields, "others held us to be dead: we told them that we are here", kind);
+        this.#logger.warn(
+          fields,
+          "other members declared this peer failed, and it has refuted that",
+          kind,
+        );
         break;
       case "peer-warned":
         this.#logger.warn(fields, event.message, kind);
@@ -89,7 +93,10 @@ export class EngineLog {
   }
 
   left(fields: object): void {
-    this.#logger.info({ ...fields, address: this.#address }, "told the others that we leave");
+    this.#logger.info(
+      { ...fields, address: this.#address },
+      "told the other members that this peer leaves",
+    );
   }
 
   rejection(rejection: Rejection, source: string, now: number): void {

@@ -170,7 +170,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   #onLink(link: Link): LinkListener {
     this.#lastInboundId -= 1;
     const linkId = this.#lastInboundId;
-    const makeRoom = (): void => this.#refuseLink(linkId, "others need its place");
+    const makeRoom = (): void =>
+      this.#refuseLink(linkId, "the link made room for another caller (limits.maxLinks)");
     if (!this.links.takePlace(linkId, link, makeRoom)) {
       link.refuse("this peer has too many links already (limits.maxLinks): try another");
       return this.#listenerOf(linkId);
@@ -263,14 +264,14 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   #onTooFast(linkId: number, source: string): void {
     this.reject("caller-too-fast", source);
     this.links.release(linkId)?.close();
-    const reason = "it sends more than there is any reason for";
+    const reason = "the peer exceeds limits.maxFramesPerSecond";
     this.handle({ type: "link-ended", linkId, end: "closed", reason });
   }
 
   #onTooSlow(linkId: number): void {
     this.rejected["reader-too-slow"] += 1;
     this.#isDrainDue = true;
-    const reason = "it does not read what we send";
+    const reason = "the peer does not read what is sent to it";
     this.#core.handle({ type: "link-ended", linkId, end: "timed-out", reason }, this.now());
   }
 

@@ -87,7 +87,7 @@ function checkedAnswer(answer: unknown, port: number): SourceAnswer {
     else addresses.add(address);
   }
   if (wrong.length === 0) return { addresses: [...addresses] };
-  const error = `${wrong.length} of its ${answer.length} items are no host:port, such as ${described(wrong[0])}`;
+  const error = `${wrong.length} of its ${answer.length} items are not a host:port, such as ${described(wrong[0])}`;
   return addresses.size === 0 ? { error } : { addresses: [...addresses], error };
 }
 

@@ -133,7 +133,7 @@ export abstract class Engine {
   get whyUnlisted(): string | undefined {
     const { native } = this;
     if (native?.hasYielded === true) {
-      return "another process goes by its address, and keeps it: give one of them another";
+      return "another process uses this peer's address, and keeps it: give one of them another address";
     }
     if (native === undefined || native.own.status === "live" || native.isLeaving) return undefined;
     return "the others have declared it failed several times lately: it comes back by itself, within minutes";

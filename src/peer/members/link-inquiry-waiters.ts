@@ -66,7 +66,7 @@ export class LinkInquiryWaiters {
   /** Rejects all pending inquiries. */
   stop(): void {
     if (this.#askers.size === 0) return;
-    const error = new GossipError("STOPPED", "the peer was stopped before the answer");
+    const error = new GossipError("STOPPED", "the peer stopped before the answer arrived");
     for (const asker of this.#askers.values()) asker.reject(error);
     this.#askers.clear();
   }

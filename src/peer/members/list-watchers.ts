@@ -124,7 +124,7 @@ export class ListWatchers {
       members = this.#context.members();
       return isReached(members);
     };
-    await this.#waits.until(isSo, options, () => "the member list is not as wanted");
+    await this.#waits.until(isSo, options, () => "the member list does not meet the condition");
     return members;
   }
 

@@ -73,7 +73,7 @@ export class MemberList {
     const member = this.detail(address);
     if (member !== undefined) return member;
     const advice = bracketsHint(address) ?? "see its member list";
-    const message = `${address} is no member that this peer knows: ${advice}`;
+    const message = `${address} is not a member that this peer knows: ${advice}`;
     throw new GossipError("UNKNOWN_MEMBER", message);
   }
 

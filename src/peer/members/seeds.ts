@@ -148,7 +148,7 @@ export class Seeds {
     checkDialAddress(seed);
     const late = new AbortController();
     const isLate = (): void => {
-      const message = `seed ${seed} did not answer within ${timeoutMs} ms; it is dialled on in the background`;
+      const message = `seed ${seed} did not answer within ${timeoutMs} ms; the peer keeps dialling it in the background`;
       late.abort(new GossipError("SEED_UNREACHABLE", message));
     };
     const cancel =
@@ -180,7 +180,7 @@ export class Seeds {
     this.#ends.set(seed, { type: "failed", atMs, reason, nextByMs: atMs + SEED_BACKOFF.maxMs });
     // A dead seed fails for ever, so build the error, which captures a stack, only if a caller waits.
     if (!this.#waiters.has(seed)) return;
-    const message = `seed ${seed} did not answer (${reason}): check that a peer listens there; it is dialled on in the background`;
+    const message = `seed ${seed} did not answer (${reason}): check that a peer listens there; the peer keeps dialling it in the background`;
     this.#fail(seed, new GossipError("SEED_UNREACHABLE", message, { cause }));
   }
 

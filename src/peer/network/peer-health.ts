@@ -64,10 +64,10 @@ export function healthOf(sources: HealthSources): PeerHealth {
 /** Why a peer is not part of a cluster; undefined if it is. */
 export function whyNotJoined(sources: HealthSources): string | undefined {
   const { engine, members, join, setup } = sources;
-  if (sources.isEnding) return "it leaves or has stopped";
+  if (sources.isEnding) return "it is leaving or has stopped";
   const fault = setup.network.tls?.fault(setup.environment.wallClockMs()) ?? engine.whyUnlisted;
   if (fault !== undefined) return fault;
   if (members.others === "failed") return CUT_OFF;
   if (!join.isSeeking) return undefined;
-  return "it lists nobody but itself: see that one of its seeds runs and can be reached from here";
+  return "it has met no member: check that one of its seeds runs and can be reached from here";
 }

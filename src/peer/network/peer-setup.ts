@@ -90,6 +90,6 @@ export function startHosted<Started>(
     close: () => environment.transport.close(),
   };
   const peer = newPeer({ ...setup, network });
-  if (engine === undefined) throw new Error("a peer makes its engine at once");
+  if (engine === undefined) throw new Error("the peer has not built its engine");
   return { peer, engine, handler: engine.onCall, links: engine.links };
 }

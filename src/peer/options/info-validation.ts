@@ -57,7 +57,7 @@ function checkParts(change: InfoChange): void {
   const other = Object.keys(change).find((key) => key !== "name" && key !== "metadata");
   if (other === undefined) return;
   const key = JSON.stringify(other);
-  const message = `${key} is no part of an info: write it as { metadata: { ${key}: "..." } }`;
+  const message = `${key} is not a field of info: write it as { metadata: { ${key}: "..." } }`;
   throw new GossipError("INVALID_INFO", message);
 }
 
@@ -83,7 +83,7 @@ function checkMetadata(metadata: unknown, limits: Limits): Record<string, Metada
 
 function checkValue(key: string, value: unknown, limits: Limits): MetadataValue {
   if (OWN_KEYS.has(key)) {
-    const message = `info.metadata has the key ${JSON.stringify(key)}, which is the package's own: choose another key`;
+    const message = `info.metadata has the key ${JSON.stringify(key)}, which is reserved: choose another key`;
     throw new GossipError("INVALID_INFO", message);
   }
   if (key === "" || !key.isWellFormed() || utf8Length(key) > limits.maxMetadataKeyBytes) {

@@ -283,7 +283,7 @@ export function checkDialAddress(address: string): void {
   if (isText && parseAddress(address) !== undefined) return;
   const shown = isText ? JSON.stringify(address) : inspect(address, { depth: 0 });
   const hint = addressHint(isText ? address : "", "10.0.0.5:7946, name:7946 or [::1]:7946");
-  throw new GossipError("INVALID_ADDRESS", `${shown} is no host:port to dial: ${hint}`);
+  throw new GossipError("INVALID_ADDRESS", `${shown} is not a host:port to dial: ${hint}`);
 }
 
 /** Whether the peer can tell its own cluster from another. */
@@ -337,7 +337,7 @@ function checkDetector(options: PeerOptions): void {
 
 function checkListenAddress(address: string): void {
   if (parseListenAddress(address) !== undefined) return;
-  const message = `${JSON.stringify(address)} is no host:port to listen on: ${addressHint(address, "127.0.0.1:7946, or with port 0 for any free port")}`;
+  const message = `${JSON.stringify(address)} is not a host:port to listen on: ${addressHint(address, "127.0.0.1:7946, or with port 0 for any free port")}`;
   throw new GossipError("INVALID_ADDRESS", message);
 }
 
@@ -371,7 +371,7 @@ function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {
     throw new GossipError("INVALID_OPTION", message);
   }
   if (new Set(seeds).size > limits.maxSeeds) {
-    const message = `${seeds.length} seeds are more than limits.maxSeeds (${limits.maxSeeds}): give fewer, some are enough`;
+    const message = `${seeds.length} seeds are more than limits.maxSeeds (${limits.maxSeeds}): give fewer, since a few are enough`;
     throw new GossipError("TOO_MANY_SEEDS", message);
   }
 }
@@ -387,7 +387,7 @@ function optionFault(issue: v.BaseIssue<unknown>, advice: string): string {
   if (issue.expected === "never") {
     const [part] = v.getDotPath(issue)?.match(/^(name|metadata)$/) ?? [];
     const isPart = part !== undefined;
-    return `is no option of a peer: ${isPart ? `write it as info: { ${part}: … }` : advice}`;
+    return `is not an option of a peer: ${isPart ? `write it as info: { ${part}: … }` : advice}`;
   }
   // Of the kinds of the object itself: a key that it lacks, or that it is no object at all.
   if (issue.expected !== "Object") return "is required: it has no default";

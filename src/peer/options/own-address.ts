@@ -72,7 +72,7 @@ export function chooseOwnIp(
   const why =
     candidates.length === 0
       ? "this machine has no address that other machines can reach"
-      : `neither the routes to the seeds nor a single private address decide among ${listed}`;
+      : `this machine has several possible addresses (${listed})`;
   const message = `advertiseAddress is needed when listening on ${listenAddress}, because ${why}: set it (GOSSIP_ADVERTISE, --advertise) to the address that other peers dial`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -55,7 +55,7 @@ export async function readSecretFile(path: string): Promise<SecretFile> {
       return { type: "unreadable", fault: `${path} cannot be read (${thrownText(cause)})`, cause };
     }
     // The system's error repeats the path, so only its code is kept.
-    const reason = `${thrownCode(cause)}; the value looks like no path, and may be a secret`;
+    const reason = `${thrownCode(cause)}; the value does not look like a path, and may be a secret`;
     return { type: "unreadable", fault: `${HIDDEN} cannot be read (${reason})` };
   }
 }

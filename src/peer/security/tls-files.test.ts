@@ -35,6 +35,6 @@ describe("a PEM file", () => {
   test("that is an endless device is refused without being read", async () => {
     const material = await (await TestAuthority.make()).issue();
     const error = await errorOf(readTls({ ...material, key: "/dev/zero" }));
-    expect(error.message).toMatch(/^tls\.key \/dev\/zero is a device, and no regular file/);
+    expect(error.message).toMatch(/^tls\.key \/dev\/zero is a device, not a regular file/);
   });
 });

@@ -78,7 +78,7 @@ async function readPem(source: TlsSource, option: string): Promise<string> {
   const text = await readText(source, option);
   if (text.includes(BEGIN)) return strictPem(text);
   throw invalid(
-    `${named(source, option)} is no PEM: it must hold a line that begins with ${BEGIN.trim()}`,
+    `${named(source, option)} is not PEM: it must hold a line that begins with ${BEGIN.trim()}`,
   );
 }
 
@@ -100,7 +100,7 @@ function checkTogether(material: TlsMaterial, option: string): void {
   );
   const key = attempt(() => createPrivateKey(material.key), `${option}.key holds no private key`);
   if (own === undefined || authorities.length === 0) {
-    throw invalid(`${option} holds no certificate: check that ca and cert are what they should be`);
+    throw invalid(`${option} holds no certificate: check the files of ca and cert`);
   }
   if (!own.checkPrivateKey(key)) {
     throw invalid(

@@ -103,6 +103,6 @@ export class PeerTls {
 }
 
 function claimError(fault: string): GossipError {
-  const message = `tls.cert cannot be this peer's: ${fault}. Issue it for the advertised address (gossip certs issue)`;
+  const message = `tls.cert does not fit this peer: ${fault}. Issue it for the advertised address (gossip certs issue)`;
   return new GossipError("INVALID_TLS", message);
 }

@@ -72,7 +72,7 @@ describe("a probable mistake causes a warning", () => {
   test.each([
     [{ GOSSIP_METADATA: "zone=eu role=web" }, /all after zone= is one value/],
     [{ GOSSIP_METADATA: "zone=eu;role=web" }, /all after zone= is one value/],
-    [{ GOSSIP_KEY: KEY }, /^GOSSIP_KEY is no setting: is it GOSSIP_KEYS\?$/],
+    [{ GOSSIP_KEY: KEY }, /^GOSSIP_KEY is not a setting: is it GOSSIP_KEYS\?$/],
     [{ GOSSIP_ENCRYPTION_KEY: KEY, GOSSIP_SERVICE_HOST: "10.0.0.1" }, /is it GOSSIP_KEYS\?$/],
     [{ GOSSIP_KEYFILE: "/run/keys" }, /is it GOSSIP_KEYS_FILE\?$/],
     [{ GOSSIP_ADVERTISE_ADDRESS: "10.0.0.1:7946" }, /is it GOSSIP_ADVERTISE\?$/],

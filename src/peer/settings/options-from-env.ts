@@ -38,7 +38,7 @@ export function optionsFromEnv(
   for (const [name, value] of Object.entries(variables)) {
     const key = value && name.startsWith("GOSSIP_") ? meantBy(name) : undefined;
     if (key === undefined || key in settings) continue;
-    process.emitWarning(`${name} is no setting: is it ${variableOf(key)}?`, "GossipWarning");
+    process.emitWarning(`${name} is not a setting: is it ${variableOf(key)}?`, "GossipWarning");
   }
   return optionsOfSettings(settings);
 }

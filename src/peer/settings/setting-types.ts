@@ -117,7 +117,7 @@ export function wholeNumber(least: number): v.GenericSchema<unknown, number> {
     const value = /^$|\.\d{3}$/.test(typed) ? NaN : Number(typed.replace(/(?<=\d)_(?=\d)/g, ""));
     return Number.isInteger(value) && value >= least ? value : undefined;
   };
-  return readBy(read, `must be a whole number from ${least} on, in plain digits`);
+  return readBy(read, `must be a whole number of at least ${least}, in plain digits`);
 }
 
 /** A whole number from 1 on. */

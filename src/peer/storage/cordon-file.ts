@@ -60,7 +60,7 @@ export class CordonFile {
     const file = this.#file;
     this.#logger.warn(
       { file },
-      `${file} ${fault}: after a restart this peer may take work, or not`,
+      `${file} ${fault}: after a restart this peer's cordon may be wrong`,
     );
   }
 }

@@ -93,7 +93,7 @@ async function isSocket(path: string): Promise<boolean> {
     if (thrownCode(error) === "ENOENT") return false;
     throw error;
   }
-  throw new Error(`${path} is no lock of a peer, and in its place: remove it`);
+  throw new Error(`${path} is in the place of the lock, and is not a peer's lock: remove it`);
 }
 
 /** A holder that is too busy to answer still holds the lock. */

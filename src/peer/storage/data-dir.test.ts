@@ -70,7 +70,7 @@ describe("a snapshot path that is not a regular file", () => {
       writeFileSync(other, "of another");
       const dir = await openDir(folder);
       make(dir.file, other);
-      const fault = `is ${kind}, and no regular file`;
+      const fault = `is ${kind}, not a regular file`;
       expect(await dir.read()).toEqual({ type: "unfit", fault });
       await expect(dir.write("text")).rejects.toThrow(`${dir.file} ${fault}`);
       const { ino } = lstatSync(dir.file);
@@ -177,7 +177,7 @@ describe("opening", () => {
     await openDir(elsewhere);
     const path = join(folder, "lock");
     symlinkSync(join(elsewhere, "lock"), path);
-    const message = `${path} is no lock of a peer, and in its place: remove it`;
+    const message = `${path} is in the place of the lock, and is not a peer's lock: remove it`;
     await expect(new DataDir(folder, MAX_BYTES).open()).rejects.toThrow(message);
     unlinkSync(path);
     writeFileSync(path, "of somebody else");

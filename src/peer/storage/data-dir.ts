@@ -48,7 +48,7 @@ export class DataDir {
     this.#checkWanted();
     this.#lock = await lockDataDir(this.#dir);
     if (this.#lock === undefined) {
-      const message = `${this.#dir} is the data directory of another peer that runs: give each peer one of its own, or stop the other`;
+      const message = `${this.#dir} is the data directory of another running peer: give each peer one of its own, or stop the other`;
       throw new GossipError("DATA_DIR_IN_USE", message);
     }
     for (const name of await readdir(this.#dir)) {

@@ -109,7 +109,7 @@ describe("reading reports a fault for", () => {
   });
 
   test("a snapshot of another cluster", () => {
-    expect(faultOf(TEXT, "green")).toBe('is of the cluster "blue", and not of this one');
+    expect(faultOf(TEXT, "green")).toBe('belongs to the cluster "blue", not to this one');
   });
 
   test("an address that cannot be dialled", () => {

@@ -86,16 +86,16 @@ export function writeSnapshot(
 export function readSnapshot(text: string, cluster: string): SnapshotReading {
   const json = parsed(text);
   const envelope = v.safeParse(ENVELOPE, json);
-  if (!envelope.success) return fault("is damaged, or no snapshot of a peer");
+  if (!envelope.success) return fault("is damaged, or is not a peer's snapshot");
   if (envelope.output.version > FORMAT_VERSION) {
     return fault(`was written by a later version of gossip (format ${envelope.output.version})`);
   }
   const file = v.safeParse(FILE, json);
   if (!file.success || file.output.version !== FORMAT_VERSION) return fault("is damaged");
   const { checksum, content } = file.output;
-  if (checksumOf(content) !== checksum) return fault("is damaged: its checksum is another one");
+  if (checksumOf(content) !== checksum) return fault("is damaged: its checksum does not match");
   if (content.cluster !== cluster) {
-    return fault(`is of the cluster ${JSON.stringify(content.cluster)}, and not of this one`);
+    return fault(`belongs to the cluster ${JSON.stringify(content.cluster)}, not to this one`);
   }
   return { type: "snapshot", snapshot: content };
 }

@@ -69,7 +69,7 @@ test("the last write times out if the application occupies the thread pool", asy
   expect(timer?.delayMs).toBe(LAST_WRITE_MS);
   timer?.run();
   await closing;
-  expect(logger.messages).toEqual([expect.stringContaining("as it was before the last changes")]);
+  expect(logger.messages).toEqual([expect.stringContaining("lacks the latest changes")]);
   await release();
   // The abandoned write cleans up after itself, and another peer may use the directory.
   await eventually(() => expect(readdirSync(dataDir)).toEqual(["snapshot.json"]));

@@ -152,7 +152,7 @@ export class SnapshotKeeper {
     // The write's outcome no longer matters.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
-    const message = `${file} is as it was before the last changes: the disk, or a thread to write with, did not come within ${LAST_WRITE_MS} ms`;
+    const message = `${file} lacks the latest changes: the write did not finish within ${LAST_WRITE_MS} ms`;
     this.#logger.warn({ file }, message);
   }
 
@@ -227,7 +227,7 @@ export class SnapshotKeeper {
     this.#hasJustFailed = true;
     const reason = thrownText(error);
     const { file } = this.#dir;
-    const message = `${file} ${what} (${reason}): the peer goes on, and tries again; make the directory writable, or its disk less full`;
+    const message = `${file} ${what} (${reason}): the peer keeps running, and tries again; make the directory writable, or free space on its disk`;
     this.#logger.warn({ file, reason }, message);
   }
 

@@ -128,7 +128,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     try {
       this.#port.postMessage({ id: this.#lastId, call, answer } satisfies Order);
     } catch (cause) {
-      const message = `this cannot go to the peer's worker (${thrownText(cause)}): give plain data`;
+      const message = `the value cannot be sent to the peer's worker (${thrownText(cause)}): give plain data`;
       const error = new GossipError("INVALID_OPTION", message, { cause });
       throw error;
     }

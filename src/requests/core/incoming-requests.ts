@@ -158,7 +158,7 @@ export class IncomingRequests {
 
   onCancel(from: string, question: QuestionId, now: number): void {
     const incoming = this.#find(from, question);
-    if (incoming !== undefined) this.#abort(incoming, "the asker waits no longer", now);
+    if (incoming !== undefined) this.#abort(incoming, "the caller no longer waits", now);
   }
 
   onMemberDead(address: string, now: number): void {
@@ -246,13 +246,16 @@ export class IncomingRequests {
     const { waiting, running, bounds, bytes } = handler;
     const isFull = running >= bounds.concurrency && waiting.size >= bounds.maxWaiting;
     if (isFull || bytes >= MAX_HANDLER_BYTES) {
-      return refused("busy", `${running} requests are worked on, and ${waiting.size} wait`);
+      return refused(
+        "busy",
+        `the handler is busy with ${running} requests, and ${waiting.size} wait: send fewer at once`,
+      );
     }
     if (this.#size >= maxRequests) {
       return refused("busy", `${maxRequests} requests are held (limits.maxRequests)`);
     }
     if ((this.#openOf.get(asker) ?? 0) < maxRequestsPerMember) return undefined;
-    const reason = `${maxRequestsPerMember} requests of this asker are held (limits.maxRequestsPerMember)`;
+    const reason = `${maxRequestsPerMember} requests of this caller are held (limits.maxRequestsPerMember)`;
     return refused("busy", reason);
   }
 
@@ -261,7 +264,12 @@ export class IncomingRequests {
     if (waiting.size >= bounds.maxWaiting) {
       const heaviest = heaviestBeside(waitingOf, broughtBy, (count) => count);
       const newest = heaviest && waiting.findLast((each) => each.broughtBy === heaviest);
-      if (newest) this.#end(newest, refused("busy", "others wait too"), now);
+      if (newest)
+        this.#end(
+          newest,
+          refused("busy", "other callers are waiting for the handler too: send fewer at once"),
+          now,
+        );
     }
     if (this.#size < this.#context.limits.maxRequests) return;
     const heaviest = heaviestBeside(this.#remembered, broughtBy, ({ size }) => size);
@@ -377,7 +385,7 @@ function heaviestBeside<Value>(
   return heaviest;
 }
 
-const TOO_LATE = "the asker's time is over";
+const TOO_LATE = "the request timed out";
 
 const NOT_KEPT: FailedOutcome = {
   type: "handler-failed",
@@ -388,7 +396,7 @@ const NOT_KEPT: FailedOutcome = {
 const RESTARTED: FailedOutcome = {
   type: "restarted",
   code: "",
-  reason: "it was restarted before it answered",
+  reason: "the member restarted before it answered",
 };
 
 /** Odd ids can be guessed, so they are valid only from the member that sent them first. */
@@ -401,7 +409,7 @@ function refused(code: string, reason: string): FailedOutcome {
 }
 
 function noHandler(name: string): FailedOutcome {
-  return { type: "no-handler", code: "", reason: `nothing there handles "${name}"` };
+  return { type: "no-handler", code: "", reason: `the member has no handler for "${name}"` };
 }
 
 function sizeOf(outcome: Outcome): number {

@@ -14,7 +14,7 @@ export function noMember(address: string, status: PeerStatus): Failure {
     const message = `${address} speaks the protocol of the original program, which has no requests`;
     return ["unsupported", message];
   }
-  const what = status === "unknown" ? "is no member that this peer knows" : `has ${status}`;
+  const what = status === "unknown" ? "is not a member that this peer knows" : `has ${status}`;
   const advice = ["nothing was sent", bracketsHint(address)].filter((each) => each !== undefined);
   return ["not-sent", `${address} ${what}: ${advice.join("; ")}`];
 }

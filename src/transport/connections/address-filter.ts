@@ -50,7 +50,7 @@ export function networkOf(text: string): Network | undefined {
 }
 
 /** Why an address is not dialled. */
-export const NOT_ALLOWED = "no address of it is within allowedAddresses";
+export const NOT_ALLOWED = "the host has no address within allowedAddresses";
 
 function familyOf(ip: string): "ipv4" | "ipv6" {
   return isIPv6(ip) ? "ipv6" : "ipv4";

@@ -31,7 +31,7 @@ export function listenAt(
   const port = new Promise<number>((resolve, reject) => {
     const parts = parseListenAddress(address);
     if (parts === undefined) {
-      const message = `${address} is no host:port to listen on: ${addressHint(address, "127.0.0.1:7946")}`;
+      const message = `${address} is not a host:port to listen on: ${addressHint(address, "127.0.0.1:7946")}`;
       reject(new GossipError("INVALID_ADDRESS", message));
       return;
     }

@@ -148,7 +148,8 @@ export class MessageReader {
       return { code: STATUS.INTERNAL, details: "a compressed message without an encoding" };
     }
     if (!inflation.isOpen()) {
-      const details = "too much was decompressed for this caller: send it as it is";
+      const details =
+        "this caller has exceeded its share of decompression: send messages uncompressed";
       return { code: STATUS.RESOURCE_EXHAUSTED, details };
     }
     let decompressed: Buffer;

@@ -202,8 +202,10 @@ export class GrpcServer {
     const room = this.#connections.makeRoomFor(callerAt(ip));
     if (room === "free") return true;
     const { limit } = this.#connections;
-    const reason = `as many are open as limits.maxInboundConnections allows (${limit})`;
-    this.#onNotAccepted(room === "none" ? reason : `${reason}, and it gave way to a new one`);
+    const reason = `the open connections have reached limits.maxInboundConnections (${limit})`;
+    this.#onNotAccepted(
+      room === "none" ? reason : `${reason}, so the oldest was closed for a new one`,
+    );
     return room === "made";
   }
 

@@ -87,7 +87,10 @@ export class GrpcTransport implements Transport {
   async listen(options: ListenOptions): Promise<number> {
     if (this.#closing !== undefined) throw stoppedError(options.address);
     if (this.#server !== undefined) {
-      throw new GossipError("LISTEN_FAILED", `${options.address}: this transport listens already`);
+      throw new GossipError(
+        "LISTEN_FAILED",
+        `${options.address}: this transport is already listening`,
+      );
     }
     const server = new GrpcServer({
       listen: options,

@@ -192,7 +192,7 @@ export function acceptStream(
   }
   const encoding = headers["grpc-encoding"];
   if (typeof encoding === "string" && !isKnownEncoding(encoding)) {
-    const details = `messages of the encoding ${encoding} are not read here`;
+    const details = `the message encoding ${encoding} is not supported`;
     refuseStream(stream, { code: STATUS.UNIMPLEMENTED, details });
     return undefined;
   }

@@ -114,7 +114,7 @@ export class OutboundLink implements Link, Holder {
 
   /** Evicts this link because others need the memory of its unfinished frame. */
   letGo(): void {
-    const details = "it sent too much that is not complete";
+    const details = "the peer sent too many bytes of incomplete messages";
     this.#end(this.#endBy({ code: STATUS.RESOURCE_EXHAUSTED, details }));
   }
 

@@ -71,7 +71,7 @@ export class ToolCalls {
     const [oldest] = this.#open;
     if (this.#open.size <= MAX_STREAMS || oldest === undefined) return;
     this.#open.delete(oldest);
-    const details = `there are more than ${MAX_STREAMS} such calls, of which this was the oldest`;
+    const details = `more than ${MAX_STREAMS} such calls are open, so the oldest was closed`;
     oldest.end({ code: STATUS.RESOURCE_EXHAUSTED, details });
   }
 }

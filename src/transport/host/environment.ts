@@ -54,7 +54,7 @@ export function realEnvironment(
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);
         const { error: cause } = answer;
-        const message = `${name} cannot be looked up (${cause.message}): check how it is written`;
+        const message = `${name} cannot be looked up (${cause.message}): check its spelling`;
         onEnd([], new GossipError("LOOKUP_FAILED", message, { cause }));
       });
     },

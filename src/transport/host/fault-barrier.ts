@@ -30,15 +30,16 @@ export class FaultBarrier {
       setTimer: (onTimeout, delayMs) => {
         let cancel = (): void => {};
         const run = (): void => {
-          if (!this.#attempt("what was due", onTimeout)) cancel = inner.setTimer(run, RETRY_MS);
+          if (!this.#attempt("a scheduled step", onTimeout)) cancel = inner.setTimer(run, RETRY_MS);
         };
         cancel = inner.setTimer(run, delayMs);
         return () => cancel();
       },
-      defer: inner.defer && ((call) => inner.defer?.(() => this.#attempt("what was due", call))),
+      defer:
+        inner.defer && ((call) => inner.defer?.(() => this.#attempt("a scheduled step", call))),
       afterInput:
         inner.afterInput &&
-        ((call) => inner.afterInput?.(() => this.#attempt("what was due", call))),
+        ((call) => inner.afterInput?.(() => this.#attempt("a scheduled step", call))),
       lookup: (name, onEnd) => {
         inner.lookup(name, (...found) =>
           this.#attempt(`the look-up of ${name}`, () => onEnd(...found)),

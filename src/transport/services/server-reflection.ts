@@ -102,10 +102,10 @@ export class ServerReflection {
       case REQUEST.extensionNumbers:
         if (this.#filesBySymbol.has(name))
           writeMessage(RESPONSE.extensions, FIRST_TEXT, name, writer);
-        else writeFailure(NOT_FOUND, `${name} is not known here`, writer);
+        else writeFailure(NOT_FOUND, `${name} is unknown to this server`, writer);
         return;
       default:
-        writeFailure(INVALID_ARGUMENT, "the request asks for nothing", writer);
+        writeFailure(INVALID_ARGUMENT, "the reflection request is empty", writer);
     }
   }
 
@@ -118,7 +118,7 @@ export class ServerReflection {
   /** The file, and all that it imports. */
   #writeFile(file: ReflectedFile | undefined, name: string, writer: ByteWriter): void {
     if (file === undefined) {
-      writeFailure(NOT_FOUND, `${name} is not known here`, writer);
+      writeFailure(NOT_FOUND, `${name} is unknown to this server`, writer);
       return;
     }
     const files = new Set<ReflectedFile>([file]);

@@ -78,7 +78,7 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
   unsound: "its certificate cannot be used for this: reissue it",
   "no-tls":
     "it does not speak TLS: give both sides the option tls, or neither; the same goes for keys",
-  "old-version": "it speaks no TLS 1.3: update it",
+  "old-version": "it does not support TLS 1.3: update it",
   "too-slow": "it did not finish the handshake in time",
   "too-many": "more handshakes than limits.maxHandshakes were under way, and it was the oldest",
   "wrong-key": "it has none of our shared keys: give both sides a key in common",
@@ -107,7 +107,7 @@ export function tlsDecision(
 export function endedByOther(): TlsDecision {
   return {
     cause: "by-other",
-    reason: `it closed the connection right after the handshake, without a word: ${HINT}`,
+    reason: `it closed the connection right after the handshake: ${HINT}`,
   };
 }
 

@@ -39,7 +39,7 @@ describe("the settings of an agent", () => {
     const { code, stderr } = await gossip(["agent", "--check"], { env });
     expect({ code, stderr }).toEqual({
       code: 0,
-      stderr: "gossip: GOSSIP_SEED is no setting: is it GOSSIP_SEEDS?\n",
+      stderr: "gossip: GOSSIP_SEED is not a setting: is it GOSSIP_SEEDS?\n",
     });
   });
 
@@ -242,7 +242,7 @@ seeds: ["${agent.address}"]\n`;
     rmSync(config);
     makePipe(config);
     agent.signal("SIGHUP");
-    await agent.says(/^not reloaded, .* is a pipe, and no regular file/);
+    await agent.says(/^not reloaded, .* is a pipe, not a regular file/);
     rmSync(config);
     configFile("worse.yaml", "name: b\n");
     agent.signal("SIGHUP");
@@ -273,7 +273,7 @@ test("a config file that no parser can bear changes nothing either", async () =>
   });
   configFile("bomb.yaml", lists.join(""));
   agent.signal("SIGHUP");
-  await agent.says(/^not reloaded, all stays as it is: /);
+  await agent.says(/^the reload failed, so nothing has changed: /);
   expect(await metadataAt(agent.admin)).toEqual({ name: "a" });
 });
 
@@ -355,11 +355,11 @@ describe("gossip ready", () => {
   test("says why it is not, where that takes too long", async () => {
     await using agent = await startAgent(["--seed", "127.0.0.1:1"]);
     const listed = await gossip(["members", "--admin", agent.admin]);
-    expect(listed.stderr).toContain("part of no cluster: it lists nobody but itself");
+    expect(listed.stderr).toContain("part of no cluster: it has met no member");
     const { code, stderr } = await gossip(["ready", "--timeout", "100ms", "--admin", agent.admin]);
     expect({ code, stderr }).toEqual({
       code: 4,
-      stderr: expect.stringContaining("it lists nobody but itself"),
+      stderr: expect.stringContaining("it has met no member"),
     });
   });
 });

@@ -110,17 +110,17 @@ const BOMB = [
 
 describe("a config file", () => {
   test.each<[string, string, RegExp]>([
-    ["that is no YAML", "name: [a\nb: c", /config:2: .*mend the YAML/],
+    ["that is no YAML", "name: [a\nb: c", /config:2: .*correct the YAML/],
     ["with a key that is twice there", "name: a\nname: b", /config:2: .*unique/],
     ["without keys", "- a\n- b", /config:1: the file must hold keys with values/],
-    ["with an unknown key", "name: a\nnam: b", /config:2: nam is no setting of an agent/],
+    ["with an unknown key", "name: a\nnam: b", /config:2: nam is not a setting of the agent/],
     ["with a key in it", "keys: secret1", /config:1: keys is a secret.*keysFile \(it is \[hidden]/],
     ["with a list for text", "metadata:\n  port: [80]", /config:2: metadata\.port must be text/],
     ["with a wrong item", "seeds:\n  - a:1\n  - a:b", /config:3: seeds\.1 must be a host:port/],
     ["with a wrong choice", '{\n "profile": "moon"\n}', /config:2: profile must be one of lan/],
     ["with an alias of nothing", "name: a\nzone: 1\nmetadata: *m", /config:3: its aliases cannot/],
     ["with aliases of aliases", BOMB, /config:2: its aliases cannot be resolved .*write them out/],
-    ["with more keys than any", "k: v\n".repeat(60_000), /config holds more than any file of set/],
+    ["with more keys than any", "k: v\n".repeat(60_000), /config is too large for a config file/],
     [
       "with a period that is too long",
       "\npingPeriod: 9h",
@@ -144,7 +144,7 @@ describe("a config file", () => {
     );
     const pipe = join(folder, "pipe");
     makePipe(pipe);
-    expectOneLine(await gossip(["agent", "--config", pipe]), 2, /pipe is a pipe, and no regular/);
+    expectOneLine(await gossip(["agent", "--config", pipe]), 2, /pipe is a pipe, not a regular/);
     const large = join(folder, "large");
     writeFileSync(large, "#".repeat(1_048_577));
     expectOneLine(await gossip(["agent", "--config", large]), 2, /larger than 1 MiB/);

@@ -63,7 +63,7 @@ test("an authority is made, signs, and is not made twice", async () => {
   ];
   for (const ended of again) {
     expect(ended.code).toBe(1);
-    expect(ended.stderr).toMatch(/^gossip: certs\/\w+\.pem is there already: /);
+    expect(ended.stderr).toMatch(/^gossip: certs\/\w+\.pem already exists: /);
   }
 });
 

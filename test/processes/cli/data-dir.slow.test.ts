@@ -81,7 +81,7 @@ test("a second agent with the data directory of the first ends with a line that 
   expect(code).toBe(1);
   expect(stderr.trim().split("\n")).toHaveLength(1);
   expect(stderr).toContain(folder);
-  expect(stderr).toContain("another peer");
+  expect(stderr).toContain("another running peer");
 });
 
 describe.each(["cluster", "processes", "threads"])("of several peers as %s", (way) => {

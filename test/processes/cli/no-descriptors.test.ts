@@ -78,7 +78,7 @@ test("goes on with the settings that it has when it is told to read them again",
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });
   await takeAll(agent);
   agent.signal("SIGHUP");
-  await agent.says(/^not reloaded, all stays as it is: .*EMFILE/);
+  await agent.says(/^the reload failed, so nothing has changed: .*EMFILE/);
   for (const socket of sockets) socket.destroy();
   await eventually(async () => {
     agent.signal("SIGHUP");

@@ -98,7 +98,7 @@ test("without a member that serves a call says so, and the channel does not ask 
   registerGossipResolver(peer, { scheme: "empty" });
   const client = clientOf("empty:///?port=grpc&role=nobody");
   await expect(nameBy(client)).rejects.toThrow(
-    'none of 2 members serves this (metadata.role = "nobody", with a port in grpc)',
+    'none of 2 members can serve this call (metadata.role = "nobody", with a port in grpc)',
   );
   const calls = Array.from({ length: 20 }, () => nameBy(client).catch(() => {}));
   await Promise.all(calls);

@@ -90,7 +90,7 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
       [other.address, true],
       ["nonsense", false],
     ]);
-    expect(outcomes[1]?.reason).toMatch(/is no host:port to dial/);
+    expect(outcomes[1]?.reason).toMatch(/is not a host:port to dial/);
     await eventually(() => expect(peer.members().has(other.address)).toBe(true));
   });
 
@@ -274,7 +274,7 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
     const client = clientOf(admin, protocol);
     const failure = ConnectError.from(await client.explain({ address: "x:1" }).catch((e) => e));
     expect(failure.code).toBe(Code.NotFound);
-    expect(failure.rawMessage).toMatch(/is no member that this peer knows of/);
+    expect(failure.rawMessage).toMatch(/is not a known member/);
   });
 
   test("actions are refused where the service is read-only, and reads are not", async () => {

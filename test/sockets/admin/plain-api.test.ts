@@ -62,10 +62,10 @@ describe("JSON", () => {
   });
 
   test.each([
-    ["/v1/members?bogus=1", /is no parameter of this path: there are statuses, contains, limit/],
+    ["/v1/members?bogus=1", /is not a parameter of this path: there are statuses, contains, limit/],
     ["/v1/members?limit=many", /the query cannot be read/],
     ["/v1/members?statuses=asleep", /the query cannot be read/],
-    ["/v1/info?x=1", /none is taken here/],
+    ["/v1/info?x=1", /it takes none/],
   ])("GET %s is refused, with the reason", async (path, reason) => {
     const { admin } = await startAgent();
     const response = await fetch(admin.url + path);

@@ -41,7 +41,7 @@ test("a request without a Host is refused", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.0\r\n\r\n");
-  expect(await client.ended).toMatch(/^HTTP\/1\.1 403 Forbidden.*has no Host/s);
+  expect(await client.ended).toMatch(/^HTTP\/1\.1 403 Forbidden.*has no valid Host/s);
 });
 
 test.each([

@@ -160,7 +160,7 @@ async function keepsTools(count: number): Promise<boolean> {
   // Trailers go out a turn after the answer that displaced their call: a whole further call comes after them.
   await caller.begin({ ":path": "/GossipService/Ping" }).read().send("").end().status();
   const ended = calls.filter(({ stream }) => stream.closed || stream.readableEnded);
-  for (const call of ended) expect(await call.status()).toMatch(/^8 there are more than 64/);
+  for (const call of ended) expect(await call.status()).toMatch(/^8 more than 64/);
   return ended.length === 0;
 }
 

@@ -123,7 +123,7 @@ describe("a caller on the port of a peer", () => {
     });
     expect(code).toBe("ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION");
     await eventually(() => expect(called.peer.stats().tlsRefused["old-version"]).toBe(1));
-    await expectWarning(called, "it speaks no TLS 1.3");
+    await expectWarning(called, "it does not support TLS 1.3");
   });
 
   test("without a certificate is refused, and told what is asked of it", async () => {

@@ -153,7 +153,7 @@ test("certificates that cannot be used change nothing, and say why", async () =>
   expect(faults.map(({ message }) => message)).toEqual([
     expect.stringMatching(/^tls\.cert \/nowhere\/peer\.pem cannot be read/),
     expect.stringMatching(/^tls\.key is not the key of tls\.cert/),
-    expect.stringMatching(/^tls\.ca is no PEM/),
+    expect.stringMatching(/^tls\.ca is not PEM/),
     expect.stringMatching(/does not name the host of 127\.0\.0\.1:\d+, only 10\.9\.9\.9/),
   ]);
   const { peer: other } = await startTlsPeer(sound);

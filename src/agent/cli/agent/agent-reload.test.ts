@@ -44,7 +44,7 @@ test("whatever fails as something is reloaded is logged, and the rest is done", 
   await eventually(() => {
     expect(logger.messages.sort()).toEqual([
       "reloaded agent.yaml: changed checkHttp",
-      "the check goes on as it was: a fault of ours",
+      "the earlier check keeps running: a fault of ours",
     ]);
   });
 });
@@ -55,7 +55,7 @@ test("a config file that fails in a way that nobody thought of changes nothing",
     config: configThat(() => Promise.reject(new ReferenceError("no such thing"))),
   });
   await reload.reload();
-  expect(logger.messages).toEqual(["not reloaded, all stays as it is: no such thing"]);
+  expect(logger.messages).toEqual(["the reload failed, so nothing has changed: no such thing"]);
   expect(peer.updateInfo).not.toHaveBeenCalled();
 });
 

@@ -94,7 +94,8 @@ export class AgentReload {
       hasTls && this.#reloadTls(),
       // The peer logs a failure.
       hasKeysFile && peer.reloadKeys().catch(() => {}),
-      config && this.#guard("not reloaded, all stays as it is", () => this.#reloadConfig(config)),
+      config &&
+        this.#guard("the reload failed, so nothing has changed", () => this.#reloadConfig(config)),
     ]);
   }
 
@@ -141,7 +142,7 @@ export class AgentReload {
       peer.addSeed(seed).catch(() => {});
     }
     if (CHECK_KEYS.some((key) => now.includes(key))) {
-      void this.#guard("the check goes on as it was", () => check.change(settings));
+      void this.#guard("the earlier check keeps running", () => check.change(settings));
     }
   }
 }

@@ -191,7 +191,10 @@ async function end(reason: string, running: Running): Promise<void> {
   const boundMs = drainMs + leaveMs + STOP_GRACE_MS;
   const listenersTimer = setTimeout(() => outOfTime.abort(), leaveMs);
   const timer = setTimeout(() => {
-    logger.error({ address }, `not everything ended within ${formatDuration(boundMs)}: giving up`);
+    logger.error(
+      { address },
+      `the shutdown did not finish within ${formatDuration(boundMs)}: exiting`,
+    );
     exit(EXIT_FAILURE, signals);
   }, boundMs);
   await Promise.all([check.stop(), peer.leave(), ...listening]);

@@ -36,7 +36,7 @@ test("more aliases than anybody needs are refused with the line where they begin
 });
 
 test.each(["constructor", "toString", "__proto__"])("%s is no setting", async (key) => {
-  await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is no setting of an agent`);
+  await expect(configOf(`${key}: x\n`)).rejects.toThrow(`${key} is not a setting of the agent`);
 });
 
 test("a value keeps its digits, a scalar stands for a list, and an empty key is unset", async () => {

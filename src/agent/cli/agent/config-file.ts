@@ -50,21 +50,21 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
   } catch (error) {
     if (error instanceof GossipError) throw error;
     // Any other error from the YAML library.
-    const message = `${path} cannot be understood (${thrownText(error)}): mend the YAML`;
+    const message = `${path} cannot be understood (${thrownText(error)}): correct the YAML`;
     throw usage(message, error);
   }
 }
 
 function parseConfig(path: string, text: string): ConfigFile {
   if (!hasAtMostTokens(text, MAX_CONFIG_TOKENS)) {
-    throw usage(`${path} holds more than any file of settings: name the right one with --config`);
+    throw usage(`${path} is too large for a config file: name the right one with --config`);
   }
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const [error] = document.errors;
   const lineAt = (offset: number): number => lineCounter.linePos(offset).line;
   if (error !== undefined) {
-    throw usage(`${path}:${lineAt(error.pos[0])}: ${error.message}: mend the YAML`, error);
+    throw usage(`${path}:${lineAt(error.pos[0])}: ${error.message}: correct the YAML`, error);
   }
   if (document.contents !== null && !isMap(document.contents)) {
     throw usage(`${path}:1: the file must hold keys with values, like name: worker-1`);
@@ -179,7 +179,7 @@ function faultText(issue: v.BaseIssue<unknown>, path: Path): string {
   if (issue.expected === "never") {
     const key = path.at(-1);
     const known = SETTING_KEYS.join(", ");
-    return `${key} is no setting of an agent: there are ${known}`;
+    return `${key} is not a setting of the agent: it has ${known}`;
   }
   return `${path.join(".")} ${issue.message} (it is ${shownValue(String(path[0]), issue.received)})`;
 }

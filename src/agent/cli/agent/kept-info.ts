@@ -63,7 +63,7 @@ export async function readKeptInfo(
   } catch (error) {
     const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
     if (!isMissing)
-      tell(`${file} does not count, what gossip info set changed is lost: ${thrownText(error)}`);
+      tell(`${file} is ignored, so the changes of gossip info set are lost: ${thrownText(error)}`);
     return undefined;
   }
 }

@@ -97,9 +97,7 @@ describe("the health of a service", () => {
     });
     await eventually(() => expect(peer.infos).toHaveLength(2));
     await health.stop();
-    expect(peer.infos[0]?.metadata?.["health-reason"]).toBe(
-      "the check cannot be made: spawn EMFILE",
-    );
+    expect(peer.infos[0]?.metadata?.["health-reason"]).toBe("the check cannot run: spawn EMFILE");
     expect(peer.info.metadata).toMatchObject({ health: "passing" });
   });
 

@@ -118,13 +118,13 @@ export class ServiceHealth {
 async function overdue(signal: AbortSignal): Promise<CheckResult> {
   if (!signal.aborted) await once(signal, "abort");
   await sleep(END_GRACE_MS, undefined, { ref: false });
-  return { type: "failing", reason: "the check does not end" };
+  return { type: "failing", reason: "the check hangs" };
 }
 
 /** A check that cannot run, as when file descriptors run out, counts as failing. */
 function failureOf(error: unknown): CheckResult {
   const reason = thrownText(error);
-  return { type: "failing", reason: `the check cannot be made: ${reason}` };
+  return { type: "failing", reason: `the check cannot run: ${reason}` };
 }
 
 /** Removes the published health from the peer. */

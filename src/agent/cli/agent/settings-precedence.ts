@@ -89,7 +89,7 @@ export function mistypedVariables(variables: Variables): string[] {
   );
   return others.flatMap((name) => {
     const likely = mostLike(name.slice(PREFIX.length), names);
-    return likely === undefined ? [] : [`${name} is no setting: is it ${PREFIX}${likely}?`];
+    return likely === undefined ? [] : [`${name} is not a setting: is it ${PREFIX}${likely}?`];
   });
 }
 

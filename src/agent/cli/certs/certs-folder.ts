@@ -81,7 +81,7 @@ export class CertsFolder {
   /** Fails if either file exists, because an overwritten key cannot be recovered. */
   checkFree({ cert, key }: CertsFiles, advice: string): void {
     const taken = [cert, key].find((path) => existsSync(path));
-    if (taken !== undefined) throw new CommandFailed(`${taken} is there already: ${advice}`);
+    if (taken !== undefined) throw new CommandFailed(`${taken} already exists: ${advice}`);
   }
 
   /** Writes the key first, readable only by its owner. */

@@ -61,9 +61,12 @@ function factsOf(pem: string, file: string) {
     certificate = new X509Certificate(pem);
   } catch (cause) {
     const problem = thrownText(cause);
-    const failure = new CommandFailed(`${file} is no certificate (${problem}): name one, as PEM`, {
-      cause,
-    });
+    const failure = new CommandFailed(
+      `${file} is not a certificate (${problem}): name one, as PEM`,
+      {
+        cause,
+      },
+    );
     throw failure;
   }
   const identity = new TlsIdentity(certificate);

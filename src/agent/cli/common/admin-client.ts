@@ -126,7 +126,7 @@ async function tlsOf({
     throw usage("--tls-cert and --tls-key go together: give both, or none");
   }
   if (tlsCa === undefined && tlsCert !== undefined) {
-    throw usage("--tls-cert is for an agent that is asked by TLS: give --tls-ca as well");
+    throw usage("--tls-cert needs a TLS connection: give --tls-ca as well");
   }
   if (tlsCa === undefined) return undefined;
   return {

@@ -61,7 +61,7 @@ export function adminFailure(
       `the agent at ${admin} went away: start it again, name another with --admin, or give --tls-ca if it speaks TLS`,
     );
   }
-  const found = rawMessage === "" ? "it answers otherwise" : printable(rawMessage);
+  const found = rawMessage === "" ? "its answer is of another protocol" : printable(rawMessage);
   return absent(
     `what listens at ${admin} is not the admin port of an agent (${found}): check --admin, since the port of the peer itself is another one, and give --tls-ca if it speaks TLS`,
   );
@@ -73,10 +73,10 @@ function tlsFaultOf(systemCode: string | undefined): string | undefined {
     systemCode === "ERR_SSL_WRONG_VERSION_NUMBER" ||
     systemCode === "ERR_SSL_PACKET_LENGTH_TOO_LONG"
   ) {
-    return "it speaks no TLS: leave out --tls-ca";
+    return "it does not speak TLS: leave out --tls-ca";
   }
   if (systemCode === "ERR_TLS_CERT_ALTNAME_INVALID") {
-    return "its certificate does not name that host: ask it by a name that it has";
+    return "its certificate does not name that host: use a name that the certificate has";
   }
   if (systemCode === undefined || !/CERT|SSL|SIGNED|ISSUER|SIGNATURE/.test(systemCode))
     return undefined;

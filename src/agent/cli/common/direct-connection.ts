@@ -42,7 +42,7 @@ export function directConnection({ timeoutMs, signal, tls }: DirectSetup): Creat
     const giveUp = (code: string): void => {
       dial.cancel();
       handshake?.destroy();
-      fail(Object.assign(new Error(`${name} could not be connected to in time`), { code }));
+      fail(Object.assign(new Error(`the connection to ${name} timed out`), { code }));
     };
     const onAbort = (): void => giveUp("ABORT_ERR");
     const timer = setTimeout(() => giveUp("ETIMEDOUT"), timeoutMs);

@@ -54,7 +54,9 @@ export async function givenValue(
     );
   });
   if (source === undefined && value === bytes && !isJson && /^\s*[[{]/.test(text ?? "")) {
-    throw usage("the value begins as JSON and is none: mend it, or send it as it is with --raw");
+    throw usage(
+      "the value looks like JSON but does not parse: correct it, or send it as it is with --raw",
+    );
   }
   return valueMessage(value);
 }

@@ -31,7 +31,7 @@ export async function pipeText(
       if (isAtEnd && hadWriter)
         return { type: "text", text: savedText(buffer.subarray(0, length)) };
       if (isAtEnd && ++polls > POLLS_FOR_WRITER) {
-        return { type: "fault", fault: "is a pipe, and no regular file, and nothing writes to it" };
+        return { type: "fault", fault: "is a pipe, not a regular file, and nothing writes to it" };
       }
       hadWriter ||= !isAtEnd;
       if (read === undefined || isAtEnd) await pause(POLL_MS);

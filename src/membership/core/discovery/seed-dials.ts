@@ -32,7 +32,7 @@ export interface DialFailure {
 
 /** Why a seed is not dialled yet. */
 const YIELDED =
-  "another process goes by our address, and this one keeps still until that has ended";
+  "another process uses this peer's address, so this peer stays silent until that process ends";
 
 /** How Node and the simulator report that nothing listens. Silence and a failed handshake read otherwise. */
 const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;

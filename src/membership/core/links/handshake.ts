@@ -119,15 +119,15 @@ export class Handshake implements Module {
   #onOtherCluster(link: LinkState, { address, clusterIds }: Hello, now: number): void {
     this.#reply(link, now);
     if (clusterIds.length === 0 || this.#context.identity.clusterIds.isEmpty) {
-      const reason = "one of the two is not part of a cluster: it joins one by its seeds";
-      const what = `at ${address} is a peer that no seed brings together with this one: run gossip join ${address}, or give one of them a seed`;
+      const reason = "one of the two peers has no cluster yet, and must join one through its seeds";
+      const what = `no seed connects this peer with the peer at ${address}: run gossip join ${address}, or give one of them a seed`;
       this.#context.warnings.raise("other-cluster", address, what, now, "may-settle");
       return this.#refuseOther(link, address, reason);
     }
     this.#context.counters.otherClustersMet += 1;
-    const message = `at ${address} is a peer of another cluster, which nobody named as a seed: the two stay apart; to make one of them, run gossip join ${address}, or else give each cluster a name of its own (option cluster)`;
+    const message = `the peer at ${address} belongs to another cluster and is not a seed, so the clusters stay apart; to merge them, run gossip join ${address}, or else give each cluster a name of its own (option cluster)`;
     this.#context.warnings.raise("other-cluster", address, message, now);
-    this.#refuseOther(link, address, "it is of another cluster");
+    this.#refuseOther(link, address, "the peer belongs to another cluster");
   }
 
   /** If one of our members was at this address, its process has ended. */

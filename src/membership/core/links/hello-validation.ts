@@ -15,6 +15,7 @@ export function helloFault(hello: Hello, ownCluster: string): string | undefined
   if (minVersion > PROTOCOL_VERSION || maxVersion < PROTOCOL_VERSION) {
     return `this peer speaks version ${PROTOCOL_VERSION} of the protocol, not ${minVersion} to ${maxVersion}: update the older peer`;
   }
-  if (parseAddress(address) === undefined) return `"${address}" is no address to be dialled`;
+  if (parseAddress(address) === undefined)
+    return `"${address}" is not an address that can be dialled`;
   return undefined;
 }

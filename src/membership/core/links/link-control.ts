@@ -16,7 +16,7 @@ import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
 
 /** Why a peer that has yielded its address keeps no links. */
-export const YIELDED_REASON = "another process goes by the address of this peer, which keeps still";
+export const YIELDED_REASON = "another process uses this peer's address, so this peer stays silent";
 
 /** The dependencies of {@link LinkControl}. */
 export type LinkControlContext = ModuleContext<
@@ -184,7 +184,7 @@ export class LinkControl implements Module {
   admits(link: LinkState, { type }: Frame, now: number): boolean {
     if (type === "hello") return true;
     if (!link.isReady) {
-      this.refuse(link, "the first frame has to be a hello");
+      this.refuse(link, "the first frame must be a hello");
       return false;
     }
     const isPass = type === "symbols-request" || type === "records-request";

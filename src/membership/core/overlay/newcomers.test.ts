@@ -43,12 +43,12 @@ describe("a new member is listed or made a candidate", () => {
     ["when it introduces itself", { told: CLUSTER, isFirstHand: true }, "listed"],
     ["while we join", { told: CLUSTER, isJoining: true }, "listed"],
     [
-      "when it was given up before, even while we join",
+      "when the wait was cancelled before, even while we join",
       { isGivenUp: true, isJoining: true },
       "candidate",
     ],
     [
-      "when it was given up before, but introduces itself",
+      "when the wait was cancelled before, but introduces itself",
       { isGivenUp: true, isFirstHand: true },
       "listed",
     ],

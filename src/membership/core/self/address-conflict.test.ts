@@ -58,7 +58,7 @@ test("a peer yields if another process answers at its address, and reports both 
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
   expect(happened.at(-1)).toBe("yield");
-  expect(happened.at(-2)).toContain(`another process goes by ${ADDRESS}`);
+  expect(happened.at(-2)).toContain(`another process also uses the address ${ADDRESS}`);
   expect(happened.at(-2)).toContain("2024-01-01T00:01:00.000Z by its clock, this one at");
   own.onOutdone(claim(9), 2);
   expect(happened.filter((what) => what.startsWith("rise"))).toEqual(["rise 5"]);

@@ -139,7 +139,7 @@ export class AddressConflict {
 
   #tell(generation: number, now: number, ip?: string): void {
     const where = ip === undefined ? "" : `calls from ${ip}, `;
-    const message = `another process goes by ${this.#address}, as this one does: it ${where}was started at ${timeOf(generation)} by its clock, this one at ${timeOf(this.#startedAt)}; give one of them another address`;
+    const message = `another process also uses the address ${this.#address}: it ${where}was started at ${timeOf(generation)} by its clock, this one at ${timeOf(this.#startedAt)}; give one of them another address`;
     this.#context.onConflict(message, now);
   }
 }

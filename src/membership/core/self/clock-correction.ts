@@ -89,7 +89,7 @@ export class ClockCorrection implements Module, ClockActions {
     this.#beginInPresent(now);
     if (leadMs === undefined) return this.#context.warnings.clear("clock-wrong", "doubted");
     const hours = Math.abs(leadMs / 3_600_000).toFixed(1);
-    const message = `those that are linked to this peer go by a time that is ${hours} h ${leadMs > 0 ? "ahead of" : "behind"} its own, and do not list it, or it not them: set the clock that is wrong`;
+    const message = `the clocks of the linked members are ${hours} h ${leadMs > 0 ? "ahead of" : "behind"} this peer's, so the two sides do not list each other: set the clock that is wrong`;
     this.#context.warnings.raise("clock-wrong", "doubted", message, now, "stays");
   }
 

@@ -50,7 +50,7 @@ export class RecordAdmission {
       this.#context.history.add(address, { type: "rejected", reason, by: from }, now);
     }
     if (fault === "metadata-full") {
-      const message = `${reason}: members with more than their share of it are not listed, and changes that need more are rejected`;
+      const message = `${reason}: members that exceed their share are not listed, and changes that need more are rejected`;
       this.#context.warnings.raise("metadata-full", "", message, now);
     }
     // Warn only of a member's own record. If a third party relayed it, that peer gets the warning.
@@ -65,14 +65,14 @@ export class RecordAdmission {
       case "generation-out-of-range": {
         const leadMs = generation - this.#context.wallClock.wallMs(now);
         const hours = (leadMs / 3_600_000).toFixed(1);
-        return `it says that it was started ${hours} h from now: set the clock of its machine, and start it again`;
+        return `its start time lies ${hours} h in the future: set the clock of its machine, and restart it`;
       }
       case "metadata-full":
         return `the metadata of all members has reached its limit (limits.maxMetadataOfAllBytes, ${maxMetadataOfAllBytes})`;
       case "members-full":
-        return `there are as many members as there may be (limits.maxMembers, ${maxMembers})`;
+        return `the member list is full (limits.maxMembers, ${maxMembers})`;
       default:
-        return `it breaks a rule (${fault})`;
+        return `its record is invalid (${fault})`;
     }
   }
 }
