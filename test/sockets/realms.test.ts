@@ -35,14 +35,14 @@ type Inside = typeof admin &
 
 const SOURCE = `
 export * from "./src/index.ts";
-export { startAdmin } from "../../src/agent/admin/start-admin.js";
-export { RejectionCounter } from "../../src/base/core/rejection.js";
-export { checkInfo } from "../../src/peer/options/info-validation.js";
-export { readTls } from "../../src/peer/security/tls-files.js";
-export { MessageReader } from "../../src/transport/grpc/grpc-message.js";
-export { PortProbe } from "../../src/transport/connections/port-probe.js";
-export { NameResolver } from "../../src/transport/dns/name-resolver.js";
-export { inflated } from "../../src/membership/codec/native-deflate.js";
+export { startAdmin } from "./src/agent/admin/start-admin.ts";
+export { RejectionCounter } from "./src/base/core/rejection.ts";
+export { checkInfo } from "./src/peer/options/info-validation.ts";
+export { readTls } from "./src/peer/security/tls-files.ts";
+export { MessageReader } from "./src/transport/grpc/grpc-message.ts";
+export { PortProbe } from "./src/transport/connections/port-probe.ts";
+export { NameResolver } from "./src/transport/dns/name-resolver.ts";
+export { inflated } from "./src/membership/codec/native-deflate.ts";
 `;
 
 let realm: Realm<Library & Inside>;

@@ -1,5 +1,6 @@
 // Seed sources as text, for flags, variables and config files.
 
+import { KUBERNETES_OPTIONS } from "../../transport/kubernetes-client.js";
 import { dnsSrv } from "./dns-srv.js";
 import { kubernetesPods } from "./kubernetes-pods.js";
 import type { SeedSource } from "./seed-source.js";
@@ -9,6 +10,7 @@ export function sourceAt(url: string): SeedSource | undefined {
   const [, scheme, target = "", query] = /^(srv|k8s):\/\/([^?]+?)\/?(?:\?(.*))?$/.exec(url) ?? [];
   if (scheme === undefined) return undefined;
   const { port, ...others } = Object.fromEntries(new URLSearchParams(query));
+  if (Object.keys(others).some((name) => !KUBERNETES_OPTIONS.includes(name))) return undefined;
   try {
     if (scheme === "srv") return query === undefined ? dnsSrv(target) : undefined;
     const selector = decodeURIComponent(target);

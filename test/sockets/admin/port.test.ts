@@ -164,7 +164,7 @@ test.each([
   [{ address: "nowhere" }, "INVALID_ADDRESS", /write it like 127\.0\.0\.1:7980/],
   [{ allowedHosts: ["a b"] }, "INVALID_OPTION", /admin: allowedHosts\.0 must be a name/],
   [{ limits: { maxWatchers: 0 } }, "INVALID_OPTION", /admin: limits\.maxWatchers must be a whole/],
-  [{ bogus: 1 } as object, "INVALID_OPTION", /admin: bogus is no option/],
+  [{ bogus: 1 } as object, "INVALID_OPTION", /admin: bogus is not an option/],
 ])("options that cannot be are named: %j", async (options, code, message) => {
   const { peer } = await startAgent();
   const error = await errorOf(serve(peer, options));
