@@ -2,6 +2,7 @@
 
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import type { Limits } from "../base/core/limits.js";
+import { LinkedQueue } from "../base/core/linked-queue.js";
 import { RateLimit } from "../base/core/rate-limit.js";
 import { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
@@ -13,7 +14,6 @@ import type { Environment } from "../transport/host/environment.js";
 import type { Message } from "./core/service.js";
 import type { MessageCodec } from "./message-codec.js";
 import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
-import { MAX_ENCODED_BYTES, SendBacklog } from "./send-backlog.js";
 
 /** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
 const WINDOW_BYTES = 65_536;
@@ -25,6 +25,10 @@ const FRAMES_PART = 1 / 2;
 const MAX_UNREAD = 64;
 /** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
+/** With more than this encoded for a link, further messages go to its backlog. */
+const MAX_ENCODED_BYTES = 1_048_576;
+/** The approximate memory of a message beside its values. */
+const MESSAGE_BYTES = 256;
 
 /** The links and tunnels, as streams use them. */
 export type StreamLinks = Omit<MessageLinks, "checkClock" | "use" | "onSettled">;
@@ -46,8 +50,9 @@ export interface LinkStreamsContext {
 interface MessageStream {
   readonly outbox: MessageOutbox;
   readonly inbox: MessageInbox;
-  /** Empty while the outbox has room. */
-  readonly backlog: SendBacklog;
+  /** Messages that wait unencoded while the outbox is full, so that a burst of answers is in memory only once. */
+  readonly backlog: LinkedQueue<Message>;
+  backlogBytes: number;
   rate: RateLimit;
   /** Whether data is waiting that the link cannot take yet. */
   isFull: boolean;
@@ -124,7 +129,8 @@ export class LinkStreams {
   add(linkId: number, message: Message): void {
     if (!this.#context.links.isOpen(linkId)) return;
     const stream = this.#streamOf(linkId);
-    stream.backlog.add(message);
+    stream.backlog.push(message);
+    stream.backlogBytes += MESSAGE_BYTES + this.#context.codec.heldBytes(message);
     this.#encode(stream);
     this.#unsent.add(linkId);
   }
@@ -144,10 +150,12 @@ export class LinkStreams {
     this.#context.links.close(linkId, fault);
   }
 
-  #encode({ outbox, backlog }: MessageStream): void {
+  #encode(stream: MessageStream): void {
+    const { outbox, backlog } = stream;
     while (outbox.byteLength < MAX_ENCODED_BYTES) {
-      const message = backlog.take();
+      const message = backlog.shift();
       if (message === undefined) return;
+      stream.backlogBytes -= MESSAGE_BYTES + this.#context.codec.heldBytes(message);
       const bytes = this.#context.codec.encode(message);
       // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
       if (bytes.length <= MAX_MESSAGE_STREAM_BYTES) outbox.add(bytes);
@@ -160,7 +168,8 @@ export class LinkStreams {
     const stream: MessageStream = {
       outbox: new MessageOutbox(),
       inbox: new MessageInbox(),
-      backlog: new SendBacklog(this.#context.codec),
+      backlog: new LinkedQueue(),
+      backlogBytes: 0,
       rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
       isFull: false,
       cancelTimer: () => {},
@@ -191,6 +200,6 @@ export class LinkStreams {
   }
 }
 
-function heldBytesOf({ outbox, inbox, backlog }: MessageStream): number {
-  return outbox.byteLength + inbox.byteLength + backlog.countedBytes;
+function heldBytesOf({ outbox, inbox, backlogBytes }: MessageStream): number {
+  return outbox.byteLength + inbox.byteLength + backlogBytes;
 }

@@ -24,12 +24,15 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   const mesh = new Mesh(base, ENVIRONMENT, DEFAULT_LIMITS);
   const payload = { encoding: "bytes", data: new Uint8Array(DEFAULT_LIMITS.maxPayloadBytes) };
   const requests = new RequestsCore(mesh.context, ({ served }) =>
-    mesh.context.later(() => requests.answer(served.serveId, { type: "answered", payload }, 0)),
+    mesh.context.later(() =>
+      requests.incoming.onAnswered(served.serveId, { type: "answered", payload }, 0),
+    ),
   );
   mesh.add(requests, requestCodec);
-  requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   mesh.onLinkReady({ linkId: 1, address: OTHER, process: 2, capabilities: 3 });
-  const ask = () => requests.ask({ name: "t", payload, targets: [OTHER], timeoutMs: 1_000 }, 0);
+  const ask = () =>
+    requests.outgoing.ask({ name: "t", payload, targets: [OTHER], timeoutMs: 1_000 }, 0);
   return { mesh, ask };
 }
 

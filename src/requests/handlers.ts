@@ -3,19 +3,17 @@
 import { AsyncResource } from "node:async_hooks";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
-import type { Limits } from "../base/core/limits.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
-import { type Logger, warnOnce } from "../base/logger.js";
+import { warnOnce } from "../base/logger.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
 import type { FeatureContext } from "../mesh/feature.js";
-import type { Mesh } from "../mesh/mesh.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import type { ServedRequest } from "./core/incoming-requests.js";
+import type { IncomingRequests, ServedRequest } from "./core/incoming-requests.js";
 import {
   type FailedOutcome,
   MAX_CODE_LENGTH,
@@ -23,7 +21,6 @@ import {
   type Outcome,
   type RequestOwnership,
 } from "./core/message.js";
-import type { RequestsCore } from "./core/requests-core.js";
 import { HandlerDirectory } from "./handler-directory.js";
 import {
   type AnyDefinition,
@@ -140,23 +137,17 @@ export interface HandlersContext extends FeatureContext {
 export class Handlers {
   readonly counts = { answered: 0, failed: 0 };
   readonly directory: HandlerDirectory;
-  readonly #mesh: Mesh;
-  readonly #core: RequestsCore;
-  readonly #limits: Pick<Limits, "maxPayloadBytes">;
-  readonly #logger: Logger;
-  readonly #guard: OwnershipGuard;
+  readonly #context: HandlersContext;
+  readonly #core: IncomingRequests;
   readonly #handlers = new Map<string, Handler>();
   readonly #running = new Map<number, RunningRequest>();
   #starting: ServedRequest[] = [];
   readonly #onSettled: (() => void)[] = [];
 
-  constructor({ mesh, limits, logger, registry, refusalOf }: HandlersContext, core: RequestsCore) {
-    this.directory = new HandlerDirectory(registry);
-    this.#mesh = mesh;
+  constructor(context: HandlersContext, core: IncomingRequests) {
+    this.directory = new HandlerDirectory(context.registry);
+    this.#context = context;
     this.#core = core;
-    this.#limits = limits;
-    this.#logger = logger;
-    this.#guard = (claim) => claim && refusalOf(claim);
   }
 
   get isWorking(): boolean {
@@ -167,9 +158,9 @@ export class Handlers {
     request: string | AnyDefinition,
     given: (AnyFormat & Pick<HandlerOptions, "concurrency" | "maxWaiting">) | undefined,
     run: AnyHandler,
-    guard = this.#guard,
+    guard: OwnershipGuard = (claim) => claim && this.#context.refusalOf(claim),
   ): HandlerRemoval {
-    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#logger);
+    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#context.logger);
     const definition = definitionOf(request, options);
     const { name } = definition;
     if (typeof run !== "function") {
@@ -180,7 +171,7 @@ export class Handlers {
     const maxWaiting = checkBound("maxWaiting", options.maxWaiting, 0);
     if (concurrency === Infinity && maxWaiting !== Infinity) {
       const message = `handle ignores the option maxWaiting of "${name}": no request waits unless you set concurrency`;
-      warnOnce(this.#logger, message);
+      warnOnce(this.#context.logger, message);
     }
     if (this.#handlers.has(name)) {
       const message = `"${name}" already has a handler: remove that one first`;
@@ -189,14 +180,14 @@ export class Handlers {
     this.directory.announce(name);
     this.#core.addHandler(name, { concurrency, maxWaiting });
     const subject = `the answer to "${name}"`;
-    const answerUse = { subject, schema: definition.answer, logger: this.#logger };
+    const answerUse = { subject, schema: definition.answer, logger: this.#context.logger };
     const handler = { definition, answerUse, guard, run };
     this.#handlers.set(name, handler);
     const remove = (): void => {
       if (this.#handlers.get(name) !== handler) return;
       this.#handlers.delete(name);
       this.directory.withdraw(name);
-      this.#mesh.run((now) => this.#core.deleteHandler(name, now));
+      this.#context.mesh.run((now) => this.#core.deleteHandler(name, now));
     };
     return Object.assign(remove, { [Symbol.dispose]: remove });
   }
@@ -260,7 +251,7 @@ export class Handlers {
       if (isThenable(result)) result = await result;
       const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
       const sent =
-        stripped ?? payloadOf(result, this.#limits.maxPayloadBytes, answerCodec, answerUse);
+        stripped ?? payloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec, answerUse);
       outcome = { type: "answered", payload: sent };
     } catch (error) {
       outcome = failed("handler-failed", thrownCode(error) ?? "", thrownText(error));
@@ -274,7 +265,7 @@ export class Handlers {
     schema: StandardSchema,
     codec: AnyFormat["codec"],
   ): Promise<Payload | undefined> {
-    const { maxPayloadBytes } = this.#limits;
+    const { maxPayloadBytes } = this.#context.limits;
     const checked = await schema["~standard"].validate(result);
     if (checked.issues !== undefined) {
       const message = `the answer does not match its schema: ${issuesText(checked.issues)}`;
@@ -294,10 +285,10 @@ export class Handlers {
   #end(serveId: number, outcome: Outcome): void {
     this.counts[outcome.type === "answered" ? "answered" : "failed"] += 1;
     this.#running.delete(serveId);
-    this.#mesh.run((now) => this.#core.answer(serveId, outcome, now));
+    this.#context.mesh.run((now) => this.#core.onAnswered(serveId, outcome, now));
     if (this.#onSettled.length === 0 || this.isWorking) return;
     // Later, because the core may have just started a waiting request.
-    for (const resolve of this.#onSettled.splice(0)) this.#mesh.context.later(resolve);
+    for (const resolve of this.#onSettled.splice(0)) this.#context.mesh.context.later(resolve);
   }
 }
 

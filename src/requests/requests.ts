@@ -156,7 +156,7 @@ export class Requests implements Feature {
     this.#core = new RequestsCore(mesh.context, (effect) =>
       mesh.context.later(() => this.#carryOut(effect)),
     );
-    this.handlers = new Handlers(context, this.#core);
+    this.handlers = new Handlers(context, this.#core.incoming);
     mesh.add(this.#core, requestCodec);
   }
 
@@ -165,12 +165,12 @@ export class Requests implements Feature {
   }
 
   get queues(): Record<RequestQueue, QueueFill> {
-    const { ownRequests, heldRequests, relayedRequests } = this.#core.sizes;
+    const { outgoing, incoming, relayed } = this.#core;
     const limit = this.#context.limits.maxRequests;
     return {
-      ownRequests: { length: ownRequests, limit },
-      heldRequests: { length: heldRequests, limit },
-      relayedRequests: { length: relayedRequests, limit },
+      ownRequests: { length: outgoing.size, limit },
+      heldRequests: { length: incoming.size, limit },
+      relayedRequests: { length: relayed.size, limit },
     };
   }
 
@@ -181,7 +181,7 @@ export class Requests implements Feature {
 
   /** The number of our requests that a member has not answered yet. */
   loadOf(address: string): number {
-    return this.#core.loadOf(address);
+    return this.#core.outgoing.loadOf(address);
   }
 
   /** @throws GossipError INVALID_VALUE or INVALID_OPTION. */
@@ -216,9 +216,9 @@ export class Requests implements Feature {
     const { mesh, join } = this.#context;
     const awaitsMembers = join.isSeeking;
     const question = { name, payload, headers, ownership, targets, timeoutMs, awaitsMembers };
-    const id = mesh.run((now) => this.#core.ask(question, now));
+    const id = mesh.run((now) => this.#core.outgoing.ask(question, now));
     const giveUp = (): void => {
-      if (this.#end(id)) mesh.run((now) => this.#core.cancel(id, now));
+      if (this.#end(id)) mesh.run((now) => this.#core.outgoing.cancel(id, now));
     };
     const stopListening = onAbort(signal, () => {
       giveUp();

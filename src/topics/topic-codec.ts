@@ -18,22 +18,7 @@ import type {
   TopicHead,
   TopicRun,
 } from "./core/topic-frames.js";
-import {
-  DIRECT_RUN,
-  LOG_ID,
-  TOPIC_BATCH,
-  TOPIC_CHECK,
-  TOPIC_CONFIRM,
-  TOPIC_DIRECT,
-  TOPIC_HEAD,
-  TOPIC_HEADS,
-  TOPIC_KIND,
-  TOPIC_MESSAGE,
-  TOPIC_MESSAGES,
-  TOPIC_RUN,
-  TOPICS_HASH,
-  WANTED_LOG,
-} from "./topic-tags.js";
+import * as tags from "./topic-tags.js";
 import { writeTopicFrame } from "./topic-writer.js";
 
 /** Logs that one frame names. */
@@ -51,7 +36,7 @@ type ReadLog<About> = (id: LogId, fields: NativeFields) => About | RejectionReas
 export function topicCodec(limits: AddressLimits): FrameCodec<TopicFrame> {
   const topics = new TopicFrameReader(limits);
   return {
-    tags: TOPIC_KIND,
+    tags: tags.TOPIC_KIND,
     write: writeTopicFrame,
     read: (reader, end, rejections, type) => topics.read(type, reader, end, rejections),
   };
@@ -81,26 +66,31 @@ class TopicFrameReader {
       this.#logs(fields, type !== "topic-direct", read, rejections);
     switch (type) {
       case "topics-hash":
-        return { type, hash: fields.safeInteger(TOPICS_HASH.hash) };
+        return { type, hash: fields.safeInteger(tags.TOPICS_HASH.hash) };
       case "topic-messages":
         return { type, runs: logs(readRun) };
       case "topic-heads": {
-        const isUrgent = fields.flag(TOPIC_HEADS.urgent);
-        return { type, heads: logs(readHead), isUrgent, isAsking: fields.flag(TOPIC_HEADS.asking) };
+        const isUrgent = fields.flag(tags.TOPIC_HEADS.urgent);
+        return {
+          type,
+          heads: logs(readHead),
+          isUrgent,
+          isAsking: fields.flag(tags.TOPIC_HEADS.asking),
+        };
       }
       case "topic-request":
         return {
           type,
-          wanted: logs((id, about) => ({ ...id, from: about.safeInteger(WANTED_LOG.from) })),
+          wanted: logs((id, about) => ({ ...id, from: about.safeInteger(tags.WANTED_LOG.from) })),
         };
       case "topic-prune":
         return { type, logs: logs((id) => id) };
       case "topic-direct":
         return { type, runs: logs(readDirectRun), queries: readQueries(fields) };
       case "topic-check":
-        return { type, id: fields.safeInteger(TOPIC_CHECK.id), heads: logs(readHead) };
+        return { type, id: fields.safeInteger(tags.TOPIC_CHECK.id), heads: logs(readHead) };
       case "topic-confirm":
-        return { type, id: fields.safeInteger(TOPIC_CONFIRM.id) };
+        return { type, id: fields.safeInteger(tags.TOPIC_CONFIRM.id) };
       default:
         return type satisfies never;
     }
@@ -115,17 +105,18 @@ class TopicFrameReader {
   ): About[] {
     const logs: About[] = [];
     let count = 0;
-    frame.each(TOPIC_MESSAGES.runs, (reader, end) => {
+    frame.each(tags.TOPIC_MESSAGES.runs, (reader, end) => {
       if (++count > MAX_LOGS) {
         rejections.add("too-many-records", "logs of topics");
         return false;
       }
       const fields = new NativeFields(reader, end);
-      const topic = fields.text(LOG_ID.topic);
-      const origin = hasOrigin ? fields.text(LOG_ID.origin) : "";
+      const topic = fields.text(tags.LOG_ID.topic);
+      const origin = hasOrigin ? fields.text(tags.LOG_ID.origin) : "";
       const fault = topicFault(topic) ?? (hasOrigin ? this.#originFault(origin) : undefined);
       const log =
-        fault ?? read({ topic, origin, generation: fields.safeInteger(LOG_ID.generation) }, fields);
+        fault ??
+        read({ topic, origin, generation: fields.safeInteger(tags.LOG_ID.generation) }, fields);
       if (typeof log === "string") rejections.add(log, `${origin} ${topic}`);
       else logs.push(log);
       return true;
@@ -153,23 +144,23 @@ function readRun(
   { topic, origin, generation }: LogId,
   fields: NativeFields,
 ): TopicRun | RejectionReason {
-  const first = Math.max(1, fields.safeInteger(TOPIC_RUN.first));
-  const base = Math.max(1, fields.safeInteger(TOPIC_RUN.base));
-  const packed = readBatches(fields, TOPIC_RUN.batches);
+  const first = Math.max(1, fields.safeInteger(tags.TOPIC_RUN.first));
+  const base = Math.max(1, fields.safeInteger(tags.TOPIC_RUN.base));
+  const packed = readBatches(fields, tags.TOPIC_RUN.batches);
   const batches = packed.length > 0 ? packed : readUnpacked(fields);
   if (typeof batches === "string") return batches;
   if (batches.length > MAX_RUN_PARTS) return "too-many-records";
   if (base > first || !endsSafely(first, batches)) return "sequence-out-of-range";
   const retention = {
-    messages: fields.safeInteger(TOPIC_RUN.retainedMessages),
-    bytes: fields.safeInteger(TOPIC_RUN.retainedBytes),
-    forMs: fields.safeInteger(TOPIC_RUN.retainedMs),
+    messages: fields.safeInteger(tags.TOPIC_RUN.retainedMessages),
+    bytes: fields.safeInteger(tags.TOPIC_RUN.retainedBytes),
+    forMs: fields.safeInteger(tags.TOPIC_RUN.retainedMs),
   };
   const [lostAgeMs, bornAgeMs] = [
-    ageOf(fields, TOPIC_RUN.lostAgeMs),
-    ageOf(fields, TOPIC_RUN.bornAgeMs),
+    ageOf(fields, tags.TOPIC_RUN.lostAgeMs),
+    ageOf(fields, tags.TOPIC_RUN.bornAgeMs),
   ];
-  const isSpare = fields.flag(TOPIC_RUN.spare);
+  const isSpare = fields.flag(tags.TOPIC_RUN.spare);
   const isPacked = packed.length > 0;
   return {
     topic,
@@ -190,16 +181,16 @@ function readDirectRun(
   { topic, generation }: LogId,
   fields: NativeFields,
 ): DirectRun | RejectionReason {
-  const first = fields.safeInteger(DIRECT_RUN.first);
-  const missed = fields.safeInteger(DIRECT_RUN.missed);
-  const batches = readBatches(fields, DIRECT_RUN.batch);
+  const first = fields.safeInteger(tags.DIRECT_RUN.first);
+  const missed = fields.safeInteger(tags.DIRECT_RUN.missed);
+  const batches = readBatches(fields, tags.DIRECT_RUN.batch);
   if (missed >= first || !endsSafely(first, batches)) return "sequence-out-of-range";
   return {
     topic,
     generation,
     first,
     missed,
-    lostAgeMs: ageOf(fields, DIRECT_RUN.lostAgeMs),
+    lostAgeMs: ageOf(fields, tags.DIRECT_RUN.lostAgeMs),
     batch: batches.at(-1),
   };
 }
@@ -207,7 +198,7 @@ function readDirectRun(
 function readQueries(fields: NativeFields): string[] {
   const queries: string[] = [];
   fields.each(
-    TOPIC_DIRECT.queries,
+    tags.TOPIC_DIRECT.queries,
     (reader, end) => queries.push(reader.text(end - reader.position)) < MAX_LOGS,
   );
   return queries;
@@ -218,13 +209,13 @@ function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {
     const fields = new NativeFields(reader, end);
-    const isStripped = fields.flag(TOPIC_BATCH.stripped);
+    const isStripped = fields.flag(tags.TOPIC_BATCH.stripped);
     const entries = checkedEntries(
-      fields.view(TOPIC_BATCH.entries),
-      fields.safeInteger(TOPIC_BATCH.clock),
+      fields.view(tags.TOPIC_BATCH.entries),
+      fields.safeInteger(tags.TOPIC_BATCH.clock),
       isStripped,
     );
-    return batches.push({ entries, ageMs: ageOf(fields, TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
+    return batches.push({ entries, ageMs: ageOf(fields, tags.TOPIC_BATCH.ageMs) }) <= MAX_RUN_PARTS;
   });
   return batches;
 }
@@ -236,13 +227,13 @@ function readUnpacked(run: NativeFields): SentBatch[] | RejectionReason {
   let fault: RejectionReason | undefined;
   let count = 0;
   let ageMs = 0;
-  run.each(TOPIC_RUN.messages, (reader, end) => {
+  run.each(tags.TOPIC_RUN.messages, (reader, end) => {
     const fields = new NativeFields(reader, end);
-    const encoding = ENCODINGS[fields.safeInteger(TOPIC_MESSAGE.encoding)] ?? "bytes";
-    const content = { encoding, payload: fields.view(TOPIC_MESSAGE.data) };
+    const encoding = ENCODINGS[fields.safeInteger(tags.TOPIC_MESSAGE.encoding)] ?? "bytes";
+    const content = { encoding, payload: fields.view(tags.TOPIC_MESSAGE.data) };
     const [clock, ownAgeMs] = [
-      fields.safeInteger(TOPIC_MESSAGE.clock),
-      ageOf(fields, TOPIC_MESSAGE.ageMs),
+      fields.safeInteger(tags.TOPIC_MESSAGE.clock),
+      ageOf(fields, tags.TOPIC_MESSAGE.ageMs),
     ];
     // The fixed limit, not ours: peers with different limits must agree on a log.
     if (content.payload.length > MAX_PAYLOAD_BYTES) fault = "payload-too-long";
@@ -267,18 +258,18 @@ function readHead(
   { topic, origin, generation }: LogId,
   fields: NativeFields,
 ): TopicHead | RejectionReason {
-  const base = Math.max(1, fields.safeInteger(TOPIC_HEAD.base));
-  const head = fields.safeInteger(TOPIC_HEAD.head);
+  const base = Math.max(1, fields.safeInteger(tags.TOPIC_HEAD.base));
+  const head = fields.safeInteger(tags.TOPIC_HEAD.head);
   // Everything below such a base would count as lost.
   if (base > head + 1) return "sequence-out-of-range";
-  const lostAgeMs = ageOf(fields, TOPIC_HEAD.lostAgeMs);
+  const lostAgeMs = ageOf(fields, tags.TOPIC_HEAD.lostAgeMs);
   return {
     topic,
     origin,
     generation,
     base,
     lostAgeMs,
-    bornAgeMs: ageOf(fields, TOPIC_HEAD.bornAgeMs),
+    bornAgeMs: ageOf(fields, tags.TOPIC_HEAD.bornAgeMs),
     head,
   };
 }

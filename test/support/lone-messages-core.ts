@@ -74,7 +74,7 @@ export class LoneMessagesCore {
   /** The application asks; returns the id of the question, and what the core asks for and tells. */
   ask(targets: readonly string[], question: Partial<Question> = {}) {
     const asked = { name: "task", payload: NO_PAYLOAD, timeoutMs: 10_000, ...question, targets };
-    const id = this.core.requests.ask(asked, this.now);
+    const id = this.core.requests.outgoing.ask(asked, this.now);
     return { id, effects: this.core.effects(this.now) };
   }
 

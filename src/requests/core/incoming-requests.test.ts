@@ -18,7 +18,7 @@ const ANSWERED: Outcome = {
 /** A core with a handler and a link to another. */
 function serving(bounds = { concurrency: 16, maxWaiting: 16 }): LoneMessagesCore {
   const lone = new LoneMessagesCore();
-  lone.core.requests.addHandler("task", bounds);
+  lone.core.requests.incoming.addHandler("task", bounds);
   lone.link();
   return lone;
 }
@@ -38,7 +38,7 @@ function sent(effects): unknown[] {
 }
 
 function answer(lone: LoneMessagesCore, serveId: number, outcome = ANSWERED) {
-  lone.core.requests.answer(serveId, outcome, lone.now);
+  lone.core.requests.incoming.onAnswered(serveId, outcome, lone.now);
   return lone.core.effects(lone.now);
 }
 
@@ -82,14 +82,14 @@ describe("requests that the asker no longer waits for", () => {
       lone.hear({ type: "cancel", process, id });
       answer(lone, serveId);
     }
-    expect(lone.core.requests.sizes.heldRequests).toBe(3);
+    expect(lone.core.requests.incoming.size).toBe(3);
     lone.wait(ANSWER_KEPT_MS + LATE_COPY_MS);
-    expect(lone.core.requests.sizes.heldRequests).toBe(0);
+    expect(lone.core.requests.incoming.size).toBe(0);
   });
 
   test("count against their asker, whatever process it claims to be", () => {
     const lone = new LoneMessagesCore({ maxRequestsPerMember: 2 });
-    lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
+    lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
     const hear = (id: number) => lone.hear(requestOf(id, { process: 10 + id }));
     expect([1, 2, 3].map((id) => served(hear(id)).length)).toEqual([1, 1, 0]);
@@ -125,13 +125,13 @@ describe("an incoming request", () => {
     const lone = serving();
     const timeoutMs = 2 * ANSWER_KEPT_MS;
     for (const id of [1, 2]) answer(lone, served(lone.hear(requestOf(id, { timeoutMs })))[0] ?? 0);
-    expect(lone.core.requests.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.incoming.size).toBe(2);
     lone.hear(requestOf(3, { ended: [1], timeoutMs }));
-    expect(lone.core.requests.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.incoming.size).toBe(2);
     lone.wait(ANSWER_KEPT_MS + LATE_COPY_MS - 1);
-    expect(lone.core.requests.sizes.heldRequests).toBe(2);
+    expect(lone.core.requests.incoming.size).toBe(2);
     lone.wait(1_000);
-    expect(lone.core.requests.sizes.heldRequests).toBe(1);
+    expect(lone.core.requests.incoming.size).toBe(1);
   });
 
   test("that is cancelled while queued does not run", () => {
@@ -187,7 +187,7 @@ describe("an incoming request", () => {
     const lone = serving({ concurrency: 1, maxWaiting: 1 });
     const [first = 0] = served(lone.hear(requestOf(1)));
     lone.hear(requestOf(2));
-    lone.core.requests.deleteHandler("task", lone.now);
+    lone.core.requests.incoming.deleteHandler("task", lone.now);
     expect(sent(lone.core.effects(lone.now))).toEqual([[2, "no-handler"]]);
     expect(sent(answer(lone, first))).toEqual([[1, "answered"]]);
   });
@@ -209,12 +209,12 @@ describe("when one member's requests take all slots", () => {
 
   test("another member's request displaces one of its unacknowledged answers", () => {
     const lone = new LoneMessagesCore({ maxRequests: 3 });
-    lone.core.requests.addHandler("task", { concurrency: 16, maxWaiting: 16 });
+    lone.core.requests.incoming.addHandler("task", { concurrency: 16, maxWaiting: 16 });
     lone.link();
     lone.link(2, THIRD);
     for (let id = 1; id <= 3; id += 1) answer(lone, served(lone.hear(requestOf(id)))[0] ?? 0);
     expect(served(lone.hear(requestOf(100), 2))).toHaveLength(1);
-    expect(lone.core.requests.sizes.heldRequests).toBe(3);
+    expect(lone.core.requests.incoming.size).toBe(3);
   });
 });
 
@@ -253,7 +253,7 @@ test("a second copy of a refused request does not run", () => {
 
 test("the requests of one handler are bounded in bytes, without blocking other handlers", () => {
   const lone = serving({ concurrency: 1, maxWaiting: Number.POSITIVE_INFINITY });
-  lone.core.requests.addHandler("other", { concurrency: 1, maxWaiting: 0 });
+  lone.core.requests.incoming.addHandler("other", { concurrency: 1, maxWaiting: 0 });
   const payload = { encoding: "bytes", data: new Uint8Array(65_536) } as const;
   const count = MAX_HANDLER_BYTES / payload.data.length;
   for (let index = 1; index <= count; index++) lone.hear(requestOf(2 * index, { payload }));

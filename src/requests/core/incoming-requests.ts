@@ -2,9 +2,10 @@
 // concurrency that its handler allows.
 
 import { setLatest } from "../../base/core/latest-entries.js";
-import type { Limits } from "../../base/core/limits.js";
 import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
+import type { ServiceContext } from "../../mesh/core/service.js";
 import {
+  BUILT_IN_REQUESTS,
   type FailedOutcome,
   isToOne,
   type Outcome,
@@ -15,7 +16,7 @@ import { ANSWER_KEPT_MS, LATE_COPY_MS, SWEEP_MS } from "./message-timing.js";
 import { bytesOf } from "./question-target.js";
 
 /** The capacity of one handler. */
-export interface HandlerBounds {
+interface HandlerBounds {
   /** Requests that run at once. */
   readonly concurrency: number;
   /** Requests that wait for their turn. */
@@ -31,10 +32,7 @@ export interface ServedRequest {
 }
 
 /** The dependencies of {@link IncomingRequests}. */
-export interface IncomingContext {
-  readonly limits: Pick<Limits, "maxPayloadBytes" | "maxRequests" | "maxRequestsPerMember">;
-  /** When this boot of ours began. */
-  generation(): number;
+export interface IncomingContext extends ServiceContext {
   /** Runs a handler of the application. */
   serve(served: ServedRequest): void;
   /** Nobody waits for that answer any longer. */
@@ -87,6 +85,8 @@ const MAX_REMEMBERED_REFUSALS = 4_096;
 
 /** The requests of others, and the handlers of this peer. */
 export class IncomingRequests {
+  /** Whether the application has ever had a handler. */
+  hasServed = false;
   readonly #context: IncomingContext;
   readonly #handlers = new Map<string, Handler>();
   readonly #held = new Map<Owner, Map<number, Incoming>>();
@@ -117,12 +117,11 @@ export class IncomingRequests {
     return asker === undefined ? this.#openOf.size > 0 : this.#openOf.has(asker);
   }
 
-  /** Begins to answer requests of that name; false if it already has a handler. */
-  addHandler(name: string, bounds: HandlerBounds): boolean {
-    if (this.#handlers.has(name)) return false;
+  /** Begins to answer requests of that name. */
+  addHandler(name: string, bounds: HandlerBounds): void {
+    this.hasServed ||= !BUILT_IN_REQUESTS.includes(name);
     const waiting = new LinkedQueue<Incoming>();
     this.#handlers.set(name, { bounds, waiting, waitingOf: new Map(), running: 0, bytes: 0 });
-    return true;
   }
 
   /** Running requests are still answered; waiting ones fail. */
@@ -236,7 +235,7 @@ export class IncomingRequests {
   #refusal(request: Request, asker: string, handler: Handler | undefined): Outcome | undefined {
     const { maxPayloadBytes, maxRequests, maxRequestsPerMember } = this.#context.limits;
     const askedBefore = request.route[0]?.generation ?? 0;
-    if (askedBefore !== 0 && askedBefore < this.#context.generation()) return RESTARTED;
+    if (askedBefore !== 0 && askedBefore < this.#context.membership.generation()) return RESTARTED;
     if (handler === undefined) return undefined;
     const { length } = request.payload.data;
     if (length > maxPayloadBytes) {

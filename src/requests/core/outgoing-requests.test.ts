@@ -46,27 +46,27 @@ test("the next request tells the receiver that it may forget a cancelled one", (
   const lone = new LoneMessagesCore();
   lone.link();
   const { id } = lone.ask([OTHER]);
-  lone.core.requests.cancel(id, lone.now);
+  lone.core.requests.outgoing.cancel(id, lone.now);
   lone.core.effects(lone.now);
   expect(requests(lone.ask([OTHER]).effects).get(1)?.ended).toEqual([id]);
 });
 
 test("a peer releases the requests that it answered itself", () => {
   const lone = new LoneMessagesCore();
-  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   for (let count = 0; count < 5; count += 1) {
     for (const effect of lone.ask([OWN]).effects) {
       if (effect.type === "serve")
-        lone.core.requests.answer(effect.served.serveId, ANSWERED, lone.now);
+        lone.core.requests.incoming.onAnswered(effect.served.serveId, ANSWERED, lone.now);
     }
     expect(replies(lone.core.effects(lone.now))).toEqual({ [OWN]: "answered" });
   }
-  expect(lone.core.requests.sizes.heldRequests).toBe(1);
+  expect(lone.core.requests.incoming.size).toBe(1);
 });
 
 test("a local handler that mutates the payload does not change what other members receive", () => {
   const lone = new LoneMessagesCore();
-  lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+  lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   const data = Uint8Array.of(1);
   const { effects } = lone.ask([OWN, OTHER], { payload: { encoding: "bytes", data } });
   for (const effect of effects)
@@ -126,7 +126,7 @@ describe("a question to one member", () => {
     const answered = answers(id, { address: "", outcome: ANSWERED });
     expect(replies(lone.hear(answered))).toEqual({ [OTHER]: "answered" });
     expect(lone.hear(answered)).toEqual([]);
-    expect(lone.core.requests.sizes.ownRequests).toBe(0);
+    expect(lone.core.requests.outgoing.size).toBe(0);
   });
 
   test("reports whether it was sent when it times out or the member dies", () => {
@@ -175,7 +175,7 @@ describe("a question to one member", () => {
     const lone = new LoneMessagesCore();
     lone.link();
     const { id } = lone.ask([OTHER]);
-    lone.core.requests.cancel(id, lone.now);
+    lone.core.requests.outgoing.cancel(id, lone.now);
     const message = { type: "cancel", process: 1, id };
     expect(lone.core.effects(lone.now)).toEqual([{ type: "send", linkId: 1, message }]);
     expect(lone.hear(answers(id, { address: "", outcome: ANSWERED }))).toEqual([]);
@@ -183,7 +183,7 @@ describe("a question to one member", () => {
 
   test("is cancelled at every receiver when it times out, including the local handler", () => {
     const lone = new LoneMessagesCore();
-    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 1 });
+    lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
     lone.link();
     const { id, effects } = lone.ask([OWN, OTHER], { timeoutMs: 100 });
     const serveId = effects.flatMap((effect) =>
@@ -305,7 +305,7 @@ describe("a question to many", () => {
     const one = replies(lone.hear(of([first, ...others.slice(0, half)]), 1));
     const other = replies(lone.hear(of([second, ...others.slice(half)]), 2));
     expect(Object.keys({ ...one, ...other }).sort()).toEqual(all.toSorted());
-    expect(lone.core.requests.sizes.ownRequests).toBe(0);
+    expect(lone.core.requests.outgoing.size).toBe(0);
   });
 });
 

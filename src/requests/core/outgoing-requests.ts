@@ -4,7 +4,7 @@
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
-import type { Way } from "../../mesh/core/ways.js";
+import { shortestWays, type Way } from "../../mesh/core/ways.js";
 import { AnswerAcks } from "./answer-acks.js";
 import { Detours, routeOver } from "./detours.js";
 import { type Answers, drawQuestionId, knowsRequests, type RequestMessage } from "./message.js";
@@ -14,7 +14,6 @@ import {
   hopTo,
   including,
   isOver,
-  markForwarded,
   markSent,
   NOBODY,
   newAsked,
@@ -27,7 +26,7 @@ import {
 } from "./question-target.js";
 import { dead, excess, type Failure, late, leaving, noMember, tooOld } from "./request-failures.js";
 import { RequestWindows } from "./request-windows.js";
-import { routesTo } from "./routes.js";
+import { treesOf } from "./routes.js";
 
 /** The dependencies of {@link OutgoingRequests}. */
 export interface OutgoingContext extends ServiceContext {
@@ -252,13 +251,13 @@ export class OutgoingRequests {
     }
   }
 
-  /** Returns the targets that were asked. */
+  /** Returns the ways to the members that a tree can reach. Those that are targets were asked. */
   #askAsTree(
     asked: Asked,
     targets: readonly Target[],
     now: number,
   ): ReadonlyMap<string, Way> | undefined {
-    const { links, membership, isLeaving } = this.#context;
+    const { links, membership, process, send, isLeaving } = this.#context;
     const others = targets.map(({ address }) => address).filter((to) => to !== membership.address);
     const unlinked = others.filter((address) => links.to(address) === undefined);
     if (unlinked.length <= MAX_ASKED_BY_OWN_LINK) return undefined;
@@ -266,13 +265,11 @@ export class OutgoingRequests {
     // An older release would drop the headers.
     const hasHeaders = asked.question.headers !== undefined;
     const older = hasHeaders ? [...overlay.keys()].filter((each) => !this.#isCurrent(each)) : [];
-    const { trees, ways } = routesTo({
-      targets: new Set(others),
-      linked: links.addressesWhere((link) => knowsRequests(link) && !isLeaving(link)),
-      overlay,
-      avoided: new Set([...asked.avoided, ...older, membership.address]),
-    });
-    for (const tree of trees) {
+    const avoided = new Set([...asked.avoided, ...older, membership.address]);
+    const linked = links.addressesWhere((link) => knowsRequests(link) && !isLeaving(link));
+    const ways = shortestWays(linked, overlay, (address) => !avoided.has(address));
+    const wanted = new Set(others);
+    for (const tree of treesOf(wanted, ways)) {
       const link = links.to(tree[0]?.address ?? "");
       if (link === undefined) continue;
       const route = tree.map((hop) => {
@@ -280,12 +277,10 @@ export class OutgoingRequests {
       });
       for (const { address } of tree) {
         const [target, way] = [asked.targets.get(address), ways.get(address)];
-        if (target !== undefined && way !== undefined) markForwarded(target, link, way, membership);
+        if (target !== undefined && way !== undefined && wanted.has(address))
+          markSent(target, link, way, membership, true);
       }
-      this.#context.send(
-        link.linkId,
-        requestOf(this.#context.process, asked, route, this.#acks.forwarded, now),
-      );
+      send(link.linkId, requestOf(process, asked, route, this.#acks.forwarded, now));
     }
     return ways;
   }
@@ -303,7 +298,7 @@ export class OutgoingRequests {
   /** Sends over the link to the target or over a detour. Without either, the target waits. */
   #send(target: Target, now: number): void {
     const { asked, address } = target;
-    const { links, membership } = this.#context;
+    const { links, membership, process, send } = this.#context;
     if (isOver(asked, now)) return;
     if (address === membership.address) return this.#sendToSelf(target, now);
     const direct = links.to(address);
@@ -312,12 +307,8 @@ export class OutgoingRequests {
     if (link === undefined || way === undefined) return;
     if (target.generation === undefined && !this.#checkFit(target, direct)) return;
     const route = direct === undefined ? routeOver(way, hopTo(target)) : [hopTo(target)];
-    if (direct === undefined) markForwarded(target, link, way, membership);
-    else markSent(target, link, way, membership);
-    this.#context.send(
-      link.linkId,
-      requestOf(this.#context.process, asked, route, this.#acks.take(address), now),
-    );
+    markSent(target, link, way, membership);
+    send(link.linkId, requestOf(process, asked, route, this.#acks.take(address), now));
   }
 
   /** Whether a member takes a new request. Otherwise the target fails. */
@@ -335,14 +326,9 @@ export class OutgoingRequests {
 
   #sendToSelf(target: Target, now: number): void {
     const { asked, address } = target;
-    const request = requestOf(
-      this.#context.process,
-      asked,
-      [hopTo(target)],
-      this.#acks.take(address),
-      now,
-    );
-    target.generation = this.#context.membership.generation();
+    const { membership, process } = this.#context;
+    const request = requestOf(process, asked, [hopTo(target)], this.#acks.take(address), now);
+    target.generation = membership.generation();
     // Our handler may change its bytes, and the other recipients must not see that.
     const payload = { encoding: request.payload.encoding, data: request.payload.data.slice() };
     this.#context.sendToSelf({ ...request, payload }, now);

@@ -148,21 +148,13 @@ export function markSent(
   link: ReadyLink,
   way: Target["way"],
   membership: Membership,
+  isForwarded = way.length > 0,
 ): void {
   if (target.generation !== undefined) target.asked.isRepeated = true;
   target.generation ??= membership.generationOf(target.address);
   target.linkId = link.linkId;
   target.way = way;
-}
-
-/** The same where the member at the end of the link forwards it. */
-export function markForwarded(
-  target: Target,
-  link: ReadyLink,
-  way: Target["way"],
-  membership: Membership,
-): void {
-  markSent(target, link, way, membership);
+  if (!isForwarded) return;
   target.bearers = including(target.bearers, link.address);
   target.asked.firstHops = including(target.asked.firstHops, link.address);
 }

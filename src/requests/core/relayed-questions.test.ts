@@ -69,10 +69,10 @@ describe("a question that this peer relays", () => {
   });
 
   test("is answered in one frame once all have answered, including the local handler", () => {
-    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
-    lone.core.requests.answer(
+    lone.core.requests.incoming.onAnswered(
       serve?.type === "serve" ? serve.served.serveId : 0,
       answered("").outcome,
       lone.now,
@@ -82,7 +82,7 @@ describe("a question that this peer relays", () => {
     expect(told(lone.hear(answersOf(answered("")), 5))).toEqual([
       [`${OWN} answered`, `${CHILD} answered`, `${BELOW} answered`, `${SECOND} answered`],
     ]);
-    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.relayed.size).toBe(0);
   });
 
   test("does not hold back answers while slow members are pending", () => {
@@ -90,7 +90,7 @@ describe("a question that this peer relays", () => {
     lone.hear(answersOf(answered("")), 5);
     expect(told(lone.wait(ANSWERS_FLUSH_MS - 1))).toEqual([]);
     expect(told(lone.wait(1))).toEqual([[`${SECOND} answered`]]);
-    expect(lone.core.requests.sizes.relayedRequests).toBe(1);
+    expect(lone.core.requests.relayed.size).toBe(1);
   });
 
   test("returns large answers in separate frames", () => {
@@ -104,7 +104,7 @@ describe("a question that this peer relays", () => {
     lone.hear(requestOf(1, { route: ROUTE }));
     expect(told(lone.wait(ANSWERS_FLUSH_MS))).toEqual([[`${SECOND} lost`]]);
     expect(told(lone.tell("onLinkOver", 3))).toEqual([[`${CHILD} lost`]]);
-    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.relayed.size).toBe(0);
   });
 
   test("is reported as lost for a child whose link is full, and does not overload that link", () => {
@@ -125,13 +125,13 @@ describe("a question that this peer relays", () => {
     const cancel = { type: "cancel", process: PROCESS, id: 1 } as const;
     const effects = lone.hear(cancel);
     expect([sentOn(3, effects), sentOn(5, effects)]).toEqual([[cancel], []]);
-    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.relayed.size).toBe(0);
   });
 
   test("is forgotten when it times out", () => {
     lone.hear(requestOf(1, { route: ROUTE, timeoutMs: 500 }));
     lone.wait(500);
-    expect(lone.core.requests.sizes.relayedRequests).toBe(0);
+    expect(lone.core.requests.relayed.size).toBe(0);
   });
 
   test("is reported as lost if maxRequests are already being relayed", () => {
@@ -176,11 +176,11 @@ describe("a question that this peer relays", () => {
   });
 
   test("is answered at once by the local handler if the asker repeats it directly", () => {
-    lone.core.requests.addHandler("task", { concurrency: 1, maxWaiting: 0 });
+    lone.core.requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 0 });
     const effects = lone.hear(requestOf(1, { route: [hop(OWN, 3), ...ROUTE.slice(1)] }));
     const serve = effects.find(({ type }) => type === "serve");
     lone.hear(requestOf(1));
-    lone.core.requests.answer(
+    lone.core.requests.incoming.onAnswered(
       serve?.type === "serve" ? serve.served.serveId : 0,
       answered("").outcome,
       lone.now,
@@ -202,7 +202,7 @@ test("a partly answered question is forgotten at its deadline", () => {
   lone.hear(answersOf(answered("")), 5);
   lone.wait(ANSWERS_FLUSH_MS);
   lone.wait(requestOf(1).timeoutMs);
-  expect(lone.core.requests.sizes.relayedRequests).toBe(0);
+  expect(lone.core.requests.relayed.size).toBe(0);
 });
 
 test("answers that exactly fill a frame are returned together", () => {

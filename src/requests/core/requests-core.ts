@@ -7,10 +7,9 @@ import type {
   ServiceFacts,
   ServiceFrames,
 } from "../../mesh/core/service.js";
-import { type HandlerBounds, IncomingRequests, type ServedRequest } from "./incoming-requests.js";
+import { IncomingRequests, type ServedRequest } from "./incoming-requests.js";
 import { LEAVE_NOTICE, LeaveNotices } from "./leave-notices.js";
 import {
-  BUILT_IN_REQUESTS,
   knowsRequests,
   type Outcome,
   type QuestionId,
@@ -19,7 +18,7 @@ import {
 } from "./message.js";
 import { ANSWER_KEPT_MS } from "./message-timing.js";
 import { OutgoingRequests } from "./outgoing-requests.js";
-import type { Question, Reply } from "./question-target.js";
+import type { Reply } from "./question-target.js";
 import { RelayedQuestions } from "./relayed-questions.js";
 
 /** What requests report to the application. */
@@ -38,13 +37,12 @@ const ACKNOWLEDGEMENT_SHARE = 1 / 5;
 
 /** The requests and questions of one peer. */
 export class RequestsCore implements Service<RequestMessage> {
+  readonly outgoing: OutgoingRequests;
+  readonly incoming: IncomingRequests;
+  readonly relayed: RelayedQuestions;
   readonly #context: ServiceContext;
   readonly #emit: (effect: RequestsEffect) => void;
-  readonly #outgoing: OutgoingRequests;
-  readonly #incoming: IncomingRequests;
-  readonly #relayed: RelayedQuestions;
   readonly #notices: LeaveNotices;
-  #isServing = false;
   #isNotifying = false;
   #drain: { acknowledgedByMs: number; readonly endsAtMs: number } | undefined;
 
@@ -61,85 +59,46 @@ export class RequestsCore implements Service<RequestMessage> {
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }, now) => {
       this.#notify(link);
-      this.#outgoing.onLinkReady(link, now);
+      this.outgoing.onLinkReady(link, now);
     },
     "link-over": ({ link }, now) => {
       this.#notices.onLinkOver(link.linkId);
-      this.#relayed.onLinkOver(link, now);
-      this.#outgoing.onLinkOver(link, now);
+      this.relayed.onLinkOver(link, now);
+      this.outgoing.onLinkOver(link, now);
     },
-    "member-unreached": ({ address }) => this.#outgoing.onUnreached(address),
+    "member-unreached": ({ address }) => this.outgoing.onUnreached(address),
     "member-dead": ({ address, status }, now) => {
-      this.#outgoing.onMemberDead(address, status, now);
-      this.#incoming.onMemberDead(address, now);
+      this.outgoing.onMemberDead(address, status, now);
+      this.incoming.onMemberDead(address, now);
     },
     "clock-stepped": ({ byMs }, now) => {
       if (byMs < ANSWER_KEPT_MS) return;
-      this.#outgoing.onSlept();
-      this.#incoming.onSlept(byMs, now);
+      this.outgoing.onSlept();
+      this.incoming.onSlept(byMs, now);
     },
   };
 
   constructor(context: ServiceContext, emit: (effect: RequestsEffect) => void) {
-    const { membership, limits } = context;
+    const { membership } = context;
     this.#emit = emit;
     this.#context = context;
     this.#notices = new LeaveNotices(context);
-    this.#relayed = new RelayedQuestions(context);
-    this.#outgoing = new OutgoingRequests({
+    this.relayed = new RelayedQuestions(context);
+    this.outgoing = new OutgoingRequests({
       ...context,
       // A leaving member stays while it waits for one of our handlers, so that handler can still call it.
       isLeaving: ({ linkId, address }) =>
-        this.#notices.isLeaving(linkId) && !this.#incoming.isAwaited(address),
+        this.#notices.isLeaving(linkId) && !this.incoming.isAwaited(address),
       sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
       onReply: (id, reply) => emit({ type: "reply", id, reply }),
       onIdle: (address) => this.#notices.acknowledge(address),
     });
-    this.#incoming = new IncomingRequests({
-      limits,
-      generation: () => membership.generation(),
+    this.incoming = new IncomingRequests({
+      ...context,
       serve: (served) => emit({ type: "serve", served }),
       abort: (serveId, reason) => emit({ type: "abort", serveId, reason }),
       reply: (replyTo, question, outcome, now) => this.#reply(replyTo, question, outcome, now),
     });
-  }
-
-  get sizes() {
-    return {
-      ownRequests: this.#outgoing.size,
-      heldRequests: this.#incoming.size,
-      relayedRequests: this.#relayed.size,
-    };
-  }
-
-  /** The number of our requests that a member has not answered yet. */
-  loadOf(address: string): number {
-    return this.#outgoing.loadOf(address);
-  }
-
-  /** Asks members. Each ends with a `reply` effect that has the returned id. */
-  ask(question: Question, now: number): number {
-    return this.#outgoing.ask(question, now);
-  }
-
-  /** The application waits for no more replies. */
-  cancel(id: number, now: number): void {
-    this.#outgoing.cancel(id, now);
-  }
-
-  /** Begins to answer requests of that name with `serve` effects; false if it already has a handler. */
-  addHandler(name: string, bounds: HandlerBounds): boolean {
-    this.#isServing ||= !BUILT_IN_REQUESTS.includes(name);
-    return this.#incoming.addHandler(name, bounds);
-  }
-
-  deleteHandler(name: string, now: number): void {
-    this.#incoming.deleteHandler(name, now);
-  }
-
-  /** The application has answered a `serve` effect. */
-  answer(serveId: number, outcome: Outcome, now: number): void {
-    this.#incoming.onAnswered(serveId, outcome, now);
   }
 
   /**
@@ -148,29 +107,29 @@ export class RequestsCore implements Service<RequestMessage> {
    * false, and no effect follows, if there is nothing to wait for.
    */
   drain(withinMs: number, now: number): boolean {
-    if (!this.#isServing && this.#outgoing.size === 0) return false;
+    if (!this.incoming.hasServed && this.outgoing.size === 0) return false;
     const acknowledgedByMs = now + withinMs * ACKNOWLEDGEMENT_SHARE;
     this.#drain = { acknowledgedByMs, endsAtMs: now + withinMs };
-    this.#isNotifying = this.#isServing;
+    this.#isNotifying = this.incoming.hasServed;
     for (const link of this.#context.links.all()) this.#notify(link);
     return true;
   }
 
   update(now: number): void {
-    this.#outgoing.update(now);
+    this.outgoing.update(now);
     const drain = this.#drain;
     if (drain === undefined) return;
     const isAcknowledged = this.#notices.isAcknowledged || now >= drain.acknowledgedByMs;
-    const isIdle = this.#outgoing.size === 0 && !this.#incoming.isAwaited();
+    const isIdle = this.outgoing.size === 0 && !this.incoming.isAwaited();
     if (!(isAcknowledged && isIdle) && now < drain.endsAtMs) return;
     this.#drain = undefined;
     this.#emit({ type: "drained" });
   }
 
   onTimeout(now: number): void {
-    this.#outgoing.onTimeout(now);
-    this.#incoming.onTimeout(now);
-    this.#relayed.onTimeout(now);
+    this.outgoing.onTimeout(now);
+    this.incoming.onTimeout(now);
+    this.relayed.onTimeout(now);
     if (this.#drain !== undefined && now >= this.#drain.acknowledgedByMs) {
       this.#drain.acknowledgedByMs = Number.NEGATIVE_INFINITY;
     }
@@ -178,9 +137,9 @@ export class RequestsCore implements Service<RequestMessage> {
 
   nextAtMs(): number {
     const atMs = Math.min(
-      this.#outgoing.nextAtMs(),
-      this.#incoming.nextAtMs(),
-      this.#relayed.nextAtMs(),
+      this.outgoing.nextAtMs(),
+      this.incoming.nextAtMs(),
+      this.relayed.nextAtMs(),
     );
     if (this.#drain === undefined) return atMs;
     const { acknowledgedByMs, endsAtMs } = this.#drain;
@@ -194,24 +153,24 @@ export class RequestsCore implements Service<RequestMessage> {
   #onLeaveNotice(link: ReadyLink, notice: Request, now: number): void {
     const isRepeat = this.#notices.isLeaving(link.linkId);
     this.#notices.onNotice(link, notice);
-    if (this.loadOf(link.address) === 0) this.#notices.acknowledge(link.address);
-    else if (!isRepeat) this.#outgoing.onMemberLeaving(link.address, now);
+    if (this.outgoing.loadOf(link.address) === 0) this.#notices.acknowledge(link.address);
+    else if (!isRepeat) this.outgoing.onMemberLeaving(link.address, now);
   }
 
   #onMessage(from: string, message: RequestMessage, now: number): void {
     switch (message.type) {
       case "request":
-        this.#relayed.onRequest(from, message, now);
-        if (message.route[0]?.relaysOnly !== true) this.#incoming.onRequest(from, message, now);
+        this.relayed.onRequest(from, message, now);
+        if (message.route[0]?.relaysOnly !== true) this.incoming.onRequest(from, message, now);
         break;
       case "answers":
         if (this.#isNotifying) this.#notices.onAnswers(message);
-        this.#relayed.onAnswers(from, message, now);
-        this.#outgoing.onAnswers(from, message, now);
+        this.relayed.onAnswers(from, message, now);
+        this.outgoing.onAnswers(from, message, now);
         break;
       case "cancel":
-        this.#relayed.onCancel(message);
-        this.#incoming.onCancel(from, message, now);
+        this.relayed.onCancel(message);
+        this.incoming.onCancel(from, message, now);
         break;
       default:
         message satisfies never;
@@ -220,7 +179,7 @@ export class RequestsCore implements Service<RequestMessage> {
 
   /** Without a link the outcome is not sent: the asker repeats its request on the next one. */
   #reply(replyTo: string, question: QuestionId, outcome: Outcome, now: number): void {
-    if (this.#relayed.onOwnOutcome(replyTo, question, outcome, now)) return;
+    if (this.relayed.onOwnOutcome(replyTo, question, outcome, now)) return;
     const { membership, links, send } = this.#context;
     const { process, id } = question;
     const message = { type: "answers", process, id, answers: [{ address: "", outcome }] } as const;

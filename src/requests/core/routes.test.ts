@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { overlayOf, ringPositions } from "../../membership/core/table/rings.js";
+import { shortestWays } from "../../mesh/core/ways.js";
 import type { Hop } from "./message.js";
-import { routesTo, treesBelow } from "./routes.js";
+import { treesBelow, treesOf } from "./routes.js";
 
 const ALL = Array.from({ length: 1_000 }, (_, index) => `10.0.${index >> 8}.${index & 255}:7946`);
 const [OWN = "", ...OTHERS] = ALL;
@@ -14,12 +15,8 @@ function depthsOf(tree: readonly Hop[], depth = 1): number[] {
 
 test("a question reaches each of 1,000 members once, over five links at most", () => {
   const linked = OVERLAY.get(OWN) ?? [];
-  const { trees, ways } = routesTo({
-    targets: new Set(OTHERS),
-    linked,
-    overlay: OVERLAY,
-    avoided: new Set([OWN]),
-  });
+  const ways = shortestWays(linked, OVERLAY, (address) => address !== OWN);
+  const trees = treesOf(new Set(OTHERS), ways);
   expect(trees.map(([first]) => first?.address).sort()).toEqual([...linked].sort());
   const reached = trees.flat().map(({ address }) => address);
   expect(reached.toSorted()).toEqual(OTHERS.toSorted());
@@ -35,8 +32,9 @@ test("no route leads to or through an avoided member", () => {
     ["d", []],
   ]);
   const targets = new Set(["b", "d"]);
-  const { trees, ways } = routesTo({ targets, linked: ["a"], overlay, avoided: new Set(["b"]) });
-  expect([...ways]).toEqual([["d", ["a", "c"]]]);
+  const ways = shortestWays(["a"], overlay, (address) => address !== "b");
+  const trees = treesOf(targets, ways);
+  expect([ways.get("b"), ways.get("d")]).toEqual([undefined, ["a", "c"]]);
   expect(trees.flat().map(({ address, relaysOnly }) => [address, relaysOnly])).toEqual([
     ["a", true],
     ["c", true],

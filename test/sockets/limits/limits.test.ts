@@ -61,7 +61,7 @@ function metadata(...keys: readonly string[]): ReadonlyMap<string, MetadataEntry
 /** Whether all those requests are taken in. */
 function isServed(limits: Partial<Limits>, requests: readonly Request[]): boolean {
   const lone = new LoneMessagesCore(limits);
-  lone.core.requests.addHandler("task", { concurrency: 100, maxWaiting: 0 });
+  lone.core.requests.incoming.addHandler("task", { concurrency: 100, maxWaiting: 0 });
   lone.link();
   const effects = requests.flatMap((request) => lone.hear(request));
   return effects.every(({ type }) => type === "serve");
