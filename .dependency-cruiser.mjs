@@ -13,7 +13,7 @@ const ORDER = {
   "src/transport": ". tls dns connections grpc services host",
   "src/membership": "core codec driver .",
   "src/membership/core":
-    "replication discovery table links overlay detection self exchanges updates joining .",
+    "discovery table replication links overlay detection self exchanges updates joining .",
   "src/peer": "security storage discovery options settings engine members network worker .",
   "src/simulator": "world checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",

@@ -5,12 +5,12 @@ import fc from "fast-check";
 import type { Frame } from "../../src/membership/core/links/frames.js";
 import type { LinkDetail } from "../../src/membership/core/links/link-details.js";
 import type { Comparison } from "../../src/membership/core/replication/exchange-frames.js";
-import type { CodedSymbol } from "../../src/membership/core/replication/sketch.js";
 import type {
   MemberRecord,
   RecordStatus,
   SentRecord,
 } from "../../src/membership/core/table/member-record.js";
+import type { CodedSymbol } from "../../src/membership/core/table/sketch.js";
 import { GENERATION, GENERATION_MINUTES } from "../support/lone-node.js";
 
 /** The core that is told all this has the first of these addresses. */

@@ -1,8 +1,8 @@
 // How an update spreads, what it costs, and how a missed one is repaired.
 
 import { expect, test } from "vitest";
-import { Sketch } from "../../src/membership/core/replication/sketch.js";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
+import { Sketch } from "../../src/membership/core/table/sketch.js";
 import type { SimPeer } from "../../src/simulator/index.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";

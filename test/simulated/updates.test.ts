@@ -3,10 +3,12 @@
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { writeSent } from "../../src/membership/codec/native-record-codec.js";
-import { FRAME_BYTES, frameBatches } from "../../src/membership/core/replication/frame-batches.js";
+import {
+  FRAME_BYTES,
+  frameBatches,
+  mostBytesOf,
+} from "../../src/membership/core/replication/frame-batches.js";
 import type { SentRecord } from "../../src/membership/core/table/member-record.js";
-import { MEMBER_KIND } from "../../src/membership/core/table/member-replication.js";
-import { mostBytesOf } from "../../src/membership/core/table/record-size.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { addressOf, nativeRecord } from "../support/native-records.js";
 
@@ -95,7 +97,7 @@ test("deleted keys count towards the size of a record", () => {
 test("records with many deleted keys are split across frames", () => {
   const records = Array.from({ length: 10 }, (_, index) => withoutKeys(index, 20));
   expect(sentBytes(records)).toBeGreaterThan(FRAME_BYTES);
-  for (const { begin, end } of frameBatches(MEMBER_KIND, records, records.length)) {
+  for (const { begin, end } of frameBatches(records, records.length)) {
     expect(sentBytes(records.slice(begin, end))).toBeLessThanOrEqual(FRAME_BYTES);
   }
 });

@@ -16,7 +16,7 @@ import { seededRandom } from "./seeded-random.js";
 /** One side of a pair. */
 export class ExchangeSide {
   readonly table: MembershipTable;
-  readonly exchanges: Exchanges<MemberRecord>;
+  readonly exchanges: Exchanges;
   readonly counters = new NodeCounters();
   readonly link: LinkState;
   /** What a busy peer named. */

@@ -3,7 +3,6 @@
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import type { Frame, Hello, Rumors } from "../core/links/frames.js";
 import type { Probe, ProbeAnswer, Records } from "../core/replication/exchange-frames.js";
-import type { MemberRecord } from "../core/table/member-record.js";
 import { deflated } from "./native-deflate.js";
 import { writeDurations } from "./native-durations.js";
 import { writeLinks } from "./native-links.js";
@@ -92,7 +91,7 @@ export class NativeFrameWriter {
     }
   }
 
-  #writeRecords({ records, last }: Records<MemberRecord>): void {
+  #writeRecords({ records, last }: Records): void {
     const writer = this.#writer;
     const start = writer.length;
     for (const record of records) this.#records.write(writer, RECORDS.records, record);

@@ -18,8 +18,8 @@ import { RejectionCounter } from "../../base/core/rejection.js";
 import type { Frame } from "../core/links/frames.js";
 import type { LinkDetail } from "../core/links/link-details.js";
 import type { Comparison, RecordHash } from "../core/replication/exchange-frames.js";
-import type { CodedSymbol } from "../core/replication/sketch.js";
 import type { MetadataEntry, RecordStatus, SentRecord } from "../core/table/member-record.js";
+import type { CodedSymbol } from "../core/table/sketch.js";
 import { LINK_METHOD, NativeCodec } from "./native-dialect.js";
 
 type TheirFrame = MessageInitShape<typeof FrameSchema>;

@@ -6,7 +6,7 @@ import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MAX_FORMER_IDS } from "../core/discovery/cluster-ids.js";
 import type { RecordHash } from "../core/replication/exchange-frames.js";
-import type { CodedSymbol } from "../core/replication/sketch.js";
+import type { CodedSymbol } from "../core/table/sketch.js";
 
 /** Symbols as a field with `tag`; nothing when there are none. */
 export function writeSymbols(

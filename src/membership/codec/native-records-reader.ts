@@ -5,7 +5,6 @@ import type { RejectionCounter } from "../../base/core/rejection.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { Rumors } from "../core/links/frames.js";
 import type { Records } from "../core/replication/exchange-frames.js";
-import type { MemberRecord } from "../core/table/member-record.js";
 import { inflated } from "./native-deflate.js";
 import { readDurations } from "./native-durations.js";
 import type { NativeLimits } from "./native-limits.js";
@@ -37,7 +36,7 @@ export class NativeRecordsReader {
     end: number,
     rejections: RejectionCounter,
     inflation: Inflation,
-  ): Records<MemberRecord> | undefined {
+  ): Records | undefined {
     const fields = { seq: 0, last: false, deflatedStart: 0, deflatedEnd: 0 };
     const read = noRecords();
     while (reader.position < end) this.#readField(reader, fields, read, rejections);

@@ -6,13 +6,13 @@ import type { NodeCounters } from "../../base/core/node-counters.js";
 import type { ExchangeOutcomes } from "./detection/pending-probes.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import { type LinkDetail, linkDetails } from "./links/link-details.js";
-import type { CodedSymbol } from "./replication/sketch.js";
 import type { TimedStep } from "./table/history.js";
 import { keptOf } from "./table/kept-members.js";
 import type { Member, MemberDetail } from "./table/member.js";
 import type { MemberCapabilities } from "./table/member-capabilities.js";
 import type { MemberRecord } from "./table/member-record.js";
 import { isMember } from "./table/member-views.js";
+import type { CodedSymbol } from "./table/sketch.js";
 import type { TableEntry } from "./table/table-entry.js";
 import type { Wiring } from "./wiring.js";
 

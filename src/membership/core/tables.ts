@@ -15,8 +15,6 @@ import { RumorQueue } from "./replication/rumor-queue.js";
 import { History } from "./table/history.js";
 import { MemberCapabilities, withCapabilities } from "./table/member-capabilities.js";
 import { MemberEvents } from "./table/member-events.js";
-import type { SentRecord } from "./table/member-record.js";
-import { MEMBER_KIND } from "./table/member-replication.js";
 import { MemberViews } from "./table/member-views.js";
 import { MembershipTable } from "./table/membership-table.js";
 import { firstRecord } from "./table/own-member.js";
@@ -41,7 +39,7 @@ export function newTables(options: NodeOptions, now: number) {
     timing: nativeTiming(options.timing, options.probeTimeoutMs),
     counters: new NodeCounters(),
     rejections: new RejectionCounter(),
-    state: { isLeaving: false, hasYielded: false, isDeclaredFailed: false },
+    state: { isLeaving: false, hasYielded: false },
   };
   const identity: Identity = {
     cluster: options.cluster,
@@ -90,7 +88,7 @@ export function newTables(options: NodeOptions, now: number) {
       outbox.emit({ type: "event", event });
     }),
     links: new LinkTable(address, limits.maxLinks),
-    rumors: new RumorQueue<SentRecord>(MEMBER_KIND, limits.maxMembers),
+    rumors: new RumorQueue(limits.maxMembers),
     seedSchedule: new SeedSchedule(limits, options.timing, random),
     dials: new DialQueue(limits, random, now),
     health: new LocalHealth(),

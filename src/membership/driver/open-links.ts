@@ -6,7 +6,7 @@ import type { Holder } from "../../base/core/caller-shares.js";
 import type { Limits } from "../../base/core/limits.js";
 import type { Link } from "../../transport/transport.js";
 import type { Frame } from "../core/links/frames.js";
-import { longestRecordBytes } from "../core/table/record-size.js";
+import { longestRecordBytes } from "../core/replication/frame-batches.js";
 import { SendQueue } from "./send-queue.js";
 
 /** The bytes of records in flight on one link: what a fast network carries in a round trip. */

@@ -2,12 +2,11 @@ import { expect, test } from "vitest";
 import { nativeRecord } from "../../../test/support/native-records.js";
 import type { Rumors } from "../core/links/frames.js";
 import type { Records } from "../core/replication/exchange-frames.js";
-import type { MemberRecord } from "../core/table/member-record.js";
 import { wholeRecord } from "../core/table/own-member.js";
 import { SendQueue } from "./send-queue.js";
 
 test("rumors are sent before lists, and each kind stays in order", () => {
-  const records = (seq: number): Records<MemberRecord> => ({
+  const records = (seq: number): Records => ({
     type: "records",
     seq,
     records: [],

@@ -2,7 +2,7 @@
 
 import type { Frame, Rumors } from "../core/links/frames.js";
 import type { Records } from "../core/replication/exchange-frames.js";
-import type { MemberRecord, SentRecord } from "../core/table/member-record.js";
+import type { SentRecord } from "../core/table/member-record.js";
 
 /** What a frame takes while it waits, and each record in it. */
 const FRAME_BYTES = 200;
@@ -14,7 +14,7 @@ const RECORD_BYTES = 8;
  */
 export class SendQueue {
   readonly #rumors: Rumors[] = [];
-  readonly #records: Records<MemberRecord>[] = [];
+  readonly #records: Records[] = [];
   #byteLength = 0;
 
   get length(): number {
@@ -26,7 +26,7 @@ export class SendQueue {
     return this.#byteLength;
   }
 
-  add(frame: Rumors | Records<MemberRecord>): void {
+  add(frame: Rumors | Records): void {
     this.#byteLength += bytesOf(frame);
     if (frame.type === "rumors") this.#rumors.push(frame);
     else this.#records.push(frame);
@@ -40,7 +40,7 @@ export class SendQueue {
   }
 }
 
-function bytesOf({ type, records }: Rumors | Records<MemberRecord>): number {
+function bytesOf({ type, records }: Rumors | Records): number {
   const bytes = FRAME_BYTES + RECORD_BYTES * records.length;
   if (type === "records") return bytes;
   return records.reduce((sum, record) => sum + metadataBytesOf(record), bytes);

@@ -5,7 +5,7 @@ import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 import { PING_METHOD, SHARE_DATA_METHOD } from "../../legacy/legacy-dialect.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { LINK_METHOD, NativeCodec } from "../../membership/codec/native-dialect.js";
-import { linkMessageBytes } from "../../membership/core/table/record-size.js";
+import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
 import { AddressFilter } from "../../transport/connections/address-filter.js";
 import { sourcesOf } from "../../transport/dns/custom-lookup.js";
 import { NameResolver } from "../../transport/dns/name-resolver.js";

@@ -3,16 +3,15 @@
 
 import { sameFingerprint } from "../../base/core/fingerprint.js";
 import type { Node } from "../../membership/core/node.js";
-import { KEPT_SYMBOLS, TableDigest } from "../../membership/core/replication/table-digest.js";
 import type { MemberRecord } from "../../membership/core/table/member-record.js";
-import { MEMBER_KIND } from "../../membership/core/table/member-replication.js";
 import { hashOf } from "../../membership/core/table/record-hash.js";
+import { KEPT_SYMBOLS, TableDigest } from "../../membership/core/table/table-digest.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import { infoText } from "./info-text.js";
 
 /** Names each derived value of a core that does not match its list. */
 export function* keptWrongly(core: Node): Generator<string> {
-  const sum = new TableDigest(MEMBER_KIND);
+  const sum = new TableDigest();
   let [live, dead] = [0, 0];
   for (const { address, record, isUnreachable } of core.entries()) {
     sum.add(record);

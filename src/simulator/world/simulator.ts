@@ -3,7 +3,7 @@
 
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { NativeCodec } from "../../membership/codec/native-dialect.js";
-import { linkMessageBytes } from "../../membership/core/table/record-size.js";
+import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
 import {
   type Limits,
   resolveLimits,

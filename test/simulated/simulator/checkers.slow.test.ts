@@ -22,17 +22,17 @@ import { LinkTable } from "../../../src/membership/core/links/link-table.js";
 import { Node } from "../../../src/membership/core/node.js";
 import * as overlay from "../../../src/membership/core/overlay/neighbour-links.js";
 import { RumorQueue } from "../../../src/membership/core/replication/rumor-queue.js";
-import { Sketch } from "../../../src/membership/core/replication/sketch.js";
-import { TableDigest } from "../../../src/membership/core/replication/table-digest.js";
 import * as refutation from "../../../src/membership/core/self/refutation.js";
 import { RejoinBackoff } from "../../../src/membership/core/self/rejoin-backoff.js";
 import { History } from "../../../src/membership/core/table/history.js";
 import * as events from "../../../src/membership/core/table/member-events.js";
 import { deadRecord } from "../../../src/membership/core/table/member-record.js";
-import { MEMBER_KIND } from "../../../src/membership/core/table/member-replication.js";
 import { MembershipTable } from "../../../src/membership/core/table/membership-table.js";
 import * as merge from "../../../src/membership/core/table/merge.js";
 import * as ownMember from "../../../src/membership/core/table/own-member.js";
+import * as recordHash from "../../../src/membership/core/table/record-hash.js";
+import { Sketch } from "../../../src/membership/core/table/sketch.js";
+import { TableDigest } from "../../../src/membership/core/table/table-digest.js";
 import { WallClock } from "../../../src/membership/core/table/wall-clock.js";
 import { MeshCore } from "../../../src/mesh/core/mesh-core.js";
 import { BridgedEngine } from "../../../src/peer/engine/bridged-engine.js";
@@ -123,10 +123,9 @@ function declareFailed({ table, history, wallClock, rumorSender }, address, now)
 }
 
 function patchMerge(broken) {
-  patch(MEMBER_KIND, "merge", broken);
   patch(merge, "mergeRecords", broken);
   // The checker's field keeps the function that it imported first.
-  alter(rules, "NativeRules", (checker) => Object.assign(checker, { merge: MEMBER_KIND.merge }))();
+  alter(rules, "NativeRules", (checker) => Object.assign(checker, { merge: merge.mergeRecords }))();
 }
 
 function sendAllRecords() {
@@ -198,7 +197,7 @@ catches("merge-order", "keeps the status that it merged last", "leave", () =>
 catches("fingerprint", "keeps old records in the digest", "crash", stub(TableDigest, "subtract"));
 catches("fingerprint", "keeps old records in the sketch", "crash", stub(Sketch, "subtract"));
 catches("fingerprint", "leaves the info out of the hash", "lastMomentWrite", () =>
-  patch(MEMBER_KIND, "hashOf", (sound, [record]) =>
+  patch(recordHash, "hashOf", (sound, [record]) =>
     sound({ ...record, name: "", version: 0, metadata: new Map() }),
   ),
 );

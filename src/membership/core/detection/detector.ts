@@ -104,7 +104,7 @@ export class Detector implements Module {
   };
 
   constructor(context: DetectorContext) {
-    const { table, timing, health, history, state, links, random } = context;
+    const { table, timing, health, history, links, random } = context;
     const probe = (address: string, now: number) => this.#probe(address, now);
     this.#context = context;
     this.#isolation = new Isolation({ table, health, timing, random, links, probe });
@@ -123,7 +123,7 @@ export class Detector implements Module {
       answer: (...answer) => this.#answer(...answer),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
-        if (!state.isDeclaredFailed) this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
+        if (!table.isDeclaredFailed) this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
       },
     });
     this.#suspicionContext = {
@@ -131,7 +131,6 @@ export class Detector implements Module {
       timing,
       health,
       history,
-      state,
       probeAfresh: (address, now) => {
         const link = context.control.openBeside(address, now);
         if (link !== undefined) context.prober.probeOver(link, address, false, now);
@@ -285,11 +284,11 @@ export class Detector implements Module {
   }
 
   #suspect(address: string, result: Confirmation, now: number): void {
-    const { table, history, counters, state, memberEvents } = this.#context;
+    const { table, history, counters, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
     // A peer without recent acks, or that was declared failed itself, doubts itself first.
-    const isInDoubt = state.isDeclaredFailed || !this.#isolation.isProven(now);
+    const isInDoubt = table.isDeclaredFailed || !this.#isolation.isProven(now);
     if (this.#suspicions.size >= FEW_SUSPECTS && isInDoubt) return;
     // More suspicions than can end in a declaration only add traffic; a closed port is soon settled.
     if (this.#suspicions.size >= MANY_SUSPECTS && result !== "refused") return;

@@ -10,7 +10,6 @@ import {
   REFUSED_ALONE_MS,
 } from "../../../base/core/native-timing.js";
 import type { IndirectResult } from "../links/frames.js";
-import type { OwnState } from "../links/module.js";
 import type { History, ProbeResult } from "../table/history.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
@@ -34,7 +33,6 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   readonly history: History;
   readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
-  readonly state: OwnState;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
   /** Also probes over a fresh link, if the existing one brought no answer. */
@@ -219,13 +217,13 @@ export class Suspicion {
   }
 
   #decide(watchers: ReadonlySet<string>, now: number): void {
-    const { isolation, state, declareFailed } = this.#context;
+    const { isolation, declareFailed } = this.#context;
     const { address } = this.#record;
     const needed = confirmationsNeeded(watchers.size);
     const isRefused = this.ownResult === "refused";
     const refusals = [...this.#confirmations.values()].filter((one) => one === "refused").length;
     const isClosed = isRefused && refusals >= needed && watchers.size > 0;
-    if (isClosed && !state.isDeclaredFailed && this.#isAckedByNone(watchers, now)) {
+    if (isClosed && !this.#context.table.isDeclaredFailed && this.#isAckedByNone(watchers, now)) {
       return declareFailed(address, "its port is closed", true, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
@@ -240,7 +238,7 @@ export class Suspicion {
       if (now - this.#startedAtMs >= waitMs) this.#doubtOurselves(watchers, now);
       return;
     }
-    if (now < this.#decideAtMs || state.isDeclaredFailed) return;
+    if (now < this.#decideAtMs || this.#context.table.isDeclaredFailed) return;
     if (!isConfirmed) {
       // Another watcher coordinates, or results are on their way. We never declare a failure alone without asking.
       this.#askAtMs = Math.min(this.#askAtMs, now);

@@ -1,4 +1,4 @@
-// Runs the replication engine's exchanges for the member table.
+// Runs the exchanges as a module, over links and probes.
 
 import type { LongAbsence } from "../detection/long-absence.js";
 import type { Prober } from "../detection/prober.js";
@@ -6,7 +6,6 @@ import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import { Exchanges } from "../replication/exchanges.js";
-import type { MemberRecord } from "../table/member-record.js";
 
 /** The dependencies of {@link MemberExchanges}. */
 export interface MemberExchangesContext extends ModuleContext<"table" | "views" | "dials"> {
@@ -16,7 +15,7 @@ export interface MemberExchangesContext extends ModuleContext<"table" | "views" 
 }
 
 /** The exchanges of member records. `Updates` merges the records that they bring. */
-export class MemberExchanges extends Exchanges<MemberRecord> implements Module {
+export class MemberExchanges extends Exchanges implements Module {
   readonly #context: MemberExchangesContext;
 
   readonly frames: FrameHandlers = {

@@ -3,7 +3,7 @@
 
 import type { ExchangeFrame } from "../replication/exchange-frames.js";
 import type { ProbeResult } from "../table/history.js";
-import type { MemberRecord, SentRecord } from "../table/member-record.js";
+import type { SentRecord } from "../table/member-record.js";
 import type { LinkDetail } from "./link-details.js";
 
 /** The first frame on a link, which identifies its sender. */
@@ -93,7 +93,7 @@ export interface Messages {
 /** One message on a link. */
 export type Frame =
   | Hello
-  | ExchangeFrame<MemberRecord>
+  | ExchangeFrame
   | Rumors
   | IndirectProbe
   | IndirectResult

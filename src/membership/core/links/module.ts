@@ -15,7 +15,6 @@ import type { RumorQueue } from "../replication/rumor-queue.js";
 import type { History } from "../table/history.js";
 import type { MemberCapabilities } from "../table/member-capabilities.js";
 import type { MemberEvents } from "../table/member-events.js";
-import type { SentRecord } from "../table/member-record.js";
 import type { MemberViews } from "../table/member-views.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import type { PeerStatistics } from "../table/peer-statistics.js";
@@ -51,8 +50,6 @@ export interface OwnState {
   isLeaving: boolean;
   /** We stay quiet because another process uses our address. */
   hasYielded: boolean;
-  /** We are declared failed and have not refuted that, so we declare no failures. */
-  isDeclaredFailed: boolean;
 }
 
 /** What this peer says of itself in each hello. */
@@ -80,7 +77,7 @@ interface Tables {
   readonly former: FormerMembers;
   readonly seedSchedule: SeedSchedule;
   readonly dials: DialQueue;
-  readonly rumors: RumorQueue<SentRecord>;
+  readonly rumors: RumorQueue;
   readonly links: LinkTable;
 }
 

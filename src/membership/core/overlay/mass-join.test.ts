@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, BOB, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
 import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../../../base/core/native-timing.js";
-import { mostBytesOf } from "../table/record-size.js";
+import { mostBytesOf } from "../replication/frame-batches.js";
 import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
 
 /** A peer whose seed reports `young` members that have just started, and `old` long-running ones. */

@@ -12,8 +12,8 @@ import {
 } from "../../../base/core/native-timing.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
+import { mostBytesOf } from "../replication/frame-batches.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { mostBytesOf } from "../table/record-size.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
 /** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */

@@ -7,8 +7,7 @@ import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { frameBatches } from "../replication/frame-batches.js";
 import type { RumorBatch } from "../replication/rumor-queue.js";
-import type { MemberRecord, SentRecord } from "../table/member-record.js";
-import { MEMBER_KIND } from "../table/member-replication.js";
+import type { MemberRecord } from "../table/member-record.js";
 import { wholeRecord } from "../table/own-member.js";
 import type { MassJoin } from "./mass-join.js";
 
@@ -69,22 +68,18 @@ export class RumorSender implements Module {
     return [...table.neighbours()].filter((address) => links.to(address) !== undefined);
   }
 
-  #sendEach(batches: Iterable<[string, RumorBatch<SentRecord>]>): void {
+  #sendEach(batches: Iterable<[string, RumorBatch]>): void {
     for (const [address, batch] of batches) {
       const link = this.#context.links.to(address);
       if (link !== undefined) this.#send(link, batch);
     }
   }
 
-  #send(link: LinkState, batch: RumorBatch<SentRecord>): void {
+  #send(link: LinkState, batch: RumorBatch): void {
     const { counters, limits, control } = this.#context;
     const { first, unconfirmed } = batch;
     counters.rumorsSent += batch.records.length;
-    for (const { begin, end } of frameBatches(
-      MEMBER_KIND,
-      batch.records,
-      limits.maxRecordsPerFrame,
-    )) {
+    for (const { begin, end } of frameBatches(batch.records, limits.maxRecordsPerFrame)) {
       const records = batch.records.slice(begin, end);
       const agesMs = batch.agesMs.slice(begin, end);
       control.send(link, { type: "rumors", records, agesMs, first, unconfirmed });

@@ -1,7 +1,8 @@
-// The messages of an exchange, for any kind of entry.
+// The frames of an exchange.
 
 import type { Fingerprint } from "../../../base/core/fingerprint.js";
-import type { CodedSymbol } from "./sketch.js";
+import type { MemberRecord } from "../table/member-record.js";
+import type { CodedSymbol } from "../table/sketch.js";
 
 /** Identifies a record in an exchange: 64 bits of its hash. */
 export interface RecordHash {
@@ -60,19 +61,19 @@ export interface RecordsRequest {
 }
 
 /** Records that answer a request, or that the other side lacks. */
-export interface Records<Entry> {
+export interface Records {
   readonly type: "records";
   readonly seq: number;
-  readonly records: readonly Entry[];
+  readonly records: readonly MemberRecord[];
   /** True in the last message of this seq. */
   readonly last: boolean;
 }
 
 /** Any frame of an exchange. */
-export type ExchangeFrame<Entry> =
+export type ExchangeFrame =
   | Probe
   | ProbeAnswer
   | SymbolsRequest
   | Symbols
   | RecordsRequest
-  | Records<Entry>;
+  | Records;

@@ -8,7 +8,7 @@ import { addressOf, changed, nativeRecord } from "../../../../test/support/nativ
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { checkOf } from "./sketch.js";
+import { checkOf } from "../table/sketch.js";
 
 const [ONE, TWO] = [nativeRecord(addressOf(0)), nativeRecord(addressOf(1))];
 const NOW = 1_000;

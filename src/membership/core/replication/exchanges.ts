@@ -8,6 +8,11 @@ import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/native-timing.js";
 import type { NodeCounters } from "../../../base/core/node-counters.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
+import type { MemberRecord } from "../table/member-record.js";
+import type { MembershipTable } from "../table/membership-table.js";
+import { hashOf } from "../table/record-hash.js";
+import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch.js";
+import { KEPT_SYMBOLS } from "../table/table-digest.js";
 import type {
   Comparison,
   ExchangeFrame,
@@ -20,9 +25,6 @@ import type {
   SymbolsRequest,
 } from "./exchange-frames.js";
 import { frameBatches } from "./frame-batches.js";
-import type { ReplicatedTable } from "./replicated-table.js";
-import { type CodedSymbol, type Difference, differenceOf } from "./sketch.js";
-import { KEPT_SYMBOLS } from "./table-digest.js";
 
 /** The length of a second sketch, for when the first is too short. */
 const MORE_SYMBOLS = 512;
@@ -43,8 +45,8 @@ export interface ExchangeLink {
 }
 
 /** What the owner of a table gives its {@link Exchanges}. */
-export interface ExchangeContext<Entry> {
-  readonly table: ReplicatedTable<Entry>;
+export interface ExchangeContext {
+  readonly table: MembershipTable;
   readonly counters: NodeCounters;
   readonly random: Random;
   readonly limits: Pick<Limits, "maxRecordsPerFrame">;
@@ -52,7 +54,7 @@ export interface ExchangeContext<Entry> {
   isOutOfDate(now: number): boolean;
   /** The members that a busy peer can suggest. */
   liveOthers(): readonly string[];
-  send(link: ExchangeLink, frame: ExchangeFrame<Entry>): void;
+  send(link: ExchangeLink, frame: ExchangeFrame): void;
   suggestDial(address: string, now: number): void;
 }
 
@@ -60,7 +62,7 @@ export interface ExchangeContext<Entry> {
 interface Session {
   readonly seq: number;
   readonly begunAtMs: number;
-  /** The records received from the other side, by hash and by key. */
+  /** The records received from the other side, by hash and by address. */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
   /** The records that only we hold, once that is known. */
@@ -71,15 +73,15 @@ interface Session {
 }
 
 /** The exchanges of one peer. */
-export class Exchanges<Entry> {
-  readonly #context: ExchangeContext<Entry>;
+export class Exchanges {
+  readonly #context: ExchangeContext;
   /** By link: one at a time. */
   readonly #sessions = new Map<number, Session>();
   readonly #listRate: RateLimit;
   readonly #listByteRate: RateLimit;
   #difference: { readonly fingerprint: Fingerprint; readonly comparison: Comparison } | undefined;
 
-  constructor(context: ExchangeContext<Entry>, now: number) {
+  constructor(context: ExchangeContext, now: number) {
     this.#context = context;
     this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now);
     this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
@@ -141,12 +143,12 @@ export class Exchanges<Entry> {
   }
 
   /** Notes records that arrived. The caller must have merged them. */
-  onRecords(link: ExchangeLink, { seq, records, last }: Records<Entry>): void {
+  onRecords(link: ExchangeLink, { seq, records, last }: Records): void {
     const session = this.#sessions.get(link.id);
     if (session?.seq !== seq) return;
     for (const record of records) {
-      session.received.add(this.#nameOf(record));
-      session.receivedOf.add(this.#context.table.kind.keyOf(record));
+      session.received.add(nameOf(record));
+      session.receivedOf.add(record.address);
     }
     if (last) this.#finish(link, session);
   }
@@ -254,27 +256,19 @@ export class Exchanges<Entry> {
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
-      const name = this.#nameOf(record);
+      const name = nameOf(record);
       if (received.has(name)) return false;
-      // For a key that it sent, each side may be newer in one respect, and then it lacks the merged record.
-      return (
-        wanted === undefined ||
-        wanted.has(name) ||
-        receivedOf.has(this.#context.table.kind.keyOf(record))
-      );
+      // For a member that it sent, each side may be newer in one respect, and then it lacks the merged record.
+      return wanted === undefined || wanted.has(name) || receivedOf.has(record.address);
     });
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);
   }
 
   /** Our current records that have these hashes. */
-  #find(hashes: readonly RecordHash[]): Entry[] {
+  #find(hashes: readonly RecordHash[]): MemberRecord[] {
     const wanted = namesOf(hashes);
     if (wanted.size === 0) return [];
-    return this.#context.table.records().filter((record) => wanted.has(this.#nameOf(record)));
-  }
-
-  #nameOf(record: Entry): number {
-    return nameOfHash(this.#context.table.kind.hashOf(record).item);
+    return this.#context.table.records().filter((record) => wanted.has(nameOf(record)));
   }
 
   #sendWholeList(link: ExchangeLink, seq: number): void {
@@ -286,15 +280,19 @@ export class Exchanges<Entry> {
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
 
-  #sendRecords(link: ExchangeLink, seq: number, records: readonly Entry[]): void {
+  #sendRecords(link: ExchangeLink, seq: number, records: readonly MemberRecord[]): void {
     const { maxRecordsPerFrame } = this.#context.limits;
     const mostRecords = Math.min(RECORDS_PER_FRAME, maxRecordsPerFrame);
-    for (const { begin, end } of frameBatches(this.#context.table.kind, records, mostRecords)) {
+    for (const { begin, end } of frameBatches(records, mostRecords)) {
       const batch = records.slice(begin, end);
       const last = end === records.length;
       this.#context.send(link, { type: "records", seq, records: batch, last });
     }
   }
+}
+
+function nameOf(record: MemberRecord): number {
+  return nameOfHash(hashOf(record).item);
 }
 
 function namesOf(hashes: readonly RecordHash[]): Set<number> {

@@ -4,9 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { MEMBER_KIND } from "../table/member-replication.js";
-import { mostBytesOf } from "../table/record-size.js";
-import { FRAME_BYTES, frameBatches } from "./frame-batches.js";
+import { FRAME_BYTES, frameBatches, mostBytesOf } from "./frame-batches.js";
 
 function recordOf(index: number, bytes: number): MemberRecord {
   const metadata = new Map([["blob", { value: "x".repeat(bytes), version: 1 }]]);
@@ -14,7 +12,7 @@ function recordOf(index: number, bytes: number): MemberRecord {
 }
 
 test("an empty list is one empty frame", () => {
-  expect([...frameBatches(MEMBER_KIND, [], 8)]).toEqual([{ begin: 0, end: 0 }]);
+  expect([...frameBatches([], 8)]).toEqual([{ begin: 0, end: 0 }]);
 });
 
 test("batches cover the list, and only a single record may exceed the frame size", () => {
@@ -23,7 +21,7 @@ test("batches cover the list, and only a single record may exceed the frame size
     fc.property(sizes, fc.integer({ min: 1, max: 9 }), (bytes, most) => {
       const records = bytes.map((size, index) => recordOf(index, size));
       let reached = 0;
-      for (const { begin, end } of frameBatches(MEMBER_KIND, records, most)) {
+      for (const { begin, end } of frameBatches(records, most)) {
         expect(begin).toBe(reached);
         reached = end;
         const batch = records.slice(begin, end);

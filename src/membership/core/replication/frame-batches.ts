@@ -1,6 +1,8 @@
-// Splits records into frames that any receiver accepts, by count and by bytes.
+// Bounds the wire size of records, and splits them into frames that any receiver accepts.
 
-import type { EntryKind } from "./entry-kind.js";
+import type { Limits } from "../../../base/core/limits.js";
+import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../table/availability.js";
+import type { MemberRecord } from "../table/member-record.js";
 
 /**
  * The bytes of records in one frame, unless a single record is larger. Every receiver accepts more (see
@@ -15,9 +17,8 @@ export interface FrameBatch {
 }
 
 /** Cuts a list into frames; an empty list is one empty frame. */
-export function* frameBatches<Entry>(
-  { mostBytesOf }: EntryKind<Entry>,
-  records: readonly Entry[],
+export function* frameBatches(
+  records: readonly MemberRecord[],
   mostRecords: number,
 ): Generator<FrameBatch> {
   let begin = 0;
@@ -32,4 +33,44 @@ export function* frameBatches<Entry>(
     bytes += recordBytes;
   }
   yield { begin, end: records.length };
+}
+
+/** Upper bounds on the overhead of a record, and of each metadata key. */
+const RECORD_BYTES = 64;
+const KEY_BYTES = 16;
+/** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
+const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
+/** The most UTF-8 bytes per UTF-16 unit. */
+const MOST_UNIT_BYTES = 3;
+
+/** An upper bound on a record's size on the wire. */
+export function mostBytesOf(
+  record: MemberRecord & { readonly deletedKeys?: readonly string[] },
+): number {
+  const { address, name, metadata, deletedKeys = [] } = record;
+  let bytes = RECORD_BYTES + address.length + MOST_UNIT_BYTES * name.length;
+  for (const [key, { value }] of metadata) {
+    const valueBytes = typeof value === "string" ? MOST_UNIT_BYTES * value.length : value.length;
+    bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length + valueBytes;
+  }
+  for (const key of deletedKeys) bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length;
+  return bytes;
+}
+
+/**
+ * The size limit of a frame on a link. It has a floor however low `maxMessageBytes` is, because senders do not know our
+ * setting.
+ */
+export function linkMessageBytes(
+  limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
+): number {
+  return Math.max(limits.maxMessageBytes, FRAME_BYTES + longestRecordBytes(limits));
+}
+
+/** An upper bound on the size of the longest record that these limits allow. */
+export function longestRecordBytes(
+  limits: Pick<Limits, "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
+): number {
+  const { maxMetadataBytes, maxMetadataKeys, maxNameBytes } = limits;
+  return LONGEST_HEAD_BYTES + maxNameBytes + maxMetadataBytes + KEY_BYTES * maxMetadataKeys;
 }

@@ -4,7 +4,6 @@
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
 import type { SentRecord } from "../table/member-record.js";
-import { MEMBER_KIND } from "../table/member-replication.js";
 import { wholeRecord } from "../table/own-member.js";
 import { RumorQueue } from "./rumor-queue.js";
 
@@ -17,11 +16,7 @@ function rumor(index: number, version = 1): SentRecord {
 }
 
 /** The rumors sent to each neighbour, as member and version, marked if they originate here. */
-function take(
-  queue: RumorQueue<SentRecord>,
-  neighbours: string[],
-  now = NOW,
-): Record<string, string[]> {
+function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string, string[]> {
   const taken: Record<string, string[]> = {};
   for (const [neighbour, { records, first }] of queue.take(neighbours, now)) {
     taken[neighbour] ??= [];
@@ -33,7 +28,7 @@ function take(
 }
 
 test("a lone rumor goes ahead to two neighbours, and later only to those that still lack it", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   const neighbours = [ALICE, BOB, CAROL, "dave", "erin"];
   queue.add(rumor(1), ALICE, false, NOW);
   expect(queue.isLone(NOW)).toBe(true);
@@ -44,7 +39,7 @@ test("a lone rumor goes ahead to two neighbours, and later only to those that st
 });
 
 test("a rumor is not lone if it originates here, has company, or follows another closely", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);
   queue.add(rumor(1, 2), ALICE, false, NOW);
@@ -56,7 +51,7 @@ test("a rumor is not lone if it originates here, has company, or follows another
 });
 
 test("a rumor is sent once to every neighbour except its sender", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
   expect(queue.size).toBe(2);
@@ -67,7 +62,7 @@ test("a rumor is sent once to every neighbour except its sender", () => {
 });
 
 test("a queued rumor is not sent to a neighbour that has meanwhile sent it to us", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   queue.add(rumor(1), ALICE, false, NOW);
   queue.noteKnown(addressOf(1), BOB);
   queue.noteKnown(addressOf(2), CAROL);
@@ -75,7 +70,7 @@ test("a queued rumor is not sent to a neighbour that has meanwhile sent it to us
 });
 
 test("an update replaces the member's queued rumor, and also goes to neighbours that knew the old one", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   queue.add(rumor(1, 1), ALICE, false, NOW);
   expect(queue.waiting(addressOf(1))?.version).toBe(1);
   queue.add(rumor(1, 2), BOB, false, NOW);
@@ -85,7 +80,7 @@ test("an update replaces the member's queued rumor, and also goes to neighbours 
 });
 
 test("a full queue drops its oldest rumor and leaves it to the exchanges", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 3);
+  const queue = new RumorQueue(3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
   // An update makes a rumor the newest.
   queue.add(rumor(1, 2), undefined, false, NOW);
@@ -96,7 +91,7 @@ test("a full queue drops its oldest rumor and leaves it to the exchanges", () =>
 });
 
 test("failure reports are sent in a separate batch", () => {
-  const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+  const queue = new RumorQueue(10);
   queue.add(rumor(1), ALICE, true, NOW);
   queue.add(rumor(2), ALICE, false, NOW);
   const batches = Array.from(queue.take([BOB], NOW), ([, { unconfirmed, records }]) => {
@@ -110,14 +105,14 @@ test("failure reports are sent in a separate batch", () => {
 
 describe("a flush", () => {
   test("is due at once if nothing was sent recently", () => {
-    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+    const queue = new RumorQueue(10);
     expect(queue.flushAtMs).toBeUndefined();
     queue.add(rumor(1), undefined, false, NOW);
     expect(queue.flushAtMs).toBe(NOW);
   });
 
   test("is due 2 ms after the previous one, and new rumors do not postpone it", () => {
-    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+    const queue = new RumorQueue(10);
     queue.add(rumor(1), undefined, false, NOW);
     take(queue, [ALICE], NOW);
     expect(queue.flushAtMs).toBeUndefined();
@@ -130,7 +125,7 @@ describe("a flush", () => {
   });
 
   test("empties the queue even if there are no neighbours", () => {
-    const queue = new RumorQueue<SentRecord>(MEMBER_KIND, 10);
+    const queue = new RumorQueue(10);
     queue.add(rumor(1), undefined, false, NOW);
     expect(take(queue, [])).toEqual({});
     expect([queue.size, queue.flushAtMs]).toEqual([0, undefined]);

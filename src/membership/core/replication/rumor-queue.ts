@@ -4,7 +4,7 @@
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/native-timing.js";
-import type { EntryKind } from "./entry-kind.js";
+import type { SentRecord } from "../table/member-record.js";
 
 /** How many neighbours get a lone rumor ahead of the others. With one, it would travel around a ring. */
 const AHEAD_COUNT = 2;
@@ -24,8 +24,8 @@ const KINDS: readonly RumorKind[] = [
   { first: false, unconfirmed: true },
 ];
 
-interface Rumor<Entry> extends RumorKind {
-  readonly record: Entry;
+interface Rumor extends RumorKind {
+  readonly record: SentRecord;
   /** The neighbours that sent it to us. */
   readonly knownBy: Set<string>;
   readonly addedAtMs: number;
@@ -34,22 +34,20 @@ interface Rumor<Entry> extends RumorKind {
 }
 
 /** The rumors to send to one neighbour. */
-export interface RumorBatch<Entry> extends RumorKind {
-  readonly records: readonly Entry[];
+export interface RumorBatch extends RumorKind {
+  readonly records: readonly SentRecord[];
   /** The age of each rumor. */
   readonly agesMs: readonly (number | undefined)[];
 }
 
-/** Rumors that wait to be sent, the newest of each key. */
-export class RumorQueue<Entry> {
-  readonly #rumors = new Map<string, Rumor<Entry>>();
-  readonly #keyOf: (entry: Entry) => string;
+/** Rumors that wait to be sent, the newest of each member. */
+export class RumorQueue {
+  readonly #rumors = new Map<string, Rumor>();
   readonly #limit: number;
   #flushAtMs: number | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor({ keyOf }: Pick<EntryKind<Entry>, "keyOf">, limit: number) {
-    this.#keyOf = keyOf;
+  constructor(limit: number) {
     this.#limit = limit;
   }
 
@@ -67,42 +65,41 @@ export class RumorQueue<Entry> {
    * left to the exchanges. The rumor is sent `pauseMs` after the last flush, or with a more urgent one.
    */
   add(
-    record: Entry,
+    record: SentRecord,
     from: string | undefined,
     unconfirmed: boolean,
     now: number,
     pauseMs = RUMOR_FLUSH_MS,
   ): void {
-    const key = this.#keyOf(record);
-    // This replaces the key's queued rumor. Deltas build on each other, so the caller must then pass the whole record.
+    // This replaces the member's queued rumor. Deltas build on each other, so the caller must then pass the whole record.
     const first = from === undefined;
     const knownBy = new Set(first ? [] : [from]);
     const ageMs = first ? 0 : undefined;
     const rumor = { record, first, unconfirmed, knownBy, addedAtMs: now, ageMs };
-    setLatest(this.#rumors, key, rumor, this.#limit);
+    setLatest(this.#rumors, record.address, rumor, this.#limit);
     const dueAtMs = Math.max(now, this.#flushedAtMs + pauseMs);
     this.#flushAtMs = Math.min(this.#flushAtMs ?? dueAtMs, dueAtMs);
   }
 
   /** All queued records. */
-  *records(): Generator<Entry> {
+  *records(): Generator<SentRecord> {
     for (const { record } of this.#rumors.values()) yield record;
   }
 
-  /** The queued record of a key. */
-  waiting(key: string): Entry | undefined {
-    return this.#rumors.get(key)?.record;
+  /** The queued record of a member. */
+  waiting(address: string): SentRecord | undefined {
+    return this.#rumors.get(address)?.record;
   }
 
-  /** Sets the age of the rumor that was just added for a key. */
-  noteAge(key: string, ageMs: number): void {
-    const rumor = this.#rumors.get(key);
+  /** Sets the age of the rumor that was just added for a member. */
+  noteAge(address: string, ageMs: number): void {
+    const rumor = this.#rumors.get(address);
     if (rumor !== undefined) rumor.ageMs = ageMs;
   }
 
   /** A neighbour sent us a rumor that we were about to send to it. */
-  noteKnown(key: string, by: string): void {
-    this.#rumors.get(key)?.knownBy.add(by);
+  noteKnown(address: string, by: string): void {
+    this.#rumors.get(address)?.knownBy.add(by);
   }
 
   /** True if one forwarded rumor is due after a quiet time. Under load, sharing frames saves more than going ahead. */
@@ -113,7 +110,7 @@ export class RumorQueue<Entry> {
   }
 
   /** Yields the lone rumor for the first neighbours that lack it. It stays queued for the others, without a deadline. */
-  *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch<Entry>]> {
+  *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
     this.#flushAtMs = undefined;
     this.#flushedAtMs = now;
@@ -129,7 +126,7 @@ export class RumorQueue<Entry> {
   }
 
   /** Empties the queue, and yields the batches for each neighbour. Empty batches are skipped. */
-  *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch<Entry>]> {
+  *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
     this.#rumors.clear();
     this.#flushAtMs = undefined;
@@ -147,11 +144,11 @@ export class RumorQueue<Entry> {
 }
 
 /** The rumors of one kind that a neighbour does not know; undefined if it knows them all. */
-function batchFor<Entry>(
+function batchFor(
   neighbour: string,
-  rumors: readonly Rumor<Entry>[],
+  rumors: readonly Rumor[],
   now: number,
-): RumorBatch<Entry> | undefined {
+): RumorBatch | undefined {
   const told = rumors.filter((rumor) => !rumor.knownBy.has(neighbour));
   const [rumor] = told;
   if (rumor === undefined) return undefined;
@@ -160,6 +157,6 @@ function batchFor<Entry>(
   return { records, agesMs: told.map((each) => ageOf(each, now)), first, unconfirmed };
 }
 
-function ageOf({ ageMs, addedAtMs }: Rumor<unknown>, now: number): number | undefined {
+function ageOf({ ageMs, addedAtMs }: Rumor, now: number): number | undefined {
   return ageMs === undefined ? undefined : ageMs + Math.max(0, now - addedAtMs);
 }

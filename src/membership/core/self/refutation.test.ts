@@ -27,7 +27,6 @@ class Subject {
     history: new History(() => {}),
     counters: new NodeCounters(),
     timing: { probeTimeoutMs: 500 },
-    state: { isDeclaredFailed: false },
     peerStatistics: {
       of: (address) => ({ roundTripMs: WATCHERS.includes(address) ? 1 : undefined }),
     },

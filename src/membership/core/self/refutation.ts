@@ -69,8 +69,10 @@ export class Refutation implements Module {
     "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
       if (isTimely) this.onTimely(address, now, sentAtMs);
     },
-    stalled: (_, now) => {
+    stalled: ({ durationMs }, now) => {
       this.#stalledAtMs = now;
+      // Such a stall explains the declaration that follows, so the misses of an earlier outage must not.
+      if (durationMs >= this.#context.timing.probeTimeoutMs) this.#outcomes.length = 0;
     },
   };
 
@@ -111,7 +113,6 @@ export class Refutation implements Module {
   }
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
-    this.#context.state.isDeclaredFailed = true;
     this.#rejoinBackoff.begin(now);
     this.#noteDeclaration(claim, now);
     this.#beginRound(now);
@@ -270,7 +271,6 @@ export class Refutation implements Module {
   #rise(now: number): void {
     const { table, rumorSender } = this.#context;
     const { own } = table;
-    this.#context.state.isDeclaredFailed = false;
     const incarnation = own.incarnation + 1;
     const next = incarnation > MAX_COUNTER ? { generation: own.generation + 1 } : { incarnation };
     const risen: MemberRecord = { ...own, incarnation: 0, ...next };

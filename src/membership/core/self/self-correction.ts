@@ -71,7 +71,7 @@ export class SelfCorrection implements Module, ConflictActions {
     if (state.isLeaving) return;
     // A live record that we did not write, or a later boot, means another process at our address, or a wrong clock.
     const isLater = record.generation > table.own.generation;
-    const isOther = (record.status === "live" || isLater) && !state.isDeclaredFailed;
+    const isOther = (record.status === "live" || isLater) && !table.isDeclaredFailed;
     const isOutdone = isOther && risenAbove(table.own, record) !== undefined;
     if (isOutdone) this.#conflict.onOutdone(record, now);
     else if (record.status === "live" && claimKind === "reported") {

@@ -8,14 +8,13 @@ import { addressOf, changed, nativeRecord } from "../../../../test/support/nativ
 import { seededRandom } from "../../../../test/support/seeded-random.js";
 import { DEFAULT_LIMITS, type Limits } from "../../../base/core/limits.js";
 import { type Random, randomIndex } from "../../../base/core/random.js";
-import { Sketch } from "../replication/sketch.js";
-import { KEPT_SYMBOLS, TableDigest } from "../replication/table-digest.js";
 import type { MemberRecord } from "./member-record.js";
-import { MEMBER_KIND } from "./member-replication.js";
 import { MembershipTable, type TableChange } from "./membership-table.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, ringPositions } from "./rings.js";
 import { SharedMembers } from "./shared-members.js";
+import { Sketch } from "./sketch.js";
+import { KEPT_SYMBOLS, TableDigest } from "./table-digest.js";
 import type { TableEntry } from "./table-entry.js";
 
 const OWN = nativeRecord(addressOf(0), { name: "own" });
@@ -58,7 +57,7 @@ function expectConsistent(table: MembershipTable): void {
   const records = entries.map(({ record }) => record);
   expect(new Set(entries.map(({ address }) => address)).size).toBe(entries.length);
   for (const entry of entries) expect(table.get(entry.address)).toBe(entry);
-  const sum = new TableDigest(MEMBER_KIND);
+  const sum = new TableDigest();
   for (const record of records) sum.add(record);
   expect(table.fingerprint).toEqual(sum.fingerprint);
   expect(table.symbols(KEPT_SYMBOLS)).toEqual(sum.sketch.symbols);

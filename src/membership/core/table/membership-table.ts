@@ -1,14 +1,15 @@
 // The members a peer knows, itself among them: live ones, and tombstones of those that failed or
 // left. Every record that comes in is merged here, and every change comes out as one.
 
+import type { Fingerprint } from "../../../base/core/fingerprint.js";
 import type { Limits } from "../../../base/core/limits.js";
-import { ReplicatedTable } from "../replication/replicated-table.js";
 import type { MemberRecord } from "./member-record.js";
-import { MEMBER_KIND } from "./member-replication.js";
-import { sameMemberRecord } from "./merge.js";
+import { mergeRecords, sameMemberRecord } from "./merge.js";
 import { hashOf } from "./record-hash.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch, overlayOf } from "./rings.js";
 import type { SharedMembers } from "./shared-members.js";
+import { type CodedSymbol, Sketch } from "./sketch.js";
+import { KEPT_SYMBOLS, TableDigest } from "./table-digest.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 import { Tombstones } from "./tombstones.js";
 
@@ -41,7 +42,8 @@ export interface MembershipTableOptions {
 }
 
 /** Everything that a peer knows of its cluster. */
-export class MembershipTable extends ReplicatedTable<MemberRecord> {
+export class MembershipTable {
+  readonly #digest = new TableDigest();
   readonly #own: string;
   readonly #limits: Limits;
   readonly #base: SharedMembers | undefined;
@@ -59,13 +61,12 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   #listVersion = 0;
 
   constructor({ own, limits, base, onChange }: MembershipTableOptions) {
-    super(MEMBER_KIND);
     this.#own = own.address;
     this.#limits = limits;
     this.#base = base;
     this.#onChange = onChange;
     if (base !== undefined) {
-      this.digest.addSum(base.sum);
+      this.#digest.addSum(base.sum);
       this.#liveCount = base.entries.size;
     }
     this.#replace(this.get(own.address), own, false);
@@ -83,6 +84,27 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
   /** Changes whenever {@link neighbours} may have. */
   get listVersion(): number {
     return this.#listVersion;
+  }
+
+  get fingerprint(): Fingerprint {
+    return this.#digest.fingerprint;
+  }
+
+  get payloadBytes(): number {
+    return this.#digest.payloadBytes;
+  }
+
+  /** The first `length` coded symbols of all records. */
+  symbols(length: number): readonly CodedSymbol[] {
+    if (length <= KEPT_SYMBOLS) return this.#digest.sketch.symbols.slice(0, length);
+    const sketch = new Sketch(length);
+    for (const record of this.records()) sketch.add(hashOf(record).item);
+    return sketch.symbols;
+  }
+
+  /** Whether we hold a declaration about ourselves that we have not refuted. We then declare no failures. */
+  get isDeclaredFailed(): boolean {
+    return this.own.status !== "live";
   }
 
   /** Our own record. */
@@ -152,7 +174,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
       this.#replace(undefined, record, isDoubted, reason);
       return record;
     }
-    const merged = this.kind.merge(entry.record, record);
+    const merged = mergeRecords(entry.record, record);
     if (sameMemberRecord(merged, entry.record)) return undefined;
     const isBack = merged.status === "live" && entry.record.status !== "live";
     if (isBack && this.isFull && record.address !== this.#own) return undefined;
@@ -173,7 +195,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     if (record.metadata.size === 0) return true;
     const held = this.get(record.address)?.record;
     // Many peers send a copy of the held record, and it need not be hashed again.
-    if (held !== undefined && this.kind.merge(held, record) === held) return true;
+    if (held !== undefined && mergeRecords(held, record) === held) return true;
     const { maxMembers, maxMetadataOfAllBytes } = this.#limits;
     const { payloadBytes: metadataBytes } = hashOf(record);
     const shared = maxMetadataOfAllBytes / 2;
@@ -354,8 +376,8 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     // A newer record comes from a peer that reached the member.
     entry.isUnreachable = false;
     this.#unreachable.delete(record.address);
-    if (before !== undefined) this.digest.subtract(before);
-    this.digest.add(record);
+    if (before !== undefined) this.#digest.subtract(before);
+    this.#digest.add(record);
     // Our own record is never a tombstone: a peer does not forget itself.
     const isOwn = record.address === this.#own;
     if (record.status === "live" || isOwn) this.#dead.delete(record.address);
@@ -368,7 +390,7 @@ export class MembershipTable extends ReplicatedTable<MemberRecord> {
     this.#entries.delete(entry.address);
     this.#dead.delete(entry.address);
     this.#unreachable.delete(entry.address);
-    this.digest.subtract(entry.record);
+    this.#digest.subtract(entry.record);
     const { address, record: before } = entry;
     this.#onChange({
       address,

@@ -1,19 +1,27 @@
 // The hash of a record. Fingerprints sum these hashes, and exchanges identify records by them.
 
 import { hashLanes, LaneHash } from "../../../base/core/fingerprint.js";
-import type { EntryHash } from "../replication/entry-kind.js";
-import { checkOf } from "../replication/sketch.js";
 import { compareKeys } from "./info-order.js";
 import { agreedMetadata, type MemberRecord } from "./member-record.js";
+import { checkOf, type SketchItem } from "./sketch.js";
+
+/** A record's contribution to a digest. */
+interface HashedRecord {
+  /** Four 32-bit numbers. Not a typed array, which would take three times the memory. */
+  readonly lanes: readonly number[];
+  readonly item: SketchItem;
+  /** The size charged for the application's data in the record. */
+  readonly payloadBytes: number;
+}
 
 /** The charge for a metadata key on top of its bytes: about the memory that it takes once decoded. */
 export const KEY_COST_BYTES = 256;
 
 /** Records are immutable, and one is summed in many lists. */
-const HASHES = new WeakMap<MemberRecord, EntryHash>();
+const HASHES = new WeakMap<MemberRecord, HashedRecord>();
 
 /** Hashes the fields of a record that peers must agree on. */
-export function hashOf(record: MemberRecord): EntryHash {
+export function hashOf(record: MemberRecord): HashedRecord {
   let hashed = HASHES.get(record);
   if (hashed === undefined) {
     const { address, generation, incarnation, version, status } = record;
@@ -33,7 +41,7 @@ function isPlain(record: MemberRecord): boolean {
  * Hashes the info as JSON text, with strings prefixed by `s`, and bytes in hexadecimal prefixed by `b`. The text is
  * never built, because it would take several times the memory of the record.
  */
-function hashAll(head: string, record: MemberRecord): EntryHash {
+function hashAll(head: string, record: MemberRecord): HashedRecord {
   const hash = new LaneHash();
   hash.add(`${head}[${JSON.stringify(record.name)},[`);
   let bytes = 0;
@@ -57,7 +65,7 @@ function hashAll(head: string, record: MemberRecord): EntryHash {
 function hashedOf(
   lanes: readonly [number, number, number, number],
   payloadBytes: number,
-): EntryHash {
+): HashedRecord {
   const [high, low] = [lanes[0] | 0, lanes[1] | 0];
   return { lanes, item: { high, low, check: checkOf(high, low) }, payloadBytes };
 }

@@ -1,17 +1,16 @@
 // A list of live members that many tables share, each keeping only its differences. It lets a simulated cluster
 // that starts joined fit into memory.
 
-import { TableDigest } from "../replication/table-digest.js";
 import type { MemberRecord } from "./member-record.js";
-import { MEMBER_KIND } from "./member-replication.js";
 import { type NeighbourSearch, RING_COUNT } from "./rings.js";
+import { TableDigest } from "./table-digest.js";
 import { newEntry, type TableEntry } from "./table-entry.js";
 
 /** An immutable list of live members. */
 export class SharedMembers {
   /** Shared: a table copies an entry before it changes it. */
   readonly entries: ReadonlyMap<string, TableEntry>;
-  readonly sum = new TableDigest(MEMBER_KIND);
+  readonly sum = new TableDigest();
   /** The members in the order of each ring. */
   readonly #rings: readonly (readonly TableEntry[])[];
 

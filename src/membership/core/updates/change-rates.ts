@@ -3,8 +3,8 @@
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
+import { mostBytesOf } from "../replication/frame-batches.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { mostBytesOf } from "../table/record-size.js";
 
 /** Records up to this size may change at any rate. */
 const SHORT_BYTES = 4_096;

@@ -2,7 +2,8 @@
 // by which a small difference is found. Both change in constant time with each record.
 
 import type { Fingerprint } from "../../../base/core/fingerprint.js";
-import type { EntryKind } from "./entry-kind.js";
+import type { MemberRecord } from "./member-record.js";
+import { hashOf } from "./record-hash.js";
 import { Sketch } from "./sketch.js";
 
 /**
@@ -12,18 +13,13 @@ import { Sketch } from "./sketch.js";
 export const KEPT_SYMBOLS = 64;
 
 /** The sum of a changing set of records. */
-export class TableDigest<Entry> {
-  readonly #kind: EntryKind<Entry>;
+export class TableDigest {
   readonly #lanes = new Uint32Array(4);
   readonly sketch = new Sketch(KEPT_SYMBOLS);
   #count = 0;
   #payloadBytes = 0;
   /** Asked for far more often than it changes; undefined after a change. */
   #fingerprint: Fingerprint | undefined;
-
-  constructor(kind: EntryKind<Entry>) {
-    this.#kind = kind;
-  }
 
   get fingerprint(): Fingerprint {
     if (this.#fingerprint === undefined) {
@@ -38,16 +34,16 @@ export class TableDigest<Entry> {
     return this.#payloadBytes;
   }
 
-  add(record: Entry): void {
-    const { lanes, item, payloadBytes } = this.#kind.hashOf(record);
+  add(record: MemberRecord): void {
+    const { lanes, item, payloadBytes } = hashOf(record);
     this.#combine(lanes, 1);
     this.#payloadBytes += payloadBytes;
     this.#count += 1;
     this.sketch.add(item);
   }
 
-  subtract(record: Entry): void {
-    const { lanes, item, payloadBytes } = this.#kind.hashOf(record);
+  subtract(record: MemberRecord): void {
+    const { lanes, item, payloadBytes } = hashOf(record);
     this.#combine(lanes, -1);
     this.#payloadBytes -= payloadBytes;
     this.#count -= 1;
@@ -55,7 +51,7 @@ export class TableDigest<Entry> {
   }
 
   /** Adds all that another sum holds. */
-  addSum(other: TableDigest<Entry>): void {
+  addSum(other: TableDigest): void {
     this.#combine(other.#lanes, 1);
     this.#count += other.#count;
     this.#payloadBytes += other.#payloadBytes;
