@@ -154,3 +154,20 @@ test.each([2, 3, 7, 12, 14, 15])(
     expect(lists.removals.filter(({ by, of }) => halfOf(by) === halfOf(of))).toEqual([]);
   },
 );
+
+test.each([
+  [6, 2, 4_000],
+  [16, 7, 3_200],
+])("short splits of %i members leave honest reporters trusted", (peers, side, splitMs) => {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  for (let split = 0; split < 5; split += 1) {
+    sim.runFor(7_000);
+    sim.partition(sim.peers.slice(0, side), sim.peers.slice(side));
+    sim.runFor(splitMs);
+    sim.heal();
+  }
+  sim.runFor(7_000);
+  sim.crash(sim.peer(peers - 1));
+  sim.runFor(3_000);
+  for (const { peer } of sim.running) expect(peer.stats().rejected["reporter-often-wrong"]).toBe(0);
+});

@@ -174,3 +174,19 @@ test.each(SEEDS)(
     expectWhole(sim, 5_000);
   },
 );
+
+test.each(SEEDS)("a stall shortly after an outage costs no back-off (seed %i)", (seed) => {
+  const sim = new Simulator({ seed, peers: 5, start: "converged" });
+  const member = sim.peer(4);
+  sim.runFor(5_000);
+  sim.partition([member], sim.peers.slice(0, 4));
+  sim.runFor(10_000);
+  sim.heal();
+  sim.expectAgreement({ withinMs: 5_000 });
+  sim.runFor(3_000);
+  sim.pause(member);
+  sim.runFor(5_000);
+  expect(isListedByNone(sim.peers.slice(0, 4), member)).toBe(true);
+  sim.resume(member);
+  sim.expectAgreement({ withinMs: 2_000 });
+});

@@ -107,7 +107,7 @@ export interface Limits {
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * Refuted failure claims within ten minutes that cost a reporter this peer's trust. Default 4.
+   * Promptly refuted failure claims within ten minutes that cost a reporter this peer's trust. Default 4.
    * Its later claims wait for the member to refute them.
    */
   readonly maxRefutedReports: number;

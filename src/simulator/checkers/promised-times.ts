@@ -74,15 +74,7 @@ export class PromisedTimesChecker implements StepObserver {
         this.#tell(act, observer, subject, withinMs);
       }
     };
-    this.#afterDrain(act, subject, withinMs, () => {
-      // After repeated splits a peer may distrust its reporters, and then gives the member time to refute them.
-      const isDistrusted = observers.some(
-        ({ isRunning, peer }) =>
-          isRunning && (peer.stats().rejected["reporter-often-wrong"] ?? 0) > 0,
-      );
-      if (isDistrusted) sim.after(2 * basis.probeTimeoutMs, check);
-      else check();
-    });
+    this.#afterDrain(act, subject, withinMs, check);
   }
 
   /** The time of a leave counts from when the peer has finished its requests. */

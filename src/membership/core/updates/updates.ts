@@ -70,6 +70,7 @@ export class Updates implements Module {
     "peer-lost": ({ address, cause }, now) => {
       if (cause === "broken") this.#onPeerLost(address, now);
     },
+    "probe-missed": (_, now) => this.#reporterTrust.onMissed(now),
     stalled: ({ durationMs }) => this.#failureReports.delayBy(durationMs),
   };
 
@@ -79,7 +80,7 @@ export class Updates implements Module {
       context.timing.graceMs,
       context.limits.maxFailureReports,
     );
-    this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports);
+    this.#reporterTrust = new ReporterTrust(context.limits.maxRefutedReports, context.timing);
   }
 
   #onRumors(link: LinkState, rumors: Rumors, now: number): void {
@@ -179,7 +180,9 @@ export class Updates implements Module {
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, `${from} says so`, now);
       }
-      this.#reporterTrust.onBelieved(record, from);
+      // A reporter is not to blame for a member that we suspect too.
+      if (this.#context.detector.isTrusted(record.address))
+        this.#reporterTrust.onBelieved(record, from, now);
     } else if (record.status === "live") {
       if (this.#mustWait(record, from, now)) return this.#holdChange(record, sent, source, now);
       this.#reporterTrust.onLive(record, now);
@@ -284,7 +287,7 @@ export class Updates implements Module {
       listed,
       isMemberAnswering: () => this.#isAnswering(record.address, now),
       isReporterListed: () => this.#isReporter(from, record),
-      isReporterOftenWrong: () => this.#reporterTrust.isSpent(from, now),
+      isReporterOftenWrong: () => this.#reporterTrust.isSpent(from, record.address, now),
     });
     if (doubt === "reporter-often-wrong") this.#context.rejections.add(doubt, from);
     return doubt !== undefined;
