@@ -196,7 +196,7 @@ test("an agent does not load what prints tables", async () => {
 
 /** What it said of reloads that came to nothing. */
 function refusals({ log }: TestAgent): string[] {
-  return log.map(({ msg }) => msg).filter((text) => text.startsWith("not reloaded"));
+  return log.map(({ msg }) => msg).filter((text) => text.startsWith("the reload failed"));
 }
 
 describe("SIGHUP", () => {
@@ -242,7 +242,7 @@ seeds: ["${agent.address}"]\n`;
     rmSync(config);
     makePipe(config);
     agent.signal("SIGHUP");
-    await agent.says(/^not reloaded, .* is a pipe, not a regular file/);
+    await agent.says(/^the reload failed, .* is a pipe, not a regular file/);
     rmSync(config);
     configFile("worse.yaml", "name: b\n");
     agent.signal("SIGHUP");
@@ -255,7 +255,7 @@ seeds: ["${agent.address}"]\n`;
     await using agent = await startAgent(["--config", config]);
     configFile("broken.yaml", "name: b\npingPeriod: 5\n");
     agent.signal("SIGHUP");
-    const { msg } = await agent.says(/^not reloaded/);
+    const { msg } = await agent.says(/^the reload failed/);
     expect(msg).toContain("broken.yaml:2: pingPeriod must be a duration");
     expect(await metadataAt(agent.admin)).toEqual({ name: "a" });
     await using plain = await startAgent();

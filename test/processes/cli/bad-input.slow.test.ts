@@ -137,11 +137,7 @@ describe("a config file", () => {
     expectOneLine(missing, 2, /missing cannot be read \(ENOENT.*\): name the right one/);
     const path = join(folder, "folder");
     mkdirSync(path);
-    expectOneLine(
-      await gossip(["agent", "--config", path]),
-      2,
-      /folder is a directory, and no reg/,
-    );
+    expectOneLine(await gossip(["agent", "--config", path]), 2, /folder is a directory, not a reg/);
     const pipe = join(folder, "pipe");
     makePipe(pipe);
     expectOneLine(await gossip(["agent", "--config", pipe]), 2, /pipe is a pipe, not a regular/);
