@@ -64,9 +64,9 @@ export class MessageInbox {
   /** The size of the incomplete message with its length prefix; 0 while that is unknown. */
   #wanted = 0;
 
-  /** Bytes of a message that is not complete. */
+  /** The memory taken by a message that is not complete. */
   get byteLength(): number {
-    return this.#byteLength;
+    return this.#memory.length;
   }
 
   /** Adds the next piece, and returns the messages that it completes. Throws if a message is too long. */
@@ -93,7 +93,9 @@ export class MessageInbox {
     if (this.#byteLength === 0 && piece.length >= this.#wanted) return piece;
     const byteLength = this.#byteLength + piece.length;
     if (byteLength > this.#memory.length) {
-      const grown = new Uint8Array(Math.max(byteLength, 2 * this.#memory.length));
+      // The announced size is trusted only up to eight times the bytes received.
+      const size = Math.max(byteLength, Math.min(this.#wanted + piece.length, 8 * byteLength));
+      const grown = new Uint8Array(size);
       grown.set(this.#memory.subarray(0, this.#byteLength));
       this.#memory = grown;
     }

@@ -126,6 +126,16 @@ export class RunningRequest implements RequestContext {
   }
 }
 
+/** A piece of a bulk transfer as an answer. It is not copied, and only `MAX_PAYLOAD_BYTES` limits it. */
+export class BulkAnswer {
+  readonly type = "answered";
+  readonly payload: Payload;
+
+  constructor(data: Uint8Array) {
+    this.payload = { encoding: "bytes", data };
+  }
+}
+
 /** What handlers need from their peer. */
 export interface HandlersContext extends FeatureContext {
   readonly registry: PeerRegistry;
@@ -249,6 +259,7 @@ export class Handlers {
     try {
       let result = handler.run(task as never, context);
       if (isThenable(result)) result = await result;
+      if (result instanceof BulkAnswer) return this.#end(serveId, result);
       const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
       const sent =
         stripped ?? payloadOf(result, this.#context.limits.maxPayloadBytes, answerCodec, answerUse);

@@ -13,10 +13,13 @@ export const PIECE_REQUEST = "gossip/shard-state";
 export const MAX_STATE_BYTES = 64 * 1_024 * 1_024;
 /** The parcel's id and its length, as two doubles. The length is -1 without state. */
 const HEAD_BYTES = 16;
-/** The answer with a piece fits one frame, so that its receiver need not put it together. */
-const PIECE_BYTES = 32_000;
-const MIN_FIRST_PIECE_BYTES = 4_096;
 const WINDOW_BYTES = 1_024 * 1_024;
+/** Release 0.2.0 sends at most its `maxPayloadBytes`. */
+const PIECE_BYTES = 250_000;
+const MIN_FIRST_PIECE_BYTES = 4_096;
+const MAX_FIRST_PIECE_BYTES = 65_000;
+/** Long enough for a whole window on a slow line. */
+const PIECE_TIMEOUT_MS = 30_000;
 
 const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 export const PIECE_SCHEMA: StandardSchema<PieceRequest> = v.object({
@@ -41,8 +44,9 @@ export function pieceOf(
   offset: number,
   maxBytes: number,
 ): { bytes: Uint8Array; isLast: boolean } {
-  const data = state?.subarray(offset, offset + Math.max(1, maxBytes - HEAD_BYTES)) ?? [];
-  const bytes = new Uint8Array(HEAD_BYTES + data.length);
+  const size = Math.min(PIECE_BYTES, Math.max(1, maxBytes - HEAD_BYTES));
+  const data = state?.subarray(offset, offset + size) ?? [];
+  const bytes = Buffer.allocUnsafeSlow(HEAD_BYTES + data.length);
   const head = new DataView(bytes.buffer);
   head.setFloat64(0, id);
   head.setFloat64(8, state?.length ?? -1);
@@ -71,13 +75,14 @@ export async function fetchParcel(
   const sources = SOURCES.get(requests) ?? new Map<string, Source>();
   const source = sources.get(from) ?? {
     window: new TransferWindow(WINDOW_BYTES),
-    firstPieceBytes: PIECE_BYTES,
+    firstPieceBytes: MAX_FIRST_PIECE_BYTES,
     fetchCount: 0,
   };
   SOURCES.set(requests, sources.set(from, source));
   const ask = async (offset: number, bytes: number): Promise<unknown> => {
     const request: PieceRequest = { ...claim, offset, maxBytes: HEAD_BYTES + bytes };
-    return await requests.request(from, requests.prepare(PIECE_REQUEST, request, { signal }));
+    const options = { signal, timeoutMs: PIECE_TIMEOUT_MS };
+    return await requests.request(from, requests.prepare(PIECE_REQUEST, request, options));
   };
   source.fetchCount += 1;
   try {
@@ -120,13 +125,16 @@ function fetchPieces(
     if (parcel === undefined) {
       parcel = { id, state: length < 0 ? undefined : new Uint8Array(length) };
       missingBytes = length;
-      source.firstPieceBytes = Math.min(PIECE_BYTES, Math.max(MIN_FIRST_PIECE_BYTES, length));
+      source.firstPieceBytes = Math.min(
+        MAX_FIRST_PIECE_BYTES,
+        Math.max(MIN_FIRST_PIECE_BYTES, length),
+      );
     }
     if (parcel.id !== id) throw new Error("the holder has reopened the shard between two pieces");
     parcel.state?.set(data, offset);
     missingBytes -= data.length;
     if (missingBytes <= 0) return resolve(parcel);
-    // After a later piece this finds a rest only if the holder has a low `maxPayloadBytes`.
+    // After a later piece this finds a rest only if the holder has sent less than it was asked for.
     for (let at = offset + data.length; at < end; at += PIECE_BYTES) {
       window.proceed(() => start(at, Math.min(PIECE_BYTES, end - at)));
     }

@@ -7,6 +7,7 @@ import { pause } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
+import { BulkAnswer } from "../requests/handlers.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardClaims } from "./core/shard-claims.js";
@@ -125,20 +126,16 @@ export class ShardHost<State = unknown> {
     from: string,
     request: PieceRequest,
     signal: AbortSignal,
-  ): Promise<Uint8Array | undefined> {
+  ): Promise<BulkAnswer | undefined> {
     const { shard, claimId, offset, maxBytes } = request;
     const to = { address: from, id: claimId };
-    let answer: Uint8Array | undefined;
+    let answer: BulkAnswer | undefined;
     const isAnswered = (): boolean => {
       const offer = this.#claims.offer(shard, to, this.#context.environment.now());
       if (typeof offer === "string") return offer === "refused";
-      const piece = pieceOf(
-        offer,
-        offset,
-        Math.min(maxBytes, this.#context.limits.maxPayloadBytes),
-      );
+      const piece = pieceOf(offer, offset, maxBytes);
       if (piece.isLast) this.#claims.onGiven(shard, to);
-      answer = piece.bytes;
+      answer = new BulkAnswer(piece.bytes);
       return true;
     };
     const answered = this.#until(isAnswered, signal);

@@ -30,10 +30,11 @@ export class ByteWriter {
     if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = new Uint8Array(FIRST_BYTES);
   }
 
-  /** A copy of the written bytes for short-term use: it shares a buffer of Node's pool. */
+  /** The written bytes for short-term use: a copy in Node's pool, or a large buffer that {@link reset} gives up. */
   taken(): Uint8Array {
     const length = this.#position;
     const buffer = this.#buffer;
+    if (buffer.length > MAX_KEPT_BYTES) return buffer.subarray(0, length);
     const bytes = Buffer.allocUnsafe(length);
     if (length > MAX_SHORT_BYTES) bytes.set(buffer.subarray(0, length));
     else for (let index = 0; index < length; index += 1) bytes[index] = buffer[index] ?? 0;
@@ -174,7 +175,8 @@ export class ByteWriter {
   #reserve(bytes: number): void {
     const needed = this.#position + bytes;
     if (needed <= this.#buffer.length) return;
-    const larger = new Uint8Array(Math.max(needed, 2 * this.#buffer.length));
+    // With room for what follows a large value, which would otherwise be copied again.
+    const larger = new Uint8Array(Math.max(needed + FIRST_BYTES, 2 * this.#buffer.length));
     larger.set(this.#buffer.subarray(0, this.#position));
     this.#buffer = larger;
   }

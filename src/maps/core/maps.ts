@@ -36,14 +36,6 @@ export interface MapsListener extends StoreListener {
   onProgress(): void;
 }
 
-/** The state of a hand-over. */
-export interface HandOver {
-  /** The neighbours that still lack something. */
-  readonly lacking: readonly string[];
-  /** Grows with each map and each page that a neighbour takes. */
-  readonly progress: number;
-}
-
 /** The maps of one peer. */
 export class Maps implements Service<MapFrame> {
   readonly capability = CAPABILITIES.maps;
@@ -59,6 +51,7 @@ export class Maps implements Service<MapFrame> {
   #nextAtMs = NEVER;
   #pruneAtMs = 0;
   #pagesTaken = 0;
+  #isAwaited = false;
 
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
@@ -99,15 +92,20 @@ export class Maps implements Service<MapFrame> {
 
   /** Whether this peer has all maps of its serving neighbours. An {@link update} must follow. */
   isSupplied(now: number): boolean {
+    this.#isAwaited = true;
     this.#followMembers(now);
-    const links = [...this.#links.used.values()];
+    const { neighbours } = this.#members;
+    const links = [...this.#links.used.values()].filter(({ address }) => neighbours.has(address));
     if (links.length === 0) return this.#members.generations.size === 0;
     const lacking = links.filter((link) => !link.hasSupplied(now));
     return lacking.every(({ address }) => this.#context.blocked.has(address));
   }
 
-  /** Returns a function that tells how far the neighbours have taken over what this peer holds now. */
-  handOver(now: number): (now: number) => HandOver {
+  /**
+   * Returns a function that names the neighbours which lack something of what this peer holds now. Its
+   * `progress` grows with each map and each page that they take.
+   */
+  handOver(now: number): (now: number) => { lacking: string[]; progress: number } {
     const held = Array.from(
       this.store.tables.values(),
       (table) => [table, table.heads(now)] as const,
@@ -152,10 +150,10 @@ export class Maps implements Service<MapFrame> {
     this.#links.onTimeout();
   }
 
-  /** A peer without maps does not even read the member list. */
+  /** A peer that neither holds nor awaits maps does not even read the member list. */
   update(now: number): void {
     this.#nextAtMs = NEVER;
-    if (this.store.tables.size === 0 && this.#links.used.size === 0) return;
+    if (this.store.tables.size === 0 && this.#links.used.size === 0 && !this.#isAwaited) return;
     this.#followMembers(now);
     this.#pushWrites(now);
     if (now >= this.#pruneAtMs) {

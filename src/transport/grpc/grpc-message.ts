@@ -1,12 +1,15 @@
 // gRPC's message framing: a flag, a length, and the bytes. Writes messages, and reassembles them from HTTP/2's
 // chunks.
 
+import type { Writable } from "node:stream";
 import { gunzipSync, inflateSync } from "node:zlib";
 import { ANY_INFLATION, type Inflation } from "../../base/core/caller-accounts.js";
 import { thrownCode } from "../../base/core/thrown.js";
 import { type GrpcStatus, STATUS } from "../grpc-status.js";
 
 const HEADER_BYTES = 5;
+/** From this size on, a second write costs less than a copy. */
+const MIN_UNCOPIED_BYTES = 16_384;
 const NOTHING: Buffer = Buffer.alloc(0);
 /** Size limit of a link's first message, which comes before the caller is known. The largest hello fits. */
 export const MAX_HELLO_BYTES = 32_768;
@@ -30,6 +33,24 @@ export const ACCEPTED_ENCODINGS = ["identity", ...DECODERS.keys()].join(",");
 /** True when messages of that encoding can be read. */
 export function isKnownEncoding(encoding: string | undefined): boolean {
   return encoding === undefined || encoding === "identity" || DECODERS.has(encoding);
+}
+
+/** Writes messages, each with its gRPC header. Returns false if the stream's buffer is full. */
+export function writeFramed(
+  stream: Writable,
+  messages: readonly Uint8Array[],
+  onSent?: () => void,
+): boolean {
+  const [first = NOTHING] = messages;
+  if (messages.length > 1 || first.byteLength < MIN_UNCOPIED_BYTES)
+    return stream.write(framed(messages), onSent);
+  const header = Buffer.allocUnsafe(HEADER_BYTES).fill(0);
+  header.writeUInt32BE(first.byteLength, 1);
+  stream.cork();
+  stream.write(header);
+  const hasRoom = stream.write(first, onSent);
+  stream.uncork();
+  return hasRoom;
 }
 
 /** Concatenates messages, each with its gRPC header. */

@@ -9,10 +9,10 @@ import { type GrpcStatus, STATUS } from "../grpc-status.js";
 import { deadlineMs, encodeDetails } from "./grpc-headers.js";
 import {
   ACCEPTED_ENCODINGS,
-  framed,
   isKnownEncoding,
   MessageReader,
   type MessageReaderOptions,
+  writeFramed,
 } from "./grpc-message.js";
 import type { ReadingTurns } from "./reading-turns.js";
 
@@ -116,7 +116,7 @@ export class InboundStream implements Holder {
   /** Sends messages, and calls back once the network has taken them. Returns false if the write buffer is full. */
   send(messages: readonly Uint8Array[], onSent?: () => void): boolean {
     if (this.#status !== undefined || this.#stream.destroyed) return true;
-    return this.#stream.write(framed(messages), onSent);
+    return writeFramed(this.#stream, messages, onSent);
   }
 
   /** Calls back when the write buffer has drained. */

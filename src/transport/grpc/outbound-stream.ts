@@ -4,7 +4,7 @@ import { type ClientHttp2Stream, constants } from "node:http2";
 import type { Http2Connection } from "../connections/http2-connection.js";
 import { type GrpcStatus, STATUS, type StatusCode } from "../grpc-status.js";
 import { deadlineHeader, statusOf } from "./grpc-headers.js";
-import { framed, MessageReader } from "./grpc-message.js";
+import { MessageReader, writeFramed } from "./grpc-message.js";
 
 const REQUEST = {
   ":method": "POST",
@@ -78,7 +78,7 @@ export class OutboundStream {
 
   /** Writes messages; `onSent` is called once the network has taken them. */
   write(messages: readonly Uint8Array[], onSent: () => void): void {
-    this.#onStream((stream) => stream.write(framed(messages), onSent));
+    this.#onStream((stream) => writeFramed(stream, messages, onSent));
   }
 
   /** Closes our side of the stream. */
