@@ -68,3 +68,11 @@ test("by the legacy rule, a peer whose advertised address nobody can reach is no
   await eventually(() => expect(peer0.stats().exchangesFailed).toBeGreaterThan(0));
   expectAllSeeAll([peer0]);
 });
+
+test.each(ipv6Hosts)("a seed that names this peer by its address %s is this peer", async (host) => {
+  const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
+  await peer.addSeed(`${host}:${portOf(peer.address)}`);
+  expect(peer.health().stage).toBe("seeking");
+  await peer.map("flags").ready();
+  expect(peer.health().stage).toBe("alone");
+});

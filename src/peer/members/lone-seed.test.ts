@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { LoneSeed } from "./lone-seed.js";
+
+const found = (findings: object) => new Map(Object.entries(findings));
+
+test("a list that is dialled in samples counts only once every address has refused", () => {
+  const seed = new LoneSeed(false);
+  const listed = ["a:1", "b:1", "c:1"];
+  const isLoneAt = (now: number, findings: object) => {
+    seed.onAttempt(found(findings), listed, now);
+    return seed.isLone;
+  };
+  expect(isLoneAt(0, { "a:1": "self", "b:1": "closed" })).toBe(false);
+  expect(isLoneAt(20_000, { "c:1": "closed" })).toBe(false);
+  expect(isLoneAt(30_000, { "b:1": "closed" })).toBe(true);
+  expect(isLoneAt(31_000, { "c:1": "other" })).toBe(false);
+});
+
+test("the other loopback address of localhost is this peer too, also with saved members", () => {
+  const seed = new LoneSeed(true);
+  for (const now of [0, 3_000])
+    seed.onAttempt(found({ "127.0.0.1:1": "self", "[::1]:1": "closed" }), [], now);
+  expect(seed.isLone).toBe(true);
+});
