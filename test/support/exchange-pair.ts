@@ -3,9 +3,9 @@
 
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { NodeCounters } from "../../src/base/core/node-counters.js";
+import { Exchanges } from "../../src/membership/core/exchanges/exchanges.js";
 import type { Frame } from "../../src/membership/core/links/frames.js";
 import { type LinkState, LinkTable } from "../../src/membership/core/links/link-table.js";
-import { Exchanges } from "../../src/membership/core/replication/exchanges.js";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { MemberViews } from "../../src/membership/core/table/member-views.js";
 import { MembershipTable } from "../../src/membership/core/table/membership-table.js";
@@ -34,10 +34,10 @@ export class ExchangeSide {
       counters: this.counters,
       random: seededRandom(1),
       limits,
-      liveOthers: () => new MemberViews(this.table, new PeerStatistics(0)).liveOthers(),
-      isOutOfDate: () => false,
-      send: (_: unknown, frame: Frame) => void this.sent.push(frame),
-      suggestDial: () => {},
+      views: new MemberViews(this.table, new PeerStatistics(0)),
+      absence: { isLong: () => false },
+      control: { send: (_: unknown, frame: Frame) => void this.sent.push(frame) },
+      dials: { suggest: () => {} },
     };
     this.exchanges = new Exchanges(context, 0);
   }

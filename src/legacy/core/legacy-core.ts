@@ -86,7 +86,7 @@ export class LegacyCore extends LegacyView {
       this.#isAlone ? Number.POSITIVE_INFINITY : this.#rounds.nextAtMs,
       this.#isAlone ? Number.POSITIVE_INFINITY : this.#reconnectAtMs,
       this.state.dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY,
-      this.#seeds.nextAtMs() ?? Number.POSITIVE_INFINITY,
+      this.state.seeds.nextAtMs() ?? Number.POSITIVE_INFINITY,
     );
     return Number.isFinite(nextAtMs) ? nextAtMs : undefined;
   }

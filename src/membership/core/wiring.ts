@@ -8,7 +8,7 @@ import { SilentLinks } from "./detection/silent-links.js";
 import { Stalls } from "./detection/stalls.js";
 import { ExchangePartner } from "./exchanges/exchange-partner.js";
 import { ExchangeSchedule } from "./exchanges/exchange-schedule.js";
-import { MemberExchanges } from "./exchanges/member-exchanges.js";
+import { Exchanges } from "./exchanges/exchanges.js";
 import { Reconnects } from "./joining/reconnects.js";
 import { SeedLinks } from "./joining/seed-links.js";
 import { Handshake } from "./links/handshake.js";
@@ -55,7 +55,7 @@ export function wire(options: NodeOptions, now: number) {
   const clockCorrection = new ClockCorrection({ ...tables, control });
   const leave = new LeaveAnnouncement({ ...tables, control, newcomers, rumorSender, prober });
 
-  const exchanges = new MemberExchanges({ ...tables, control, prober, absence }, now);
+  const exchanges = new Exchanges({ ...tables, control, prober, absence }, now);
   const exchangePartner = new ExchangePartner(tables.table, prober.pending, massJoin);
   const schedule = new ExchangeSchedule({ ...tables, massJoin, exchanges, exchangePartner }, now);
 

@@ -2,7 +2,7 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { SEED_BACKOFF } from "../../base/core/shared-timing.js";
-import type { WaitOptions } from "../../base/waits.js";
+import { type WaitOptions, Waits } from "../../base/waits.js";
 import type { SeedOutcome } from "../../membership/core/discovery/seed-schedule.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { SeedSource, SourceState } from "../discovery/seed-source.js";
@@ -48,12 +48,6 @@ interface PollSetup {
   readonly network: { suggest?(source: string, addresses: readonly string[]): void };
 }
 
-/** A caller that waits for a seed to answer. */
-interface SeedWaiter {
-  resolve(): void;
-  reject(error: GossipError): void;
-}
-
 /** The seeds of one peer. */
 export class Seeds {
   readonly #engine: Pick<EngineApi, "address" | "addSeed">;
@@ -62,7 +56,8 @@ export class Seeds {
   readonly #ends = new Map<string, SeedEnd | undefined>();
   readonly #hasMemory: boolean;
   readonly #lone = new Map<string, LoneSeed>();
-  readonly #waiters = new Map<string, SeedWaiter[]>();
+  readonly #outcomes = new Map<string, SeedOutcome>();
+  readonly #waits: Waits;
   readonly #pollers = new Map<string, SourcePoller>();
 
   constructor(
@@ -72,6 +67,7 @@ export class Seeds {
     hasMemory = false,
   ) {
     this.#hasMemory = hasMemory;
+    this.#waits = new Waits(environment);
     this.#engine = engine;
     this.#maxSeeds = maxSeeds;
     this.#environment = environment;
@@ -146,20 +142,26 @@ export class Seeds {
    */
   async add(seed: string, { signal, timeoutMs }: WaitOptions): Promise<void> {
     checkDialAddress(seed);
-    const late = new AbortController();
-    const isLate = (): void => {
-      const message = `seed ${seed} did not answer within ${timeoutMs} ms; the peer keeps dialling it in the background`;
-      late.abort(new GossipError("SEED_UNREACHABLE", message));
-    };
-    const cancel =
-      timeoutMs === undefined ? () => {} : this.#environment.setTimer(isLate, timeoutMs);
-    const signals = signal === undefined ? [late.signal] : [signal, late.signal];
-    const answered = this.#answerOf(seed, AbortSignal.any(signals)).finally(cancel);
+    const before = this.#outcomes.get(seed);
     if (!this.dial(seed)) {
       const message = `there are ${this.#maxSeeds} seeds already (limits.maxSeeds): a few are enough, since peers find the rest`;
-      this.#fail(seed, new GossipError("TOO_MANY_SEEDS", message));
+      throw new GossipError("TOO_MANY_SEEDS", message);
     }
-    await answered;
+    const hasAnswered = (): boolean => {
+      const outcome = this.#outcomes.get(seed);
+      if (outcome === before || outcome?.type !== "seed-failed") return outcome !== before;
+      const message = `seed ${seed} did not answer (${outcome.reason}): check that a peer listens there; it is dialled on in the background`;
+      throw new GossipError("SEED_UNREACHABLE", message, { cause: outcome.cause });
+    };
+    const wait = {
+      signal,
+      timeoutMs: timeoutMs === undefined ? undefined : Math.max(0, timeoutMs || 0),
+    };
+    await this.#waits.until(hasAnswered, wait, String).catch((error: unknown) => {
+      if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
+      const message = `seed ${seed} did not answer within ${timeoutMs} ms; it is dialled on in the background`;
+      throw new GossipError("SEED_UNREACHABLE", message);
+    });
   }
 
   onOutcome(outcome: SeedOutcome): void {
@@ -171,50 +173,18 @@ export class Seeds {
       const listed = this.#pollers.get(seed)?.state.addresses ?? [];
       lone.onAttempt(outcome.findings, listed, this.#environment.now());
     }
-    if (outcome.type === "seed-answered") {
-      this.#ends.set(seed, { type: "answered", atMs });
-      for (const waiter of this.#takeWaiters(seed)) waiter.resolve();
-      return;
+    if (outcome.type === "seed-answered") this.#ends.set(seed, { type: "answered", atMs });
+    else {
+      const { reason } = outcome;
+      this.#ends.set(seed, { type: "failed", atMs, reason, nextByMs: atMs + SEED_BACKOFF.maxMs });
     }
-    const { reason, cause } = outcome;
-    this.#ends.set(seed, { type: "failed", atMs, reason, nextByMs: atMs + SEED_BACKOFF.maxMs });
-    // A dead seed fails for ever, so build the error, which captures a stack, only if a caller waits.
-    if (!this.#waiters.has(seed)) return;
-    const message = `seed ${seed} did not answer (${reason}): check that a peer listens there; the peer keeps dialling it in the background`;
-    this.#fail(seed, new GossipError("SEED_UNREACHABLE", message, { cause }));
+    this.#outcomes.set(seed, outcome);
+    this.#waits.look();
   }
 
   /** Ends the polls, and rejects the waiting callers. */
   stop(): void {
     for (const poller of this.#pollers.values()) poller.stop();
-    if (this.#waiters.size === 0) return;
-    const error = new GossipError("STOPPED", "the peer was stopped before the seed answered");
-    for (const seed of [...this.#waiters.keys()]) this.#fail(seed, error);
-  }
-
-  async #answerOf(seed: string, signal: AbortSignal | undefined): Promise<void> {
-    signal?.throwIfAborted();
-    let onAbort = (): void => {};
-    try {
-      await new Promise<void>((resolve, reject) => {
-        onAbort = () => reject(signal?.reason);
-        signal?.addEventListener("abort", onAbort, { once: true });
-        const waiters = this.#waiters.get(seed) ?? [];
-        waiters.push({ resolve, reject });
-        this.#waiters.set(seed, waiters);
-      });
-    } finally {
-      signal?.removeEventListener("abort", onAbort);
-    }
-  }
-
-  #fail(seed: string, error: GossipError): void {
-    for (const waiter of this.#takeWaiters(seed)) waiter.reject(error);
-  }
-
-  #takeWaiters(seed: string): readonly SeedWaiter[] {
-    const waiters = this.#waiters.get(seed) ?? [];
-    this.#waiters.delete(seed);
-    return waiters;
+    this.#waits.stop();
   }
 }

@@ -65,11 +65,6 @@ export class SeedDials {
     this.#context = context;
   }
 
-  /** When the next seed is due; undefined when all are under way, or there is none. */
-  nextAtMs(): number | undefined {
-    return this.#context.schedule.nextAtMs();
-  }
-
   /** Adds a seed and dials it at once. Returns false when there are too many. */
   add(seed: string, now: number): boolean {
     if (!this.#context.schedule.add(seed, now)) return false;

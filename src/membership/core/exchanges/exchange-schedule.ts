@@ -6,13 +6,13 @@ import { randomIndex } from "../../../base/core/random.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MassJoin } from "../overlay/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";
-import type { MemberExchanges } from "./member-exchanges.js";
+import type { Exchanges } from "./exchanges.js";
 
 /** The dependencies of {@link ExchangeSchedule}. */
 export interface ExchangeScheduleContext extends ModuleContext {
   readonly exchangePartner: ExchangePartner;
   readonly massJoin: MassJoin;
-  readonly exchanges: MemberExchanges;
+  readonly exchanges: Exchanges;
 }
 
 /** The exchanges that one peer begins. */

@@ -3,7 +3,7 @@
 import { RECONNECTING } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
-import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { Exchanges } from "../exchanges/exchanges.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { isMember } from "../table/member-views.js";
@@ -15,7 +15,7 @@ const RECENTLY_LOST = 4;
 export interface ReconnectsContext
   extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "dials" | "former" | "links"> {
   readonly control: LinkControl;
-  readonly exchanges: MemberExchanges;
+  readonly exchanges: Exchanges;
 }
 
 /** Dials members that this peer does not list. */

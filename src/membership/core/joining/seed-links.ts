@@ -2,7 +2,7 @@
 
 import type { Prober } from "../detection/prober.js";
 import { SeedDials } from "../discovery/seed-dials.js";
-import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { Exchanges } from "../exchanges/exchanges.js";
 import type { DialEnded } from "../links/facts.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
@@ -12,7 +12,7 @@ import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../link
 export interface SeedLinksContext extends ModuleContext<"table" | "seedSchedule" | "links"> {
   readonly control: LinkControl;
   readonly prober: Prober;
-  readonly exchanges: MemberExchanges;
+  readonly exchanges: Exchanges;
 }
 
 /** The links to seeds, and to addresses whose dialect is unknown. */
@@ -56,7 +56,7 @@ export class SeedLinks implements Module {
   }
 
   nextAtMs(): number {
-    return this.dials.nextAtMs() ?? Number.POSITIVE_INFINITY;
+    return this.#context.seedSchedule.nextAtMs() ?? Number.POSITIVE_INFINITY;
   }
 
   onTimeout(now: number): void {

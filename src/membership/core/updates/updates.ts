@@ -2,7 +2,7 @@
 
 import { Histogram } from "../../../base/core/histogram.js";
 import type { Detector } from "../detection/detector.js";
-import type { MemberExchanges } from "../exchanges/member-exchanges.js";
+import type { Exchanges } from "../exchanges/exchanges.js";
 import type { Rumors } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";
 import { isHung, type LinkState } from "../links/link-table.js";
@@ -19,7 +19,6 @@ import { completedRecord, wholeRecord } from "../table/own-member.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
-import { doubtOf } from "./doubted-claims.js";
 import { FailureReports } from "./failure-reports.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
@@ -32,7 +31,7 @@ export interface UpdatesContext
   readonly massJoin: MassJoin;
   readonly detector: Detector;
   readonly selfCorrection: SelfCorrection;
-  readonly exchanges: MemberExchanges;
+  readonly exchanges: Exchanges;
   readonly admission: RecordAdmission;
 }
 
@@ -282,15 +281,11 @@ export class Updates implements Module {
 
   /** True when we do not believe at once that a listed member is dead. */
   #isDoubtful(record: MemberRecord, listed: MemberRecord, from: string, now: number): boolean {
-    const doubt = doubtOf({
-      record,
-      listed,
-      isMemberAnswering: () => this.#isAnswering(record.address, now),
-      isReporterListed: () => this.#isReporter(from, record),
-      isReporterOftenWrong: () => this.#reporterTrust.isSpent(from, record.address, now),
-    });
-    if (doubt === "reporter-often-wrong") this.#context.rejections.add(doubt, from);
-    return doubt !== undefined;
+    if (record.status === "forgotten" || record.generation !== listed.generation) return true;
+    if (this.#isAnswering(record.address, now) || !this.#isReporter(from, record)) return true;
+    const isSpent = this.#reporterTrust.isSpent(from, record.address, now);
+    if (isSpent) this.#context.rejections.add("reporter-often-wrong", from);
+    return isSpent;
   }
 
   /** True when we watch a member, or heard it just now: then we know better than a peer that calls it dead. */

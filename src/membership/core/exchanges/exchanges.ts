@@ -3,19 +3,16 @@
 
 import { parseAddress } from "../../../base/core/address.js";
 import { type Fingerprint, sameFingerprint } from "../../../base/core/fingerprint.js";
-import type { Limits } from "../../../base/core/limits.js";
 import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/native-timing.js";
-import type { NodeCounters } from "../../../base/core/node-counters.js";
-import { type Random, randomIndex } from "../../../base/core/random.js";
+import { randomIndex } from "../../../base/core/random.js";
 import { RateLimit } from "../../../base/core/rate-limit.js";
-import type { MemberRecord } from "../table/member-record.js";
-import type { MembershipTable } from "../table/membership-table.js";
-import { hashOf } from "../table/record-hash.js";
-import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch.js";
-import { KEPT_SYMBOLS } from "../table/table-digest.js";
+import type { LongAbsence } from "../detection/long-absence.js";
+import type { Prober } from "../detection/prober.js";
+import type { LinkControl } from "../links/link-control.js";
+import type { LinkState } from "../links/link-table.js";
+import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 import type {
   Comparison,
-  ExchangeFrame,
   Probe,
   ProbeAnswer,
   RecordHash,
@@ -23,8 +20,12 @@ import type {
   RecordsRequest,
   Symbols,
   SymbolsRequest,
-} from "./exchange-frames.js";
-import { frameBatches } from "./frame-batches.js";
+} from "../replication/exchange-frames.js";
+import { frameBatches } from "../replication/frame-batches.js";
+import type { MemberRecord } from "../table/member-record.js";
+import { hashOf } from "../table/record-hash.js";
+import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch.js";
+import { KEPT_SYMBOLS } from "../table/table-digest.js";
 
 /** The length of a second sketch, for when the first is too short. */
 const MORE_SYMBOLS = 512;
@@ -39,23 +40,11 @@ const LIST_BYTES_PER_SECOND = 2_097_152;
 /** The number of other members that a busy peer suggests. */
 const NAMED_OTHERS = 8;
 
-/** The link that an exchange runs on. */
-export interface ExchangeLink {
-  readonly id: number;
-}
-
-/** What the owner of a table gives its {@link Exchanges}. */
-export interface ExchangeContext {
-  readonly table: MembershipTable;
-  readonly counters: NodeCounters;
-  readonly random: Random;
-  readonly limits: Pick<Limits, "maxRecordsPerFrame">;
-  /** While our table is out of date, we send it to nobody. */
-  isOutOfDate(now: number): boolean;
-  /** The members that a busy peer can suggest. */
-  liveOthers(): readonly string[];
-  send(link: ExchangeLink, frame: ExchangeFrame): void;
-  suggestDial(address: string, now: number): void;
+/** The dependencies of {@link Exchanges}. */
+export interface ExchangesContext extends ModuleContext<"table" | "views" | "dials"> {
+  readonly control: LinkControl;
+  readonly prober: Prober;
+  readonly absence: LongAbsence;
 }
 
 /** The initiator's state while it resolves a difference. */
@@ -73,36 +62,63 @@ interface Session {
 }
 
 /** The exchanges of one peer. */
-export class Exchanges {
-  readonly #context: ExchangeContext;
+export class Exchanges implements Module {
+  readonly #context: ExchangesContext;
   /** By link: one at a time. */
   readonly #sessions = new Map<number, Session>();
   readonly #listRate: RateLimit;
   readonly #listByteRate: RateLimit;
   #difference: { readonly fingerprint: Fingerprint; readonly comparison: Comparison } | undefined;
 
-  constructor(context: ExchangeContext, now: number) {
+  readonly frames: FrameHandlers = {
+    "symbols-request": (link, request) => this.onSymbolsRequest(link, request),
+    symbols: (link, symbols) => this.onSymbols(link, symbols),
+    "records-request": (link, request, now) => this.onRecordsRequest(link, request, now),
+  };
+
+  readonly facts: FactHandlers = {
+    "probe-answered": ({ link, answer }, now) => this.onProbeAnswer(link, answer, now),
+    "link-ended": ({ link }) => this.onLinkEnded(link),
+  };
+
+  constructor(context: ExchangesContext, now: number) {
     this.#context = context;
     this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now);
     this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
   }
 
+  /** Probes a member, with an exchange unless one is running. */
+  begin(address: string, now: number): void {
+    const { control, prober } = this.#context;
+    // An overloaded peer begins exchanges no faster than they end.
+    if (prober.pending.isHeldUp) return;
+    const link = control.linkTo(address, now);
+    if (link !== undefined) prober.probeOver(link, address, !this.isBusy(link, now), now);
+  }
+
+  /** Starts an exchange on a link, unless one is already running there. */
+  compareOver(link: LinkState, address: string, now: number): void {
+    const { prober } = this.#context;
+    const isUnderWay = this.isBusy(link, now) || prober.pending.isComparingOn(link.id);
+    if (!isUnderWay) prober.probeOver(link, address, true, now);
+  }
+
   /** Answers a probe. */
-  onProbe(link: ExchangeLink, probe: Probe, now: number, turnInMs?: number): void {
-    const { table, counters, send } = this.#context;
+  onProbe(link: LinkState, probe: Probe, now: number, turnInMs?: number): void {
+    const { table, counters, control } = this.#context;
     counters.probesServed += 1;
     const { seq, fingerprint } = probe;
     const comparison: Comparison =
       fingerprint === undefined || sameFingerprint(fingerprint, table.fingerprint)
         ? { type: "same" }
         : this.#compare(fingerprint.count, now);
-    send(link, { type: "probe-answer", seq, comparison, turnInMs });
+    control.send(link, { type: "probe-answer", seq, comparison, turnInMs });
     if (comparison.type === "whole-list") this.#sendWholeList(link, seq);
   }
 
   /** Goes on with an exchange of ours whose probe was answered. */
-  onProbeAnswer(link: ExchangeLink, { seq, comparison }: ProbeAnswer, now: number): void {
-    if (this.#context.isOutOfDate(now)) return;
+  onProbeAnswer(link: LinkState, { seq, comparison }: ProbeAnswer, now: number): void {
+    if (this.#context.absence.isLong(now)) return;
     switch (comparison.type) {
       case "same":
         break;
@@ -122,17 +138,17 @@ export class Exchanges {
     }
   }
 
-  onSymbolsRequest(link: ExchangeLink, { seq }: SymbolsRequest): void {
+  onSymbolsRequest(link: LinkState, { seq }: SymbolsRequest): void {
     const symbols = this.#context.table.symbols(MORE_SYMBOLS);
-    this.#context.send(link, { type: "symbols", seq, from: 0, symbols });
+    this.#context.control.send(link, { type: "symbols", seq, from: 0, symbols });
   }
 
-  onSymbols(link: ExchangeLink, { seq, symbols }: Symbols): void {
+  onSymbols(link: LinkState, { seq, symbols }: Symbols): void {
     if (this.#sessions.get(link.id)?.seq !== seq) return;
     this.#onDifference(link, this.#differenceTo(symbols));
   }
 
-  onRecordsRequest(link: ExchangeLink, { seq, hashes, all }: RecordsRequest, now: number): void {
+  onRecordsRequest(link: LinkState, { seq, hashes, all }: RecordsRequest, now: number): void {
     if (all) {
       // A peer that is refused now asks again in its next exchange.
       if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
@@ -143,7 +159,7 @@ export class Exchanges {
   }
 
   /** Notes records that arrived. The caller must have merged them. */
-  onRecords(link: ExchangeLink, { seq, records, last }: Records): void {
+  onRecords(link: LinkState, { seq, records, last }: Records): void {
     const session = this.#sessions.get(link.id);
     if (session?.seq !== seq) return;
     for (const record of records) {
@@ -154,12 +170,12 @@ export class Exchanges {
   }
 
   /** Drops the exchange on a link that has ended. */
-  onLinkEnded(link: ExchangeLink): void {
+  onLinkEnded(link: LinkState): void {
     this.#sessions.delete(link.id);
   }
 
   /** True while a difference is being settled on that link. */
-  isBusy(link: ExchangeLink, now: number): boolean {
+  isBusy(link: LinkState, now: number): boolean {
     const session = this.#sessions.get(link.id);
     if (session === undefined) return false;
     if (now - session.begunAtMs < DIFFERENCE_TIMEOUT_MS) return true;
@@ -170,13 +186,14 @@ export class Exchanges {
   /** Dials one of the members that a busy peer suggested. */
   #onBusy(addresses: readonly string[], now: number): void {
     const usable = addresses.filter((address) => parseAddress(address) !== undefined);
-    const address = usable[randomIndex(usable.length, this.#context.random)];
-    if (address !== undefined) this.#context.suggestDial(address, now);
+    const { address: own, table, dials, random } = this.#context;
+    const address = usable[randomIndex(usable.length, random)] ?? own;
+    if (address !== own && !table.live(address)) dials.suggest(address, now);
   }
 
   #compare(theirCount: number, now: number): Comparison {
-    const { table, counters, random, isOutOfDate } = this.#context;
-    if (isOutOfDate(now)) return { type: "busy", addresses: [] };
+    const { table, counters, random, absence } = this.#context;
+    if (absence.isLong(now)) return { type: "busy", addresses: [] };
     counters.differencesFound += 1;
     const { count } = table.fingerprint;
     const apart = Math.abs(theirCount - count);
@@ -184,7 +201,7 @@ export class Exchanges {
       return this.#differenceFrom(table.fingerprint);
     }
     if (this.#takeListRate(now)) return { type: "whole-list" };
-    const others = this.#context.liveOthers();
+    const others = this.#context.views.liveOthers();
     const start = randomIndex(others.length, random);
     const end = start + NAMED_OTHERS;
     const wrapped = others.slice(0, Math.min(start, Math.max(0, end - others.length)));
@@ -210,7 +227,7 @@ export class Exchanges {
     return this.#difference.comparison;
   }
 
-  #begin(link: ExchangeLink, seq: number, now: number): void {
+  #begin(link: LinkState, seq: number, now: number): void {
     this.#context.counters.differencesFound += 1;
     this.#sessions.set(link.id, {
       seq,
@@ -229,26 +246,27 @@ export class Exchanges {
     return differenceOf(this.#context.table.symbols(length), symbols);
   }
 
-  #onDifference(link: ExchangeLink, difference: Difference | undefined): void {
+  #onDifference(link: LinkState, difference: Difference | undefined): void {
     const session = this.#sessions.get(link.id);
     if (session === undefined) return;
     const { seq } = session;
-    const { send } = this.#context;
+    const { control } = this.#context;
     if (difference !== undefined) {
       session.ours = difference.ours;
       session.asked = difference.theirs.length;
       if (difference.theirs.length === 0) this.#finish(link, session);
-      else send(link, { type: "records-request", seq, hashes: difference.theirs, all: false });
+      else
+        control.send(link, { type: "records-request", seq, hashes: difference.theirs, all: false });
     } else if (!session.hasAskedForMore) {
       session.hasAskedForMore = true;
-      send(link, { type: "symbols-request", seq, from: 0, count: MORE_SYMBOLS });
+      control.send(link, { type: "symbols-request", seq, from: 0, count: MORE_SYMBOLS });
     } else {
-      send(link, { type: "records-request", seq, hashes: [], all: true });
+      control.send(link, { type: "records-request", seq, hashes: [], all: true });
     }
   }
 
   /** Sends the other side the records that it lacks, now that we have all of its own. */
-  #finish(link: ExchangeLink, session: Session): void {
+  #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
     // All the records that we requested have changed since it answered, so it has probably also learnt what it lacked.
@@ -271,7 +289,7 @@ export class Exchanges {
     return this.#context.table.records().filter((record) => wanted.has(nameOf(record)));
   }
 
-  #sendWholeList(link: ExchangeLink, seq: number): void {
+  #sendWholeList(link: LinkState, seq: number): void {
     this.#context.counters.wholeListsSent += 1;
     const { table, random } = this.#context;
     const records = table.records();
@@ -280,13 +298,13 @@ export class Exchanges {
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
 
-  #sendRecords(link: ExchangeLink, seq: number, records: readonly MemberRecord[]): void {
+  #sendRecords(link: LinkState, seq: number, records: readonly MemberRecord[]): void {
     const { maxRecordsPerFrame } = this.#context.limits;
     const mostRecords = Math.min(RECORDS_PER_FRAME, maxRecordsPerFrame);
     for (const { begin, end } of frameBatches(records, mostRecords)) {
       const batch = records.slice(begin, end);
       const last = end === records.length;
-      this.#context.send(link, { type: "records", seq, records: batch, last });
+      this.#context.control.send(link, { type: "records", seq, records: batch, last });
     }
   }
 }
