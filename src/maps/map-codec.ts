@@ -69,13 +69,13 @@ export function readMapFrame(reader: ByteReader, end: number): MapFrame {
   const start = reader.position;
   const fields = new NativeFields(reader, end);
   const type = KINDS[fields.number(MAP.kind)];
-  const id = { name: fields.text(MAP.name), lifetimeMs: safe(fields.number(MAP.lifetimeMs), 0) };
+  const id = { name: fields.text(MAP.name), lifetimeMs: fields.safeInteger(MAP.lifetimeMs) };
   if (type === undefined) throw new Error("A message of a map has an unknown kind.");
   if (id.name === "" || id.name.length > MAX_KEY_BYTES) throw new Error("A map's name is invalid.");
   reader.position = start;
   const { heads, entries } = readLists(reader, end);
   if (type === "map-push" && heads.length !== 1) throw new Error("A push needs one head.");
-  const from = safe(fields.number(MAP.from), 0);
+  const from = fields.safeInteger(MAP.from);
   return { type, id, heads, entries, from, hasMore: fields.flag(MAP.hasMore) };
 }
 

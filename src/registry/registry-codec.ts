@@ -92,16 +92,15 @@ function readRegistryFrame(
   limits: RecordLimits,
   rejections: RejectionCounter,
 ): RegistryFrame | undefined {
-  const start = reader.position;
   const fields = new NativeFields(reader, end);
-  const { heads: all, changes } = readLists(reader, start, end);
-  const heads = all.filter(({ owner }) => {
+  const heads = readHeads(fields).filter(({ owner }) => {
     const reason = addressRejection(owner, limits);
     if (reason !== undefined) rejections.add(reason, owner);
     return reason === undefined;
   });
+  const changes = readChanges(fields);
   const type = KINDS[fields.number(REGISTRY.kind)];
-  const round = safeNumber(fields, REGISTRY.round);
+  const round = fields.safeInteger(REGISTRY.round);
   const offset = fields.uint32(REGISTRY.offset);
   if (type === "registry-heads") return { type, heads };
   if (type === "registry-acks") return { type, asker: fields.text(REGISTRY.asker), round, heads };
@@ -114,42 +113,34 @@ function readRegistryFrame(
   if (type === "registry-confirm") {
     return { type, head, round, isRelayed: fields.flag(REGISTRY.isRelayed) };
   }
-  const from = safeNumber(fields, REGISTRY.from);
+  const from = fields.safeInteger(REGISTRY.from);
   return { type, head, from, offset, changes, hasMore: fields.flag(REGISTRY.hasMore) };
 }
 
-function readLists(
-  reader: ByteReader,
-  start: number,
-  end: number,
-): { heads: Head[]; changes: Change[] } {
+function readHeads(fields: NativeFields): Head[] {
   const heads: Head[] = [];
+  fields.each(REGISTRY.heads, (reader, end) => {
+    if (heads.length === MAX_HEADS) throw new Error("A message has too many heads.");
+    const head = new NativeFields(reader, end);
+    const [generation, seq] = [head.safeInteger(HEAD.generation), head.safeInteger(HEAD.seq)];
+    heads.push({ owner: head.text(HEAD.owner), generation, seq });
+    return true;
+  });
+  return heads;
+}
+
+function readChanges(fields: NativeFields): Change[] {
   const changes: Change[] = [];
   let bytes = 0;
-  reader.position = start;
-  while (reader.position < end) {
-    const tag = reader.number();
-    if (tag !== REGISTRY.heads && tag !== REGISTRY.changes) {
-      reader.skip(tag);
-      continue;
-    }
-    const partEnd = reader.size() + reader.position;
-    const part = new NativeFields(reader, partEnd);
-    if (tag === REGISTRY.heads) {
-      if (heads.length === MAX_HEADS) throw new Error("A message has too many heads.");
-      const [generation, seq] = [safeNumber(part, HEAD.generation), safeNumber(part, HEAD.seq)];
-      heads.push({ owner: part.text(HEAD.owner), generation, seq });
-    } else {
-      const change = readChange(reader, part, changes.at(-1)?.table ?? "");
-      if (bytes >= PAGE_BYTES) throw new Error("A page of the registry is too large.");
-      if (sizeOf(change) > MAX_ENTRY_BYTES)
-        throw new Error("An entry of the registry is too large.");
-      bytes += sizeOf(change);
-      changes.push(change);
-    }
-    reader.position = partEnd;
-  }
-  return { heads, changes };
+  fields.each(REGISTRY.changes, (reader, end) => {
+    const change = readChange(reader, new NativeFields(reader, end), changes.at(-1)?.table ?? "");
+    if (bytes >= PAGE_BYTES) throw new Error("A page of the registry is too large.");
+    if (sizeOf(change) > MAX_ENTRY_BYTES) throw new Error("An entry of the registry is too large.");
+    bytes += sizeOf(change);
+    changes.push(change);
+    return true;
+  });
+  return changes;
 }
 
 function readChange(reader: ByteReader, fields: NativeFields, lastTable: string): Change {
@@ -162,10 +153,4 @@ function readChange(reader: ByteReader, fields: NativeFields, lastTable: string)
     key,
     value: end === reader.position ? EMPTY : reader.copy(end - reader.position),
   };
-}
-
-function safeNumber(fields: NativeFields, tag: number): number {
-  const value = fields.number(tag);
-  if (!Number.isSafeInteger(value)) throw new Error("A number of the registry is above 2^53.");
-  return value;
 }

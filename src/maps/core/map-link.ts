@@ -100,7 +100,9 @@ export class MapLink extends ReplicaLink<Fetch> {
     for (const { writer, seq } of heads) offer.seqs.set(writer, seq);
     this.#offeredBytes += HEAD_BYTES * (offer.seqs.size - countBefore) + (known ? 0 : TABLE_BYTES);
     this.#offers.set(textOf(id), offer);
-    if (this.#isAhead(id, heads)) this.#unchecked.add(offer);
+    const table = this.#context.store.get(id);
+    if (heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0)))
+      this.#unchecked.add(offer);
   }
 
   /** Fetches the maps of which the other end has more, unless `isBusy` says that a link does already. */
@@ -223,11 +225,6 @@ export class MapLink extends ReplicaLink<Fetch> {
       this.#context.send({ ...page, type: "map-heads", hasMore: false });
     }
     return bytesOf(delta);
-  }
-
-  #isAhead(id: MapId, heads: readonly MapHead[]): boolean {
-    const table = this.#context.store.get(id);
-    return heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0));
   }
 }
 
