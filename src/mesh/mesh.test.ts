@@ -23,11 +23,10 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   const base = { membership, process: 1, maxUnsentBytes, links: open };
   const mesh = new Mesh(base, ENVIRONMENT, DEFAULT_LIMITS);
   const payload = { encoding: "bytes", data: new Uint8Array(DEFAULT_LIMITS.maxPayloadBytes) };
-  const requests = new RequestsCore(mesh.context, ({ served }) =>
-    mesh.context.later(() =>
-      requests.incoming.onAnswered(served.serveId, { type: "answered", payload }, 0),
-    ),
-  );
+  const requests = new RequestsCore(mesh.context, {
+    onServe: ({ serveId }) =>
+      requests.incoming.onAnswered(serveId, { type: "answered", payload }, 0),
+  });
   mesh.add(requests, requestCodec);
   requests.incoming.addHandler("task", { concurrency: 1, maxWaiting: 1 });
   mesh.onLinkReady({ linkId: 1, address: OTHER, process: 2, capabilities: 3 });

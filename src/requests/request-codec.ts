@@ -26,16 +26,7 @@ import {
   type RequestOwnership,
 } from "./core/message.js";
 import { MAX_REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
-import {
-  ANSWER,
-  ANSWERS,
-  HOP,
-  MESSAGE,
-  OUTCOMES,
-  PAYLOAD,
-  QUESTION_ID,
-  REQUEST,
-} from "./message-tags.js";
+import * as tags from "./message-tags.js";
 
 type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
@@ -47,7 +38,7 @@ const ANSWER_ROOM_FACTOR = 8;
 export function requestCodec(limits: MessageLimits): FrameCodec<RequestMessage> {
   const requests = new RequestReader(limits);
   return {
-    tags: MESSAGE,
+    tags: tags.MESSAGE,
     write: writeRequestMessage,
     read: (reader, end, rejections, type) => requests.read(type, reader, end, rejections),
     heldBytes,
@@ -88,7 +79,7 @@ class RequestReader {
     let count = 0;
     while (reader.position < end) {
       const tag = reader.number();
-      if (tag !== ANSWERS.answers || type === "cancel") readIdField(reader, tag, message);
+      if (tag !== tags.ANSWERS.answers || type === "cancel") readIdField(reader, tag, message);
       else if (++count <= this.#limits.maxMembers) this.#readAnswer(reader, answers, rejections);
       else reader.skip(tag);
     }
@@ -114,7 +105,7 @@ class RequestReader {
     };
     while (reader.position < end) {
       const tag = reader.number();
-      if (tag !== REQUEST.route) {
+      if (tag !== tags.REQUEST.route) {
         readRequestField(reader, tag, request);
         continue;
       }
@@ -139,11 +130,11 @@ class RequestReader {
     let payload = NO_PAYLOAD;
     while (reader.position < end) {
       const tag = reader.number();
-      if (tag === ANSWER.outcome) type = OUTCOMES[reader.number()];
-      else if (tag === ANSWER.payload) payload = readPayload(reader);
-      else if (tag === ANSWER.address) address = readText(reader);
-      else if (tag === ANSWER.code) code = readText(reader).slice(0, MAX_CODE_LENGTH);
-      else if (tag === ANSWER.reason) reason = readText(reader).slice(0, MAX_REASON_LENGTH);
+      if (tag === tags.ANSWER.outcome) type = tags.OUTCOMES[reader.number()];
+      else if (tag === tags.ANSWER.payload) payload = readPayload(reader);
+      else if (tag === tags.ANSWER.address) address = readText(reader);
+      else if (tag === tags.ANSWER.code) code = readText(reader).slice(0, MAX_CODE_LENGTH);
+      else if (tag === tags.ANSWER.reason) reason = readText(reader).slice(0, MAX_REASON_LENGTH);
       else reader.skip(tag);
     }
     reader.expectEnd(end);
@@ -173,14 +164,14 @@ function checkRequest(request: Request): void {
 }
 
 function readRequestField(reader: ByteReader, tag: number, request: Mutable<Request>): void {
-  if (tag === REQUEST.name) request.name = readText(reader, MAX_REQUEST_NAME_LENGTH, "A name");
-  else if (tag === REQUEST.payload) request.payload = readPayload(reader);
-  else if (tag === REQUEST.ended) request.ended = readEnded(reader);
-  else if (tag === REQUEST.asker) request.asker = readText(reader);
-  else if (tag === REQUEST.headers) request.headers = readBytes(reader, MAX_HEADER_BYTES);
-  else if (tag === REQUEST.timeoutMs) {
+  if (tag === tags.REQUEST.name) request.name = readText(reader, MAX_REQUEST_NAME_LENGTH, "A name");
+  else if (tag === tags.REQUEST.payload) request.payload = readPayload(reader);
+  else if (tag === tags.REQUEST.ended) request.ended = readEnded(reader);
+  else if (tag === tags.REQUEST.asker) request.asker = readText(reader);
+  else if (tag === tags.REQUEST.headers) request.headers = readBytes(reader, MAX_HEADER_BYTES);
+  else if (tag === tags.REQUEST.timeoutMs) {
     request.timeoutMs = Math.min(reader.uint32(), MAX_REQUEST_TIMEOUT_MS);
-  } else if (tag < REQUEST.epoch) readIdField(reader, tag, request);
+  } else if (tag < tags.REQUEST.epoch) readIdField(reader, tag, request);
   else {
     request.ownership ??= { epoch: "", keyHash: 0 };
     readOwnershipField(reader, tag, request.ownership);
@@ -188,21 +179,21 @@ function readRequestField(reader: ByteReader, tag: number, request: Mutable<Requ
 }
 
 function readOwnershipField(reader: ByteReader, tag: number, to: Mutable<RequestOwnership>): void {
-  if (tag === REQUEST.epoch) to.epoch = readText(reader, MAX_EPOCH_LENGTH, "An epoch");
-  else if (tag === REQUEST.keyHash) to.keyHash = reader.uint32();
-  else if (tag === REQUEST.where)
+  if (tag === tags.REQUEST.epoch) to.epoch = readText(reader, MAX_EPOCH_LENGTH, "An epoch");
+  else if (tag === tags.REQUEST.keyHash) to.keyHash = reader.uint32();
+  else if (tag === tags.REQUEST.where)
     to.where = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A filter");
-  else if (tag === REQUEST.key) to.key = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A key");
-  else if (tag === REQUEST.isAnyEpoch) to.isAnyEpoch = reader.number() !== 0;
+  else if (tag === tags.REQUEST.key) to.key = readText(reader, MAX_OWNERSHIP_TEXT_LENGTH, "A key");
+  else if (tag === tags.REQUEST.isAnyEpoch) to.isAnyEpoch = reader.number() !== 0;
   else reader.skip(tag);
 }
 
 /** Skips any field that is no part of the question's id. */
 function readIdField(reader: ByteReader, tag: number, question: Mutable<QuestionId>): void {
-  if (tag !== QUESTION_ID.process && tag !== QUESTION_ID.id) return reader.skip(tag);
+  if (tag !== tags.QUESTION_ID.process && tag !== tags.QUESTION_ID.id) return reader.skip(tag);
   const value = reader.number();
   if (!Number.isSafeInteger(value)) throw new Error("The number of a question is above 2^53.");
-  if (tag === QUESTION_ID.id) question.id = value;
+  if (tag === tags.QUESTION_ID.id) question.id = value;
   else question.process = value;
 }
 
@@ -211,10 +202,10 @@ function readHop(reader: ByteReader): Hop {
   const hop = { address: "", below: 0, relaysOnly: false, generation: 0 };
   while (reader.position < end) {
     const tag = reader.number();
-    if (tag === HOP.address) hop.address = readText(reader);
-    else if (tag === HOP.below) hop.below = reader.uint32();
-    else if (tag === HOP.relaysOnly) hop.relaysOnly = reader.number() !== 0;
-    else if (tag === HOP.generation) hop.generation = reader.number();
+    if (tag === tags.HOP.address) hop.address = readText(reader);
+    else if (tag === tags.HOP.below) hop.below = reader.uint32();
+    else if (tag === tags.HOP.relaysOnly) hop.relaysOnly = reader.number() !== 0;
+    else if (tag === tags.HOP.generation) hop.generation = reader.number();
     else reader.skip(tag);
   }
   reader.expectEnd(end);
@@ -235,8 +226,8 @@ function readPayload(reader: ByteReader): Payload {
   let { data } = NO_PAYLOAD;
   while (reader.position < end) {
     const tag = reader.number();
-    if (tag === PAYLOAD.encoding) encoding = ENCODINGS[reader.number()];
-    else if (tag === PAYLOAD.data) data = readBytes(reader, MAX_PAYLOAD_BYTES);
+    if (tag === tags.PAYLOAD.encoding) encoding = ENCODINGS[reader.number()];
+    else if (tag === tags.PAYLOAD.data) data = readBytes(reader, MAX_PAYLOAD_BYTES);
     else reader.skip(tag);
   }
   reader.expectEnd(end);
@@ -258,47 +249,47 @@ function readText(reader: ByteReader, maxLength = Number.POSITIVE_INFINITY, what
 
 /** Writes a message about a request, with its tag. */
 function writeRequestMessage(writer: ByteWriter, message: RequestMessage): void {
-  writer.number(QUESTION_ID.process, message.process);
-  writer.number(QUESTION_ID.id, message.id);
+  writer.number(tags.QUESTION_ID.process, message.process);
+  writer.number(tags.QUESTION_ID.id, message.id);
   if (message.type === "request") writeRequest(writer, message);
   else if (message.type === "answers") writeAnswers(writer, message);
 }
 
 function writeRequest(writer: ByteWriter, request: Request): void {
   const { headers, ownership } = request;
-  writer.text(REQUEST.asker, request.asker);
-  writer.text(REQUEST.name, request.name);
-  writePayload(writer, REQUEST.payload, request.payload);
-  writer.number(REQUEST.timeoutMs, request.timeoutMs);
-  writeIds(writer, REQUEST.ended, request.ended);
+  writer.text(tags.REQUEST.asker, request.asker);
+  writer.text(tags.REQUEST.name, request.name);
+  writePayload(writer, tags.REQUEST.payload, request.payload);
+  writer.number(tags.REQUEST.timeoutMs, request.timeoutMs);
+  writeIds(writer, tags.REQUEST.ended, request.ended);
   for (const { address, below, relaysOnly, generation } of request.route) {
-    const start = writer.open(REQUEST.route);
-    writer.text(HOP.address, address);
-    writer.number(HOP.below, below);
-    writer.flag(HOP.relaysOnly, relaysOnly);
-    writer.number(HOP.generation, generation);
+    const start = writer.open(tags.REQUEST.route);
+    writer.text(tags.HOP.address, address);
+    writer.number(tags.HOP.below, below);
+    writer.flag(tags.HOP.relaysOnly, relaysOnly);
+    writer.number(tags.HOP.generation, generation);
     writer.close(start);
   }
   if (ownership !== undefined) {
-    writer.text(REQUEST.epoch, ownership.epoch);
-    writer.number(REQUEST.keyHash, ownership.keyHash);
-    writer.text(REQUEST.where, ownership.where ?? "");
-    writer.flag(REQUEST.isAnyEpoch, ownership.isAnyEpoch === true);
-    if (ownership.key !== undefined) writer.presentText(REQUEST.key, ownership.key);
+    writer.text(tags.REQUEST.epoch, ownership.epoch);
+    writer.number(tags.REQUEST.keyHash, ownership.keyHash);
+    writer.text(tags.REQUEST.where, ownership.where ?? "");
+    writer.flag(tags.REQUEST.isAnyEpoch, ownership.isAnyEpoch === true);
+    if (ownership.key !== undefined) writer.presentText(tags.REQUEST.key, ownership.key);
   }
-  if (headers !== undefined) writer.bytes(REQUEST.headers, headers);
+  if (headers !== undefined) writer.bytes(tags.REQUEST.headers, headers);
 }
 
 function writeAnswers(writer: ByteWriter, { answers }: Answers): void {
   for (const { address, outcome } of answers) {
-    const start = writer.open(ANSWERS.answers);
-    writer.text(ANSWER.address, address);
-    writer.number(ANSWER.outcome, OUTCOMES.indexOf(outcome.type));
+    const start = writer.open(tags.ANSWERS.answers);
+    writer.text(tags.ANSWER.address, address);
+    writer.number(tags.ANSWER.outcome, tags.OUTCOMES.indexOf(outcome.type));
     if (outcome.type === "answered") {
-      writePayload(writer, ANSWER.payload, outcome.payload);
+      writePayload(writer, tags.ANSWER.payload, outcome.payload);
     } else if (outcome.type !== "lost") {
-      writer.text(ANSWER.code, outcome.code);
-      writer.text(ANSWER.reason, outcome.reason);
+      writer.text(tags.ANSWER.code, outcome.code);
+      writer.text(tags.ANSWER.reason, outcome.reason);
     }
     writer.close(start);
   }
@@ -307,7 +298,7 @@ function writeAnswers(writer: ByteWriter, { answers }: Answers): void {
 function writePayload(writer: ByteWriter, tag: number, { encoding, data }: Payload): void {
   if (encoding === "none") return;
   const start = writer.open(tag);
-  writer.number(PAYLOAD.encoding, ENCODINGS.indexOf(encoding));
-  if (data.length > 0) writer.bytes(PAYLOAD.data, data);
+  writer.number(tags.PAYLOAD.encoding, ENCODINGS.indexOf(encoding));
+  if (data.length > 0) writer.bytes(tags.PAYLOAD.data, data);
   writer.close(start);
 }

@@ -13,7 +13,6 @@ import type { Feature, LeaveSteps } from "../mesh/feature.js";
 import type { RequestOwnership } from "./core/message.js";
 import { MAX_REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
 import type { Reply } from "./core/question-target.js";
-import type { RequestsEffect } from "./core/requests-core.js";
 import { RequestsCore } from "./core/requests-core.js";
 import type { HandlersContext } from "./handlers.js";
 import { Handlers } from "./handlers.js";
@@ -138,24 +137,30 @@ export class Requests implements Feature {
   readonly #core: RequestsCore;
   readonly #asked = new Map<number, Asked>();
   readonly #sent = { ...NONE_SENT };
-  #onDrained: (() => void) | undefined;
+  #isDraining = false;
   #stopped: GossipError | undefined;
 
   readonly leave: LeaveSteps = {
     finish: (onDone) => {
       const { mesh, leaveTimeoutMs } = this.#context;
       this.handlers.directory.withdrawAll();
-      if (mesh.run((now) => this.#core.drain(leaveTimeoutMs, now))) this.#onDrained = onDone;
-      else onDone();
+      const onDrained = (): void => {
+        this.#isDraining = false;
+        if (this.#stopped === undefined) onDone();
+      };
+      this.#isDraining = mesh.run((now) => this.#core.drain(leaveTimeoutMs, onDrained, now));
+      if (!this.#isDraining) onDone();
     },
   };
 
   constructor(context: HandlersContext) {
     const { mesh } = context;
     this.#context = context;
-    this.#core = new RequestsCore(mesh.context, (effect) =>
-      mesh.context.later(() => this.#carryOut(effect)),
-    );
+    this.#core = new RequestsCore(mesh.context, {
+      onServe: (served) => this.handlers.onServe(served),
+      onAbort: (serveId, reason) => this.handlers.onAbort(serveId, reason),
+      onReply: (id, reply) => this.#onReply(id, reply),
+    });
     this.handlers = new Handlers(context, this.#core.incoming);
     mesh.add(this.#core, requestCodec);
   }
@@ -176,7 +181,7 @@ export class Requests implements Feature {
 
   /** Whether a leaving peer still waits for a handler, which may need to send requests of its own. */
   get isFinishingWork(): boolean {
-    return this.#onDrained !== undefined && this.handlers.isWorking;
+    return this.#isDraining && this.handlers.isWorking;
   }
 
   /** The number of our requests that a member has not answered yet. */
@@ -251,29 +256,11 @@ export class Requests implements Feature {
   stop(): void {
     const error = new GossipError("STOPPED", "the peer stopped before the answer arrived");
     this.#stopped = error;
-    this.#onDrained = undefined;
+    this.#isDraining = false;
     this.handlers.abortAll(error);
     for (const [id, { listener }] of [...this.#asked]) {
       this.#end(id);
       listener.onGivenUp(error);
-    }
-  }
-
-  #carryOut(effect: RequestsEffect): void {
-    switch (effect.type) {
-      case "serve":
-        return this.handlers.onServe(effect.served);
-      case "abort":
-        return this.handlers.onAbort(effect.serveId, effect.reason);
-      case "reply":
-        return this.#onReply(effect.id, effect.reply);
-      case "drained": {
-        const onDrained = this.#onDrained;
-        this.#onDrained = undefined;
-        return onDrained?.();
-      }
-      default:
-        effect satisfies never;
     }
   }
 

@@ -84,6 +84,26 @@ describe.each(Object.keys(FAULTS))("after %s", (fault) => {
     expect([await answer, runs]).toEqual([1, 1]);
   });
 
+  test("all members confirm a subscription and a flush within 5 s", async () => {
+    const scene = await pair(1, 16);
+    const { sim, one, other } = scene;
+    const room = ({ peer }) => peer.topic("room", { retain: false });
+    room(other).subscribe();
+    await sim.runForAsync(1_000);
+    room(one).publish(Uint8Array.of(1));
+    await sim.runForAsync(1_000);
+    FAULTS[fault](scene);
+    const wait = { timeoutMs: FLOWS_WITHIN_MS };
+    room(one).publish(Uint8Array.of(2));
+    const confirmed = Promise.all([
+      one.peer.flush(wait),
+      room(other).subscribe().ready(wait),
+      room(one).subscribe().ready(wait),
+    ]);
+    await sim.runForAsync(FLOWS_WITHIN_MS);
+    expect(await confirmed).toHaveLength(3);
+  });
+
   test("claims are confirmed, and shards move with their state", async () => {
     const scene = await pair(1, 16);
     const { sim, one, other } = scene;
@@ -134,6 +154,25 @@ test("a slow handler keeps its link, and raises no suspicion", async () => {
   await sim.runForAsync(21_000);
   expect([await answer, counts()]).toEqual([1, before]);
   expect(before).toEqual([expect.any(Number), 0]);
+});
+
+test("a link on a narrow line is not replaced while its messages arrive", async () => {
+  const { sim, one, other } = await pair(1, 16);
+  other.peer.handle("last", {}, () => 1);
+  const heard = other.peer.topic("room", { retain: false }).subscribe();
+  void one.peer.request(other.address, "last");
+  await sim.runForAsync(1_000);
+  const { linksOpened } = one.peer.stats();
+  sim.narrow(one, 200);
+  for (let count = 0; count < 20; count += 1)
+    one.peer.topic("room", { retain: false }).publish(new Uint8Array(60_000));
+  const flushed = one.peer.flush({ timeoutMs: 10_000 });
+  await sim.runForAsync(10_000);
+  await flushed;
+  expect([(await heard.next()).value.type, one.peer.stats().linksOpened]).toEqual([
+    "message",
+    linksOpened,
+  ]);
 });
 
 test("an idle tunnel sends nothing", async () => {

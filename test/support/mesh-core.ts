@@ -27,7 +27,11 @@ export class WholeCore extends MeshCore {
     };
     const registry = new Registry(context);
     this.registry = registry;
-    this.requests = new RequestsCore(context, (effect) => context.later(() => effect));
+    this.requests = new RequestsCore(context, {
+      onServe: (served) => ({ type: "serve", served }),
+      onAbort: (serveId, reason) => ({ type: "abort", serveId, reason }),
+      onReply: (id, reply) => ({ type: "reply", id, reply }),
+    });
     this.topics = new Topics({ ...context, registry, join, aloneAtMs: 0, onRoom: ignore }, now);
     this.maps = new Maps(context, this.mapListener);
     for (const service of [registry, this.requests, this.topics, this.maps]) this.add(service);

@@ -4,7 +4,6 @@
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import type { MessageSide } from "../../membership/driver/message-links.js";
 import { FIRST_TUNNEL_ID, LINK_CHECK_MS } from "./ready-links.js";
 import type { Service, ServiceContext, ServiceFacts, ServiceFrames } from "./service.js";
 import { Tunnel, type TunnelFrame } from "./tunnel.js";
@@ -18,10 +17,12 @@ const MAX_RELAYED_BACKLOG_BYTES = 1_048_576;
 const FRAME_OVERHEAD_BYTES = 512;
 
 /** Hears of tunnels what membership reports of links. */
-export type TunnelListener = Pick<
-  MessageSide,
-  "onLinkReady" | "onLinkOver" | "onData" | "onDrained"
->;
+interface TunnelListener {
+  onLinkReady(link: ReadyLink): void;
+  onLinkOver(linkId: number): void;
+  onData(linkId: number, data: Uint8Array): void;
+  onDrained(linkId: number): void;
+}
 
 interface Search {
   dueAtMs: number;

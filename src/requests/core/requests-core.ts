@@ -21,16 +21,15 @@ import { OutgoingRequests } from "./outgoing-requests.js";
 import type { Reply } from "./question-target.js";
 import { RelayedQuestions } from "./relayed-questions.js";
 
-/** What requests report to the application. */
-export type RequestsEffect =
+/** What requests report to the application, after their step. */
+export interface RequestsListener {
   /** Run a handler. */
-  | { readonly type: "serve"; readonly served: ServedRequest }
+  onServe(served: ServedRequest): void;
   /** Nobody waits for that answer any longer. */
-  | { readonly type: "abort"; readonly serveId: number; readonly reason: string }
+  onAbort(serveId: number, reason: string): void;
   /** The result of a question of the application at one member. */
-  | { readonly type: "reply"; readonly id: number; readonly reply: Reply }
-  /** No request is under way any more, so the peer can leave. */
-  | { readonly type: "drained" };
+  onReply(id: number, reply: Reply): void;
+}
 
 /** A stalled member delays a leave for this part of the drain time at most. */
 const ACKNOWLEDGEMENT_SHARE = 1 / 5;
@@ -41,10 +40,9 @@ export class RequestsCore implements Service<RequestMessage> {
   readonly incoming: IncomingRequests;
   readonly relayed: RelayedQuestions;
   readonly #context: ServiceContext;
-  readonly #emit: (effect: RequestsEffect) => void;
   readonly #notices: LeaveNotices;
   #isNotifying = false;
-  #drain: { acknowledgedByMs: number; readonly endsAtMs: number } | undefined;
+  #drain: { acknowledgedByMs: number; readonly endsAtMs: number; onDrained(): void } | undefined;
 
   readonly frames: ServiceFrames<RequestMessage> = {
     request: (link, request, now) => {
@@ -78,9 +76,8 @@ export class RequestsCore implements Service<RequestMessage> {
     },
   };
 
-  constructor(context: ServiceContext, emit: (effect: RequestsEffect) => void) {
-    const { membership } = context;
-    this.#emit = emit;
+  constructor(context: ServiceContext, listener: RequestsListener) {
+    const { membership, later } = context;
     this.#context = context;
     this.#notices = new LeaveNotices(context);
     this.relayed = new RelayedQuestions(context);
@@ -90,26 +87,26 @@ export class RequestsCore implements Service<RequestMessage> {
       isLeaving: ({ linkId, address }) =>
         this.#notices.isLeaving(linkId) && !this.incoming.isAwaited(address),
       sendToSelf: (message, now) => this.#onMessage(membership.address, message, now),
-      onReply: (id, reply) => emit({ type: "reply", id, reply }),
+      onReply: (id, reply) => later(() => listener.onReply(id, reply)),
       onIdle: (address) => this.#notices.acknowledge(address),
     });
     this.incoming = new IncomingRequests({
       ...context,
-      serve: (served) => emit({ type: "serve", served }),
-      abort: (serveId, reason) => emit({ type: "abort", serveId, reason }),
+      serve: (served) => later(() => listener.onServe(served)),
+      abort: (serveId, reason) => later(() => listener.onAbort(serveId, reason)),
       reply: (replyTo, question, outcome, now) => this.#reply(replyTo, question, outcome, now),
     });
   }
 
   /**
-   * The peer is about to leave. A `drained` effect follows once its own requests and those of others have ended,
+   * The peer is about to leave. Calls back once its own requests and those of others have ended,
    * or after `withinMs`. If the application has had a handler, members are first told to send no more. Returns
-   * false, and no effect follows, if there is nothing to wait for.
+   * false, and does not call back, if there is nothing to wait for.
    */
-  drain(withinMs: number, now: number): boolean {
+  drain(withinMs: number, onDrained: () => void, now: number): boolean {
     if (!this.incoming.hasServed && this.outgoing.size === 0) return false;
     const acknowledgedByMs = now + withinMs * ACKNOWLEDGEMENT_SHARE;
-    this.#drain = { acknowledgedByMs, endsAtMs: now + withinMs };
+    this.#drain = { acknowledgedByMs, endsAtMs: now + withinMs, onDrained };
     this.#isNotifying = this.incoming.hasServed;
     for (const link of this.#context.links.all()) this.#notify(link);
     return true;
@@ -123,7 +120,7 @@ export class RequestsCore implements Service<RequestMessage> {
     const isIdle = this.outgoing.size === 0 && !this.incoming.isAwaited();
     if (!(isAcknowledged && isIdle) && now < drain.endsAtMs) return;
     this.#drain = undefined;
-    this.#emit({ type: "drained" });
+    this.#context.later(drain.onDrained);
   }
 
   onTimeout(now: number): void {
