@@ -61,12 +61,14 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
     throw new GossipError("INVALID_OPTION", message);
   }
   const client = new KubernetesClient(options);
+  const get = (name: string, signal: AbortSignal): Promise<LeaseObject | undefined> => {
+    const resource = `leases/${prefix}${objectName(name)}`;
+    return client.call({ ...LEASES, resource, signal, expectedStatus: NOT_FOUND });
+  };
   return checkedLease({
     durationMs,
     async read(name, signal) {
-      const resource = `leases/${prefix}${objectName(name)}`;
-      const call = { ...LEASES, resource, signal, expectedStatus: NOT_FOUND };
-      const lease = await client.call<LeaseObject>(call);
+      const lease = await get(name, signal);
       if (lease === undefined) return undefined;
       const { metadata, spec = {} } = lease;
       return {
@@ -78,12 +80,21 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
       };
     },
     async write(name, record, revision, signal) {
+      // An update replaces the whole object, so it starts from the stored one. Without that one's `uid`, it would
+      // also create a Lease that has been deleted, whatever the revision.
+      const stored = revision === undefined ? undefined : await get(name, signal);
+      if (stored?.metadata.resourceVersion !== revision) return undefined;
       const metadata = {
+        ...stored?.metadata,
         name: prefix + objectName(name),
-        resourceVersion: revision,
-        annotations: { [DURATION]: String(record.durationMs), [REPLACES]: revision ?? "" },
+        annotations: {
+          ...stored?.metadata.annotations,
+          [DURATION]: String(record.durationMs),
+          [REPLACES]: revision ?? "",
+        },
       };
       const spec = {
+        ...stored?.spec,
         holderIdentity: record.holder,
         leaseTransitions: record.token,
         leaseDurationSeconds: Math.ceil(record.durationMs / 1_000),

@@ -101,4 +101,55 @@ describe("kubernetesLease", () => {
     const { tokens } = await startSingleton(kubernetesLease({ ...account, prefix: "shop-" }));
     await eventually(() => expect(tokens).toEqual([42]));
   });
+
+  const leases = "/apis/coordination.k8s.io/v1/namespaces/leases/leases";
+  const record = { holder: "a", token: 1, durationMs: 1_000 };
+  const { signal } = new AbortController();
+
+  test("a write keeps what others have put on the Lease", async () => {
+    const metadata = {
+      name: "gossip-shared",
+      labels: { team: "shop" },
+      annotations: { note: "keep" },
+      finalizers: ["example.com/keep"],
+      ownerReferences: [{ apiVersion: "v1", kind: "ConfigMap", name: "shop", uid: "1" }],
+    };
+    const spec = { acquireTime: "2020-01-01T00:00:00.000000Z" };
+    const created = await server.admin("POST", leases, { metadata, spec });
+    await kubernetesLease(account).write(
+      "shared",
+      record,
+      created.metadata.resourceVersion,
+      signal,
+    );
+    expect(await server.admin("GET", `${leases}/gossip-shared`)).toMatchObject({
+      metadata,
+      spec: { ...spec, holderIdentity: "a" },
+    });
+  });
+
+  test.each([
+    ["deleted", "GET"],
+    ["deleted", "PUT"],
+    ["replaced", "GET"],
+    ["replaced", "PUT"],
+  ])("a write fails if the Lease is %s before its %s", async (change, method) => {
+    const lease = kubernetesLease(account);
+    const name = `${change}-${method.toLowerCase()}`;
+    const revision = await lease.write(name, record, undefined, signal);
+    const { call } = KubernetesClient.prototype;
+    const spy = vi.spyOn(KubernetesClient.prototype, "call");
+    onTestFinished(() => spy.mockRestore());
+    spy.mockImplementation(async function (this: KubernetesClient, each) {
+      if ((each.method ?? "GET") === method) {
+        spy.mockRestore();
+        await server.admin("DELETE", `${leases}/gossip-${name}`);
+        if (change === "replaced")
+          await server.admin("POST", leases, { metadata: { name: `gossip-${name}` } });
+      }
+      return await call.call(this, each);
+    });
+    expect(await lease.write(name, record, revision, signal)).toBeUndefined();
+    expect((await lease.read(name, signal))?.holder).toBe(change === "replaced" ? "" : undefined);
+  });
 });
