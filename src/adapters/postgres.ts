@@ -4,25 +4,16 @@ import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
-import { checkedLease, type Lease } from "../shards/lease.js";
+import { checkedLease, DEFAULT_DURATION_MS, type Lease } from "../shards/lease.js";
+import {
+  anySession,
+  freshSession,
+  type PostgresClient,
+  type PostgresPool,
+  untilPrepared,
+} from "./postgres-sessions.js";
 
-/** The part of a `pg` client that a lease uses. */
-export interface PostgresClient {
-  /** Runs one statement. */
-  query(text: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[] }>;
-  /** Returns the connection to its pool, or closes it. */
-  release(destroy?: boolean): void;
-  /** Listens for the loss of the connection. */
-  on(event: "error", listener: () => void): unknown;
-  /** Removes that listener. */
-  off(event: "error", listener: () => void): unknown;
-}
-
-/** The part of a `pg` pool that a lease uses. */
-export interface PostgresPool {
-  /** Takes a connection from the pool. */
-  connect(): Promise<PostgresClient>;
-}
+export type { PostgresClient, PostgresPool };
 
 /** Options of {@link postgresLease}. */
 export interface PostgresLeaseOptions {
@@ -35,14 +26,41 @@ export interface PostgresLeaseOptions {
 const TABLE = /^([a-z_][a-z0-9_]{0,62}\.)?[a-z_][a-z0-9_]{0,62}$/;
 const COLUMNS =
   "name text primary key, holder text not null, token bigint not null, duration_ms integer not null, revision bigint not null";
+const FIND_SCHEMA =
+  "select relnamespace::regnamespace::text as schema from pg_class where oid = $1::text::regclass";
+/** An asynchronous commit can be lost in a crash of the server, and its token would be given out again. */
+const FLUSH =
+  "set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'local'), true)";
 const UNDEFINED_TABLE = "42P01";
 const INSUFFICIENT_PRIVILEGE = "42501";
 /** What the loser gets when two sessions create the table at once. */
 const ALREADY_CREATED: readonly unknown[] = ["23505", "42P07", "42710"];
+const SERIALIZATION_FAILURE = "40001";
+const LOCK_TIMEOUT = "55P03";
+/** What another search path, another role, a read-only session, a failed transaction or a short timeout causes. */
+const SESSION_FAULTS: readonly unknown[] = [
+  UNDEFINED_TABLE,
+  INSUFFICIENT_PRIVILEGE,
+  "25006",
+  "25P02",
+  "57014",
+];
+/** The role may not use PL/pgSQL, or the server lacks it. */
+const PROBE_REFUSED: readonly unknown[] = [INSUFFICIENT_PRIVILEGE, "42601", "42704", "0A000"];
+const MAX_PATIENCE_MS = 100;
+
+type Row = Record<string, unknown>;
+
+interface Statement {
+  readonly text: string;
+  readonly values: unknown[];
+  /** Runs first, and fails if `text` would wait too long for the table: a statement cannot limit that wait itself. */
+  readonly probe?: string;
+}
 
 /**
- * A lease store for `peer.singleton` in PostgreSQL. Each call is one statement, so it works behind PgBouncer.
- * The pool stays yours: end it after the peer has left.
+ * A lease store for `peer.singleton` in PostgreSQL. It opens no transaction and changes no session, so it works
+ * behind PgBouncer. The pool stays yours: end it after the peer has left.
  *
  * @throws `GossipError` INVALID_OPTION
  */
@@ -56,21 +74,14 @@ export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions 
     const message = "table must be a lower-case name such as gossip_leases or jobs.leases";
     throw new GossipError("INVALID_OPTION", message);
   }
-  const quoted = `"${table.replace(".", '"."')}"`;
-  const run = (signal: AbortSignal, text: string, values: unknown[]): Promise<Row | undefined> =>
-    query(pool, signal, text, values)
-      .catch(async (error: unknown) => {
-        if (thrownCode(error) !== UNDEFINED_TABLE) throw error;
-        await createTable(pool, signal, quoted);
-        return await query(pool, signal, text, values);
-      })
-      .catch((error: unknown) => Promise.reject(withAdvice(error, table)));
+  const rows = new LeaseTable(pool, table, durationMs ?? DEFAULT_DURATION_MS);
   return checkedLease({
     durationMs,
     async read(name, signal) {
       // As text, because the application may have its own parser for bigint.
-      const text = `select holder, token::text, duration_ms::text, revision::text from ${quoted} where name = $1`;
-      const row = await run(signal, text, [name]);
+      const select = (from: string): string =>
+        `select holder, token::text, duration_ms::text, revision::text from ${from} where name = $1`;
+      const row = await rows.query(signal, select, [name]);
       return (
         row && {
           holder: String(row["holder"]),
@@ -82,35 +93,90 @@ export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions 
     },
     async write(name, record, revision, signal) {
       const values = [name, record.holder, record.token, record.durationMs];
+      const insert = (into: string): string =>
+        `insert into ${into} (name, holder, token, duration_ms, revision)
+         select $1::text, $2::text, $3::bigint, $4::integer, 1 where ${rows.settings}
+         on conflict (name) do nothing returning revision::text`;
+      const update = (target: string): string =>
+        `update ${target} set holder = $2, token = $3, duration_ms = $4, revision = revision + 1
+         where name = $1 and revision = $5 and ${rows.settings} returning revision::text`;
       const row = await (revision === undefined
-        ? run(
-            signal,
-            `insert into ${quoted} (name, holder, token, duration_ms, revision) values ($1, $2, $3, $4, 1)
-             on conflict (name) do nothing returning revision::text`,
-            values,
-          )
-        : run(
-            signal,
-            `update ${quoted} set holder = $2, token = $3, duration_ms = $4, revision = revision + 1
-             where name = $1 and revision = $5 returning revision::text`,
-            [...values, revision],
-          ));
+        ? rows.query(signal, insert, values)
+        : rows.query(signal, update, [...values, revision]));
       return row && String(row["revision"]);
     },
   });
 }
 
-type Row = Record<string, unknown>;
+/** Runs statements on the table, which it finds once and creates if it is missing. */
+class LeaseTable {
+  /** A condition that is always true, and gives a write its settings until it ends. */
+  readonly settings: string;
+  readonly #pool: PostgresPool;
+  readonly #name: string;
+  readonly #quoted: string;
+  readonly #limitWait: string;
+  readonly #patienceMs: number;
+  #qualified: string | undefined;
+
+  constructor(pool: PostgresPool, name: string, durationMs: number) {
+    this.#pool = pool;
+    this.#name = name;
+    this.#quoted = `"${name.replace(".", '"."')}"`;
+    if (name.includes(".")) this.#qualified = this.#quoted;
+    // Both waits end before the call's timeout, which is a quarter of the duration.
+    this.#patienceMs = Math.min(MAX_PATIENCE_MS, durationMs / 16);
+    this.#limitWait = `set_config('lock_timeout', '${Math.ceil(durationMs / 8)}', true)`;
+    this.settings = `${this.#limitWait} || ${FLUSH} is not null`;
+  }
+
+  async query(
+    signal: AbortSignal,
+    textFor: (table: string) => string,
+    values: unknown[],
+  ): Promise<Row | undefined> {
+    try {
+      if (this.#qualified === undefined) {
+        const row = await this.#run(signal, { text: FIND_SCHEMA, values: [this.#quoted] });
+        this.#qualified ??= `${row?.["schema"]}.${this.#quoted}`;
+      }
+      const probe = this.#probe(`lock table ${this.#qualified} in row exclusive mode`);
+      return await this.#run(signal, { text: textFor(this.#qualified), values, probe });
+    } catch (error) {
+      throw withAdvice(error, this.#name);
+    }
+  }
+
+  async #run(signal: AbortSignal, statement: Statement): Promise<Row | undefined> {
+    const fresh = (each: Statement) => query(() => freshSession(this.#pool), signal, each);
+    try {
+      return await query(() => anySession(this.#pool, this.#patienceMs), signal, statement);
+    } catch (error) {
+      if (!SESSION_FAULTS.includes(thrownCode(error))) throw error;
+    }
+    try {
+      return await fresh(statement);
+    } catch (error) {
+      if (thrownCode(error) !== UNDEFINED_TABLE) throw error;
+    }
+    const text = `create table if not exists ${this.#qualified ?? this.#quoted} (${COLUMNS})`;
+    await fresh({ text, values: [], probe: this.#probe(text) }).catch(unless(ALREADY_CREATED));
+    return await fresh(statement);
+  }
+
+  #probe(text: string): string {
+    return `do $probe$ begin perform ${this.#limitWait}; ${text}; end $probe$`;
+  }
+}
 
 /** An abort closes the connection, or statements that hang would fill the application's pool. */
 async function query(
-  pool: PostgresPool,
+  connect: () => Promise<PostgresClient>,
   signal: AbortSignal,
-  text: string,
-  values: unknown[],
+  statement: Statement,
 ): Promise<Row | undefined> {
   signal.throwIfAborted();
-  const client = await pool.connect();
+  const client = await connect();
   let isReleased = false;
   const release = (destroy: boolean): void => {
     if (!isReleased) client.release(destroy);
@@ -122,24 +188,30 @@ async function query(
   const stopListening = onAbort(signal, destroy);
   try {
     signal.throwIfAborted();
-    return (await client.query(text, values)).rows[0];
+    await untilPrepared(client);
+    if (statement.probe) await client.query(statement.probe, []).catch(unless(PROBE_REFUSED));
+    signal.throwIfAborted();
+    return (await client.query(statement.text, statement.values)).rows[0];
   } catch (error) {
-    // The server may be closing this connection.
-    destroy();
-    throw error;
+    // Above "read committed", a concurrent write is an error. The next snapshot includes that write.
+    if (thrownCode(error) !== SERIALIZATION_FAILURE) {
+      // After any other fault, the server may be closing this connection.
+      if (!signal.aborted && thrownCode(error) !== LOCK_TIMEOUT) destroy();
+      throw error;
+    }
   } finally {
     stopListening();
     release(false);
     client.off("error", destroy);
   }
+  return await query(connect, signal, statement);
 }
 
-async function createTable(pool: PostgresPool, signal: AbortSignal, table: string): Promise<void> {
-  try {
-    await query(pool, signal, `create table if not exists ${table} (${COLUMNS})`, []);
-  } catch (error) {
-    if (!ALREADY_CREATED.includes(thrownCode(error))) throw error;
-  }
+/** Returns a handler that throws every error without one of these codes. */
+function unless(codes: readonly unknown[]): (error: unknown) => void {
+  return (error) => {
+    if (!codes.includes(thrownCode(error))) throw error;
+  };
 }
 
 function withAdvice(cause: unknown, table: string): GossipError {

@@ -42,7 +42,7 @@ export interface Lease {
   ): Promise<string | undefined>;
 }
 
-const DEFAULT_DURATION_MS = 15_000;
+export const DEFAULT_DURATION_MS = 15_000;
 const MIN_DURATION_MS = 100;
 const MAX_DURATION_MS = 3_600_000;
 /** The holder gives up at this share of the duration, which leaves a margin for clock drift and for its own end. */

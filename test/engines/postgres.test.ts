@@ -1,4 +1,4 @@
-import { postgresLease } from "gossip/postgres";
+import { type PostgresPool, postgresLease } from "gossip/postgres";
 import pg from "pg";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startNode } from "../support/child.js";
@@ -14,11 +14,31 @@ beforeAll(async () => {
 });
 afterAll(() => server?.stop());
 
-function poolOf(user?: string): pg.Pool {
-  const pool = new pg.Pool(server.connection(user)).on("error", () => {});
+const { signal } = new AbortController();
+const record = { holder: "a", token: 1, durationMs: 1_000 };
+
+function poolOf(options: pg.PoolConfig = {}): pg.Pool {
+  const pool = new pg.Pool({ ...server.connection(), ...options }).on("error", () => {});
   onTestFinished(() => pool.end());
   return pool;
 }
+
+/** Keeps one of the pool's connections until the test ends. */
+async function occupy(pool: pg.Pool): Promise<pg.PoolClient> {
+  const client = await pool.connect();
+  onTestFinished(() => client.release(true));
+  return client;
+}
+
+/** Not a pg.Pool: it takes only single statements, and may run each in another session. */
+function foreign(pool: pg.Pool): PostgresPool {
+  const query = (text: string, values: unknown[]) =>
+    pool.query({ text, values, queryMode: "extended" } as pg.QueryConfig);
+  return { connect: async () => ({ query, release() {}, on() {}, off() {} }) };
+}
+
+const sessions = (condition: string) =>
+  server.sql(`select query from pg_stat_activity where ${condition}`);
 
 testLeaseStore(() => ({
   server,
@@ -28,7 +48,7 @@ testLeaseStore(() => ({
 
 test("without permission it names the statements, and runs once the owner has run them", async () => {
   await server.sql("create role app login; create schema jobs; grant usage on schema jobs to app");
-  const lease = postgresLease(poolOf("app"), { table: "jobs.order", durationMs: 2_000 });
+  const lease = postgresLease(poolOf({ user: "app" }), { table: "jobs.order", durationMs: 2_000 });
   const { tokens, errors } = await startSingleton(lease);
   const advice = await eventually(() => {
     expect(errors.join()).toMatch(/LEASE_FAILED.*permission denied.*run: /);
@@ -47,6 +67,130 @@ test("a statement that hangs gives its place in the pool back when it is aborted
   onTestFinished(() => server.resume());
   await expect(lease.read("job", AbortSignal.timeout(100))).rejects.toThrow("PostgreSQL");
   expect(pool.totalCount).toBe(0);
+});
+
+test.each([
+  ["a locked row", "select from locked for update", "1"],
+  ["an uncommitted row", "delete from locked", undefined],
+  ["a table that is locked for writes", "lock table locked in share mode", "1"],
+  ["a table that is locked for reads", "lock table locked", "1"],
+])("the server ends a statement that waits for %s", async (_, lock, revision) => {
+  const lease = postgresLease(foreign(poolOf()), { table: "locked", durationMs: 400 });
+  await lease.write("job", record, undefined, signal);
+  await (await occupy(poolOf())).query(`begin; ${lock}`);
+  await expect(lease.write("job", record, revision, signal)).rejects.toThrow("lock timeout");
+  expect(await sessions("wait_event_type = 'Lock'")).toEqual([]);
+});
+
+test("the server ends a statement that waits for the creation of the table", async () => {
+  await (await occupy(poolOf())).query("begin; create table migrated ()");
+  const lease = postgresLease(poolOf(), { table: "migrated", durationMs: 400 });
+  await expect(lease.read("job", signal)).rejects.toThrow("lock timeout");
+});
+
+test("a busy pool gets one spare connection, with its password, options and listeners", async () => {
+  await server.sql(`create role worker; create schema shop authorization worker;
+    create role guest login noinherit password 'secret' in role worker`);
+  const options = "-c search_path=shop";
+  const pool = poolOf({ max: 1, user: "guest", password: async () => "secret", options });
+  let [open, mostOpen] = [0, 0];
+  pool.on("connect", (client) => void client.query("set role worker"));
+  pool.on("acquire", () => (mostOpen = Math.max(mostOpen, ++open))).on("release", () => open--);
+  await occupy(pool);
+  await Promise.all(
+    [..."abc"].map((name) => postgresLease(pool).write(name, record, undefined, signal)),
+  );
+  expect(await server.sql("select from shop.gossip_leases")).toHaveLength(3);
+  expect(mostOpen).toBe(2);
+  await eventually(async () => expect(await sessions("usename = 'guest'")).toHaveLength(1));
+});
+
+test("a role that may use neither a spare connection nor PL/pgSQL waits for its pool", async () => {
+  await postgresLease(poolOf()).read("limited", signal);
+  await server.sql(`create role limited login connection limit 1;
+    grant all on gossip_leases to limited; revoke usage on language plpgsql from public`);
+  onTestFinished(async () => void (await server.sql("grant usage on language plpgsql to public")));
+  const pool = poolOf({ max: 1, user: "limited" });
+  const busy = pool.query("select pg_sleep(0.5)");
+  expect(await postgresLease(pool).write("limited", record, undefined, signal)).toBe("1");
+  await busy;
+});
+
+test.each([
+  "set search_path = pg_catalog",
+  "set role pg_monitor",
+  "set default_transaction_read_only = on",
+  "begin",
+])("a write is stored although the application has run `%s`", async (text) => {
+  const pool = poolOf({ max: 1 });
+  await pool.query(text);
+  expect(await postgresLease(pool).write(text, record, undefined, signal)).toBe("1");
+  expect(await server.sql(`select from gossip_leases where name = '${text}'`)).toHaveLength(1);
+});
+
+test("the table stays the one that the search path led to at first", async () => {
+  await postgresLease(poolOf(), { table: "pinned" }).read("job", signal);
+  await server.sql(`create schema "Ten ant"; create table "Ten ant".pinned (like pinned including all);
+    create schema empty`);
+  const pool = poolOf({ max: 1 }).on("connect", async (client) => {
+    await client.query("set timezone = 'UTC'");
+    await client.query(`set search_path = empty, "Ten ant"`);
+  });
+  const lease = postgresLease(pool, { table: "pinned" });
+  const revision = await lease.write("job", record, undefined, signal);
+  await pool.query("reset search_path");
+  await lease.write("job", record, revision, signal);
+  expect(await server.sql(`select revision from "Ten ant".pinned`)).toEqual([{ revision: "2" }]);
+});
+
+test("a serializable session loses a race without an error", async () => {
+  const lease = postgresLease(poolOf({ options: "-c default_transaction_isolation=serializable" }));
+  const revision = await lease.write("serial", record, undefined, signal);
+  const rival = await occupy(poolOf());
+  await rival.query("begin; update gossip_leases set revision = 2 where name = 'serial'");
+  const written = lease.write("serial", record, revision, signal);
+  await eventually(async () => expect(await sessions("wait_event_type = 'Lock'")).toHaveLength(1));
+  await rival.query("commit");
+  expect(await written).toBeUndefined();
+});
+
+test("a write is flushed although the session commits asynchronously", async () => {
+  const pool = poolOf({ options: "-c synchronous_commit=off" });
+  const lease = postgresLease(pool, { table: "flushed" });
+  const revision = await lease.write("job", record, undefined, signal);
+  await server.sql(
+    "alter table flushed add check (current_setting('synchronous_commit') <> 'off')",
+  );
+  expect(await lease.write("job", record, revision, signal)).toBe("2");
+});
+
+test("behind PgBouncer it leaves no setting in the server's session", async () => {
+  const { port, child } = await server.startBouncer();
+  onTestFinished(() => child.stop());
+  const pool = poolOf({ port, max: 1 });
+  const application = await eventually(() => occupy(pool));
+  const lease = postgresLease(pool, { table: "bounced" });
+  const revision = await lease.write("job", record, undefined, signal);
+  expect(await lease.write("job", record, revision, signal)).toBe("2");
+  const changed = await application.query("select name from pg_settings where source = 'session'");
+  expect(changed.rows).toEqual([]);
+});
+
+test("a job that occupies a pool of one keeps its lease, and the process ends after pool.end()", async () => {
+  const program = `
+    import { Peer } from "gossip";
+    import { postgresLease } from "gossip/postgres";
+    import pg from "pg";
+    const pool = new pg.Pool({ ...${JSON.stringify(server.connection())}, max: 1, idleTimeoutMillis: 0 });
+    const peer = await Peer.start({ address: "127.0.0.1:0", ready: "auto" });
+    const lease = postgresLease(pool, { durationMs: 2000 });
+    const job = (signal) => pool.query("select pg_sleep(2)").then(() => signal.aborted);
+    const isLost = await new Promise((end) => peer.singleton("busy", ({ signal }) => end(job(signal)), { lease }));
+    await peer.leave();
+    await pool.end();
+    console.log(isLost ? "lost" : "kept");`;
+  await using child = startNode(runnable(program));
+  expect(await child.ended).toMatchObject({ code: 0, stdout: "kept\n" });
 });
 
 test("a client in place of a pool is refused", () => {

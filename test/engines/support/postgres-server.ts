@@ -1,7 +1,7 @@
 // A real PostgreSQL server on loopback.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
@@ -12,10 +12,11 @@ import { freePorts } from "../../support/hosts.js";
 const DEBIAN = "/usr/lib/postgresql";
 const IS_ROOT = process.getuid?.() === 0;
 
-/** PostgreSQL refuses to run as root. */
+/** PostgreSQL and PgBouncer refuse to run as root. */
 function run(name: string, args: readonly string[], cwd: string): Child {
   const version = existsSync(DEBIAN) ? readdirSync(DEBIAN).sort().at(-1) : undefined;
-  const program = version === undefined ? name : join(DEBIAN, version, "bin", name);
+  const paths = [join(DEBIAN, version ?? "", "bin", name), join("/usr/sbin", name)];
+  const program = paths.find((path) => existsSync(path)) ?? name;
   const user = ["--reuid=postgres", "--regid=postgres", "--clear-groups"];
   return IS_ROOT
     ? start("setpriv", [...user, program, ...args], { cwd })
@@ -41,6 +42,8 @@ export class PostgresServer {
     ];
     const { code, stderr } = await run("initdb", [...flags, folder], folder).ended;
     if (code !== 0) throw new Error(`initdb failed. Is postgresql installed?\n${stderr}`);
+    const rules = "host all guest 127.0.0.1/32 password\nhost all all 127.0.0.1/32 trust\n";
+    writeFileSync(join(folder, "pg_hba.conf"), rules);
     await server.restart();
     return server;
   }
@@ -49,7 +52,7 @@ export class PostgresServer {
     this.#port = port;
   }
 
-  /** The options of a pool for that role. */
+  /** The options of a pool for that role. Only `guest` needs a password. */
   connection(user = "owner") {
     return { host: "127.0.0.1", port: this.#port, database: "postgres", user };
   }
@@ -58,6 +61,22 @@ export class PostgresServer {
     const client = new pg.Client(this.connection());
     await client.connect();
     return (await client.query(text).finally(() => client.end())).rows;
+  }
+
+  /** Starts PgBouncer in transaction mode, with one connection to the server. */
+  async startBouncer() {
+    const [port] = await freePorts(1);
+    const settings = `[databases]
+postgres = host=127.0.0.1 port=${this.#port} user=owner pool_size=1
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = ${port}
+unix_socket_dir =
+auth_type = any
+pool_mode = transaction
+`;
+    writeFileSync(join(this.#folder, "pgbouncer.ini"), settings);
+    return { port, child: run("pgbouncer", ["pgbouncer.ini"], this.#folder) };
   }
 
   /** Ends the server without a checkpoint, so that it recovers as after a crash. */

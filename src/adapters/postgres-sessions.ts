@@ -1,0 +1,101 @@
+// Finds a connection for a lease: one of the application's pool if it can, and otherwise a spare one.
+
+import type { EventEmitter } from "node:events";
+import { clearTimeout, setTimeout } from "../base/platform-timers.js";
+
+/** The part of a `pg` client that a lease uses. */
+export interface PostgresClient {
+  /** Runs one statement. */
+  query(text: string, values: unknown[]): Promise<{ rows: Record<string, unknown>[] }>;
+  /** Returns the connection to its pool, or closes it. */
+  release(destroy?: boolean): void;
+  /** Listens for the loss of the connection. */
+  on(event: "error", listener: () => void): unknown;
+  /** Removes that listener. */
+  off(event: "error", listener: () => void): unknown;
+}
+
+/** The part of a `pg` pool that a lease uses. */
+export interface PostgresPool {
+  /** Takes a connection from the pool. */
+  connect(): Promise<PostgresClient>;
+}
+
+interface PgPool extends PostgresPool, EventEmitter {
+  readonly options: object;
+  readonly Client: new (options: object) => unknown;
+  readonly waitingCount: number;
+}
+
+interface PgClient extends PostgresClient {
+  readonly readyForQuery?: boolean;
+  /** Older versions of `pg` lack it. */
+  getTransactionStatus?(): string | null;
+}
+
+const SPARE_CONNECT_TIMEOUT_MS = 10_000;
+const MAX_PREPARING_STATEMENTS = 16;
+const SPARES = new WeakMap<PostgresPool, PostgresPool>();
+
+/** Takes a connection of the pool, or the spare one if the pool has none within `patienceMs`. */
+export async function anySession(pool: PostgresPool, patienceMs: number): Promise<PostgresClient> {
+  const spare = spareOf(pool);
+  if (spare === undefined) return await pool.connect();
+  const shared = pool.connect();
+  let timer: NodeJS.Timeout | undefined;
+  const own = new Promise<PostgresClient>((resolve) => {
+    timer = setTimeout(() => {
+      if ((pool as PgPool).waitingCount > 0) resolve(spare.connect());
+    }, patienceMs);
+  });
+  // If the server refuses one more connection, the pool may still answer in time.
+  const first = Promise.race([shared, own.catch(() => shared)]).finally(() => clearTimeout(timer));
+  for (const request of [shared, own])
+    request.then(async (each) => {
+      if (each !== (await first.catch(ignore))) each.release();
+    }, ignore);
+  const client: PgClient = await first;
+  if (client.getTransactionStatus?.() !== "T") return client;
+  // The application has left a transaction open, whose rollback would undo the lease's write.
+  client.release();
+  return await freshSession(pool);
+}
+
+/** Takes a connection that the application has not used, if there can be one. */
+export function freshSession(pool: PostgresPool): Promise<PostgresClient> {
+  const spare = spareOf(pool);
+  return spare === undefined ? pool.connect() : spare.connect().catch(() => pool.connect());
+}
+
+/** Lets a `connect` listener finish its statements, which may set the search path. The pool does not wait for it. */
+export async function untilPrepared(client: PgClient): Promise<void> {
+  for (let count = 0; client.readyForQuery === false && count < MAX_PREPARING_STATEMENTS; count++)
+    await client.query("select", []);
+}
+
+/**
+ * A pool of one with the options and listeners of a `pg.Pool`. It closes its connection after each use, so nobody
+ * has to end it. Any other `connect`, also that of a subclass, may prepare its sessions in ways that cannot be copied.
+ */
+function spareOf(pool: PostgresPool): PostgresPool | undefined {
+  if (SPARES.has(pool)) return SPARES.get(pool);
+  let owner: object | null = pool;
+  while (owner !== null && !Object.hasOwn(owner, "connect")) owner = Object.getPrototypeOf(owner);
+  if (owner === null || !Object.hasOwn(owner, "newClient")) return undefined;
+  const original = pool as PgPool;
+  const spare = new (owner.constructor as new (options: object) => PgPool)({
+    ...original.options,
+    // A copy of the options lacks the password, which is not enumerable and may be replaced later.
+    Client: original.Client.bind(undefined, original.options),
+    min: 0,
+    max: 1,
+    idleTimeoutMillis: 1,
+    connectionTimeoutMillis: SPARE_CONNECT_TIMEOUT_MS,
+  });
+  for (const event of ["connect", "acquire", "release", "remove"])
+    spare.on(event, (...values) => original.emit(event, ...values));
+  SPARES.set(pool, spare.on("error", ignore));
+  return spare;
+}
+
+function ignore(): void {}
