@@ -2,7 +2,7 @@
 
 import { constants } from "node:os";
 import { knownOptions } from "../base/call-options.js";
-import { pause } from "../base/platform-timers.js";
+import { nextTurn, pause } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { checkDuration, checkOption } from "./option-checks.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
@@ -101,25 +101,29 @@ async function shutDown(
   await pause(noticeMs);
   const { now } = peer.environment;
   const startMs = now();
-  const inTime = async (work: Promise<unknown>, deadlineMs: number): Promise<void> => {
-    if (timeoutMs === Infinity) return void (await work);
+  /** Resolves with false if the work has not ended. */
+  const inTime = async (work: Promise<unknown>, deadlineMs: number): Promise<boolean> => {
+    const ended = work.then(() => true);
+    if (timeoutMs === Infinity) return await ended;
     const over = new AbortController();
-    await Promise.race([
-      work,
-      pause(timeoutMs ?? Math.max(0, startMs + deadlineMs - now()), over.signal),
-    ]);
-    over.abort();
+    const late = pause(timeoutMs ?? Math.max(0, startMs + deadlineMs - now()), over.signal);
+    return await Promise.race([ended, late.then(() => false)]).finally(() => over.abort());
   };
   await inTime(Promise.all(closers.map((closer) => closer.drain())), DEADLINES_MS.requests);
   for (const closer of closers) closer.cutRequests();
-  const settled = peer.handlersSettled().then(() => true);
-  await inTime(settled, DEADLINES_MS.requests);
-  if (!(await Promise.race([settled, false]))) peer.runtime.features.shards.abandonHandlers();
+  const { shards } = peer.runtime.features;
+  if (!(await inTime(peer.handlersSettled(), DEADLINES_MS.requests))) shards.abandonHandlers();
   // Before `onShutdown`, which may close the database that `close` writes to.
-  await inTime(peer.handOver(), DEADLINES_MS.handOver);
+  const handedOver = peer.handOver();
+  // Shards take requests until they move, so a handler may have started since.
+  if (!(await inTime(handedOver, DEADLINES_MS.requests))) shards.abandonHandlers();
+  await inTime(handedOver, DEADLINES_MS.handOver);
   await inTime(
     peer.callOut("onShutdown", async () => await onShutdown?.()),
     DEADLINES_MS.onShutdown,
   );
   await (timeoutMs === undefined ? inTime(peer.leave(), DEADLINES_MS.leave) : peer.leave());
+  // If the leave has not ended, this reports the shards that are left. Process warnings need a turn.
+  void peer.stop();
+  await nextTurn();
 }

@@ -164,7 +164,9 @@ export class PeerView {
 
   /** Whether this peer is part of a cluster, and how far it trusts its own timers. */
   health(): PeerHealth {
-    return healthOf(this.#watched);
+    const health = healthOf(this.#watched);
+    const warnings = [...(health.warnings ?? []), ...this.#runtime.features.shards.warnings];
+    return warnings.length === 0 ? health : { ...health, warnings };
   }
 
   /**

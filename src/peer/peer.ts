@@ -24,6 +24,7 @@ import type {
   AnswerOf,
   RequestDefinition,
   ResultOf,
+  SendArguments,
   TaskOf,
 } from "../requests/request-definition.js";
 import {
@@ -288,8 +289,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     to: string | Pick<Member, "address">,
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: RequestOptions<Result> = {},
+    ...[value, options = {}]: SendArguments<Task, RequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const address = typeof to === "string" ? to : to.address;
     let answer: Promise<AnswerOf<Result>>;
@@ -318,8 +318,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: AnyRequestOptions<Result> = {},
+    ...[value, options = {}]: SendArguments<Task, AnyRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
       const { features, anyRequests } = this.#asking;
@@ -343,8 +342,7 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     key: string,
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: OwnerRequestOptions<Result> = {},
+    ...[value, options = {}]: SendArguments<Task, OwnerRequestOptions<Result>>
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<AnswerOf<Result>> => {
       const { ownership, watchers } = this.#asking;
@@ -382,8 +380,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    value?: ResultOf<Task>,
-    options: AskOptions<Result> = {},
+    ...[value, options = {}]: SendArguments<Task, AskOptions<Result>>
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { features, members } = this.#asking;
     const { requests } = features;

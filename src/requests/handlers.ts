@@ -8,7 +8,7 @@ import { thrownCode, thrownText } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
-import { checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
+import { checkedValue, outputOf, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -247,7 +247,9 @@ export class Handlers {
     try {
       if (headers !== undefined) context.headers = decodeHeaders(headers);
       if (refusal === undefined && schema !== undefined) {
-        task = await checkedValue(payload, schema, codec);
+        // A synchronous schema must not let a later request overtake this one.
+        const checked = schema["~standard"].validate(sentValue(payload, codec));
+        task = outputOf("then" in checked ? await checked : checked);
         // The owners may have changed meanwhile.
         refusal = guard(ownership);
       } else if (refusal === undefined && codec !== undefined) task = sentValue(payload, codec);
@@ -304,8 +306,10 @@ export class Handlers {
 }
 
 /** Each call gets its own resource, because `AsyncLocalStorage.enterWith` writes to the current one. */
-function inEmptyContext(call: () => void): void {
-  EMPTY_CONTEXT.runInAsyncScope(() => new AsyncResource("GossipRequest").runInAsyncScope(call));
+export function inEmptyContext<Result>(call: () => Result): Result {
+  return EMPTY_CONTEXT.runInAsyncScope(() =>
+    new AsyncResource("GossipRequest").runInAsyncScope(call),
+  );
 }
 
 function isThenable(value: unknown): value is PromiseLike<unknown> {

@@ -75,6 +75,8 @@ export interface TenureContext {
   readonly holder: string;
   readonly environment: Pick<Environment, "now" | "setTimer">;
   onFault(what: string, cause?: unknown): void;
+  /** The store has failed for so long that another member should try. */
+  onUnreachable(): void;
 }
 
 /** One acquisition of a lease, with its renewals and its release. */
@@ -98,6 +100,7 @@ export class Tenure {
   /** Resolves once the lease is ours, or the signal is aborted. */
   async acquire(signal: AbortSignal): Promise<void> {
     const { environment, holder } = this.#context;
+    let reachedAtMs = environment.now();
     let seen: { revision: string | undefined; atMs: number } | undefined;
     while (!signal.aborted) {
       await this.#attempt("the lease cannot be acquired", signal, async (each) => {
@@ -110,7 +113,10 @@ export class Tenure {
         if (isHeld && now - seen.atMs < stored.durationMs) return;
         await this.#write(holder, (stored?.token ?? 0) + 1, stored?.revision, each);
       });
-      if (environment.now() < this.#validUntilMs) return;
+      const now = environment.now();
+      if (now < this.#validUntilMs) return;
+      if (!this.#isFailing) reachedAtMs = now;
+      else if (now - reachedAtMs >= this.#durationMs * RENEWAL_SHARE) this.#context.onUnreachable();
       await pause(environment, this.#durationMs * POLL_SHARE, signal);
     }
   }

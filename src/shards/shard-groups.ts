@@ -5,21 +5,24 @@ import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import type { Service } from "../mesh/core/service.js";
+import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { checkTimeout, type Requests } from "../requests/requests.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId, GroupKind } from "./core/shard-entries.js";
+import { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
 import type { ShardLifecycle } from "./open-shards.js";
+import type { Need } from "./shard-caller.js";
+import { NEED_REQUEST, NEED_SCHEMA } from "./shard-caller.js";
 import { groupText } from "./shard-faults.js";
 import { ShardHost } from "./shard-host.js";
 import { type ShardStats, statsOf } from "./shard-stats.js";
 
 const MAX_NAME_LENGTH = 128;
-const DEFAULT_TIMEOUT_MS = 30_000;
+export const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** Options that {@link Peer.shards} and {@link Peer.singleton} share. */
 export interface HoldingOptions {
@@ -60,6 +63,7 @@ export class ShardGroups implements Feature, Service {
   readonly directory: ShardDirectory;
   /** Requests that wait for a holder, and a leave that waits for requests. */
   readonly waits: Waits;
+  readonly #failed: FailedMembers;
   readonly #hosts = new Map<GroupId, ShardHost>();
   readonly #stopped = new AbortController();
   #requestCount = 0;
@@ -76,7 +80,14 @@ export class ShardGroups implements Feature, Service {
     },
   };
 
+  readonly facts: ServiceFacts = {
+    "member-dead": ({ address, status }, now) => this.#failed.onDead(address, status, now),
+  };
+
   constructor(context: GroupsContext) {
+    this.#failed = new FailedMembers(context, () => {
+      for (const host of this.#hosts.values()) host.onChanged(undefined);
+    });
     this.context = context;
     this.waits = new Waits(context.environment);
     this.directory = new ShardDirectory(context.registry.core, (group, shard) => {
@@ -95,6 +106,11 @@ export class ShardGroups implements Feature, Service {
     let shardsOpen = 0;
     for (const host of this.#hosts.values()) shardsOpen += host.shards.size;
     return { shardsOpen, shardMoves: this.directory.moves, shardFaults: this.#faults };
+  }
+
+  /** Problems that need an operator. */
+  get warnings(): string[] {
+    return [...this.#hosts.values()].flatMap((host) => host.warning ?? []);
   }
 
   stats(): readonly ShardStats[] {
@@ -141,7 +157,7 @@ export class ShardGroups implements Feature, Service {
     if (!this.#hasHosted) this.#begin();
     const report = (error: GossipError): void => this.#report(error, onError);
     const host = new ShardHost(
-      { ...this.context, directory: this.directory },
+      { ...this.context, directory: this.directory, failed: this.#failed },
       { ...lifecycle, group, count, timeoutMs, report },
     );
     this.#hosts.set(group, host as ShardHost);
@@ -212,6 +228,7 @@ export class ShardGroups implements Feature, Service {
   stop(): void {
     this.#stopped.abort(stopped());
     this.waits.stop();
+    this.#failed.stop();
     for (const host of this.#hosts.values()) host.stop(this.#stopped.signal.reason);
   }
 
@@ -230,6 +247,9 @@ export class ShardGroups implements Feature, Service {
       { schema: PIECE_SCHEMA },
       (request: PieceRequest, { from, signal }) =>
         this.#hosts.get(request.group as GroupId)?.give(from, request, signal),
+    );
+    this.context.requests.handlers.add(NEED_REQUEST, { schema: NEED_SCHEMA }, (need: Need) =>
+      this.#hosts.get(need.group as GroupId)?.onNeeded(need.shard, need.withinMs),
     );
   }
 

@@ -15,16 +15,21 @@ import type { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
+import { StepAside } from "./core/step-aside.js";
+import type { FailedMembers } from "./failed-members.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
-import { ShardFaults } from "./shard-faults.js";
+import { groupText, ShardFaults } from "./shard-faults.js";
 
 const FETCH_RETRY_MS = 100;
+/** What a waiting request leaves for the open and for its own run. */
+const OPENING_MS = 2_000;
 
 /** What the hosts of one peer share. */
 export interface HostContext extends FeatureContext {
   readonly registry: PeerRegistry;
   readonly directory: ShardDirectory;
+  readonly failed: FailedMembers;
   readonly requests: Requests;
   /** Others cannot declare this peer failed after a shorter stall. */
   readonly stallMs: number;
@@ -51,18 +56,23 @@ export class ShardHost<State = unknown> {
   readonly #waits: Waits;
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
+  readonly #aside = new StepAside();
+  /** Whether `close` may return bytes. */
+  readonly #hasState: boolean;
+  #countFault: string | undefined;
   #isStepDue = false;
   /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
   #steppedAt = { now: 0, wallMs: 0 };
   #ending: Promise<void> | undefined;
 
   constructor(context: HostContext, hosted: HostedGroup<State>) {
-    const { address, environment, directory } = context;
+    const { address, environment, directory, failed, mesh } = context;
     const { group, count } = hosted;
     const registry = context.registry.core;
     this.#context = context;
     this.#group = group;
     this.#timeoutMs = hosted.timeoutMs;
+    this.#hasState = hosted.close !== undefined && !group.startsWith("singleton/");
     this.#waits = new Waits(environment);
     this.faults = new ShardFaults(group, environment, hosted.report);
     this.shards = new OpenShards(hosted, environment, this.#stopped.signal, this.faults);
@@ -71,6 +81,8 @@ export class ShardHost<State = unknown> {
       group,
       count,
       directory,
+      timeoutMs: hosted.timeoutMs,
+      isMerging: hosted.merge !== undefined,
       registry: {
         set: (...entry) => this.#announce(() => registry.set(...entry)),
         delete: (...entry) => registry.delete(...entry),
@@ -80,6 +92,12 @@ export class ShardHost<State = unknown> {
       wake: () => this.wake(),
       open: (shard, state) => this.#later(() => this.#open(shard, state)),
       close: (shard, reason) => this.#later(() => this.#close(shard, reason)),
+      merge: (shard, lost) => this.#later(() => this.#merge(shard, lost)),
+      origin: (now) => ({
+        atMs: Math.floor(mesh.context.membership.wallMs(now)),
+        isMajority: failed.isMajority(now),
+      }),
+      graceEndMs: (holder, now) => (this.#hasState ? failed.graceEndMs(holder, now) : now),
       fetch: (shard, from, claimId) => {
         const controller = new AbortController();
         this.#later(() => this.#fetch(from, { shard, claimId }, controller.signal));
@@ -89,6 +107,7 @@ export class ShardHost<State = unknown> {
         this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard),
       onCountMismatch: (other, otherCount) => {
         const what = `count is ${count} here and ${otherCount} at ${other}, so this member holds no shard: use one count, or a new name`;
+        this.#countFault = `${groupText(group)}: ${what}`;
         this.faults.add("INVALID_OPTION", what);
       },
     });
@@ -99,10 +118,34 @@ export class ShardHost<State = unknown> {
     return this.#claims.isOpen(shard) && !this.#stopped.signal.aborted;
   }
 
-  /** Undefined unless this peer has woken from a stall; otherwise it resolves once the claims are checked. */
-  checkStall(): Promise<void> | undefined {
+  /** Why this member holds no shard although it is a candidate. */
+  get warning(): string | undefined {
+    return this.#claims.isOutvoted ? this.#countFault : undefined;
+  }
+
+  /** Undefined if a handler may start. Otherwise it resolves once a stall is checked, or a conflict is settled. */
+  whenUnpaused(shard: number): Promise<void> | undefined {
     if (this.#noteStall(this.#context.environment.now())) this.wake();
-    return this.#claims.isStalled ? this.#until(() => !this.#claims.isStalled) : undefined;
+    const isFree = (): boolean => !this.#claims.isPaused(shard);
+    return isFree() ? undefined : this.#until(isFree);
+  }
+
+  /** A request waits for a shard that is open nowhere, and times out after `withinMs`. */
+  onNeeded(shard: number, withinMs: number): void {
+    const leftMs = Math.max(withinMs / 2, withinMs - OPENING_MS);
+    this.shards.hurry(shard);
+    this.#input((now) => this.#claims.onNeeded(shard, now + leftMs));
+  }
+
+  /** A run of a singleton's function has failed. After a long run, earlier failures do not count. */
+  onRunFailed(startedAtMs: number, wasLong: boolean): void {
+    if (wasLong) this.#aside.onSuccess(0);
+    else this.#input((now) => this.#aside.onFailure(0, startedAtMs, now));
+  }
+
+  /** Lets another candidate take over, if there is a sound one. */
+  stepAside(): void {
+    this.#input((now) => this.#aside.begin(now));
   }
 
   onChanged(shard: number | undefined): void {
@@ -160,9 +203,16 @@ export class ShardHost<State = unknown> {
     if (this.#stopped.signal.aborted) return;
     this.#stopped.abort(reason);
     this.nextAtMs = Number.POSITIVE_INFINITY;
-    this.#claims.stop();
     this.#waits.stop();
-    this.shards.stop();
+    const cause = "the state is lost, because the peer stopped without a hand-over";
+    const report = (shard: number): void => this.faults.add("STATE_LOST", cause, shard);
+    // A leaving process may exit before `close` has shown whether there were bytes.
+    const isLeaving = this.#ending !== undefined && this.#hasState;
+    for (const { shard, stage, parcel } of this.#claims.stop()) {
+      const mayHaveBytes = stage === "closing" ? this.#hasState : stage === "open" && isLeaving;
+      if (mayHaveBytes || parcel?.state !== undefined) report(shard);
+    }
+    this.shards.stop(isLeaving ? () => {} : report);
     this.faults.stop();
   }
 
@@ -215,10 +265,15 @@ export class ShardHost<State = unknown> {
     const { environment, standing, stallMs } = this.#context;
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
-    this.#claims.update(standing(), now);
+    const isBroken = now < this.#aside.untilMs;
+    this.#claims.update({ ...standing(), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
-    this.nextAtMs = Math.min(tickAtMs, this.#claims.nextAtMs());
+    this.nextAtMs = Math.min(
+      tickAtMs,
+      this.#claims.nextAtMs(),
+      isBroken ? this.#aside.untilMs : tickAtMs,
+    );
     this.#waits.look();
   }
 
@@ -234,15 +289,25 @@ export class ShardHost<State = unknown> {
   }
 
   async #open(shard: number, state: Uint8Array | undefined): Promise<void> {
+    let startedAtMs = 0;
     try {
-      await this.shards.open(shard, state);
+      await this.shards.open(shard, state, () => {
+        startedAtMs = this.#context.environment.now();
+      });
     } catch (cause) {
       return this.#input((now) => {
+        this.#aside.onFailure(shard, startedAtMs, now);
         this.faults.add("SHARD_FAILED", "open failed, and is tried again", shard, cause);
         this.#claims.onOpenFailed(shard, thrownText(cause), now);
       });
     }
+    if (!this.faults.isSingleton) this.#aside.onSuccess(shard);
     this.#input((now) => this.#claims.onOpened(shard, now));
+  }
+
+  async #merge(shard: number, lost: Uint8Array | undefined): Promise<void> {
+    await this.shards.merge(shard, lost);
+    this.#input((now) => this.#claims.onMerged(shard, now));
   }
 
   async #close(shard: number, reason: CloseReason): Promise<void> {

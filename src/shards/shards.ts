@@ -12,6 +12,7 @@ import type {
   RequestContext,
   RunningRequest,
 } from "../requests/handlers.js";
+import type { MayMatch, SendArguments } from "../requests/request-definition.js";
 import {
   type AnswerOf,
   type AnyDefinition,
@@ -21,18 +22,17 @@ import {
   type TaskOf,
 } from "../requests/request-definition.js";
 import { SEND_OPTIONS } from "../requests/requests.js";
-import { askOwner, type OwnerRequestOptions, type OwnerSource } from "../routing/owner-request.js";
+import type { OwnerRequestOptions } from "../routing/owner-request.js";
 import { keyHashIn } from "../routing/ownership.js";
 import { type GroupId, isShardCount, MAX_SHARD_COUNT } from "./core/shard-entries.js";
 import type { CloseContext, OpenContext } from "./open-shards.js";
-import { groupText } from "./shard-faults.js";
+import { ShardCaller } from "./shard-caller.js";
 import { checkFunction, type HoldingOptions, type ShardGroups } from "./shard-groups.js";
+import { notHeld } from "./shard-handlers.js";
 import type { ShardHost } from "./shard-host.js";
 
 const REQUEST_OPTIONS = [...SEND_OPTIONS, "idempotent"];
 const MAX_CACHED_DEFINITIONS = 256;
-/** The code by which a holder refuses a request that waited for its check after a stall. */
-const NOT_HELD = "GOSSIP_SHARD_NOT_HELD";
 
 /** Options of {@link Peer.shards}. */
 export interface ShardsOptions<State> extends HoldingOptions {
@@ -54,6 +54,15 @@ export interface ShardsOptions<State> extends HoldingOptions {
   readonly close?:
     | ((state: State, shard: number, context: CloseContext) => ClosedState | Promise<ClosedState>)
     | undefined;
+  /**
+   * Runs at the copy that has won a conflict, while requests wait. `lost` is what the other copy's `close` returned,
+   * or undefined. A shard that loads from a database should load again here.
+   */
+  readonly merge?:
+    | ((state: State, lost: Uint8Array | undefined, shard: number) => unknown)
+    | undefined;
+  /** Starts a handler only when the previous one of its key, or of its shard, has ended. Default: async handlers interleave. */
+  readonly oneAtATime?: "key" | "shard" | undefined;
 }
 
 /** What `close` returns. */
@@ -91,14 +100,21 @@ export class Shards<State = unknown> implements AsyncDisposable {
   readonly #group: GroupId;
   readonly #prefix: string;
   readonly #host: ShardHost<State> | undefined;
+  readonly #caller: ShardCaller;
+  readonly #oneAtATime: "key" | "shard" | undefined;
   readonly #definitions = new Map<string | AnyDefinition, AnyDefinition>();
   readonly #removals = new Set<HandlerRemoval>();
 
   /** @internal */
   constructor(groups: ShardGroups, name: string, options: ShardsOptions<State>) {
-    const names = ["count", "open", "close", "timeoutMs", "onError"];
+    const names = ["count", "open", "close", "merge", "oneAtATime", "timeoutMs", "onError"];
     const { logger } = groups.context;
-    const { count, open, close } = knownOptions("shards", options ?? ({} as never), names, logger);
+    const { count, open, close, merge, oneAtATime } = knownOptions(
+      "shards",
+      options ?? ({} as never),
+      names,
+      logger,
+    );
     this.#group = groups.groupOf("shards", name);
     if (!isShardCount(count)) {
       throw new GossipError(
@@ -110,11 +126,21 @@ export class Shards<State = unknown> implements AsyncDisposable {
     this.count = count;
     this.#groups = groups;
     this.#prefix = `gossip/shards/${name.length}/${name}/`;
+    this.#caller = new ShardCaller(groups, this.#group, count);
+    this.#oneAtATime = oneAtATime;
+    if (oneAtATime !== undefined && oneAtATime !== "key" && oneAtATime !== "shard")
+      throw new GossipError("INVALID_OPTION", 'oneAtATime must be "key" or "shard"');
     if (open === undefined && close === undefined) return;
+    if (merge !== undefined) checkFunction("merge", merge);
     checkFunction("open", open);
     if (close !== undefined) checkFunction("close", close);
     this.#host =
-      open && groups.host(this.#group, count, options, { open, close: close ?? (() => {}) });
+      open &&
+      groups.host(this.#group, count, options, {
+        open,
+        ...(close && { close }),
+        ...(merge && { merge }),
+      });
   }
 
   /** The shard of a key. It depends only on the key and on `count`. */
@@ -129,7 +155,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
 
   /**
    * Answers requests of that name for the shards that are open here. Add handlers in the same turn as
-   * {@link Peer.shards}, before the first shard opens. Async handlers of one shard may interleave.
+   * {@link Peer.shards}, before the first shard opens. Without `oneAtATime`, async handlers may interleave.
    *
    * @throws {@link GossipError} INVALID_OPTION, also without `open`.
    */
@@ -160,13 +186,15 @@ export class Shards<State = unknown> implements AsyncDisposable {
       const context = running as RunningRequest & { key: string; shard: number };
       context.key = key;
       context.shard = shard;
-      const serve = (): unknown => host.shards.run(shard, (state) => handler(state, task, context));
-      const checked = host.checkStall();
-      if (checked === undefined) return serve();
-      return checked.then(() => {
+      const lane = this.#oneAtATime === "key" ? key : this.#oneAtATime;
+      const serve = (): unknown =>
+        host.shards.run(shard, running, lane, (state) => handler(state, task, context));
+      const unpaused = host.whenUnpaused(shard);
+      if (unpaused === undefined) return serve();
+      return unpaused.then(() => {
         running.signal.throwIfAborted();
         if (host.isOpen(shard)) return serve();
-        throw Object.assign(new Error("the shard is no longer open there"), { code: NOT_HELD });
+        throw notHeld();
       });
     };
     const removal = this.#groups.context.requests.handlers.add(
@@ -181,16 +209,24 @@ export class Shards<State = unknown> implements AsyncDisposable {
 
   /**
    * Sends a request to the shard of a key. It waits while the shard moves or has no holder, and runs at most
-   * once. With `idempotent` it is also sent again if its holder crashes.
+   * once. One caller's requests to one key start in order. With `idempotent` it is also sent again if its holder crashes.
    *
    * @throws {@link GossipError} NOT_OWNER if the shard did not open in time; INVALID_OPTION if the holders use
    * another `count`; all else as {@link Peer.request}.
    */
-  request<Result extends StandardSchema | undefined = undefined>(
+  request<
+    Result extends StandardSchema | undefined = undefined,
+    Task extends StandardSchema | undefined = StandardSchema | undefined,
+    Value = unknown,
+  >(
     key: string,
-    request: string | RequestDefinition<StandardSchema | undefined, Result, unknown>,
-    value?: unknown,
-    options: ShardRequestOptions<Result> = {},
+    request: string | RequestDefinition<Task, Result, unknown>,
+    ...[value, options = {}]:
+      | SendArguments<Task, ShardRequestOptions<Result>>
+      | [
+          value: Value & MayMatch<Value, ResultOf<Task>>,
+          options?: ShardRequestOptions<Result> | undefined,
+        ]
   ): Promise<AnswerOf<Result>> {
     return kept(this.#request(key, request, value, options));
   }
@@ -213,30 +249,16 @@ export class Shards<State = unknown> implements AsyncDisposable {
     value: unknown,
     options: ShardRequestOptions<Result>,
   ): Promise<AnswerOf<Result>> {
-    const groups = this.#groups;
-    const { requests } = groups.context;
+    const { requests, logger } = this.#groups.context;
     const shard = this.shardOf(key);
     if (key.length > MAX_OWNERSHIP_TEXT_LENGTH || !key.isWellFormed()) {
       const message = `a key must be well-formed text of at most ${MAX_OWNERSHIP_TEXT_LENGTH} characters`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    const { definition, payload, headers } = requests.prepare(
-      this.#named(request),
-      value,
-      knownOptions("shards.request", options, REQUEST_OPTIONS, groups.context.logger),
-    );
-    const claim = { epoch: String(this.count), keyHash: shard, key };
-    groups.context.join.fitInto(options.timeoutMs);
-    groups.onRequestStart();
-    try {
-      return await askOwner(this.#sourceOf(shard), options, (address, timeoutMs, signal) =>
-        requests
-          .request<Result>(address, { definition, payload, headers, timeoutMs, signal }, claim)
-          .catch(asRefusal),
-      );
-    } finally {
-      groups.onRequestEnd();
-    }
+    this.#groups.context.join.fitInto(options.timeoutMs);
+    const known = knownOptions("shards.request", options, REQUEST_OPTIONS, logger);
+    const prepared = requests.prepare(this.#named(request), value, known);
+    return (await this.#caller.request(key, shard, prepared, known.idempotent)) as AnswerOf<Result>;
   }
 
   #named(request: string | AnyDefinition): AnyDefinition {
@@ -247,45 +269,4 @@ export class Shards<State = unknown> implements AsyncDisposable {
     setLatest(this.#definitions, request, named, MAX_CACHED_DEFINITIONS);
     return named;
   }
-
-  #sourceOf(shard: number): OwnerSource {
-    const { directory, waits, context } = this.#groups;
-    return {
-      owner: () => this.#holderOf(shard),
-      whyNoOwner: () => {
-        const fault = [...directory.claimsOf(this.#group, shard).values()].find(
-          (each) => each.fault,
-        )?.fault;
-        const subject = `shard ${shard} of ${groupText(this.#group)} did not open in time`;
-        if (fault !== undefined) return `${subject}: open failed: ${fault}`;
-        const candidates = [...directory.candidatesOf(this.#group).values()];
-        if (candidates.length === 0)
-          return `${subject}: there is no candidate; pass open at one member or more, of a release that has shards`;
-        if (candidates.some(({ weight }) => weight > 0))
-          return `${subject}: it is moving, or too few members answer`;
-        return `${subject}: every candidate is cordoned, not ready or not serving`;
-      },
-      waitFor: (isReached, options) => waits.until(isReached, options, () => ""),
-      now: () => context.environment.now(),
-    };
-  }
-
-  #holderOf(shard: number): string | undefined {
-    const { directory } = this.#groups;
-    const holder = directory.holderOf(this.#group, shard);
-    if (
-      holder !== undefined &&
-      directory.candidatesOf(this.#group).get(holder)?.count === this.count
-    )
-      return holder;
-    const count = directory.countOf(this.#group) ?? this.count;
-    if (count === this.count) return undefined;
-    const message = `count of ${groupText(this.#group)} is ${this.count} here and ${count} at its holders: use one count`;
-    throw new GossipError("INVALID_OPTION", message);
-  }
-}
-
-function asRefusal(error: unknown): never {
-  if (!(error instanceof GossipError) || error.handlerCode !== NOT_HELD) throw error;
-  throw new GossipError("NOT_OWNER", error.message, { reason: "refused" });
 }

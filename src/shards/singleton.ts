@@ -6,8 +6,13 @@ import { GossipError } from "../base/core/errors.js";
 import { pause } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { checkedLease, type Lease, Tenure } from "./lease.js";
-import type { ShardFaults } from "./shard-faults.js";
-import { checkFunction, type HoldingOptions, type ShardGroups } from "./shard-groups.js";
+import {
+  checkFunction,
+  DEFAULT_TIMEOUT_MS,
+  type HoldingOptions,
+  type ShardGroups,
+} from "./shard-groups.js";
+import type { ShardHost } from "./shard-host.js";
 
 const FIRST_RESTART_MS = 100;
 const MAX_RESTART_MS = 30_000;
@@ -21,7 +26,7 @@ export interface SingletonContext {
 }
 
 /**
- * The work of a singleton. If it throws, it starts again after a growing pause. If it returns, the member keeps
+ * The work of a singleton. If it throws, it starts again after a growing pause, and soon at another candidate. If it returns, the member keeps
  * the singleton, and the function runs again only after its signal has been aborted.
  */
 export type SingletonFunction = (context: SingletonContext) => unknown;
@@ -48,16 +53,21 @@ export function startSingleton(
   options: SingletonOptions,
 ): Singleton {
   const { logger } = groups.context;
-  const { lease } = knownOptions("singleton", options, ["lease", "timeoutMs", "onError"], logger);
+  const { lease, timeoutMs = DEFAULT_TIMEOUT_MS } = knownOptions(
+    "singleton",
+    options,
+    ["lease", "timeoutMs", "onError"],
+    logger,
+  );
   const group = groups.groupOf("singleton", name);
   checkFunction("a singleton's second argument", work);
   if (lease !== undefined) checkedLease(lease);
   const { address, environment } = groups.context;
   let runner: Runner | undefined;
-  const host = groups.host<Runner>(group, 1, options, {
+  const host: ShardHost<Runner> = groups.host<Runner>(group, 1, options, {
     open: (): Runner => {
-      const parts = { name, work, lease, address, environment };
-      runner = new Runner({ ...parts, faults: host.faults, stopped: groups.stopped });
+      const parts = { name, work, lease, address, environment, timeoutMs, host };
+      runner = new Runner({ ...parts, stopped: groups.stopped });
       return runner;
     },
     close: (closed) => closed.end(),
@@ -78,7 +88,8 @@ interface RunnerParts {
   readonly lease: Lease | undefined;
   readonly address: string;
   readonly environment: Environment;
-  readonly faults: ShardFaults;
+  readonly timeoutMs: number;
+  readonly host: Pick<ShardHost, "faults" | "onRunFailed" | "stepAside">;
   /** Aborted when the peer stops. */
   readonly stopped: AbortSignal;
 }
@@ -127,7 +138,9 @@ class Runner {
 
   /** The lease is renewed until the function has ended, so that a slow end does not overlap the successor. */
   async #runOnce(tenure: Tenure | undefined): Promise<void> {
-    const { work, faults, stopped } = this.#parts;
+    const { work, host, stopped, environment, timeoutMs } = this.#parts;
+    const { faults } = host;
+    const startedAtMs = environment.now();
     const [run, renewals] = [new AbortController(), new AbortController()];
     const { signal } = run;
     const aborted = new Promise<void>((resolve) => onAbort(signal, resolve));
@@ -141,16 +154,26 @@ class Runner {
       faults.add("LEASE_FAILED", `the lease is lost, because ${cause}`);
       run.abort(new GossipError("LEASE_FAILED", `the lease is lost, because ${cause}`));
     });
+    // A function that ignores its signal must not keep the lease, nor the singleton.
+    const ended = new AbortController();
+    listeners.push(onAbort(stopped, () => ended.abort()));
+    void aborted.then(async () => {
+      await pause(environment, timeoutMs, ended.signal);
+      renewals.abort();
+      if (!ended.signal.aborted && !this.#ending.signal.aborted) host.stepAside();
+    });
     this.#signal = signal;
     try {
       await work({ signal, token: tenure?.token ?? 0 });
       await aborted;
     } catch (cause) {
-      if (!signal.aborted)
+      if (!signal.aborted) {
         faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
-      else if (!isAbort(cause, signal))
+        host.onRunFailed(startedAtMs, environment.now() - startedAtMs > MAX_RESTART_MS);
+      } else if (!isAbort(cause, signal))
         faults.add("SHARD_FAILED", "the function failed as it ended", 0, cause);
     }
+    ended.abort();
     run.abort();
     renewals.abort();
     for (const stopListening of listeners) stopListening();
@@ -158,11 +181,12 @@ class Runner {
   }
 
   #newTenure(): Tenure | undefined {
-    const { lease, name, environment, faults } = this.#parts;
+    const { lease, name, environment, host } = this.#parts;
     if (lease === undefined) return undefined;
     const onFault = (what: string, cause: unknown): void =>
-      faults.add("LEASE_FAILED", what, 0, cause);
-    return new Tenure({ lease, name, holder: this.#holder, environment, onFault });
+      host.faults.add("LEASE_FAILED", what, 0, cause);
+    const onUnreachable = (): void => host.stepAside();
+    return new Tenure({ lease, name, holder: this.#holder, environment, onFault, onUnreachable });
   }
 }
 

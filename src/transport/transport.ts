@@ -186,8 +186,14 @@ export interface Transport {
   /**
    * Checks whether the port is open, without sending data. `onEnd` is called once, never before `probePort` returns,
    * and not at all after the transport closes.
+   * With `holdMs`, a connection that the other end closes sooner counts as refused.
    */
-  probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void;
+  probePort(
+    address: string,
+    timeoutMs: number,
+    onEnd: (outcome: PortProbeOutcome) => void,
+    holdMs?: number,
+  ): void;
   /** Whether the next call to this address would use a connection that is already open or opening. */
   isConnectedTo(address: string): boolean;
   /** How many connections to others are open, or being made. */

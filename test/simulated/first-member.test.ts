@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { settle } from "./support/settle.js";
 
 const text = (value: string) => Buffer.from(value);
 const NAME = "pods.test:7946";
@@ -15,16 +16,6 @@ function host({ peer }: SimPeer, opens = { empty: 0 }) {
   const shards = peer.shards("carts", { count: 8, open, close: () => text("state"), onError() {} });
   shards.handle("get", {}, () => text("answer"));
   return shards;
-}
-
-/** Runs until the promise has settled, and returns its value. */
-async function settle<Value>(sim: Simulator, promise: Promise<Value>): Promise<Value> {
-  let isSettled = false;
-  const end = () => (isSettled = true);
-  promise.then(end, end);
-  for (let step = 0; step < 1_000 && !isSettled; step += 1) await sim.runForAsync(20);
-  expect(isSettled).toBe(true);
-  return await promise;
 }
 
 describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (awayMs) => {

@@ -51,8 +51,8 @@ test("a handler that hangs fails its own request, and the state is still handed 
   await shards.stop();
   expect(await next.shards.request("key", "add")).toBe(2);
   expect(errors).toEqual([fault("SHARD_FAILED", "a handler did not finish")]);
-  await a.stop();
-  expect((await hanging).code).toBe("STOPPED");
+  expect((await hanging).message).toContain("the shard closed before the handler finished");
+  expect(started.mock.calls[0][2].signal.aborted).toBe(true);
 });
 
 test("a shutdown that is out of time hands a shard over without its hanging handler", async () => {

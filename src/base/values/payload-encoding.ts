@@ -76,7 +76,13 @@ export async function checkedValue(
   schema: StandardSchema,
   codec?: Codec,
 ): Promise<unknown> {
-  const result = await schema["~standard"].validate(sentValue(payload, codec));
+  return outputOf(await schema["~standard"].validate(sentValue(payload, codec)));
+}
+
+/** @throws GossipError INVALID_VALUE with the schema's issues. */
+export function outputOf(
+  result: Awaited<ReturnType<StandardSchema["~standard"]["validate"]>>,
+): unknown {
   if (result.issues === undefined) return result.value;
   throw new GossipError("INVALID_VALUE", issuesText(result.issues));
 }

@@ -10,6 +10,7 @@ import {
   type GroupId,
   isHeld,
 } from "./shard-entries.js";
+import { compareCopies } from "./shard-rank.js";
 
 /** The group, and the parts that its candidate works with. */
 export interface CandidateContext {
@@ -18,6 +19,8 @@ export interface CandidateContext {
   readonly count: number;
   readonly registry: Pick<Registry, "set" | "delete" | "confirm">;
   readonly directory: ShardDirectory;
+  /** Whether the application has a `merge`. */
+  readonly isMerging: boolean;
   /** A confirmation has completed: `update` must be called soon. */
   wake(): void;
   /** This member holds nothing for as long as that member uses another count. */
@@ -33,6 +36,8 @@ export interface Standing {
   readonly id?: string | undefined;
   /** 0 while it takes no work. */
   readonly weight: number;
+  /** Its application keeps failing in this group, so that others should take its work. */
+  readonly isBroken?: boolean;
 }
 
 /** The part of the claim protocol that concerns all shards of a group. */
@@ -89,8 +94,9 @@ export class ShardCandidate {
   }
 
   /** Reads the other candidacies and publishes ours. It stays while we have claims, so that others can judge them. */
-  update({ isJoined, id, weight }: Standing, hasClaims: boolean, now: number): void {
-    const { count } = this.#context;
+  update(standing: Standing, hasClaims: boolean, now: number): void {
+    const { count, isMerging } = this.#context;
+    const { isJoined, id, isBroken } = standing;
     const isUncontested = this.#checkCounts();
     if (!hasClaims && (!isJoined || this.#isOutvoted)) {
       this.#isAdmitted = false;
@@ -100,9 +106,14 @@ export class ShardCandidate {
       this.#admissionRound ??= this.nextRound();
       this.#isAdmitted ||= isUncontested && this.#admissionRound <= this.#rounds.confirmed;
       const flags = { isAdmitted: this.#isAdmitted, isStalled: this.isStalled };
-      this.#publish({ count, id, weight: this.#isOutvoted ? 0 : weight, ...flags }, now);
+      const own = this.#isOutvoted ? 0 : standing.weight;
+      const [weight, reserveWeight] = isBroken === true ? [0, own] : [own, 0];
+      this.#publish({ count, id, weight, reserveWeight, isMerging, ...flags }, now);
     }
-    const owners = this.#ownerSet([...this.#candidates.keys()], 0);
+    const addresses = [...this.#candidates.keys()];
+    const healthy = this.#ownerSet(addresses, ({ weight }) => weight);
+    const hasHealthy = healthy.ownerOf(0) !== undefined;
+    const owners = hasHealthy ? healthy : this.#ownerSet(addresses, (each) => each.reserveWeight);
     if (owners.epoch === this.#owners.epoch) return;
     this.#owners = owners;
     this.#targets.clear();
@@ -128,8 +139,12 @@ export class ShardCandidate {
     if (group.startsWith("singleton/")) {
       const holders = [...directory.claimsOf(group, shard)].filter(([, claim]) => isHeld(claim));
       const addresses = holders.map(([address]) => address);
-      const holder = this.#ownerSet(addresses, 0).ownerOf(this.#hashOf(shard));
+      const holder = this.#ownerSet(addresses, ({ weight }) => weight).ownerOf(this.#hashOf(shard));
       if (holder !== undefined) return holder;
+    } else {
+      // A broken member keeps the shards that it has opened, because they may not open anywhere else.
+      const holder = directory.holderOf(group, shard) ?? "";
+      if ((this.#candidates.get(holder)?.reserveWeight ?? 0) > 0) return holder;
     }
     if (!this.#targets.has(shard))
       this.#targets.set(shard, this.#owners.ownerOf(this.#hashOf(shard)));
@@ -140,10 +155,21 @@ export class ShardCandidate {
     return this.#candidates.get(address)?.count === this.#context.count;
   }
 
-  /** Which of two holders closes. One that stalled does, because its successor has the newer state. */
+  /** Which of two holders closes. Where the ranks do not decide, the rule of release 0.2.0 does. */
   yieldsTo(rival: string, shard: number, wasStalled: boolean): boolean {
-    if (wasStalled !== this.#candidates.get(rival)?.isStalled) return wasStalled;
-    const pair = this.#ownerSet([rival, this.#context.address], Number.MIN_VALUE);
+    const { directory, group, address } = this.#context;
+    const isStalled = wasStalled || this.isStalled;
+    const [own, other] = [address, rival].map((at) => directory.claimsOf(group, shard).get(at));
+    const holder = this.#candidates.get(rival);
+    const order =
+      own &&
+      other &&
+      compareCopies({ claim: own, holder: { isStalled } }, { claim: other, holder });
+    if (order) return order < 0;
+    if (isStalled !== holder?.isStalled) return isStalled;
+    const pair = this.#ownerSet([rival, address], ({ weight }) =>
+      Math.max(weight, Number.MIN_VALUE),
+    );
     return pair.ownerOf(this.#hashOf(shard)) === rival;
   }
 
@@ -155,13 +181,12 @@ export class ShardCandidate {
     return keyHashOf(`${this.#context.group}/${shard}`);
   }
 
-  #ownerSet(addresses: readonly string[], leastWeight: number): OwnerSet {
+  #ownerSet(addresses: readonly string[], weightOf: (candidacy: Candidacy) => number): OwnerSet {
     return new OwnerSet(
       addresses.flatMap((address) => {
-        const { id, weight = 0, count } = this.#candidates.get(address) ?? {};
-        return count === this.#context.count
-          ? { address, id, weight: Math.max(weight, leastWeight) }
-          : [];
+        const candidacy = this.#candidates.get(address);
+        if (candidacy?.count !== this.#context.count) return [];
+        return { address, id: candidacy.id, weight: weightOf(candidacy) };
       }),
     );
   }

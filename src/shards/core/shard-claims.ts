@@ -6,45 +6,28 @@
 //
 // The next holder claims first and then fetches the state, so a shard stays open while the claim is confirmed.
 
-import { type CandidateContext, ShardCandidate, type Standing } from "./shard-candidate.js";
-import {
-  CANDIDATES_TABLE,
-  CLAIMS_TABLE,
-  type Claim,
-  type ClaimState,
-  claimKey,
-  encodeClaim,
-  isHeld,
-} from "./shard-entries.js";
-import type { ClaimRef, CloseReason, Parcel, Slot } from "./shard-slot.js";
+import { Pace } from "./pace.js";
+import type { ShardCandidate, Standing } from "./shard-candidate.js";
+import { ShardConflicts } from "./shard-conflicts.js";
+import { CANDIDATES_TABLE, isHeld } from "./shard-entries.js";
+import type { ClaimRef, Parcel, Slot } from "./shard-slot.js";
+import type { ClaimsContext } from "./shard-slots.js";
+import { FIRST_RETRY_MS, ShardSlots } from "./shard-slots.js";
 
-/** Bounds the memory of a mass move, and the number of shards that pause at once. */
-const MAX_FETCHES = 4;
-const FIRST_RETRY_MS = 25;
+/** Bounds the memory of a mass move. */
+const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
 const MAX_FETCH_RETRY_MS = 1_000;
 const MAX_OPEN_RETRY_MS = 30_000;
-
-/** The work that the protocol asks for. No method may call back before it returns. */
-export interface ClaimsContext extends CandidateContext {
-  /** Ends with `onOpened` or `onOpenFailed`. */
-  open(shard: number, state: Uint8Array | undefined): void;
-  /** Ends with `onClosed`. */
-  close(shard: number, reason: CloseReason): void;
-  /** Ends with `onFetched` or `onFetchRefused`, unless the returned function cancels it. */
-  fetch(shard: number, from: string, claimId: number): () => void;
-  onStateLost(shard: number, cause: string): void;
-}
 
 /** The claims of one member in one group. */
 export class ShardClaims {
   readonly #context: ClaimsContext;
   readonly #candidate: ShardCandidate;
-  readonly #slots = new Map<number, Slot>();
-  readonly #dirty = new Set<number>();
-  readonly #fetching = new Set<Slot>();
+  readonly #slots: ShardSlots;
+  readonly #conflicts: ShardConflicts;
+  /** A fetch lasts as long as the holder's `close`. */
+  readonly #pace: Pace;
   readonly #awaitingFetch = new Set<Slot>();
-  readonly #awaitingRound = new Set<number>();
-  readonly #retryAtMs = new Map<number, number>();
   #standing: Standing = { isJoined: false, mayTakeOver: false, weight: 0 };
   #isAllDirty = true;
   #seenRound = 0;
@@ -52,19 +35,20 @@ export class ShardClaims {
   #endRound: number | undefined;
   #isAbandoning = false;
   #wasStalled = false;
-  #lastId = 0;
 
   constructor(context: ClaimsContext) {
     this.#context = context;
-    this.#candidate = new ShardCandidate(context);
+    this.#slots = new ShardSlots(context);
+    this.#candidate = this.#slots.candidate;
+    this.#conflicts = new ShardConflicts(context, this.#slots);
+    this.#pace = new Pace(context.timeoutMs);
   }
 
   /** The number of shards that this member wants or holds. */
   get size(): number {
-    return this.#slots.size;
+    return this.#slots.all.size;
   }
 
-  /** No handler may run while this is true. */
   get isStalled(): boolean {
     return this.#candidate.isStalled;
   }
@@ -72,14 +56,23 @@ export class ShardClaims {
   /** Whether a shard is here that should be elsewhere. */
   get isHandingOver(): boolean {
     const { address } = this.#context;
-    for (const shard of this.#slots.keys()) {
+    for (const shard of this.#slots.all.keys()) {
       if ((this.#candidate.targetOf(shard) ?? address) !== address) return true;
     }
     return false;
   }
 
   isOpen(shard: number): boolean {
-    return this.#slots.get(shard)?.stage === "open";
+    return this.#slots.all.get(shard)?.stage === "open";
+  }
+
+  /** No handler of the shard may start while this is true. */
+  isPaused(shard: number): boolean {
+    return this.isStalled || this.#slots.all.get(shard)?.isPaused === true;
+  }
+
+  get isOutvoted(): boolean {
+    return this.#candidate.isOutvoted;
   }
 
   // Inputs. Each must be followed by `update`.
@@ -87,12 +80,12 @@ export class ShardClaims {
   /** The directory has changed for one shard, or for all. */
   onChanged(shard: number | undefined): void {
     if (shard === undefined) this.#isAllDirty = true;
-    else if (shard < this.#context.count) this.#dirty.add(shard);
+    else if (shard < this.#context.count) this.#slots.dirty.add(shard);
   }
 
   /** The process stood still for so long that others may have declared it failed. */
   onStall(): void {
-    if (this.#slots.size > 0) this.#candidate.onStall();
+    if (this.#slots.all.size > 0) this.#candidate.onStall();
   }
 
   /** Hands over all shards, and then withdraws the candidacy. */
@@ -106,78 +99,87 @@ export class ShardClaims {
     this.#isAllDirty = true;
   }
 
-  /** Does nothing any more. */
-  stop(): void {
+  /** Does nothing any more. Returns the shards whose state this member has, and has not given to another. */
+  stop(): Slot[] {
     this.#candidate.stop();
-    for (const slot of this.#fetching) this.#endFetch(slot);
+    const slots = [...this.#slots.all.values()];
+    for (const slot of slots) slot.source?.cancel();
+    return slots.filter(({ stage, taker }) => stage !== "wanted" && stage !== "fetching" && !taker);
   }
 
   /** After `stop`, at a peer that keeps running: lets others take over. */
   withdraw(now: number): void {
-    for (const slot of this.#slots.values()) this.#release(slot, now, "this member has withdrawn");
+    for (const slot of this.#slots.all.values()) this.#slots.release(slot, now);
     this.#candidate.stop();
     this.#context.registry.delete(CANDIDATES_TABLE, this.#context.group, now);
   }
 
+  /** A request waits for the shard, which must not wait for a paused holder beyond `atMs`. */
+  onNeeded(shard: number, atMs: number): void {
+    const slot = this.#slots.all.get(shard);
+    if (slot?.stage !== "wanted") return;
+    slot.neededAtMs = Math.min(atMs, slot.neededAtMs ?? atMs);
+    this.#slots.dirty.add(shard);
+  }
+
   onOpened(shard: number, now: number): void {
-    const slot = this.#slotOf(shard);
+    const slot = this.#slots.of(shard);
     slot.parcel = undefined;
-    this.#enter(slot, "open", now);
+    this.#slots.enter(slot, "open", now);
   }
 
   onOpenFailed(shard: number, fault: string, now: number): void {
-    const slot = this.#slotOf(shard);
-    this.#enter(slot, "failed", now, fault);
-    this.#retryLater(slot, MAX_OPEN_RETRY_MS, now);
+    const slot = this.#slots.of(shard);
+    slot.fault = fault;
+    this.#slots.enter(slot, "failed", now);
+    this.#slots.retryLater(slot, MAX_OPEN_RETRY_MS, now);
   }
 
   onClosed(shard: number, state: Uint8Array | undefined, now: number): void {
-    const slot = this.#slotOf(shard);
-    slot.parcel = this.#newParcel(state);
-    this.#enter(slot, "closed", now);
+    const slot = this.#slots.of(shard);
+    slot.parcel = this.#slots.newParcel(state);
+    this.#slots.enter(slot, "closed", now);
+  }
+
+  onMerged(shard: number, now: number): void {
+    const slot = this.#slots.all.get(shard);
+    if (slot !== undefined) this.#conflicts.onMerged(slot, now);
   }
 
   onFetched(shard: number, state: Uint8Array | undefined, now: number): void {
-    const slot = this.#slotOf(shard);
+    const slot = this.#slots.of(shard);
+    if (slot.stage !== "fetching") return this.#conflicts.onFetched(slot, state);
     this.#endFetch(slot);
-    slot.parcel = this.#newParcel(state);
-    slot.retryMs = FIRST_RETRY_MS;
-    this.#open(slot, now);
+    this.#pace.learn(now - (slot.fetchedAtMs ?? now), MAX_MOVING_BYTES / (state?.length ?? 0));
+    this.#openWith(slot, state, now);
   }
 
   /** The holder does not see this member as the next holder, or not yet. */
   onFetchRefused(shard: number, now: number): void {
-    const slot = this.#slotOf(shard);
-    this.#endFetch(slot);
+    const slot = this.#slots.of(shard);
+    if (slot.stage === "fetching") this.#endFetch(slot);
     slot.source = undefined;
-    this.#retryLater(slot, MAX_FETCH_RETRY_MS, now);
+    slot.merging = undefined;
+    this.#slots.retryLater(slot, MAX_FETCH_RETRY_MS, now);
   }
 
   /** A member asks for the state of a shard. The first request closes the shard. */
   offer(shard: number, to: ClaimRef, now: number): Parcel | "closing" | "refused" {
-    const slot = this.#slots.get(shard);
-    if (slot === undefined || slot.reason === "conflict") return "refused";
-    const { taker, stage } = slot;
-    const isNext =
-      taker === undefined
-        ? this.#isWanted(shard, to) &&
-          this.#candidate.targetOf(shard) === to.address &&
-          !this.isStalled
-        : taker.address === to.address && taker.id === to.id;
-    if (!isNext) return "refused";
-    if (stage === "open" || stage === "failed") this.#close(slot, "move", now);
+    const slot = this.#slots.all.get(shard);
+    if (slot === undefined || !this.#isNext(slot, to)) return "refused";
+    if (slot.stage === "open" || slot.stage === "failed") this.#slots.close(slot, "move", now);
     if (slot.stage === "closing") return "closing";
     return (slot.stage === "closed" ? slot.parcel : undefined) ?? "refused";
   }
 
   /** The last piece of the parcel that `offer` has just returned is about to be sent. */
   onGiven(shard: number, to: ClaimRef): void {
-    this.#slotOf(shard).taker = to;
+    this.#slots.of(shard).taker = to;
   }
 
   nextAtMs(): number {
     let atMs = Number.POSITIVE_INFINITY;
-    for (const each of this.#retryAtMs.values()) atMs = Math.min(atMs, each);
+    for (const each of this.#slots.retryAtMs.values()) atMs = Math.min(atMs, each);
     return atMs;
   }
 
@@ -187,137 +189,149 @@ export class ShardClaims {
     this.#isAllDirty ||= standing.mayTakeOver !== this.#standing.mayTakeOver || this.#wasStalled;
     this.#standing =
       this.#endRound === undefined ? standing : { ...standing, isJoined: false, weight: 0 };
-    candidate.update(this.#standing, this.#slots.size > 0, now);
+    candidate.update(this.#standing, this.#slots.all.size > 0, now);
     this.#markDue(now);
     this.#reconcileDirty(now);
     for (const slot of this.#awaitingFetch) {
-      if (this.#fetching.size === MAX_FETCHES) break;
+      if (!this.#pace.hasRoom) break;
       this.#awaitingFetch.delete(slot);
-      this.#dirty.add(slot.shard);
+      this.#slots.dirty.add(slot.shard);
       this.#reconcileDirty(now);
     }
-    if (this.#slots.size === 0) candidate.update(this.#standing, false, now);
+    if (this.#slots.all.size === 0) candidate.update(this.#standing, false, now);
     candidate.startRound(now);
   }
 
   #markDue(now: number): void {
     const { confirmedRound } = this.#candidate;
     if (this.#isAllDirty) {
-      for (let shard = 0; shard < this.#context.count; shard += 1) this.#dirty.add(shard);
+      for (let shard = 0; shard < this.#context.count; shard += 1) this.#slots.dirty.add(shard);
     } else if (confirmedRound !== this.#seenRound) {
       const endRound = this.#endRound ?? 0;
       const hasEnded = this.#seenRound < endRound && endRound <= confirmedRound;
-      for (const shard of hasEnded ? this.#slots.keys() : this.#awaitingRound)
-        this.#dirty.add(shard);
-      this.#awaitingRound.clear();
+      for (const shard of hasEnded ? this.#slots.all.keys() : this.#slots.awaitingRound)
+        this.#slots.dirty.add(shard);
+      this.#slots.awaitingRound.clear();
     }
     this.#isAllDirty = false;
     this.#seenRound = confirmedRound;
-    for (const [shard, atMs] of this.#retryAtMs) {
-      if (atMs <= now && this.#retryAtMs.delete(shard)) this.#dirty.add(shard);
+    for (const [shard, atMs] of this.#slots.retryAtMs) {
+      if (atMs <= now && this.#slots.retryAtMs.delete(shard)) this.#slots.dirty.add(shard);
     }
   }
 
   /** Our own writes mark their shards again, and iteration visits those too. */
   #reconcileDirty(now: number): void {
-    for (const shard of this.#dirty) {
-      this.#dirty.delete(shard);
+    for (const shard of this.#slots.dirty) {
+      this.#slots.dirty.delete(shard);
       this.#reconcile(shard, now);
     }
   }
 
   #reconcile(shard: number, now: number): void {
-    const slot = this.#slots.get(shard);
+    const slot = this.#slots.all.get(shard);
     if (slot === undefined) {
-      if (this.#isTarget(shard)) this.#claim(shard, now);
+      if (this.#isTarget(shard)) this.#slots.claim(shard, now);
     } else if (slot.stage === "wanted") this.#reconcileWanted(slot, now);
     else if (slot.stage === "fetching") this.#reconcileFetching(slot);
     else if (slot.stage === "open" || slot.stage === "failed") this.#reconcileHeld(slot, now);
     else if (slot.stage === "closed") this.#reconcileClosed(slot, now);
   }
 
-  #claim(shard: number, now: number): void {
-    this.#lastId += 1;
-    const round = this.#candidate.nextRound();
-    const slot: Slot = { shard, id: this.#lastId, stage: "wanted", round, retryMs: FIRST_RETRY_MS };
-    this.#slots.set(shard, slot);
-    this.#enter(slot, "wanted", now);
-  }
-
   #reconcileWanted(slot: Slot, now: number): void {
     const { shard } = slot;
-    if (!this.#isTarget(shard)) return this.#release(slot, now);
-    if (!this.#isConfirmed(slot, slot.round)) return;
-    const others = this.#othersOf(shard);
-    if (others.length === 0) {
-      if (!this.#standing.mayTakeOver) return;
-      if (slot.source !== undefined)
-        this.#context.onStateLost(shard, "its holder went away during the hand-over");
-      slot.parcel = this.#newParcel(undefined);
-      return this.#open(slot, now);
-    }
+    const slots = this.#slots;
+    if (!this.#isTarget(shard)) return slots.release(slot, now);
+    if (!slots.isConfirmed(slot, slot.round)) return;
+    const others = slots.othersOf(shard);
+    if (others.length === 0) return this.#takeOver(slot, now);
     const holders = others.filter(
       ([address, { state }]) => state !== "wanted" && this.#candidate.hasSameCount(address),
     );
-    const [address, claim] = holders.find(([, each]) => isHeld(each)) ?? holders.at(-1) ?? [];
+    const [address, claim] =
+      holders.find(([, each]) => isHeld(each)) ??
+      holders.findLast(([, each]) => !each.isLost) ??
+      [];
     if (address === undefined || claim === undefined || claim.state === "opening") return;
-    if (this.#retryAtMs.has(shard)) return;
-    if (this.#fetching.size === MAX_FETCHES) return void this.#awaitingFetch.add(slot);
+    if (slots.retryAtMs.has(shard) && slot.isInGrace !== true) return;
+    if (!this.#pace.hasRoom) return void this.#awaitingFetch.add(slot);
+    this.#pace.running += 1;
     slot.stage = "fetching";
+    slot.isInGrace = false;
+    slot.fetchedAtMs = now;
+    slot.origin = claim.origin ?? { atMs: 0, isMajority: false };
     slot.source = { address, id: claim.id, cancel: this.#context.fetch(shard, address, slot.id) };
-    this.#fetching.add(slot);
+  }
+
+  /** Opens a shard that nobody else claims, unless its last holder may only be paused. */
+  #takeOver(slot: Slot, now: number): void {
+    const { directory, group, graceEndMs, onStateLost } = this.#context;
+    const { shard, neededAtMs = Number.POSITIVE_INFINITY } = slot;
+    if (!this.#standing.mayTakeOver) return;
+    const last = directory.lastCopyOf(group, shard);
+    const waitsUntilMs =
+      last === undefined ? now : Math.min(graceEndMs(last.address, now), neededAtMs);
+    if (waitsUntilMs > now) {
+      slot.isInGrace = true;
+      this.#slots.retryAtMs.set(shard, waitsUntilMs);
+      return;
+    }
+    if (slot.isInGrace === true) {
+      // The holder may be listed again, and its claims still on their way.
+      slot.isInGrace = false;
+      slot.round = this.#candidate.nextRound();
+      this.#slots.retryAtMs.delete(shard);
+      this.#slots.awaitingRound.add(shard);
+      return;
+    }
+    if (slot.source !== undefined) onStateLost(shard, "its holder went away during the hand-over");
+    const { atMs, isMajority } = this.#context.origin(now);
+    slot.origin = { atMs: Math.max(atMs, (last?.origin?.atMs ?? 0) + 1), isMajority };
+    this.#openWith(slot, undefined, now);
   }
 
   /** A fetch goes on even if we are no longer the target: the holder may already count on us. */
   #reconcileFetching(slot: Slot): void {
     const isSourceThere =
-      slot.source !== undefined && this.#claimOf(slot.shard, slot.source) !== undefined;
+      slot.source !== undefined && this.#slots.claimOf(slot.shard, slot.source) !== undefined;
     if (isSourceThere && !this.#isAbandoning) return;
     this.#endFetch(slot);
     this.#context.wake();
   }
 
   #reconcileHeld(slot: Slot, now: number): void {
-    const { shard } = slot;
-    const yields = (rival: string): boolean =>
-      this.#candidate.yieldsTo(rival, shard, this.#wasStalled);
-    if (this.#candidate.isOutvoted || this.#rivalsOf(slot).some(yields))
-      this.#close(slot, "conflict", now);
-    else if (this.#hasNoSuccessor(shard)) this.#close(slot, "stop", now);
-    else if (slot.stage === "failed" && !this.#retryAtMs.has(shard) && !this.isStalled)
-      this.#open(slot, now);
+    const slots = this.#slots;
+    if (this.#candidate.isOutvoted) return slots.close(slot, "conflict", now);
+    if (this.#conflicts.settleHeld(slot, this.#wasStalled, now)) return;
+    if (this.#hasNoSuccessor(slot.shard)) slots.close(slot, "stop", now);
+    else if (slot.stage === "failed" && !slots.retryAtMs.has(slot.shard) && !this.isStalled)
+      slots.open(slot, now);
   }
 
   #reconcileClosed(slot: Slot, now: number): void {
     const { shard, taker } = slot;
+    const slots = this.#slots;
     if (taker !== undefined) {
-      if (this.#isWanted(shard, taker) && !this.#isAbandoning) return;
-      const hasArrived = this.#othersOf(shard).some(([, { state }]) => state !== "wanted");
-      return this.#release(
-        slot,
-        now,
-        hasArrived ? undefined : "the next holder did not acknowledge it",
-      );
+      const isPending = slot.isLost
+        ? this.#conflicts.isUnacknowledged(slot, taker)
+        : this.#isWanted(shard, taker);
+      if (isPending && !this.#isAbandoning) return;
+      const hasArrived = slots.othersOf(shard).some(([, { state }]) => state !== "wanted");
+      const cause = hasArrived ? undefined : "the next holder did not acknowledge it";
+      return slots.release(slot, now, cause);
     }
-    if (
-      slot.reason === "conflict" ||
-      this.#candidate.isOutvoted ||
-      this.#rivalsOf(slot).length > 0
-    ) {
-      return this.#release(
-        slot,
-        now,
-        "another member held it at the same time, and keeps its own state",
-      );
-    }
+    if (this.#candidate.isOutvoted) return slots.release(slot, now, "others use another count");
+    if (this.#conflicts.settleClosed(slot, this.#wasStalled, !this.#isAbandoning, now)) return;
     if (this.#hasNoSuccessor(shard))
-      return this.#release(slot, now, "no other member took it over");
+      return slots.release(slot, now, "no other member took it over");
     // The next holder has gone before it had the state.
     const { address } = this.#context;
     const isOurs =
       (this.#candidate.targetOf(shard) ?? address) === address && this.#endRound === undefined;
-    if (isOurs && !this.isStalled && !this.#othersOf(shard).some(([, claim]) => isHeld(claim)))
-      this.#open(slot, now);
+    if (isOurs && !this.isStalled && !slots.othersOf(shard).some(([, claim]) => isHeld(claim))) {
+      slot.merging = undefined;
+      slots.open(slot, now);
+    }
   }
 
   #isTarget(shard: number): boolean {
@@ -332,97 +346,30 @@ export class ShardClaims {
     );
   }
 
-  /** The other members that certainly hold the shard too. */
-  #rivalsOf(slot: Slot): readonly string[] {
-    const rivals = this.#othersOf(slot.shard)
-      .filter(([address, claim]) => isHeld(claim) && this.#candidate.hasSameCount(address))
-      .map(([address]) => address);
-    if (rivals.length === 0) slot.rivalRound = undefined;
-    if (rivals.length === 0 || this.#wasStalled) return rivals;
-    slot.rivalRound ??= this.#candidate.nextRound();
-    return this.#isConfirmed(slot, slot.rivalRound) ? rivals : [];
-  }
-
-  /** If the round is still open, the next confirmation looks at the shard again. */
-  #isConfirmed({ shard }: Slot, round: number): boolean {
-    if (round <= this.#candidate.confirmedRound) return !this.isStalled;
-    this.#awaitingRound.add(shard);
-    return false;
-  }
-
-  #othersOf(shard: number): readonly (readonly [string, Claim])[] {
-    const { directory, group, address } = this.#context;
-    return [...directory.claimsOf(group, shard)].filter(([other]) => other !== address);
-  }
-
-  #claimOf(shard: number, { address, id }: ClaimRef): Claim | undefined {
-    const claim = this.#context.directory.claimsOf(this.#context.group, shard).get(address);
-    return claim?.id === id ? claim : undefined;
-  }
-
   #isWanted(shard: number, by: ClaimRef): boolean {
-    return this.#claimOf(shard, by)?.state === "wanted";
+    return this.#slots.claimOf(shard, by)?.state === "wanted";
   }
 
-  #open(slot: Slot, now: number): void {
-    // A retry keeps the fault visible.
-    if (slot.stage === "failed") slot.stage = "opening";
-    else this.#enter(slot, "opening", now);
-    this.#retryAtMs.delete(slot.shard);
-    this.#context.open(slot.shard, slot.parcel?.state);
+  /** Whether a claim may have the state of this shard. */
+  #isNext(slot: Slot, to: ClaimRef): boolean {
+    const { shard, taker } = slot;
+    if (taker !== undefined) return taker.address === to.address && taker.id === to.id;
+    if (slot.isLost === true) return this.#slots.claimOf(shard, to)?.state === "open";
+    if (slot.reason === "conflict" || slot.isPaused === true || this.isStalled) return false;
+    return this.#isWanted(shard, to) && this.#candidate.targetOf(shard) === to.address;
   }
 
-  /** A shard that failed to open passes on the parcel that it received. */
-  #close(slot: Slot, reason: CloseReason, now: number): void {
-    slot.reason = reason;
-    if (slot.stage === "failed") return this.#enter(slot, "closed", now);
-    this.#enter(slot, "closing", now);
-    this.#context.close(slot.shard, reason);
+  #openWith(slot: Slot, state: Uint8Array | undefined, now: number): void {
+    slot.source = undefined;
+    slot.parcel = this.#slots.newParcel(state);
+    slot.retryMs = FIRST_RETRY_MS;
+    this.#slots.open(slot, now);
   }
 
   #endFetch(slot: Slot): void {
     slot.source?.cancel();
     slot.stage = "wanted";
-    this.#fetching.delete(slot);
-    this.#dirty.add(slot.shard);
-  }
-
-  #release(slot: Slot, now: number, lossCause?: string): void {
-    const { registry, group } = this.#context;
-    const { shard, parcel } = slot;
-    if (lossCause !== undefined && parcel?.state !== undefined)
-      this.#context.onStateLost(shard, lossCause);
-    this.#slots.delete(shard);
-    this.#retryAtMs.delete(shard);
-    registry.delete(CLAIMS_TABLE, claimKey(group, shard), now);
-  }
-
-  #enter(slot: Slot, stage: Exclude<Slot["stage"], "fetching">, now: number, fault?: string): void {
-    const { registry, group } = this.#context;
-    const state: ClaimState = stage === "closing" || stage === "closed" ? "moving" : stage;
-    slot.stage = stage;
-    this.#dirty.add(slot.shard);
-    registry.set(
-      CLAIMS_TABLE,
-      claimKey(group, slot.shard),
-      encodeClaim({ state, id: slot.id, fault }),
-      now,
-    );
-  }
-
-  #retryLater(slot: Slot, maxMs: number, now: number): void {
-    this.#retryAtMs.set(slot.shard, now + slot.retryMs);
-    slot.retryMs = Math.min(2 * slot.retryMs, maxMs);
-  }
-
-  #newParcel(state: Uint8Array | undefined): Parcel {
-    this.#lastId += 1;
-    return { id: this.#lastId, state };
-  }
-
-  #slotOf(shard: number): Slot {
-    const slot = this.#slots.get(shard);
-    if (slot === undefined) throw new Error(`shard ${shard} is not claimed`);
-    return slot;
+    this.#pace.running -= 1;
+    this.#slots.dirty.add(slot.shard);
   }
 }

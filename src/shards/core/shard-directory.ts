@@ -1,6 +1,7 @@
 // Every peer's view of all shards and singletons: the decoded entries of the registry, and the moves seen in them.
 
 import type { Registry } from "../../registry/core/registry.js";
+import type { Origin } from "./shard-entries.js";
 import {
   CANDIDATES_TABLE,
   type Candidacy,
@@ -12,6 +13,7 @@ import {
   isGroupId,
   readClaimKey,
 } from "./shard-entries.js";
+import { compareCopies } from "./shard-rank.js";
 
 const MAX_RECENT_MOVES = 64;
 const NOTHING = new Map<never, never>();
@@ -24,12 +26,18 @@ interface SeenMove {
   readonly atMs: number;
 }
 
+/** The holder and the origin of a copy. */
+export interface LastCopy {
+  readonly address: string;
+  readonly origin: Origin | undefined;
+}
+
 /** One group, for as long as any member has an entry for it. */
 export interface GroupView {
   readonly candidates: Map<string, Candidacy>;
   /** By shard and address; the latest change comes last. */
   readonly claims: Map<number, Map<string, Claim>>;
-  readonly lastHolders: Map<number, string>;
+  readonly lastCopies: Map<number, LastCopy>;
   readonly recentMoves: SeenMove[];
   moves: number;
 }
@@ -78,13 +86,28 @@ export class ShardDirectory {
     return this.#groups.get(group)?.claims.get(shard) ?? NOTHING;
   }
 
-  /** The member at which the shard is open. Of two it is the later one, because the other is usually stale. */
+  /** The member at which the shard is open. Of two it is the one that will win, or else the later one. */
   holderOf(group: GroupId, shard: number): string | undefined {
-    let holder: string | undefined;
+    let best: string | undefined;
     for (const [address, { state }] of this.claimsOf(group, shard)) {
-      if (state === "open") holder = address;
+      if (state !== "open") continue;
+      if (best === undefined || this.compare(group, shard, address, best) >= 0) best = address;
     }
-    return holder;
+    return best;
+  }
+
+  /** Compares the copies of two members, as {@link compareCopies} does. */
+  compare(group: GroupId, shard: number, a: string, b: string): number {
+    const [first, second] = [a, b].map((address) => {
+      const claim = this.claimsOf(group, shard).get(address);
+      return claim && { claim, holder: this.candidatesOf(group).get(address) };
+    });
+    return first && second ? compareCopies(first, second) : 0;
+  }
+
+  /** The copy that opened last, even if its holder has gone. */
+  lastCopyOf(group: GroupId, shard: number): LastCopy | undefined {
+    return this.#groups.get(group)?.lastCopies.get(shard);
   }
 
   /** The count of the admitted candidates. If they disagree after a split, the lowest wins. */
@@ -109,8 +132,8 @@ export class ShardDirectory {
     if (claims.size === 0) view.claims.delete(shard);
     else view.claims.set(shard, claims);
     if (claim?.state !== "open") return;
-    const from = view.lastHolders.get(shard) ?? owner;
-    view.lastHolders.set(shard, owner);
+    const from = view.lastCopies.get(shard)?.address ?? owner;
+    view.lastCopies.set(shard, { address: owner, origin: claim.origin });
     if (from === owner) return;
     view.moves += 1;
     this.#moves += 1;
@@ -124,7 +147,7 @@ export class ShardDirectory {
     const view = {
       candidates: new Map(),
       claims: new Map(),
-      lastHolders: new Map(),
+      lastCopies: new Map(),
       recentMoves: [],
       moves: 0,
     };

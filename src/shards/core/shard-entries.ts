@@ -23,6 +23,10 @@ export interface Candidacy {
   readonly isAdmitted: boolean;
   /** It has woken from a stall, and has not checked its claims yet. */
   readonly isStalled: boolean;
+  /** While it steps aside because its application fails: the weight that counts if no other candidate has one. */
+  readonly reserveWeight: number;
+  /** It takes the loser's bytes after a conflict. */
+  readonly isMerging: boolean;
 }
 
 const CLAIM_STATES = ["wanted", "opening", "open", "failed", "moving"] as const;
@@ -35,6 +39,14 @@ const CLAIM_STATES = ["wanted", "opening", "open", "failed", "moving"] as const;
  */
 export type ClaimState = (typeof CLAIM_STATES)[number];
 
+/** When and how a copy of a shard opened empty. */
+export interface Origin {
+  /** The time of day, raised above that of the copy before. */
+  readonly atMs: number;
+  /** Members had just failed, and more than half were left. */
+  readonly isMajority: boolean;
+}
+
 /** A member's claim to one shard. */
 export interface Claim {
   readonly state: ClaimState;
@@ -42,6 +54,16 @@ export interface Claim {
   readonly id: number;
   /** Why `open` failed. */
   readonly fault?: string | undefined;
+  /** Absent while the shard is wanted, and in the claims of release 0.2.0. */
+  readonly origin?: Origin | undefined;
+  /** The copy has lost a conflict, and waits for the winner to take it. */
+  readonly isLost?: boolean | undefined;
+  /** The lost claims that this one has taken, each as its {@link refText}. */
+  readonly merged?: readonly string[] | undefined;
+}
+
+export function refText(address: string, id: number): string {
+  return `${id} ${address}`;
 }
 
 export function isHeld({ state }: Claim): boolean {
@@ -65,37 +87,55 @@ export function isGroupId(text: string): text is GroupId {
   return text.startsWith("shards/") || text.startsWith("singleton/");
 }
 
-export function encodeClaim({ state, id, fault }: Claim): Uint8Array {
-  return encode(fault === undefined ? [state, id] : [state, id, fault.slice(0, MAX_FAULT_LENGTH)]);
+/** New fields are appended, and no state is added: release 0.2.0 discards a claim with an unknown state. */
+export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: Claim): Uint8Array {
+  const rank = origin && [
+    origin.atMs,
+    Number(origin.isMajority),
+    Number(isLost === true),
+    ...merged,
+  ];
+  return encode([state, id, fault?.slice(0, MAX_FAULT_LENGTH) ?? 0, ...(rank ?? [])]);
 }
 
 /** Undefined for a malformed entry. */
 export function decodeClaim(bytes: Uint8Array): Claim | undefined {
-  const [word, id, fault] = decode(bytes);
+  const [word, id, fault, atMs, isMajority, isLost, ...merged] = decode(bytes);
   const state = CLAIM_STATES.find((each) => each === word);
   if (state === undefined || typeof id !== "number") return undefined;
-  return typeof fault === "string"
-    ? { state, id, fault: fault.slice(0, MAX_FAULT_LENGTH) }
-    : { state, id };
+  return {
+    state,
+    id,
+    fault: typeof fault === "string" ? fault.slice(0, MAX_FAULT_LENGTH) : undefined,
+    origin: typeof atMs === "number" ? { atMs, isMajority: isMajority === 1 } : undefined,
+    isLost: isLost === 1 || undefined,
+    merged: merged.length === 0 ? undefined : merged.map(String),
+  };
 }
 
-export function encodeCandidacy({
-  count,
-  weight,
-  isAdmitted,
-  isStalled,
-  id,
-}: Candidacy): Uint8Array {
-  return encode([count, weight, isAdmitted, isStalled, id]);
+export function encodeCandidacy(candidacy: Candidacy): Uint8Array {
+  const { count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging } = candidacy;
+  return encode([count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging]);
 }
 
 /** Undefined for a malformed entry. */
 export function decodeCandidacy(bytes: Uint8Array): Candidacy | undefined {
-  const [count, weight, isAdmitted, isStalled, id] = decode(bytes);
-  if (typeof count !== "number" || typeof weight !== "number") return undefined;
-  if (!isShardCount(count) || !Number.isFinite(weight)) return undefined;
-  const flags = { isAdmitted: isAdmitted === true, isStalled: isStalled === true };
-  return { count, weight, ...flags, id: typeof id === "string" ? id : undefined };
+  const [count, weight, isAdmitted, isStalled, id, reserveWeight = 0, isMerging] = decode(bytes);
+  if (typeof count !== "number" || !isShardCount(count)) return undefined;
+  if (!isWeight(weight) || !isWeight(reserveWeight)) return undefined;
+  return {
+    count,
+    weight,
+    reserveWeight,
+    id: typeof id === "string" ? id : undefined,
+    isAdmitted: isAdmitted === true,
+    isStalled: isStalled === true,
+    isMerging: isMerging === true,
+  };
+}
+
+function isWeight(value: unknown): value is number {
+  return Number.isFinite(value);
 }
 
 export function isShardCount(count: number): boolean {

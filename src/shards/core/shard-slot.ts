@@ -1,9 +1,11 @@
 // What a member keeps for each shard that it wants or holds.
 
+import type { Origin } from "./shard-entries.js";
+
 /**
  * Why a shard closes:
  * - `move`: another member takes it over, with the bytes that `close` returns;
- * - `conflict`: it is also open at another member, which keeps it;
+ * - `conflict`: another copy counts, so this one must not be saved;
  * - `stop`: this member stops, and no other can take it over.
  */
 export type CloseReason = "move" | "conflict" | "stop";
@@ -26,7 +28,7 @@ export interface Slot {
   readonly id: number;
   stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
   /** The confirmation after which the claim counts. */
-  readonly round: number;
+  round: number;
   /** The confirmation after which a rival's claim is real, and not a stale view of an earlier holder. */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;
@@ -36,4 +38,20 @@ export interface Slot {
   /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
   taker?: ClaimRef;
   retryMs: number;
+  origin?: Origin | undefined;
+  fault?: string | undefined;
+  /** The copy has lost a conflict. */
+  isLost?: boolean;
+  /** Requests wait, because a conflict is not settled yet. */
+  isPaused?: boolean;
+  /** The conflicts that this copy has to merge, by the {@link refText} of the rival's claim. */
+  unmerged?: Map<string, ClaimRef>;
+  /** The rival's claim whose bytes are being fetched or merged. */
+  merging?: (ClaimRef & { cancel(): void }) | undefined;
+  merged?: readonly string[];
+  /** The last holder may only be paused, so this claim has waited for it. */
+  isInGrace?: boolean;
+  /** A request times out unless the shard opens from then on. */
+  neededAtMs?: number;
+  fetchedAtMs?: number;
 }

@@ -1,4 +1,4 @@
-// A port probe: a TCP connection that is closed as soon as it is made, to learn whether a port is open.
+// A port probe: a TCP connection that is closed soon after it is made, to learn whether a port is open.
 
 import type { Socket } from "node:net";
 import { parseAddress } from "../../base/core/address.js";
@@ -15,12 +15,13 @@ import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 /** One port probe. */
 export class PortProbe {
   readonly #onEnd: (outcome: PortProbeOutcome) => void;
-  readonly #timer: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #socket: Socket | undefined;
   readonly #dial: Dial<Socket> | undefined;
   #isEnded = false;
 
   constructor(
-    { address, timeoutMs }: { readonly address: string; readonly timeoutMs: number },
+    { address, timeoutMs, holdMs = 0 }: { address: string; timeoutMs: number; holdMs?: number },
     setup: DialSetup,
     onEnd: (outcome: PortProbeOutcome) => void,
   ) {
@@ -35,8 +36,14 @@ export class PortProbe {
       setup,
       (to, told) => connectSocket(to, told, setup),
       (end) => {
-        if (end.type === "connected") end.connection.destroy();
-        this.#end(outcomeOf(end));
+        this.#socket = end.type === "connected" ? end.connection : undefined;
+        if (this.#socket === undefined || holdMs === 0) return this.#end(outcomeOf(end));
+        this.#socket
+          .on("error", () => {})
+          .on("close", () => this.#end("refused"))
+          .resume();
+        clearTimeout(this.#timer);
+        this.#timer = setTimeout(() => this.#end("accepted"), holdMs);
       },
     );
     // After a stall of this process, timers fire before a waiting answer is read. Read it first.
@@ -49,6 +56,7 @@ export class PortProbe {
     this.#isEnded = true;
     clearTimeout(this.#timer);
     this.#dial?.cancel();
+    this.#socket?.destroy();
   }
 
   #end(outcome: PortProbeOutcome): void {

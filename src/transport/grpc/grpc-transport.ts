@@ -132,9 +132,14 @@ export class GrpcTransport implements Transport {
     return link;
   }
 
-  probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void {
+  probePort(
+    address: string,
+    timeoutMs: number,
+    onEnd: (outcome: PortProbeOutcome) => void,
+    holdMs = 0,
+  ): void {
     if (this.#closing !== undefined) return;
-    const probePort = new PortProbe({ address, timeoutMs }, this.#dialSetup, (outcome) => {
+    const probePort = new PortProbe({ address, timeoutMs, holdMs }, this.#dialSetup, (outcome) => {
       this.#portProbes.delete(probePort);
       onEnd(outcome);
     });

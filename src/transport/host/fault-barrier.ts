@@ -91,10 +91,15 @@ export class FaultBarrier {
         link = inner.openLink(request, guarded);
         return link;
       },
-      probePort: (address, timeoutMs, onEnd) => {
-        inner.probePort(address, timeoutMs, (outcome) => {
-          this.#attempt(`the port probe at ${address}`, () => onEnd(outcome));
-        });
+      probePort: (address, timeoutMs, onEnd, holdMs) => {
+        inner.probePort(
+          address,
+          timeoutMs,
+          (outcome) => {
+            this.#attempt(`the port probe at ${address}`, () => onEnd(outcome));
+          },
+          holdMs,
+        );
       },
       close: () => inner.close(),
     };

@@ -1,0 +1,35 @@
+// Decides when a member whose application keeps failing lets other candidates take its work.
+
+/** Failures must last this long, so that a short fault moves nothing. */
+const FAILING_MS = 3_000;
+const FIRST_ASIDE_MS = 30_000;
+const MAX_ASIDE_MS = 600_000;
+
+/** The failures of one group at this member. */
+export class StepAside {
+  /** Until when the member counts as broken. */
+  untilMs = Number.NEGATIVE_INFINITY;
+  #asideMs = FIRST_ASIDE_MS;
+  /** By shard: when the first of its consecutive failed attempts began. */
+  readonly #failingSinceMs = new Map<number, number>();
+
+  onFailure(shard: number, startedAtMs: number, now: number): void {
+    if (now < this.untilMs) return;
+    const sinceMs = this.#failingSinceMs.get(shard);
+    if (sinceMs === undefined) this.#failingSinceMs.set(shard, startedAtMs);
+    else if (now - sinceMs >= FAILING_MS) this.begin(now);
+  }
+
+  onSuccess(shard: number): void {
+    this.#failingSinceMs.delete(shard);
+  }
+
+  /** The time aside doubles, because each return may interrupt the work again. */
+  begin(now: number): void {
+    if (now < this.untilMs) return;
+    const isRelapse = now < this.untilMs + MAX_ASIDE_MS;
+    this.#asideMs = isRelapse ? Math.min(2 * this.#asideMs, MAX_ASIDE_MS) : FIRST_ASIDE_MS;
+    this.untilMs = now + this.#asideMs;
+    this.#failingSinceMs.clear();
+  }
+}

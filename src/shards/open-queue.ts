@@ -1,0 +1,58 @@
+// Paces the opens of one group, so that they do not time out behind each other in a small database pool.
+
+import type { Clock } from "../base/clock.js";
+import { Pace } from "./core/pace.js";
+
+const FIRST_PACE = 64;
+
+/** The opens that run, and those that wait for their turn. */
+export class OpenQueue {
+  readonly #clock: Pick<Clock, "now">;
+  readonly #pace: Pace;
+  readonly #waiting = new Map<number, () => void>();
+  /** The waiting shards that requests need. */
+  readonly #urgent = new Set<number>();
+
+  constructor(clock: Pick<Clock, "now">, timeoutMs: number) {
+    this.#clock = clock;
+    this.#pace = new Pace(timeoutMs, FIRST_PACE);
+  }
+
+  async run(shard: number, open: () => Promise<void>): Promise<void> {
+    if (this.#pace.hasRoom) this.#pace.running += 1;
+    else await new Promise<void>((start) => this.#waiting.set(shard, start));
+    const startedAtMs = this.#clock.now();
+    try {
+      await open();
+    } finally {
+      this.#pace.running -= 1;
+      this.#pace.learn(this.#clock.now() - startedAtMs);
+      this.#startNext();
+    }
+  }
+
+  hurry(shard: number): void {
+    if (this.#waiting.has(shard)) this.#urgent.add(shard);
+    this.#startNext();
+  }
+
+  /** Urgent opens may exceed the pace, because the running ones may be waiting for them. */
+  #startNext(): void {
+    const pace = this.#pace;
+    for (const shard of this.#urgent) {
+      if (pace.running >= 2 * pace.size) return;
+      this.#start(shard);
+    }
+    for (const shard of this.#waiting.keys()) {
+      if (!pace.hasRoom) return;
+      this.#start(shard);
+    }
+  }
+
+  #start(shard: number): void {
+    this.#pace.running += 1;
+    this.#waiting.get(shard)?.();
+    this.#waiting.delete(shard);
+    this.#urgent.delete(shard);
+  }
+}

@@ -1,0 +1,152 @@
+// Sends requests to the holders of one set of shards, and follows their moves.
+
+import * as v from "valibot";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import { thrownCode, thrownText } from "../base/core/thrown.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { PreparedRequest } from "../requests/requests.js";
+import type { OwnerSource } from "../routing/owner-request.js";
+import { askOwner } from "../routing/owner-request.js";
+import type { GroupId } from "./core/shard-entries.js";
+import { refText } from "./core/shard-entries.js";
+import { KeyOrder } from "./key-order.js";
+import { groupText } from "./shard-faults.js";
+import type { ShardGroups } from "./shard-groups.js";
+import { NOT_HELD, notHeld } from "./shard-handlers.js";
+
+/** The request by which a caller says that it waits for a shard. */
+export const NEED_REQUEST = "gossip/shard-needed";
+export const NEED_SCHEMA: StandardSchema<Need> = v.object({
+  group: v.string(),
+  shard: v.number(),
+  withinMs: v.number(),
+});
+
+export interface Need {
+  readonly group: string;
+  readonly shard: number;
+  readonly withinMs: number;
+}
+
+/** The requests of this peer to one set of shards. */
+export class ShardCaller {
+  readonly #groups: ShardGroups;
+  readonly #group: GroupId;
+  readonly #count: number;
+  readonly #order: KeyOrder;
+  /** By shard: the claim that was last told of a waiting request, and that request's deadline. */
+  readonly #needs = new Map<number, { readonly claim: string; readonly endsAtMs: number }>();
+
+  constructor(groups: ShardGroups, group: GroupId, count: number) {
+    this.#groups = groups;
+    this.#group = group;
+    this.#count = count;
+    this.#order = new KeyOrder(groups.context.environment);
+  }
+
+  async request(
+    key: string,
+    shard: number,
+    prepared: PreparedRequest,
+    idempotent?: boolean,
+  ): Promise<unknown> {
+    const { requests, environment } = this.#groups.context;
+    const claim = { epoch: String(this.#count), keyHash: shard, key };
+    const endsAtMs = environment.now() + prepared.timeoutMs;
+    const order = this.#order;
+    this.#groups.onRequestStart();
+    const ticket = order.take(key);
+    const ask = async (address: string, leftMs: number, signal?: AbortSignal): Promise<unknown> => {
+      let timeoutMs = leftMs;
+      if (!order.mayGoTo(ticket, address)) {
+        await order
+          .turn(ticket, () => this.#holderOf(shard), { timeoutMs, signal })
+          .catch(asRefusal);
+        timeoutMs = Math.ceil(endsAtMs - environment.now());
+        const isStale = this.#holderOf(shard) !== address || !order.mayGoTo(ticket, address);
+        if (isStale || timeoutMs < 1) asRefusal(notHeld());
+      }
+      const answer = requests.request(address, { ...prepared, timeoutMs, signal }, claim);
+      order.setSent(ticket, address);
+      try {
+        return await answer;
+      } catch (error) {
+        order.setSent(ticket, undefined);
+        return asRefusal(error);
+      }
+    };
+    try {
+      return await askOwner(this.#sourceOf(shard, endsAtMs), { ...prepared, idempotent }, ask);
+    } finally {
+      order.end(ticket);
+      this.#groups.onRequestEnd();
+    }
+  }
+
+  #sourceOf(shard: number, endsAtMs: number): OwnerSource {
+    const { directory, waits, context } = this.#groups;
+    return {
+      owner: () => this.#holderOf(shard),
+      whyNoOwner: () => {
+        const fault = [...directory.claimsOf(this.#group, shard).values()].find(
+          (each) => each.fault,
+        )?.fault;
+        const subject = `shard ${shard} of ${groupText(this.#group)} did not open in time`;
+        if (fault !== undefined) return `${subject}: open failed: ${fault}`;
+        const candidates = [...directory.candidatesOf(this.#group).values()];
+        if (candidates.length === 0)
+          return `${subject}: there is no candidate; pass open at one member or more, of a release that has shards`;
+        if (candidates.some(({ weight }) => weight > 0))
+          return `${subject}: it is moving, or too few members answer`;
+        return `${subject}: every candidate is cordoned, not ready or not serving`;
+      },
+      waitFor: (isReached, options) => {
+        this.#announceNeed(shard, endsAtMs);
+        return waits.until(isReached, options, String);
+      },
+      now: () => context.environment.now(),
+    };
+  }
+
+  /** Tells the member that is about to open the shard how long a request can wait. */
+  #announceNeed(shard: number, endsAtMs: number): void {
+    const { directory, context } = this.#groups;
+    const [only, other] = directory.claimsOf(this.#group, shard);
+    if (only === undefined || other !== undefined) return;
+    const [address, { state, id }] = only;
+    if (state !== "wanted" && state !== "opening") return;
+    const claim = `${state} ${refText(address, id)}`;
+    const told = this.#needs.get(shard);
+    if (told?.claim === claim && told.endsAtMs <= endsAtMs) return;
+    this.#needs.set(shard, { claim, endsAtMs });
+    const need: Need = {
+      group: this.#group,
+      shard,
+      withinMs: endsAtMs - context.environment.now(),
+    };
+    void kept(context.requests.request(address, context.requests.prepare(NEED_REQUEST, need, {})));
+  }
+
+  #holderOf(shard: number): string | undefined {
+    const { directory } = this.#groups;
+    const holder = directory.holderOf(this.#group, shard);
+    if (
+      holder !== undefined &&
+      directory.candidatesOf(this.#group).get(holder)?.count === this.#count
+    )
+      return holder;
+    const count = directory.countOf(this.#group) ?? this.#count;
+    if (count === this.#count) return undefined;
+    const message = `count of ${groupText(this.#group)} is ${this.#count} here and ${count} at its holders: use one count`;
+    throw new GossipError("INVALID_OPTION", message);
+  }
+}
+
+/** A request that has only waited did not run, so it may be sent again. */
+function asRefusal(error: unknown): never {
+  const code = thrownCode(error);
+  const isRefused = error instanceof GossipError && error.handlerCode === NOT_HELD;
+  if (!isRefused && code !== NOT_HELD && code !== "NOT_READY") throw error;
+  throw new GossipError("NOT_OWNER", thrownText(error), { reason: "refused" });
+}

@@ -1,0 +1,13 @@
+// Runs a simulation until a promise has settled.
+
+import { expect } from "vitest";
+import type { Simulator } from "../../../src/simulator/index.js";
+
+export async function settle<Value>(sim: Simulator, promise: Promise<Value>): Promise<Value> {
+  let isSettled = false;
+  const end = () => (isSettled = true);
+  promise.then(end, end);
+  for (let step = 0; step < 2_000 && !isSettled; step += 1) await sim.runForAsync(20);
+  expect(isSettled).toBe(true);
+  return await promise;
+}
