@@ -73,6 +73,8 @@ export interface TenureContext {
   readonly name: string;
   /** Unique to this runner, whose tenures follow one another. */
   readonly holder: string;
+  /** The token of this runner's previous tenure, so that tokens rise even if the record was deleted. */
+  readonly lastToken: number;
   readonly environment: Pick<Environment, "now" | "setTimer">;
   onFault(what: string, cause?: unknown): void;
   /** The store has failed for so long that another member should try. */
@@ -99,7 +101,7 @@ export class Tenure {
 
   /** Resolves once the lease is ours, or the signal is aborted. */
   async acquire(signal: AbortSignal): Promise<void> {
-    const { environment, holder } = this.#context;
+    const { environment, holder, lastToken } = this.#context;
     let reachedAtMs = environment.now();
     let seen: { revision: string | undefined; atMs: number } | undefined;
     while (!signal.aborted) {
@@ -111,7 +113,8 @@ export class Tenure {
         // Our own name is there after an earlier tenure, or if a write took effect without an answer.
         const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
         if (isHeld && now - seen.atMs < stored.durationMs) return;
-        await this.#write(holder, (stored?.token ?? 0) + 1, stored?.revision, each);
+        const token = Math.max(stored?.token ?? 0, lastToken) + 1;
+        await this.#write(holder, token, stored?.revision, each);
       });
       const now = environment.now();
       if (now < this.#validUntilMs) return;

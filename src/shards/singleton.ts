@@ -102,6 +102,7 @@ class Runner {
   readonly #holder: string;
   readonly #ended: Promise<void>;
   #signal: AbortSignal | undefined;
+  #lastToken = 0;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
@@ -163,8 +164,9 @@ class Runner {
       if (!ended.signal.aborted && !this.#ending.signal.aborted) host.stepAside();
     });
     this.#signal = signal;
+    this.#lastToken = tenure?.token ?? 0;
     try {
-      await work({ signal, token: tenure?.token ?? 0 });
+      await work({ signal, token: this.#lastToken });
       await aborted;
     } catch (cause) {
       if (!signal.aborted) {
@@ -186,7 +188,8 @@ class Runner {
     const onFault = (what: string, cause: unknown): void =>
       host.faults.add("LEASE_FAILED", what, 0, cause);
     const onUnreachable = (): void => host.stepAside();
-    return new Tenure({ lease, name, holder: this.#holder, environment, onFault, onUnreachable });
+    const [holder, lastToken] = [this.#holder, this.#lastToken];
+    return new Tenure({ lease, name, holder, lastToken, environment, onFault, onUnreachable });
   }
 }
 

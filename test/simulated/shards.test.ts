@@ -187,6 +187,17 @@ describe("a singleton leaves the member", () => {
   });
 });
 
+test("a runner's tokens rise even if the record of its lease is deleted", async () => {
+  const sim = new Simulator({ seed: 1, peers: 1 });
+  const [records, tokens] = [new Map(), []];
+  const options = { lease: memoryLease(records), onError() {} };
+  sim.peer(0).peer.singleton("job", ({ token }) => tokens.push(token), options);
+  await sim.runForAsync(5_000);
+  records.clear();
+  await sim.runForAsync(5_000);
+  expect(tokens).toEqual([1, 2]);
+});
+
 describe("order", () => {
   test("one caller's requests to a key run in order through a move", async () => {
     const { sim, sets } = await counters(3);
