@@ -64,7 +64,7 @@ const LIAR_SHARE = 1 / 4;
 const FEWEST_BESIDE_LIAR = 5;
 const MOST_BESIDE_LIAR = 60;
 const CONVERGED_SHARE = 1 / 8;
-const APPLICATIONS_SHARE = 1 / 4;
+const APPLICATIONS_SHARE = 7 / 8;
 /** Each asks all others now and then. */
 const MOST_WITH_APPLICATIONS = 24;
 

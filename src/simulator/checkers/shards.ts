@@ -1,100 +1,82 @@
-// The promise of shards and singletons: each is open at one member at a time, and a planned move keeps its state.
-// It holds unless a running member was declared failed, or a member opened the shard without knowing its holder or
-// a member that was running before it.
+// The promises of shards and singletons. Each is open at one member at a time, unless two members did not list each
+// other. A move keeps all state or reports its loss, and a copy that rightly took over wins its conflict.
 
 /** A process that may hold shards. */
 export interface ShardMember {
   readonly address: string;
-  lists(address: string): boolean;
+  /** Whether it does not list the other, or has listed it too briefly to know its claims. */
+  overlooks(other: ShardMember): boolean;
+  /** Whether it has declared the other failed, and lists more members than it has seen fail. */
+  outnumbers(other: ShardMember): boolean;
 }
 
-interface ShardHistory {
-  readonly holders: Set<ShardMember>;
-  /** The members that began before its latest opener, and that the opener did not list. */
-  overlooked?: readonly ShardMember[];
-  /** The member that closed it last, while it may still have the state. */
-  giver?: ShardMember | undefined;
-  /** The number of requests that the current state has seen. */
+/** The state of a shard, from an empty open through all its moves. */
+export interface Copy {
+  readonly id: number;
+  readonly name: string;
+  /** The members that have held it. The last one has it now. */
+  readonly keepers: ShardMember[];
+  isOpen: boolean;
+  /** The number of requests that it has served. */
   count: number;
-  isExcused: boolean;
+  /** The copies that have existed beside it. */
+  readonly rivals: Set<Copy>;
+  /** The copy on the smaller side that this one took over from. */
+  replaces?: Copy;
 }
 
 /** The opens, closes and requests of one run. Shards and singletons are named by text. */
 export class ShardAccount {
   readonly #violate: (message: string, address: string) => void;
-  readonly #shards = new Map<string, ShardHistory>();
-  /** In the order in which they began. */
-  #running: ShardMember[] = [];
+  readonly #all: Copy[] = [];
+  /** The copies that are open, or on their way to the next holder. */
+  readonly #live = new Set<Copy>();
   readonly #served = new Set<number>();
   /** State that did not arrive, by the member that closed the shard and has to report it. */
   readonly #losses = new Map<ShardMember, string>();
   readonly #reporters = new Set<ShardMember>();
-  #isExcused = false;
 
   constructor(violate: (message: string, address: string) => void) {
     this.#violate = violate;
   }
 
-  onStart(member: ShardMember): void {
-    this.#running.push(member);
-  }
-
-  onRunningMemberFailed(): void {
-    this.#isExcused = true;
-  }
-
-  /** `count` is the state that was handed over. */
-  onOpen(name: string, member: ShardMember, count: number | undefined): void {
-    const shard: ShardHistory = this.#shards.get(name) ?? {
-      holders: new Set(),
-      count: 0,
-      isExcused: false,
-    };
-    this.#shards.set(name, shard);
-    const others = [...shard.holders, ...(shard.giver === undefined ? [] : [shard.giver])];
-    shard.isExcused ||= this.#isExcused || others.some((other) => !member.lists(other.address));
-    const [holder] = shard.holders;
-    shard.isExcused ||= holder !== undefined && shard.overlooked?.includes(member) === true;
-    const earlier = this.#running.slice(0, Math.max(0, this.#running.indexOf(member)));
-    shard.overlooked = earlier.filter((other) => !member.lists(other.address));
+  onOpen(name: string, member: ShardMember, handedOver?: Pick<Copy, "id" | "count">): Copy {
     const { address } = member;
-    if (!shard.isExcused && holder !== undefined) {
-      this.#violate(`${name} opened at ${address} while it was open at ${holder.address}`, address);
-    } else if (!shard.isExcused && count !== undefined && count !== shard.count) {
-      this.#violate(
-        `${name} opened at ${address} with ${count} of ${shard.count} requests`,
-        address,
-      );
+    const copy = this.#all[handedOver?.id ?? -1] ?? this.#newCopy(name);
+    if (copy.isOpen) this.#violate(`${name} was handed to ${address} while it was open`, address);
+    if (handedOver !== undefined && handedOver.count !== copy.count) {
+      const share = `${handedOver.count} of ${copy.count} requests`;
+      this.#violate(`${name} opened at ${address} with ${share}`, address);
     }
-    if (!shard.isExcused && count === undefined && shard.giver !== undefined && shard.count > 0)
-      this.#losses.set(
-        shard.giver,
-        `${name} lost its state on the way to ${address}, without a report`,
-      );
-    shard.holders.add(member);
-    shard.giver = undefined;
-    shard.count = count ?? 0;
+    copy.keepers.push(member);
+    copy.isOpen = true;
+    for (const other of this.#live)
+      if (other.name === name && other !== copy) this.#checkBeside(copy, other);
+    this.#live.add(copy);
+    return copy;
   }
 
-  onClose(name: string, member: ShardMember, reason?: string): void {
-    const shard = this.#shards.get(name);
-    if (shard?.holders.delete(member) !== true) return;
-    shard.giver = member;
-    if (reason !== "conflict" || shard.isExcused || this.#isExcused) return;
-    this.#violate(
-      `${name} closed at ${member.address} for a conflict that there was not`,
-      member.address,
-    );
+  onConflict(copy: Copy): void {
+    const { name, rivals, replaces } = copy;
+    const { address } = keeperOf(copy);
+    if (rivals.size === 0)
+      this.#violate(`${name} closed at ${address} for a conflict that there was not`, address);
+    else if (rivals.size === 1 && replaces?.isOpen === true)
+      this.#violate(`${name} closed at ${address} in favour of a stale copy`, address);
   }
 
-  onServed(name: string, member: ShardMember, request: number): void {
-    const { address } = member;
-    const shard = this.#shards.get(name);
-    if (shard?.holders.has(member) === true) shard.count += 1;
-    else this.#violate(`request ${request} ran at ${address}, where ${name} is not open`, address);
-    if (this.#served.has(request))
-      this.#violate(`request ${request} to ${name} ran twice`, address);
+  onClosed(copy: Copy, isHandedOver: boolean): void {
+    copy.isOpen = false;
+    if (!isHandedOver) this.#live.delete(copy);
+  }
+
+  onServed(copy: Copy, request: number): void {
+    const { address } = keeperOf(copy);
+    const subject = `request ${request} to ${copy.name}`;
+    if (!copy.isOpen) this.#violate(`${subject} ran at ${address} after its close`, address);
+    if (this.#served.has(request)) this.#violate(`${subject} ran twice`, address);
     this.#served.add(request);
+    copy.count += 1;
   }
 
   onLossReported(member: ShardMember): void {
@@ -108,15 +90,40 @@ export class ShardAccount {
 
   onEnd(member: ShardMember): void {
     this.#losses.delete(member);
-    this.#running = this.#running.filter((other) => other !== member);
-    for (const shard of this.#shards.values()) {
-      shard.holders.delete(member);
-      if (shard.giver === member) shard.giver = undefined;
-    }
+    // A piece of a closed copy may still be on its way.
+    for (const copy of this.#live) if (keeperOf(copy) === member) this.onClosed(copy, false);
   }
 
   /** The members at which it is open. */
   holdersOf(name: string): readonly ShardMember[] {
-    return [...(this.#shards.get(name)?.holders ?? [])];
+    return [...this.#live].filter((copy) => copy.name === name && copy.isOpen).map(keeperOf);
   }
+
+  #newCopy(name: string): Copy {
+    const id = this.#all.length;
+    const copy = { id, name, keepers: [], isOpen: false, count: 0, rivals: new Set<Copy>() };
+    this.#all.push(copy);
+    return copy;
+  }
+
+  #checkBeside(copy: Copy, other: Copy): void {
+    const [member, keeper] = [keeperOf(copy), keeperOf(other)];
+    const isApart = copy.keepers.some((one) =>
+      other.keepers.some((two) => one !== two && (one.overlooks(two) || two.overlooks(one))),
+    );
+    const subject = `${copy.name} opened at ${member.address}`;
+    if (isApart || copy.rivals.size > 0 || other.rivals.size > 0) {
+      copy.rivals.add(other);
+      other.rivals.add(copy);
+    } else if (other.isOpen)
+      this.#violate(`${subject} while it was open at ${keeper.address}`, member.address);
+    else if (other.count > 0)
+      this.#losses.set(keeper, `${subject} empty: it lost its state without a report`);
+    if (!other.isOpen) this.#live.delete(other);
+    else if (copy.keepers.length === 1 && member.outnumbers(keeper)) copy.replaces = other;
+  }
+}
+
+function keeperOf({ keepers }: Copy): ShardMember {
+  return keepers.at(-1) as ShardMember;
 }

@@ -4,8 +4,10 @@ import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import { isTakingWork } from "../../routing/core/working-members.js";
+import type { CloseContext } from "../../shards/open-shards.js";
 import type { Shards } from "../../shards/shards.js";
-import { ShardAccount, type ShardMember } from "../checkers/shards.js";
+import type { SingletonContext } from "../../shards/singleton.js";
+import { type Copy, ShardAccount, type ShardMember } from "../checkers/shards.js";
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { ApplicationsContext } from "./applications.js";
@@ -13,14 +15,19 @@ import type { ApplicationsContext } from "./applications.js";
 const COUNT = 6;
 const SINGLETON = "the singleton";
 const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`), SINGLETON];
-const REQUESTS = 30;
-const MOST_WORK_MS = 300;
+const REQUESTS = 60;
+const MOST_WORK_MS = 600;
+/** A member that has just been listed may have claims that are still on their way. */
+const ACQUAINTED_MS = 2_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
 
 interface Application extends ShardMember {
-  readonly shards: Shards<{ count: number }>;
+  readonly shards: Shards<Copy>;
   readonly isCandidate: boolean;
+  /** By address: when each member was last added to its list. */
+  readonly metAtMs: Map<string, number>;
+  readonly failed: Set<string>;
 }
 
 /** The shards and singletons of all processes. */
@@ -28,11 +35,13 @@ export class ShardApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #account: ShardAccount;
   readonly #applications = new Map<SimPeer, Application>();
+  readonly #isMerging: boolean;
   #isOver = false;
 
   constructor(context: ApplicationsContext) {
     const { sim, random, endMs, violate } = context;
     this.#context = context;
+    this.#isMerging = random() < 0.5;
     this.#account = new ShardAccount((message, observer) =>
       violate("shards", message, { observer }),
     );
@@ -48,39 +57,40 @@ export class ShardApplications implements StepObserver {
     const onError = ({ code }: GossipError): void => {
       if (code === "STATE_LOST") account.onLossReported(member);
     };
-    const open = async (shard: number, bytes: Uint8Array | undefined) => {
-      const count = bytes && Number(Buffer.from(bytes).toString());
-      if (this.#applications.get(sim) === member) account.onOpen(`shard ${shard}`, member, count);
-      await this.#work();
-      return { count: count ?? 0 };
+    const work = (): Promise<void> => this.#work(sim);
+    const open = async (shard: number, bytes: Uint8Array | undefined): Promise<Copy> => {
+      const handedOver = bytes && JSON.parse(Buffer.from(bytes).toString());
+      if (this.#applications.get(sim) !== member) throw new Error("the process has ended");
+      const copy = account.onOpen(`shard ${shard}`, member, handedOver);
+      await work();
+      return copy;
     };
-    const close = async (
-      { count }: { count: number },
-      shard: number,
-      { reason }: { reason: string },
-    ) => {
-      await this.#work();
-      account.onClose(`shard ${shard}`, member, reason);
-      return Buffer.from(String(count));
+    const close = async (copy: Copy, _shard: number, { reason }: CloseContext) => {
+      if (reason === "conflict") account.onConflict(copy);
+      const bytes = Buffer.from(JSON.stringify({ id: copy.id, count: copy.count }));
+      await work();
+      if (this.#applications.get(sim) === member) account.onClosed(copy, reason !== "conflict");
+      return bytes;
     };
+    const merge = this.#isMerging ? work : undefined;
     const shards = peer.shards("counters", {
       count: COUNT,
-      ...(isCandidate ? { open, close, onError } : {}),
+      ...(isCandidate ? { open, close, merge, onError } : {}),
     });
-    const lists = (address: string): boolean => peer.members().has(address);
-    const member: Application = { address: peer.address, lists, shards, isCandidate };
+    const member: Application = { ...this.#viewOf(sim), shards, isCandidate };
     this.#applications.set(sim, member);
-    account.onStart(member);
     if (!isCandidate) return;
-    shards.handle("add", {}, async (state, task, { shard }) => {
-      await this.#work();
+    shards.handle("add", {}, async (copy, task) => {
+      await work();
       if (this.#applications.get(sim) !== member) return;
-      state.count += 1;
-      account.onServed(`shard ${shard}`, member, Number(Buffer.from(task).toString()));
+      account.onServed(copy, Number(Buffer.from(task).toString()));
     });
-    const run = ({ signal }: { signal: AbortSignal }): void => {
-      account.onOpen(SINGLETON, member, undefined);
-      signal.addEventListener("abort", () => account.onClose(SINGLETON, member));
+    const run = async ({ signal }: SingletonContext): Promise<void> => {
+      if (this.#applications.get(sim) !== member) return;
+      const copy = account.onOpen(SINGLETON, member);
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await work();
+      account.onClosed(copy, false);
     };
     peer.singleton("job", run, { onError });
   }
@@ -91,12 +101,10 @@ export class ShardApplications implements StepObserver {
     this.#applications.delete(sim);
   }
 
-  onMemberEvent(_observer: SimPeer, { type, member }: MemberEvent): void {
-    if (type !== "member-failed") return;
-    const isRunning = [...this.#applications.values()].some(
-      ({ address }) => address === member.address,
-    );
-    if (isRunning) this.#account.onRunningMemberFailed();
+  onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
+    const application = this.#applications.get(observer);
+    if (type === "member-failed") application?.failed.add(member.address);
+    if (type === "member-joined") application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
   /** A hand-over needs promises, which do not settle while the checks of membership run. */
@@ -120,6 +128,23 @@ export class ShardApplications implements StepObserver {
     await this.#runUntil(() => holding.size === 0);
     for (const { address } of holding)
       violate("shards", `the hand-over of ${address} does not end`);
+  }
+
+  #viewOf({ peer }: SimPeer): Omit<Application, "shards" | "isCandidate"> {
+    const [metAtMs, failed] = [new Map<string, number>(), new Set<string>()];
+    const isListed = ({ address }: ShardMember): boolean => peer.members().has(address);
+    const isNew = (address: string): boolean =>
+      this.#context.sim.nowMs - (metAtMs.get(address) ?? -ACQUAINTED_MS) < ACQUAINTED_MS;
+    return {
+      address: peer.address,
+      metAtMs,
+      failed,
+      overlooks: (other) => !isListed(other) || isNew(other.address),
+      outnumbers: (other) => {
+        const listed = [...this.#applications.values()].filter(isListed);
+        return failed.has(other.address) && !isListed(other) && listed.length > failed.size;
+      },
+    };
   }
 
   async #runUntil(isReached: () => boolean): Promise<void> {
@@ -155,8 +180,9 @@ export class ShardApplications implements StepObserver {
     });
   }
 
-  #work(): Promise<void> {
-    const { sim, random } = this.#context;
-    return new Promise((resolve) => sim.after(MOST_WORK_MS * random() ** 4, resolve));
+  /** Stands still with its process, and never ends after a crash. */
+  #work({ host }: SimPeer): Promise<void> {
+    const durationMs = MOST_WORK_MS * this.#context.random() ** 3;
+    return new Promise((resolve) => host.setTimer(resolve, durationMs));
   }
 }
