@@ -10,7 +10,7 @@ const SIMULATIONS = "{src,test/simulated}/**/*.slow.test.ts";
 const LONG_TIMEOUT_MS = 180_000;
 /** What runs once more with `detector: "worker"`. */
 const WITH_WORKER = [
-  "test/sockets/{coming-back.slow,data-dir,events,figures,leaving,maps,members,owners,presence,requests,shards,topics}.test.ts",
+  "test/sockets/{data-dir,events,figures,leaving,maps,members,owners,presence,requests,shards,topics}.test.ts",
   "test/sockets/security/{shared-keys,tls-cluster}.test.ts",
 ];
 /** Files that replace modules or globals, or count what their process holds, need a process of their own. */

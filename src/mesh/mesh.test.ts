@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, requestOf } from "../../test/support/lone-messages-core.js";
-import { MemoryNetwork, MemoryTransport } from "../../test/support/memory-transport.js";
 import { wholeCodec } from "../../test/support/mesh-core.js";
+import { UNREACHABLE_TRANSPORT } from "../../test/support/unreachable-transport.js";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
 import { FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
 import { RequestsCore } from "../requests/core/requests-core.js";
@@ -12,7 +12,7 @@ import { Mesh } from "./mesh.js";
 import { MessageOutbox } from "./message-stream.js";
 
 const ENVIRONMENT = {
-  ...realEnvironment(new MemoryTransport(new MemoryNetwork())),
+  ...realEnvironment(UNREACHABLE_TRANSPORT),
   setTimer: () => () => {},
 };
 

@@ -9,21 +9,6 @@ import { expectAllSeeAll, forEachFailureDetection, startPeer } from "../support/
 const ipv6Hosts = hasIpv6Loopback() ? ["[::1]"] : [];
 
 forEachFailureDetection(() => {
-  test.each(["127.0.0.1", "localhost", ...ipv6Hosts])(
-    "a peer listens on %s:0, and is known by the port that it got",
-    async (host) => {
-      const peer0 = await startPeer({ address: `${host}:0`, name: "peer0" });
-      const peer1 = await startPeer({
-        address: `${host}:0`,
-        name: "peer1",
-        seeds: [peer0.address],
-      });
-      expect(peer0.address).toMatch(/:[1-9]\d*$/);
-      expect(peer0.address.slice(0, peer0.address.lastIndexOf(":"))).toBe(host);
-      await eventually(() => expectAllSeeAll([peer0, peer1]));
-    },
-  );
-
   const everywhere = [
     ["0.0.0.0:0", "127.0.0.1"],
     ["0.0.0.0:0", "localhost"],

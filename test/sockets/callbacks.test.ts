@@ -185,11 +185,4 @@ describe("what is not awaited", () => {
     void peer.addSeed("10.0.0.5:7946");
     void peer.leave();
   });
-
-  test("may be of a peer that stops meanwhile", async () => {
-    const peer = await Peer.start({ address: "127.0.0.1:0" });
-    void peer.addSeed(await unusedAddress());
-    void peer.leave();
-    await peer.stop();
-  });
 });

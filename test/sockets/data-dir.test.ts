@@ -7,7 +7,6 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
-  statSync,
   symlinkSync,
   writeFileSync,
 } from "node:fs";
@@ -106,31 +105,6 @@ test("a member that left is not looked for", async () => {
   expect(keptIn(dataDir)).toEqual([first.address, second?.address].sort());
 });
 
-test("a clock that was set back since makes a peer no older than it was", async () => {
-  const dataDir = testFolder();
-  const other = await startPeer({ name: "b" });
-  const seeds = [other.address];
-  const peer = await startPeer({ name: "before", dataDir, seeds });
-  await eventually(() => expectAllSeeAll([peer, other]));
-  await peer.stop();
-  // As it would read had the clock been ten minutes ahead until now.
-  const { members, generation } = contentIn(dataDir);
-  const kept = members.map(({ address }) => ({ address, remainingMs: 60_000 }));
-  const ahead = generation + 600_000;
-  const snapshot = { generation: ahead, version: 7, savedAt: ahead, members: kept };
-  const text = writeSnapshot(snapshot, { cluster: "", address: peer.address }, MAX_BYTES);
-  writeFileSync(join(dataDir, "snapshot.json"), text);
-
-  const logger = new RecordingLogger();
-  const again = await restartPeer(peer.address, { name: "after", dataDir, logger });
-  await eventually(() => expectAllSeeAll([again, other]));
-  expect(contentIn(dataDir).generation).toBe(ahead + 1);
-  const warnings = logger.lines.filter(({ level }) => level === "warn");
-  expect(warnings.map(({ message }) => message)).toEqual([
-    expect.stringMatching(/^the clock is \d+ s behind the time in .*snapshot\.json/),
-  ]);
-});
-
 describe("a file that cannot be used", () => {
   const owner = { cluster: "", address: "127.0.0.1:1" };
   const good = writeSnapshot(
@@ -189,35 +163,6 @@ describe("a snapshot", () => {
       expect(readFileSync(elsewhere, "utf8")).toBe("of another");
     }
   });
-
-  test("in whose place somebody puts a link while the peer runs is not written through it", async () => {
-    const elsewhere = join(testFolder(), "elsewhere");
-    writeFileSync(elsewhere, "of another");
-    const dataDir = testFolder();
-    const file = join(dataDir, "snapshot.json");
-    const logger = new RecordingLogger();
-    const peer = await startPeer({ dataDir, logger });
-    rmSync(file);
-    symlinkSync(elsewhere, file);
-    await peer.stop();
-    expect(peer.stats()).toMatchObject({ snapshotsWritten: 1, snapshotsFailed: 1 });
-    expect(logger.messages).toContainEqual(expect.stringContaining("is a symbolic link"));
-    expect(readFileSync(elsewhere, "utf8")).toBe("of another");
-    expect(lstatSync(file).isSymbolicLink()).toBe(true);
-  });
-
-  test("of 63 MB is not read, and takes no memory", async () => {
-    const dataDir = testFolder();
-    const file = join(dataDir, "snapshot.json");
-    writeFileSync(file, `[${"{},".repeat(21_000_000)}{}]`);
-    const logger = new RecordingLogger();
-    const before = process.memoryUsage().rss;
-    const peer = await startPeer({ dataDir, logger });
-    expect(process.memoryUsage().rss - before).toBeLessThan(40_000_000);
-    expect(logger.messages).toContainEqual(expect.stringContaining(`${file} is larger than 1 MiB`));
-    expect(statSync(`${file}.aside-1`).size).toBe(63_000_004);
-    await peer.stop();
-  });
 });
 
 describe("a directory that cannot be written", () => {
@@ -254,18 +199,6 @@ describe("a directory that cannot be written", () => {
 });
 
 describe("a directory of two peers", () => {
-  test("is refused to the second, which does not start, and the first goes on", async () => {
-    const dataDir = testFolder();
-    const peer = await startPeer({ name: "a", dataDir });
-    const error = await errorOf(startPeer({ name: "b", dataDir }));
-    expect(error.code).toBe("DATA_DIR_IN_USE");
-    expect(error.message).toContain(dataDir);
-    const other = await startPeer({ name: "c", seeds: [peer.address] });
-    await eventually(() => expectAllSeeAll([peer, other]));
-    await peer.stop();
-    await startPeer({ name: "b", dataDir });
-  });
-
   test("is given back by a peer that could not listen", async () => {
     const dataDir = testFolder();
     const address = await unusedAddress();

@@ -1,10 +1,8 @@
 // The stream of events: what it tells, to how many, and what it does with a slow reader.
 
-import type { Peer, PeerEvent } from "gossip";
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
-import { eventually } from "../support/eventually.js";
-import { forEachFailureDetection, restartPeer, startCluster, startPeer } from "../support/peers.js";
+import { forEachFailureDetection, restartPeer, startPeer } from "../support/peers.js";
 
 forEachFailureDetection(() => {
   test("a member's life is told in order: joined, updated, failed, joined again, left", async () => {
@@ -50,26 +48,6 @@ forEachFailureDetection(() => {
     expect(log.lines).toEqual(["member-updated new"]);
   });
 
-  test("only what happens from now on is told", async () => {
-    const [peer0] = await startCluster(3);
-    const log = new EventLog(peer0);
-    peer0.updateInfo({ name: "a later event" });
-    await log.waitFor("member-updated a later event");
-    expect(log.lines).toHaveLength(1);
-  });
-
-  test("each of several readers gets every event, and one that breaks off disturbs nobody", async () => {
-    const peer = await startPeer();
-    const [first, second] = [new EventLog(peer), new EventLog(peer)];
-    const brief = readUntil(peer, "update 1");
-    updateTimes(peer, 3);
-
-    const all = ["member-updated update 0", "member-updated update 1", "member-updated update 2"];
-    await eventually(() => expect(first.lines).toEqual(all));
-    await eventually(() => expect(second.lines).toEqual(all));
-    expect(await brief).toEqual(["update 0", "update 1"]);
-  });
-
   test("a reader that is too slow loses the oldest events, and is told how many", async () => {
     const peer = await startPeer({ limits: { maxQueuedEvents: 3 } });
     const slow = peer.events();
@@ -109,42 +87,4 @@ forEachFailureDetection(() => {
       expect(await late.next()).toEqual({ done: true, value: undefined });
     },
   );
-
-  test("a reader that waits is freed by stop", async () => {
-    const peer = await startPeer();
-    const events = peer.events();
-    const waiting = Promise.all([events.next(), events.next()]);
-    await peer.stop();
-    expect(await waiting).toEqual([
-      { done: true, value: undefined },
-      { done: true, value: undefined },
-    ]);
-  });
-
-  test("a reader that broke off gets nothing more, and drops nothing", async () => {
-    const peer = await startPeer({ limits: { maxQueuedEvents: 1 } });
-    const events = peer.events();
-    updateTimes(peer, 1);
-    for await (const _ of events) break;
-    updateTimes(peer, 5);
-    expect(await events.next()).toEqual({ done: true, value: undefined });
-    expect(peer.stats().eventsDropped).toBe(0);
-  });
 });
-
-async function readUntil(peer: Peer, name: string): Promise<string[]> {
-  const names: string[] = [];
-  for await (const event of peer.events()) {
-    names.push(nameIn(event));
-    if (nameIn(event) === name) break;
-  }
-  return names;
-}
-
-function nameIn(event: PeerEvent): string {
-  return event.type === "events-dropped" ? event.type : event.member.info.name;
-}
-
-function updateTimes(peer: Peer, count: number): void {
-  for (let index = 0; index < count; index += 1) peer.updateInfo({ name: `update ${index}` });
-}

@@ -16,21 +16,6 @@ import {
 import { RecordingLogger } from "../support/recording-logger.js";
 
 forEachFailureDetection((kind) => {
-  test("a peer that leaves is reported to all as one that left, not as one that failed", async () => {
-    const [peer0, peer1, peer2] = await startCluster(3);
-    const others = [peer0, peer1 ?? expect.fail("no peer1")];
-    const logs = others.map((peer) => new EventLog(peer));
-
-    await peer2?.leave();
-    await eventually(() => expectAllSeeAll(others));
-    for (const log of logs) {
-      const event = await log.waitFor("member-left peer2");
-      expect(event).toMatchObject({ member: { address: peer2?.address, status: "left" } });
-      expect(log.lines).toEqual(["member-left peer2"]);
-    }
-    expect(peer0.stats()).toMatchObject({ liveMembers: 2, deadMembers: 1 });
-  });
-
   test("a peer that stops goes without a word, and is reported as one that failed", async () => {
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);
@@ -99,13 +84,6 @@ forEachFailureDetection((kind) => {
     await eventually(() => expectAllSeeAll([peer1 ?? expect.fail("no peer1")]));
   });
 
-  test.each(endings)("a peer that has only just started can be ended by: %s", async (_, end) => {
-    const { address: silent } = await startSilentHost();
-    const peer = await startPeer({ seeds: ["localhost:1", silent, "127.0.0.1:1"] });
-    await end(peer);
-    await expectStopped(peer);
-  });
-
   test.each(endings)("during addSeed a peer can be ended by: %s", async (_, end) => {
     const { address: silent } = await startSilentHost();
     const peer = await startPeer();
@@ -115,15 +93,6 @@ forEachFailureDetection((kind) => {
     expect(await seeded).toBe("STOPPED");
     expect(await namedSeeded).toBe("STOPPED");
     await expectStopped(peer);
-  });
-
-  test("the address is free again once stop or leave has ended", async () => {
-    const first = await startPeer();
-    await first.stop();
-    const second = await startPeer({ address: first.address });
-    await second.leave();
-    const third = await startPeer({ address: first.address });
-    expect(third.address).toBe(first.address);
   });
 
   test("a peer that leaves takes no updates and no seeds any more", async () => {

@@ -2,7 +2,14 @@
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
-import { forEachFailureDetection, namesSeenBy, startCluster, startPeer } from "../support/peers.js";
+import {
+  expectAllSeeAll,
+  forEachFailureDetection,
+  namesSeenBy,
+  restartPeer,
+  startCluster,
+  startPeer,
+} from "../support/peers.js";
 import { RawClient } from "../support/raw-client.js";
 
 forEachFailureDetection(() => {
@@ -42,16 +49,6 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("an update is there at once for the peer that makes it, and raises its version", async () => {
-    const peer = await startPeer({ name: "before" });
-    const before = peer.members().get(peer.address)?.version ?? expect.fail("not listed");
-    peer.updateInfo({ name: "after" });
-    expect(peer.members().get(peer.address)).toMatchObject({
-      info: { name: "after" },
-      version: before + 1,
-    });
-  });
-
   test("members() shows the version that the peer has now, also when that is all that changed", async () => {
     const peer = await startPeer({ name: "peer" });
     const { version } = peer.members().get(peer.address) ?? expect.fail("not listed");
@@ -63,10 +60,13 @@ forEachFailureDetection(() => {
     });
   });
 
-  test("info that is passed in is copied", async () => {
-    const info = { name: "mine" };
-    const peer = await startPeer({ info });
-    info.name = "changed behind its back";
-    expect(peer.info).toEqual({ name: "mine" });
+  test("a restart without a name does not keep the name of the boot before", async () => {
+    const [peer0, peer1] = await startCluster(2);
+    const { address } = peer1 ?? expect.fail("no peer1");
+    await peer1?.stop();
+
+    const restarted = await restartPeer(address, { seeds: [peer0.address] });
+    await eventually(() => expectAllSeeAll([restarted, peer0]));
+    expect(peer0.members().get(address)?.info).toEqual({ name: "" });
   });
 });

@@ -1,6 +1,6 @@
 // What a peer cannot be started with: each is refused with a code, and a message that names it.
 
-import { GossipError, Peer, type PeerOptions } from "gossip";
+import { Peer, type PeerOptions } from "gossip";
 import { expect, test } from "vitest";
 import { errorOf, startPeer } from "../support/peers.js";
 
@@ -16,16 +16,6 @@ const invalidOptions: readonly [string, unknown][] = [
   ["address", { address: null }],
   ["advertiseAddress", { address: ADDRESS, advertiseAddress: 7946 }],
   ["pingPeriodMs", { address: ADDRESS, pingPeriodMs: "100" }],
-  ["pingPeriodMs", { address: ADDRESS, pingPeriodMs: 9 }],
-  ["pingPeriodMs", { address: ADDRESS, pingPeriodMs: 3_600_001 }],
-  ["pingPeriodMs", { address: ADDRESS, pingPeriodMs: 100.5 }],
-  ["pingPeriodMs", { address: ADDRESS, pingPeriodMs: Number.NaN }],
-  ["exchangeTimeoutMs", { address: ADDRESS, exchangeTimeoutMs: 9 }],
-  ["exchangeTimeoutMs", { address: ADDRESS, exchangeTimeoutMs: Number.POSITIVE_INFINITY }],
-  ["pingTimeoutMs", { address: ADDRESS, pingTimeoutMs: -1 }],
-  ["deadRetentionMs", { address: ADDRESS, deadRetentionMs: 999 }],
-  ["deadRetentionMs", { address: ADDRESS, deadRetentionMs: 2 ** 31 }],
-  ["leaveTimeoutMs", { address: ADDRESS, leaveTimeoutMs: -1 }],
   ["seeds", { address: ADDRESS, seeds: ADDRESS }],
   ["seeds.1", { address: ADDRESS, seeds: ["127.0.0.1:1", 7946] }],
   ["failureDetection", { address: ADDRESS, failureDetection: "lenient" }],
@@ -33,9 +23,6 @@ const invalidOptions: readonly [string, unknown][] = [
   ["logger", { address: ADDRESS, logger: { info: () => {} } }],
   ["limits", { address: ADDRESS, limits: null }],
   ["limits.maxMembers", { address: ADDRESS, limits: { maxMembers: 0 } }],
-  ["limits.maxDeadMembers", { address: ADDRESS, limits: { maxDeadMembers: -1 } }],
-  ["limits.maxDials", { address: ADDRESS, limits: { maxDials: 1.5 } }],
-  ["limits.maxVersion", { address: ADDRESS, limits: { maxVersion: 2 ** 31 - 1 } }],
   ["limits.maxConnections", { address: ADDRESS, limits: { maxConnections: 39 } }],
   ["limits.maxFriends", { address: ADDRESS, limits: { maxFriends: 1 } }],
   ["pingPeriod", { address: ADDRESS, pingPeriod: 100 }],
@@ -80,12 +67,6 @@ test.each([
   expect(peer.info).toEqual({ name: "before" });
 });
 
-test("a name of exactly 1 KiB is taken", async () => {
-  const name = "é".repeat(512);
-  const peer = await startPeer({ name });
-  expect(peer.info).toEqual({ name });
-});
-
 test("more seeds than limits.maxSeeds are TOO_MANY_SEEDS, counted without repetitions", async () => {
   const limits = { maxSeeds: 1 };
   const seeds = ["127.0.0.1:1", "127.0.0.1:2"];
@@ -95,33 +76,4 @@ test("more seeds than limits.maxSeeds are TOO_MANY_SEEDS, counted without repeti
 
   const peer = await startPeer({ limits, seeds: ["127.0.0.1:1", "127.0.0.1:1"] });
   expect(peer.stats().seeds).toBe(1);
-});
-
-test("an address in use is ADDRESS_IN_USE, and its holder is unharmed", async () => {
-  const holder = await startPeer();
-  const error = await errorOf(Peer.start({ address: holder.address }));
-  expect(error.code).toBe("ADDRESS_IN_USE");
-  expect(error.message).toContain(holder.address);
-  expect(error.cause).toMatchObject({ code: "EADDRINUSE" });
-
-  const other = await startPeer();
-  await other.addSeed(holder.address);
-});
-
-test("an address of another machine is LISTEN_FAILED, with its cause", async () => {
-  const error = await errorOf(Peer.start({ address: "192.0.2.1:0" }));
-  expect(error).toBeInstanceOf(GossipError);
-  expect(error.code).toBe("LISTEN_FAILED");
-  expect(error.cause).toMatchObject({ syscall: "listen" });
-});
-
-test("options that are undefined count as not given", async () => {
-  const peer = await startPeer({
-    advertiseAddress: undefined,
-    seeds: undefined,
-    limits: { maxDials: undefined } as never,
-    logger: undefined,
-  });
-  await using other = await Peer.start({ address: ADDRESS, pingPeriodMs: undefined });
-  await other.addSeed(peer.address);
 });

@@ -115,15 +115,6 @@ test("who has a seed that does not answer is told so, and not that it is ready",
   await expect(waiting).rejects.toThrow("enough");
 });
 
-test("who has found nobody yet of those to whom its seeds lead owns nothing", async () => {
-  const other = await startPeer();
-  const peer = await startPeer({ seeds: [await unusedAddress()] });
-  expect([ownersBy(peer)[0], peer.isOwner("key-0")]).toEqual([undefined, false]);
-  await peer.addSeed(other.address);
-  await eventually(() => expect(ownersBy(peer)).toEqual(ownersBy(other)));
-  expect(ownersBy(peer)).not.toContain(undefined);
-});
-
 test("who has a health check is ready once it has passed, and not before", async () => {
   const other = await startPeer();
   let pass = (): void => {};

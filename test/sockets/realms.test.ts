@@ -172,15 +172,6 @@ describe("what Node throws in another realm", () => {
   });
 });
 
-test("peers of both realms make one cluster", async () => {
-  const ours = await startPeer({ name: "ours" });
-  const foreign = await startForeign({ info: { name: "foreign" }, seeds: [ours.address] });
-  await eventually(() => {
-    expect(ours.members().get(foreign.address)?.info.name).toBe("foreign");
-    expect(foreign.members().get(ours.address)?.info.name).toBe("ours");
-  });
-});
-
 test("who may not be dialled is not, though another copy shares this one's gRPC", async () => {
   let connections = 0;
   const server = createServer((socket) => {

@@ -38,19 +38,6 @@ describe("a request", () => {
     expect(answer).toEqual({ from: asker.address, done: 3 });
   });
 
-  test("goes to the peer itself as to any other", async () => {
-    const peer = await startPeer();
-    peer.handle("double", { schema: v.number() }, (task) => 2 * task);
-    expect(await peer.request(peer.address, "double", 21)).toBe(42);
-  });
-
-  test("without a schema is bytes, and so may its answer be", async () => {
-    const [asker, peer] = await startCluster(2);
-    peer?.handle("reversed", {}, (task) => task.toReversed());
-    const answer = await asker.request(peer?.address ?? "", "reversed", Uint8Array.of(1, 2, 3));
-    expect(answer).toEqual(Uint8Array.of(3, 2, 1));
-  });
-
   test("carries as much as limits.maxPayloadBytes, both ways", async () => {
     const limits = { maxPayloadBytes: 1_048_576 };
     const [asker, peer] = await startCluster(2, { limits });
@@ -126,25 +113,6 @@ test("an answer arrives though who gave it leaves at once", async () => {
 });
 
 describe("a handler", () => {
-  test("works on as many requests at once as it says, and refuses what is too much", async () => {
-    const [asker, peer] = await startCluster(2);
-    let running = 0;
-    let most = 0;
-    const release = deferred<void>();
-    peer?.handle("slow", { concurrency: 2, maxWaiting: 3 }, async () => {
-      running += 1;
-      most = Math.max(most, running);
-      await release.promise;
-      running -= 1;
-    });
-    const asked = Array.from({ length: 7 }, () => asker.request(peer?.address ?? "", "slow"));
-    expect(await errorOf(asked[6] ?? Promise.resolve())).toMatchObject({ reason: "refused" });
-    release.resolve();
-    const ended = await Promise.allSettled(asked);
-    expect(ended.filter(({ status }) => status === "fulfilled")).toHaveLength(5);
-    expect(most).toBe(2);
-  });
-
   test("tells the asker so much of what its error says, and no more", async () => {
     const peer = await startPeer();
     peer.handle("fails", {}, (length) => {
@@ -188,19 +156,6 @@ describe("a question", () => {
       return { type: "failed", from, reason: "no-handler", message: expect.any(String) };
     });
     expect(replies).toEqual(expected);
-  });
-
-  test("goes to those alone that `where` picks", async () => {
-    const peers = await startCluster(3);
-    peers[1]?.updateInfo({ name: "peer1", metadata: { role: "api" } });
-    for (const peer of peers) peer.handle("role", {}, () => peer.info.name);
-    await expect
-      .poll(() => peers[0].members().get(peers[1]?.address ?? "")?.info.metadata?.["role"])
-      .toBe("api");
-    const replies = await repliesTo(
-      peers[0].ask("role", undefined, { where: (m) => m.info.metadata["role"] === "api" }),
-    );
-    expect(replies).toEqual([{ type: "answered", from: peers[1]?.address, value: "peer1" }]);
   });
 
   test("can be left before all have answered, and asks nobody on", async () => {

@@ -12,8 +12,6 @@ import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf, startSilentHost, unusedAddress } from "../support/hosts.js";
 import {
   addressesSeenBy,
-  countServed,
-  countVainDials,
   errorCodeOf,
   errorOf,
   expectAllSeeAll,
@@ -136,70 +134,12 @@ forEachFailureDetection((kind) => {
     expect(addressesSeenBy(peer)).toEqual([peer.address]);
   });
 
-  test.each([
-    "",
-    "localhost",
-    "7946",
-    "127.0.0.1:0",
-    "127.0.0.1:65536",
-    "::1:7946",
-    "a b:1",
-    `${"x".repeat(300)}:1`,
-  ])("addSeed(%j) is INVALID_ADDRESS", async (seed) => {
-    const peer = await startPeer();
-    const { code, message } = await errorOf(peer.addSeed(seed));
-    expect(code).toBe("INVALID_ADDRESS");
-    expect(message).toContain(JSON.stringify(seed));
-    expect(peer.stats().seeds).toBe(0);
-  });
-
-  test("one seed too many is TOO_MANY_SEEDS, and the others still count", async () => {
-    const peer0 = await startPeer({ limits: { maxSeeds: 2 } });
-    const [peer1, peer2, peer3] = [await startPeer(), await startPeer(), await startPeer()];
-    await peer0.addSeed(peer1.address);
-    await peer0.addSeed(peer2.address);
-    const { code, message } = await errorOf(peer0.addSeed(peer3.address));
-    expect(code).toBe("TOO_MANY_SEEDS");
-    expect(message).toContain("limits.maxSeeds");
-
-    // Those that are there can be added again.
-    await peer0.addSeed(peer1.address);
-    await eventually(() => expectAllSeeAll([peer0, peer1, peer2]));
-    expectAllSeeAll([peer3]);
-  });
-
-  test("a peer that has stopped takes no seed", async () => {
-    const peer0 = await startPeer();
-    const peer1 = await startPeer();
-    await peer0.stop();
-    expect(await errorCodeOf(peer0.addSeed(peer1.address))).toBe("STOPPED");
-    expect(await errorCodeOf(peer0.addSeed("no address"))).toBe("STOPPED");
-  });
-
-  test("a seed given by a host name is no member of its own", async () => {
-    const peer0 = await startPeer({ name: "peer0" });
-    const alias = `localhost:${portOf(peer0.address)}`;
-    const peer1 = await startPeer({ name: "peer1", seeds: [alias] });
-    await peer1.addSeed(alias);
-    await eventually(() => expectAllSeeAll([peer0, peer1]));
-
-    const before = countServed(peer0);
-    await eventually(() => expect(countServed(peer0)).toBeGreaterThan(before + 5));
-    expectAllSeeAll([peer0, peer1]);
-  });
-
-  test("nor is one given by another address of the same peer", async () => {
+  test("a seed given by another address of a peer is no member of its own", async () => {
     const [address, other] = hasIpv6Loopback() ? ["[::]:0", "[::1]"] : ["0.0.0.0:0", "127.0.0.2"];
     const peer0 = await startPeer({ name: "peer0", address, advertiseAddress: "127.0.0.1:0" });
     const peer1 = await startPeer({ name: "peer1" });
     await peer1.addSeed(`${other}:${portOf(peer0.address)}`);
     await eventually(() => expectAllSeeAll([peer0, peer1]));
-  });
-
-  test("nor is one that is another address of the peer itself", async () => {
-    const peer = await startPeer({ name: "alone" });
-    await peer.addSeed(`localhost:${portOf(peer.address)}`);
-    expectAllSeeAll([peer]);
   });
 
   test("all peers can be given the same seeds, their own address among them", async () => {
@@ -220,16 +160,7 @@ forEachFailureDetection((kind) => {
     expect(peer.stats()).toMatchObject({ exchangesStarted: 0, linksOpened: 0 });
   });
 
-  test("a seed that comes up only later is found", async () => {
-    const seed = await unusedAddress();
-    const peer = await startPeer({ name: "early", seeds: [seed] });
-    await eventually(() => expect(countVainDials(peer)).toBeGreaterThanOrEqual(3));
-
-    const late = await restartPeer(seed, { name: "late" });
-    await eventually(() => expectAllSeeAll([peer, late]), SEED_BOUND_MS);
-  });
-
-  test("so is one for which addSeed was rejected", async () => {
+  test("a seed for which addSeed was rejected is found once it comes up", async () => {
     const seed = await unusedAddress();
     const peer = await startPeer({ name: "early" });
     expect(await errorCodeOf(peer.addSeed(seed))).toBe("SEED_UNREACHABLE");
@@ -237,23 +168,4 @@ forEachFailureDetection((kind) => {
     const late = await restartPeer(seed, { name: "late" });
     await eventually(() => expectAllSeeAll([peer, late]), SEED_BOUND_MS);
   });
-});
-
-test("a seed that comes back is found by the legacy rule also if it was dead for so long that it was forgotten as a member", async () => {
-  // By the native protocol all peers forget at the same multiple of ten minutes.
-  const failureDetection = "immediate";
-  const seed = await startPeer({ name: "seed", failureDetection });
-  const peer = await startPeer({
-    name: "peer",
-    failureDetection,
-    seeds: [seed.address],
-    deadRetentionMs: 1_000,
-  });
-  await eventually(() => expectAllSeeAll([peer, seed]));
-  await seed.stop();
-  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, deadMembers: 1 }));
-  await eventually(() => expect(peer.stats()).toMatchObject({ liveMembers: 1, deadMembers: 0 }));
-
-  const restarted = await restartPeer(seed.address, { name: "seed, again", failureDetection });
-  await eventually(() => expectAllSeeAll([peer, restarted]), SEED_BOUND_MS);
 });

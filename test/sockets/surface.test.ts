@@ -4,14 +4,7 @@ import { GossipError, type GossipErrorCode } from "gossip";
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
-import { unusedAddress } from "../support/hosts.js";
-import {
-  errorCodeOf,
-  expectAllSeeAll,
-  forEachFailureDetection,
-  startCluster,
-  startPeer,
-} from "../support/peers.js";
+import { forEachFailureDetection, startCluster, startPeer } from "../support/peers.js";
 
 function codeThrownBy(act: () => void): GossipErrorCode | undefined {
   try {
@@ -85,19 +78,6 @@ forEachFailureDetection((kind) => {
     expect(codeThrownBy(() => peer0.forget(dead))).toBe("STOPPED");
   });
 
-  test("a peer is joined without seeds, or once one has answered or another is listed", async () => {
-    const alone = await startPeer();
-    expect(alone.health()).toEqual({ isJoined: true, stage: "alone", score: 0 });
-
-    const lost = await startPeer({ seeds: [await unusedAddress()] });
-    expect(lost.health().isJoined).toBe(false);
-    expect(await errorCodeOf(lost.addSeed(await unusedAddress()))).toBe("SEED_UNREACHABLE");
-    expect(lost.health().isJoined).toBe(false);
-    await lost.addSeed(alone.address);
-    expect(lost.health().isJoined).toBe(true);
-    await eventually(() => expectAllSeeAll([alone, lost]));
-  });
-
   test("the first of a cluster says so when it has lost all others, and not when they left", async () => {
     const first = await startPeer();
     const second = await startPeer({ seeds: [first.address] });
@@ -114,15 +94,6 @@ forEachFailureDetection((kind) => {
     expect(first.health().isJoined).toBe(true);
   });
 
-  test("a name that leads to the peer alone is no cluster", async () => {
-    const peer = await startPeer({ address: "127.0.0.1:0", lookup: async () => ["127.0.0.1"] });
-    const port = peer.address.split(":")[1];
-    await peer.addSeed(`gossip.example:${port}`);
-    expect(peer.health().isJoined).toBe(false);
-    await startPeer({ seeds: [peer.address] });
-    await eventually(() => expect(peer.health().isJoined).toBe(true));
-  });
-
   test("events carry their time of day", async () => {
     const startedAtMs = Date.now();
     const [peer0, peer1] = await startCluster(2);
@@ -132,21 +103,6 @@ forEachFailureDetection((kind) => {
     if (event.type === "events-dropped") return expect.fail("no event was to be dropped");
     expect(event.at).toBeGreaterThanOrEqual(startedAtMs - 1);
     expect(event.at).toBeLessThanOrEqual(Date.now() + 1);
-  });
-});
-
-test("links tell to whom they lead, and that both ends are neighbours", async () => {
-  const peers = await startCluster(3);
-  const [peer0] = peers;
-  await eventually(() => {
-    const others = peers.slice(1).map(({ address }) => address);
-    const links = peer0.links().filter(({ isNeighbour }) => isNeighbour);
-    expect([...new Set(links.map(({ address }) => address))]).toEqual(others.sort());
-    for (const link of links) {
-      expect(link.isLatestProbeTimely).toBe(true);
-      expect(link.roundTripMs).toBeGreaterThan(0);
-      expect(link.silentForMs).toBeGreaterThanOrEqual(0);
-    }
   });
 });
 

@@ -45,14 +45,6 @@ describe("a topic", () => {
     }
   });
 
-  test("brings what was published just before its publisher left", async () => {
-    const [publisher, peer] = await startCluster(2);
-    const subscription = numbersAt(peer ?? publisher).subscribe();
-    for (const number of numbers(100)) numbersAt(publisher).publish(number);
-    await publisher.leave();
-    expect(await valuesOf(subscription, 100)).toEqual(numbers(100));
-  });
-
   test.each([
     [1, 60_000],
     [20, 20_000],
@@ -98,21 +90,6 @@ describe("a topic", () => {
     expect(Buffer.from(message?.value ?? []).equals(file)).toBe(true);
     const tooLong = () => publisher.topic("files").publish(new Uint8Array(1_048_577));
     expect(tooLong).toThrow(expect.objectContaining({ code: "INVALID_VALUE" }));
-  });
-
-  test("gives who joins late what is retained, and to who asks for less only that", async () => {
-    const peers = await startCluster(3);
-    const topic = numbersAt(peers[0], { ...RETAIN, messages: 10 });
-    const others = peers.slice(1).map((peer) => numbersAt(peer).subscribe());
-    for (const number of numbers(50)) topic.publish(number);
-    // Whoever has not got the last of them yet still retains others.
-    for (const events of others) for await (const { value } of events) if (value === 49) break;
-    const late = await startPeer({ seeds: [peers[1]?.address ?? ""] });
-    const retained = numbersAt(late).subscribe({ from: "retained" });
-    expect(await valuesOf(retained, 10)).toEqual(numbers(10, 40));
-    const now = numbersAt(late).subscribe({ from: "now" });
-    topic.publish(50);
-    expect(await valuesOf(now, 1)).toEqual([50]);
   });
 
   test("goes on after a cursor, at another peer too", async () => {

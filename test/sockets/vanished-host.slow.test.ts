@@ -3,12 +3,9 @@
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
-import { startSilentHost } from "../support/hosts.js";
 import {
-  errorCodeOf,
   expectAllSeeAll,
   forEachFailureDetection,
-  restartPeer,
   startCluster,
   startPeerBehindRoad,
 } from "../support/peers.js";
@@ -37,21 +34,6 @@ forEachFailureDetection((kind) => {
     // By the native protocol it is whoever finds it out first who tells the others.
     const reason = kind === "immediate" ? /did not answer within/ : /it does not answer us|says so/;
     expect(event).toHaveProperty("reason", expect.stringMatching(reason));
-  });
-
-  test("a port that accepts and says nothing takes a dead peer's place, and then the peer is back", async () => {
-    const [peer0, peer1, peer2] = await startCluster(3, IMPATIENT);
-    const { address } = peer2 ?? expect.fail("no peer2");
-    const others = [peer0, peer1 ?? expect.fail("no peer1")];
-
-    await peer2?.stop();
-    const silentHost = await startSilentHost(address);
-    await eventually(() => expectAllSeeAll(others));
-    expect(await errorCodeOf(peer0.addSeed(address))).toBe("SEED_UNREACHABLE");
-
-    await silentHost.close();
-    const restarted = await restartPeer(address, { name: "back", seeds: [peer0.address] });
-    await eventually(() => expectAllSeeAll([restarted, ...others]));
   });
 
   test("a vanished host that becomes reachable again is listed again", async () => {

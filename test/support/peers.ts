@@ -121,22 +121,10 @@ export function expectAllSeeAll(peers: readonly Peer[]): void {
   for (const peer of peers) expect(namesSeenBy(peer)).toEqual(names);
 }
 
-/** How often another asked that peer for its list, or whether it is there. */
-export function countServed(peer: Peer): number {
-  const { exchangesServed, probesServed } = peer.stats();
-  return exchangesServed + probesServed;
-}
-
 /** How often another answered that peer. */
 export function countAnswered(peer: Peer): number {
   const { exchangesAnswered, probesTimely } = peer.stats();
   return exchangesAnswered + probesTimely;
-}
-
-/** How often that peer dialled, where nobody answers it. */
-export function countVainDials(peer: Peer): number {
-  const { exchangesFailed, linksOpened } = peer.stats();
-  return exchangesFailed + linksOpened;
 }
 
 /** The code of the GossipError by which `promise` rejects; fails when it does not. */

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { forged, LoneNode } from "../../../test/support/lone-node.js";
-import { MemoryNetwork, MemoryTransport } from "../../../test/support/memory-transport.js";
 import { addressOf } from "../../../test/support/native-records.js";
 import { olderHello } from "../../../test/support/older-hello.js";
+import { UNREACHABLE_TRANSPORT } from "../../../test/support/unreachable-transport.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import { DEFAULT_LIMITS } from "../../base/core/limits.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
@@ -20,8 +20,11 @@ const HELLO: Hello = { ...olderHello("10.0.0.9:7946", 1), clock: 1 };
 
 /** A driver whose time stands still. */
 function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {
-  const transport = new MemoryTransport(new MemoryNetwork());
-  const environment = { ...realEnvironment(transport), now: () => nowMs, setTimer: () => NOTHING };
+  const environment = {
+    ...realEnvironment(UNREACHABLE_TRANSPORT),
+    now: () => nowMs,
+    setTimer: () => NOTHING,
+  };
   return new NativeDriver({
     core: new LoneNode().core,
     environment,

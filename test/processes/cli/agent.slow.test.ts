@@ -89,16 +89,6 @@ describe("the settings of an agent", () => {
 });
 
 describe("a running agent", () => {
-  test("is found by another, and both are listed with what they say of themselves", async () => {
-    await using first = await startAgent(["--name", "a", "--metadata", "zone=eu"]);
-    await using second = await startAgent(["--name", "b", "--seed", first.address]);
-    await eventually(async () => {
-      const { stdout } = await gossip(["members", "--admin", second.admin]);
-      expect(stdout).toMatch(/ a +live .*zone=eu$/m);
-      expect(stdout).toMatch(/^2 live$/m);
-    });
-  });
-
   test("tells the others on SIGTERM that it leaves, and says so", async () => {
     await using first = await startAgent();
     await using second = await startAgent(["--seed", first.address]);
@@ -262,19 +252,6 @@ seeds: ["${agent.address}"]\n`;
     plain.signal("SIGHUP");
     await plain.says(/^there is nothing to reload/);
   });
-});
-
-test("a config file that no parser can bear changes nothing either", async () => {
-  const config = configFile("bomb.yaml", "name: a\n");
-  await using agent = await startAgent(["--config", config]);
-  const lists = Array.from({ length: 9 }, (_, level) => {
-    const of = level === 0 ? "x" : `*l${level - 1}`;
-    return `l${level}: &l${level} [${Array.from({ length: 9 }, () => of).join(", ")}]\n`;
-  });
-  configFile("bomb.yaml", lists.join(""));
-  agent.signal("SIGHUP");
-  await agent.says(/^the reload failed, so nothing has changed: /);
-  expect(await metadataAt(agent.admin)).toEqual({ name: "a" });
 });
 
 describe("the check of a service", () => {

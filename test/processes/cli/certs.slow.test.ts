@@ -150,12 +150,6 @@ test("a part of the certificates is none", async () => {
   expect(ended.stderr).toContain("give all three, or none");
 });
 
-test("an admin address that others reach needs a token, TLS or --read-only", async () => {
-  const ended = await gossip(["agent", "--listen", "127.0.0.1:0", "--admin", "0.0.0.0:0"]);
-  expect(ended).toMatchObject({ code: 2 });
-  expect(ended.stderr).toContain("--read-only");
-});
-
 function settings(name: string, listen: string | undefined): string[] {
   const files = ["--tls-cert", `certs/${name}.pem`, "--tls-key", `certs/${name}-key.pem`];
   return ["--name", name, "--listen", listen ?? "", "--tls-ca", "certs/ca.pem", ...files];

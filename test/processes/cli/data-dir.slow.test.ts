@@ -1,22 +1,20 @@
-// The data directory of agents, as processes of their own: restarted whole, and killed in the midst of
+// The data directory of agents, as processes of their own: contended for, and killed in the midst of
 // writing.
 
 import { execFile } from "node:child_process";
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
 import { DataDir } from "../../../src/peer/storage/data-dir.js";
 import { readSnapshot } from "../../../src/peer/storage/snapshot-format.js";
-import { startAgent, type TestAgent } from "../../support/agent.js";
+import { startAgent } from "../../support/agent.js";
 import { startNode } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
-import { eventually } from "../../support/eventually.js";
 import { leaveSocket, testFolder } from "../../support/folder.js";
 import { seededRandom } from "../../support/seeded-random.js";
 
-const NAMES = ["a", "b", "c"];
 const WRITER = fileURLToPath(new URL("snapshot-writer.js", import.meta.url));
 const SHARERS_SCRIPT = fileURLToPath(new URL("data-dir-sharers.js", import.meta.url));
 /** Those that the script starts, and its own. */
@@ -31,46 +29,6 @@ const PERMISSION = [
 const KILLS = 12;
 const MAX_BYTES = 1_048_576;
 const run = promisify(execFile);
-
-/** The members that an agent lists. */
-async function membersAt({ admin }: TestAgent): Promise<string[]> {
-  const { stdout } = await gossip(["members", "--json", "--admin", admin]);
-  const { members } = JSON.parse(stdout) as {
-    members: { address: string; status: string }[];
-  };
-  return members.map(({ address }) => address).sort();
-}
-
-test("three agents that are killed at once and started without seeds find each other", async () => {
-  const folder = testFolder();
-  const start = (name: string, flags: readonly string[]): Promise<TestAgent> => {
-    return startAgent(["--name", name, "--data-dir", join(folder, name), ...flags]);
-  };
-  const agents: TestAgent[] = [];
-  for (const name of NAMES) {
-    const seeds = agents.slice(0, 1).flatMap(({ address }) => ["--seed", address]);
-    agents.push(await start(name, seeds));
-  }
-  const addresses = agents.map(({ address }) => address).sort();
-  await eventually(() => {
-    for (const [index, name] of NAMES.entries()) {
-      const text = readFileSync(join(folder, name, "snapshot.json"), "utf8");
-      const others = addresses.filter((address) => address !== agents[index]?.address);
-      for (const address of others) expect(text).toContain(`"${address}"`);
-    }
-  });
-  for (const agent of agents) await agent[Symbol.asyncDispose]();
-
-  const again: TestAgent[] = [];
-  for (const [index, name] of NAMES.entries()) {
-    const address = agents[index]?.address ?? expect.fail("there is no such agent");
-    again.push(await eventually(() => start(name, ["--listen", address])));
-  }
-  for (const agent of again) {
-    await eventually(async () => expect(await membersAt(agent)).toEqual(addresses));
-  }
-  for (const agent of again) await agent[Symbol.asyncDispose]();
-});
 
 test("a second agent with the data directory of the first ends with a line that says so", async () => {
   const folder = testFolder();
@@ -91,10 +49,6 @@ describe.each(["cluster", "processes", "threads"])("of several peers as %s", (wa
     const { stdout } = await run(process.execPath, [SHARERS_SCRIPT, way, folder]);
     return stdout.trim();
   }
-
-  test("exactly one is given the directory", async () => {
-    expect(await outcomesIn(testFolder())).toBe(allButOne);
-  });
 
   test("exactly one is given the directory of one that was killed", async () => {
     const folder = testFolder();

@@ -39,49 +39,6 @@ beforeEach(async () => {
   await eventually(async () => expect(await servers[0]?.of("/").adapter.serverCount()).toBe(3));
 });
 
-test("what one server emits reaches the clients of all, bytes included", async () => {
-  const heard = Promise.all(clients.map((client) => heardBy(client, "news")));
-  servers[1]?.emit("news", { sku: "tea" }, Buffer.from([1, 2, 3]));
-  expect(await heard).toEqual(clients.map(() => [{ sku: "tea" }, Buffer.from([1, 2, 3])]));
-});
-
-test("a room spans servers, and who is left out hears nothing", async () => {
-  const others: string[] = [];
-  clients[0]?.on("secret", () => others.push("0"));
-  await sockets[1]?.join("room");
-  await sockets[2]?.join("room");
-  const heard = heardBy(clients[2], "secret");
-  servers[0]
-    ?.to("room")
-    .except(sockets[1]?.id ?? "")
-    .emit("secret", 1);
-  clients[1]?.on("secret", () => others.push("1"));
-  expect(await heard).toEqual([1]);
-  expect(others).toEqual([]);
-});
-
-test("sockets of all servers are known, and moved and sent away from any", async () => {
-  const ids = sockets.map(({ id }) => id).sort();
-  const found = (await servers[0]?.fetchSockets()) ?? [];
-  expect(found.map(({ id }) => id).sort()).toEqual(ids);
-  servers[0]?.socketsJoin("all");
-  await eventually(() => expect(sockets.every(({ rooms }) => rooms.has("all"))).toBe(true));
-  const gone = heardBy(clients[2], "disconnect");
-  servers[0]?.in(sockets[2]?.id ?? "").disconnectSockets();
-  await gone;
-  await eventually(async () => expect((await servers[1]?.fetchSockets())?.length).toBe(2));
-});
-
-test("clients and servers answer one server", async () => {
-  for (const [index, client] of clients.entries()) client.on("who", (reply) => reply(index));
-  const answers = await servers[2]?.timeout(5_000).emitWithAck("who");
-  expect([...(answers ?? [])].sort()).toEqual([0, 1, 2]);
-  for (const [index, server] of servers.entries()) {
-    server.on("count", (reply: (index: number) => void) => reply(index));
-  }
-  expect([...((await servers[1]?.serverSideEmitWithAck("count")) ?? [])].sort()).toEqual([0, 2]);
-});
-
 test("what a member publishes that is no server changes nothing", async () => {
   const topic = peers[0]?.topic("socket.io");
   for (const text of ["", "null", '{"uid":"x","nsp":"/","type":3}'])

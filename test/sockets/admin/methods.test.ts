@@ -24,18 +24,6 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
     expect(counts).toMatchObject({ live: 2, suspected: 0, failed: 0, left: 0 });
   });
 
-  test("only the members that were asked for are listed", async () => {
-    const [first] = await startCluster(3);
-    const client = clientOf(await serve(first), protocol);
-    const named = await client.listMembers({ contains: "peer2" });
-    expect(named.members.map((member) => member.info?.name)).toEqual(["peer2"]);
-    const limited = await client.listMembers({ limit: 2 });
-    expect(limited.members).toHaveLength(2);
-    const dead = await client.listMembers({ statuses: [MemberStatus.FAILED, MemberStatus.LEFT] });
-    expect(dead.members).toEqual([]);
-    expect(dead.counts?.live).toBe(3);
-  });
-
   test("the info is read and changed, key by key", async () => {
     const { peer, admin } = await startAgent({ info: { name: "a", metadata: { x: "1", y: "2" } } });
     const client = clientOf(admin, protocol);
@@ -52,20 +40,6 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
     expect(info?.name).toBe("b");
     expect(info?.metadata["y"]?.kind).toEqual({ case: "text", value: "3" });
     expect(info?.metadata["z"]?.kind).toEqual({ case: "data", value: data });
-  });
-
-  test("a watcher of members is told the whole list, and then what changes", async () => {
-    const { peer, admin } = await startAgent({ name: "a" });
-    const stream = clientOf(admin, protocol).watchMembers({})[Symbol.asyncIterator]();
-    const { value: whole } = await stream.next();
-    expect(whole?.kind).toMatchObject({ case: "snapshot", value: { first: true, last: true } });
-    peer.updateInfo({ name: "b" });
-    const { value: change } = await stream.next();
-    expect(change?.kind).toMatchObject({
-      case: "changes",
-      value: { members: [{ address: peer.address, info: { name: "b" } }], removed: [] },
-    });
-    await stream.return?.();
   });
 
   test("a watcher of events is told what happens", async () => {

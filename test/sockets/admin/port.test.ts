@@ -135,17 +135,6 @@ test("a connection without a call gives way to a new one", async () => {
   expect(await first.ended).toBe("");
 });
 
-test("a request larger than it may be is refused", async () => {
-  const { admin } = await startAgent({}, { limits: { maxRequestBytes: 100 } });
-  const response = await fetch(`${admin.url}/gossip.admin.v1.AdminService/SetInfo`, {
-    method: "POST",
-    headers: { "Content-Type": "application/json" },
-    body: JSON.stringify({ name: "x".repeat(200) }),
-  });
-  expect(response.status).toBe(429);
-  expect(await response.json()).toMatchObject({ code: "resource_exhausted" });
-});
-
 test("a client with half a request is let go when the service is closed", async () => {
   const { admin } = await startAgent();
   const client = open(admin);

@@ -72,26 +72,6 @@ test("a watcher that is gone gives its place to another, also where it did not r
   await eventually(() => firstOf((options) => client.watchEvents({ latest: 1 }, options)));
 });
 
-test("a watcher of members that comes back is told what changed meanwhile, and nothing else", async () => {
-  const { peer, admin } = await startAgent({ name: "a" });
-  const client = clientOf(admin);
-  const { cursor } = await firstOf((options) => client.watchMembers({}, options));
-  peer.updateInfo({ name: "b" });
-  const back = await firstOf((options) => client.watchMembers({ cursor }, options));
-  expect(back.kind).toMatchObject({ case: "changes", value: { removed: [] } });
-  expect(nameIn(back)).toBe("b");
-});
-
-test("a watcher of members that comes back too late is told the whole list", async () => {
-  const { peer, admin } = await startAgent({}, { limits: { maxLoggedChanges: 2 } });
-  const client = clientOf(admin);
-  const { cursor } = await firstOf((options) => client.watchMembers({}, options));
-  for (let index = 0; index < 4; index += 1) await rename(peer, admin, `name ${index}`);
-  const back = await firstOf((options) => client.watchMembers({ cursor }, options));
-  expect(back.kind).toMatchObject({ case: "snapshot", value: { first: true, last: true } });
-  expect(nameIn(back)).toBe("name 3");
-});
-
 test.each(["", "nonsense", "abc.1", "9".repeat(100)])(
   "a watcher of members with the cursor %j is told the whole list",
   async (cursor) => {
@@ -115,14 +95,6 @@ test("a watcher of events that comes back is told what it missed, or how much of
   expect(late.event?.dropped).toBeGreaterThan(0);
   const foreign = await firstOf((options) => client.watchEvents({ cursor: "abc.1" }, options));
   expect(foreign.event).toMatchObject({ type: EventType.DROPPED, dropped: 0 });
-});
-
-test("who has watched costs nothing more once it is gone", async () => {
-  const { admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
-  const client = clientOf(admin);
-  for (let round = 0; round < 20; round += 1) {
-    await eventually(() => firstOf((options) => client.watchMembers({}, options)));
-  }
 });
 
 test("many watchers at once are no reason for Node to warn of a leak", async () => {

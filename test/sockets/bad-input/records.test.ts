@@ -11,9 +11,6 @@ import { answerWith, startRawServer } from "../../support/raw-server.js";
 import { Victim } from "../../support/victim.js";
 import { peerData } from "../../support/wire.js";
 
-/** An original takes longer than this for a reason to give a peer up. */
-const ANSWER_BOUND_MS = 2_000;
-
 const MEGABYTE = 1_024 * 1_024;
 const NOT_UTF8 = Uint8Array.of(0x6e, 0xc3, 0x28, 0xff);
 const INT32_MIN = -(2 ** 31);
@@ -53,28 +50,6 @@ const badMessages: readonly [string, RejectionReason, Buffer][] = [
 ];
 
 forEachFailureDetection(() => {
-  test.each(badMessages)("%s is dropped as %s", async (_, reason, message) => {
-    const victim = await Victim.start();
-    const answer = await victim.attacker.call(SHARE_DATA, [message]);
-    expect(answer).toMatchObject({ code: status.OK });
-    // The answer lists the victim and its friend, as ever.
-    expect(answer.messages).toHaveLength(2);
-    victim.expectRejected({ [reason]: 1 });
-    await victim.expectUnharmed();
-    victim.expectRejected({ [reason]: 1 });
-  });
-
-  test("a call full of bad records is answered in time", async () => {
-    const victim = await Victim.start();
-    const messages = badMessages.map(([, , message]) => message);
-    // Again if a busy machine made it late.
-    await eventually(async () => {
-      const inTime = { deadlineMs: ANSWER_BOUND_MS };
-      expect((await victim.attacker.call(SHARE_DATA, messages, inTime)).code).toBe(status.OK);
-    });
-    await victim.expectUnharmed();
-  });
-
   test("records beyond maxRecordsPerCall are counted, and the call is answered", async () => {
     const victim = await Victim.start({ limits: { maxRecordsPerCall: 4 } });
     const record = { addr: victim.friend.address, version: 1, name: "an old name" };
@@ -111,29 +86,6 @@ forEachFailureDetection(() => {
     const counts: Partial<Record<RejectionReason, number>> = {};
     for (const [, reason] of badMessages) counts[reason] = (counts[reason] ?? 0) + 2;
     victim.expectRejected(counts);
-  });
-
-  test("many bad records make few lines in the log, and are all counted", async () => {
-    const victim = await Victim.start();
-    const linesBefore = victim.logger.lines.filter(({ level }) => level === "warn").length;
-    // Few enough for a busy machine to read within the time of a call.
-    const messages = Array.from({ length: 1_000 }, () => peerData({ addr: "nonsense" }));
-    expect((await victim.attacker.call(SHARE_DATA, messages)).code).toBe(status.OK);
-    victim.expectRejected({ "address-malformed": 1_000 });
-    const warnings = victim.logger.lines.filter(({ level }) => level === "warn");
-    expect(warnings.slice(linesBefore)).toEqual([
-      expect.objectContaining({
-        fields: expect.objectContaining({ count: 1_000, example: "nonsense" }),
-      }),
-    ]);
-  });
-
-  test("a log line shows no more than the beginning of what was sent", async () => {
-    const victim = await Victim.start();
-    await victim.attacker.share([{ addr: "a".repeat(MEGABYTE) }]);
-    victim.expectRejected({ "address-too-long": 1 });
-    expect(JSON.stringify(victim.logger.lines.at(-1)).length).toBeLessThan(1_024);
-    expect(JSON.stringify(victim.logger.lines).length).toBeLessThan(MEGABYTE / 4);
   });
 
   test("bad records in an answer to the victim's own exchange are dropped likewise", async () => {

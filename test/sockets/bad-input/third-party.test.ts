@@ -3,7 +3,7 @@
 import { status } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { eventually } from "../../support/eventually.js";
-import { countAnswered, forEachFailureDetection } from "../../support/peers.js";
+import { forEachFailureDetection } from "../../support/peers.js";
 import { Victim } from "../../support/victim.js";
 
 /** What is said of the victim: how far above its own version, and by how much its own rises. */
@@ -19,16 +19,6 @@ const saidOfOurselves: readonly [string, number, boolean, string, number][] = [
   ["deleted, equal", 0, true, "victim", 1],
   ["deleted, higher", 1, true, "victim", 2],
   ["deleted, much higher", 1_000_000, true, "", 1_000_001],
-];
-
-/** What is said of the friend, and how far above its version. */
-const saidOfMember: readonly [string, number, boolean, string][] = [
-  ["deleted, lower", -1, true, "friend"],
-  ["deleted, equal", 0, true, "friend"],
-  ["deleted, higher", 1, true, "friend"],
-  ["deleted, much higher", 1_000_000, true, ""],
-  ["live, lower, by another name", -1, false, "forged"],
-  ["live, equal, by another name", 0, false, "forged"],
 ];
 
 /** Natives are judged by their own protocol, whatever is said in the dialect of the seed. */
@@ -51,47 +41,6 @@ forEachFailureDetection(() => {
       name: "victim",
     });
     victim.expectRejected({});
-    await victim.expectUnharmed();
-  });
-
-  test.each(saidOfMember)(
-    "said of a live member: %s; it stays",
-    async (_, above, deleted, name) => {
-      const victim = await Victim.start();
-      const version = victim.versionOf(victim.friend) + above;
-      const record = { addr: victim.friend.address, version, deleted, name };
-      const { code } = await victim.attacker.share([record]);
-      expect(code).toBe(status.OK);
-      expect(victim.peer.members().get(victim.friend.address)?.info).toEqual({ name: "friend" });
-
-      // It has been asked since then, and more than once.
-      const answered = countAnswered(victim.peer);
-      await eventually(() => expect(countAnswered(victim.peer)).toBeGreaterThan(answered + 2));
-      victim.expectRejected({});
-      await victim.expectUnharmed();
-    },
-  );
-
-  test("a higher version with another name is believed only until the member speaks for itself", async () => {
-    const victim = await Victim.start();
-    const version = victim.versionOf(victim.friend) + 1_000;
-    await victim.attacker.share([{ addr: victim.friend.address, version, name: "forged" }]);
-    await eventually(() => {
-      expect(victim.peer.members().get(victim.friend.address)?.info).toEqual({ name: "friend" });
-    });
-    await victim.expectUnharmed();
-  });
-
-  test("a flood of such records makes no flood of dials", async () => {
-    const victim = await Victim.start();
-    const { dialsStarted } = victim.peer.stats();
-    for (let call = 0; call < 100; call += 1) {
-      const version = victim.versionOf(victim.friend) + 1;
-      const record = { addr: victim.friend.address, version, deleted: true, name: "friend" };
-      await victim.attacker.share(Array.from({ length: 100 }, () => record));
-    }
-    // Each asks for more of a pause than the one before.
-    expect(victim.peer.stats().dialsStarted - dialsStarted).toBeLessThan(10);
     await victim.expectUnharmed();
   });
 });

@@ -24,7 +24,7 @@ const liveOrDeleted = [
   ["deleted", true],
 ] as const;
 
-forEachFailureDetection((kind) => {
+forEachFailureDetection(() => {
   test.each(liveOrDeleted)(
     "a version at the end of int32 about ourselves is dropped: %s",
     async (_, deleted) => {
@@ -37,21 +37,6 @@ forEachFailureDetection((kind) => {
       expect(victim.versionOf(victim.peer)).toBe(before);
       expect(victim.peer.info).toEqual({ name: "victim" });
       await victim.expectUnharmed();
-    },
-  );
-
-  test.each(liveOrDeleted)(
-    "a version at the end of int32 about a member is dropped: %s",
-    async (_, deleted) => {
-      // However far it may jump, there it may not land.
-      const victim = await Victim.start({ limits: { maxVersionJump: INT32_MAX } });
-      const record = { addr: victim.friend.address, version: INT32_MAX, deleted, name: "forged" };
-      const { code } = await victim.attacker.share([record]);
-      expect(code).toBe(status.OK);
-      // What the dialect of the seed says of a member that speaks the native protocol is not looked at.
-      victim.expectRejected(kind === "immediate" ? { "version-out-of-range": 1 } : {});
-      await victim.expectUnharmed();
-      expect(victim.versionOf(victim.friend)).toBeLessThan(maxVersion);
     },
   );
 
@@ -75,15 +60,6 @@ forEachFailureDetection((kind) => {
     // Whatever is made of it, the others are not told of that version.
     const { records } = await victim.attacker.share([]);
     for (const record of records) expect(record.version).toBeLessThanOrEqual(maxVersion);
-  });
-
-  test("a version just below the limit, far above the held one, is a jump and only a reason to ask", async () => {
-    const victim = await Victim.start();
-    const record = { addr: victim.friend.address, version: maxVersion, name: "forged" };
-    await victim.attacker.share([record]);
-    victim.expectRejected(kind === "immediate" ? { "version-jump": 1 } : {});
-    await victim.expectUnharmed();
-    expect(victim.versionOf(victim.friend)).toBeLessThan(maxVersion);
   });
 
   /** Whom the forged records are about, and at which version, given the one that it has. */

@@ -50,11 +50,11 @@ import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { record } from "../../support/lone-core.js";
 import { forged, GENERATION, LoneNode } from "../../support/lone-node.js";
-import { MemoryNetwork, MemoryTransport } from "../../support/memory-transport.js";
 import { addressOf, nativeRecord } from "../../support/native-records.js";
 import { olderHello } from "../../support/older-hello.js";
 import { startPeer } from "../../support/peers.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
+import { UNREACHABLE_TRANSPORT } from "../../support/unreachable-transport.js";
 import { Http2Caller } from "../transport/http2-caller.js";
 import { fixed, type Row, testRows } from "./rows.js";
 
@@ -197,7 +197,7 @@ function varint(value: number): Buffer {
 /** Whether a peer dials all of so many originals that another told it of. */
 async function dialsOriginals(count: number): Promise<boolean> {
   const options = resolveOptions({ address: ADDRESS });
-  const environment = realEnvironment(new MemoryTransport(new MemoryNetwork()));
+  const environment = realEnvironment(UNREACHABLE_TRANSPORT);
   const nativeCodec = new NativeCodec(options.limits);
   const codec = new LegacyRecordCache(options.limits);
   const { peer, links } = Peer.startIn({ options, environment, port: 7_946, codec, nativeCodec });

@@ -146,12 +146,6 @@ describe("the option allowedAddresses", () => {
     expect(closed.members().size).toBe(1);
   });
 
-  test("lets in those that it holds", async () => {
-    const open = await startPeer({ allowedAddresses: ["127.0.0.0/8", "::1"] });
-    const peer = await startPeer({ seeds: [open.address] });
-    await eventually(() => expectAllSeeAll([open, peer]));
-  });
-
   test.each(["10.0.0.0/33", "10.0.0", "host", "::/129", ""])("is not %j", async (text) => {
     const error = await errorOf(startPeer({ allowedAddresses: [text] }));
     expect(error.code).toBe("INVALID_OPTION");

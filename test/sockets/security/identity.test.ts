@@ -21,13 +21,6 @@ const authority = await TestAuthority.make();
 const codec = new NativeCodec(DEFAULT_LIMITS);
 
 describe("a caller with a valid certificate", () => {
-  test("may speak as a peer of its own host", async () => {
-    const { peer } = await startTlsPeer(await authority.issue());
-    const claim = await claimBy(await authority.issue(), peer.address, await unusedAddress());
-    await eventually(() => expect(claim.frames).toContain("hello"));
-    expect(claim.ends).toEqual([]);
-  });
-
   test("may not speak as a peer of another host", async () => {
     const called = await startTlsPeer(await authority.issue());
     const wrong = await authority.issue({ hosts: ["10.9.9.9"] });

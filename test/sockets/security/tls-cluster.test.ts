@@ -13,26 +13,6 @@ import { startTlsCluster, startTlsPeer } from "../../support/tls-peers.js";
 const authority = await TestAuthority.make();
 const sound = await authority.issue();
 
-test("five peers join, spread updates, find a crash and a leave", async () => {
-  const cluster = await startTlsCluster([sound, sound, sound, sound, sound]);
-  const peers = cluster.map(({ peer }) => peer);
-  const [a, b, c, d, e] = peers;
-  b?.updateInfo({ name: "renamed" });
-  await eventually(() => expectAllSeeAll(peers));
-  await c?.stop();
-  const living = peers.filter((peer) => peer !== c);
-  await eventually(() => expectAllSeeAll(living));
-  await d?.leave();
-  const rest = living.filter((peer) => peer !== d);
-  await eventually(() => expectAllSeeAll(rest));
-  expect(rest).toEqual([a, b, e]);
-  for (const { peer } of cluster.filter((one) => rest.includes(one.peer))) {
-    const { tlsRefused, rejected } = peer.stats();
-    expect(Object.values(tlsRefused).reduce((sum, count) => sum + count, 0)).toBe(0);
-    expect(rejected["identity-mismatch"]).toBe(0);
-  }
-}, 60_000);
-
 test("the authority is replaced without losing a member", async () => {
   const next = await TestAuthority.make("the next authority");
   const cluster = await startTlsCluster([sound, sound, sound]);

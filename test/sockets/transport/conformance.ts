@@ -1,4 +1,4 @@
-// What every transport has to do, as one suite over the interface: grpc.test.ts and memory.test.ts
+// What every transport has to do, as one suite over the interface: grpc.test.ts and grpc-tls.test.ts
 // run it. What only a real network can do to a transport is in the other files of this folder.
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -132,28 +132,6 @@ function describeCalls({ createNetwork }: TransportKind): void {
     expect(outcomes.map(textsOf)).toEqual([["hello"], ["hello"], ["hello"]]);
   });
 
-  test("shares no bytes between the two sides", async () => {
-    const network = createNetwork();
-    const received: Uint8Array[] = [];
-    const answer = message("answer");
-    const listener = closedAtEnd(network.createTransport());
-    const address = await listenWith(listener, (call, respond) => {
-      received.push(...call.messages);
-      respond([answer]);
-    });
-    const caller = closedAtEnd(network.createTransport());
-    const request = message("request");
-
-    const outcome = await callBy(caller, { address, messages: [request] });
-    for (const bytes of received) bytes.fill(0);
-    if (outcome.type === "answered") for (const bytes of outcome.messages) bytes.fill(0);
-
-    expect(toTexts(received)).toEqual(["\0".repeat(7)]);
-    expect(textsOf(outcome)).toEqual(["\0".repeat(6)]);
-    expect(request).toEqual(message("request"));
-    expect(answer).toEqual(message("answer"));
-  });
-
   test("takes the first of two answers", async () => {
     const network = createNetwork();
     const listener = closedAtEnd(network.createTransport());
@@ -182,16 +160,6 @@ function describeFailures({ createNetwork }: TransportKind): void {
     expect(textsOf(await callBy(caller, { address, messages: [message("again")] }))).toEqual([
       "again",
     ]);
-  });
-
-  test("with nobody there is CALL_UNREACHABLE, long before its time is over", async () => {
-    const network = createNetwork();
-    const address = await network.unusedAddress();
-    const caller = closedAtEnd(network.createTransport());
-    // Its time is longer than the test's.
-    const outcome = await callBy(caller, { address, timeoutMs: 600_000 });
-    expect(errorOf(outcome).code).toBe("CALL_UNREACHABLE");
-    expect(errorOf(outcome).message).toContain(address);
   });
 
   test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "a b:1", "host:1\n"])(

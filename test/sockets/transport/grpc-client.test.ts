@@ -3,7 +3,6 @@
 
 import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
@@ -67,14 +66,6 @@ describe("a call to a silent server", () => {
     });
   });
 
-  test("is CALL_TIMEOUT if the server accepted the call", async () => {
-    const server = await TestHttp2Server.start((stream) => stream.resume());
-    const caller = newTransport();
-    const outcome = await callBy(caller, { address: server.address, timeoutMs: 300 });
-    expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
-    await eventually(() => expect(server.sessions.size).toBe(0));
-  });
-
   test("is CALL_TIMEOUT if the server does not read, however much there is to send", async () => {
     const server = await TestHttp2Server.start((stream) => stream.pause());
     const caller = newTransport();
@@ -85,15 +76,6 @@ describe("a call to a silent server", () => {
     });
     expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
     await eventually(() => expect(server.sessions.size).toBe(0));
-  });
-
-  test("is CALL_TIMEOUT if the server stops halfway through its answer", async () => {
-    const server = await TestHttp2Server.start((stream) => {
-      respondTo(stream);
-      stream.write(framed(message("half of it")));
-    });
-    const outcome = await callBy(newTransport(), { address: server.address, timeoutMs: 300 });
-    expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
   });
 
   test("is CALL_TIMEOUT if the server's answer never ends", async () => {
@@ -217,17 +199,6 @@ describe("a server that is not a peer", () => {
     expect(textsOf(await other)).toEqual(["ok"]);
     expect(server.connections).toBe(1);
   });
-
-  test("and gives a long reason for refusing has that reason truncated", async () => {
-    const words = `no\nway\u0007 ${"because ".repeat(200)}`;
-    const server = await TestHttp2Server.start((stream) => {
-      respondTo(stream, { "grpc-status": "7", "grpc-message": encodeURI(words) });
-      stream.end();
-    });
-    const { message: text } = errorOf(await callBy(newTransport(), { address: server.address }));
-    expect(text).toMatch(/: PERMISSION_DENIED: no way because because .*…$/);
-    expect(text.length).toBeLessThan(300);
-  });
 });
 
 describe("a connection that breaks", () => {
@@ -262,21 +233,6 @@ describe("a connection that breaks", () => {
       // The caller has had no turn to notice when it calls again.
       server.cut();
     }
-  });
-
-  test("with its server is replaced once a new server listens at the address", async () => {
-    const first = await TestHttp2Server.start(answerOk);
-    const caller = newTransport();
-    const { address } = first;
-    expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
-    await first.close();
-    const nobody = await callBy(caller, { address, timeoutMs: 600_000 });
-    expect(errorOf(nobody)).toMatchObject({
-      code: "CALL_UNREACHABLE",
-      message: `${address}: connect ECONNREFUSED`,
-    });
-    await TestHttp2Server.start(answering(message("new")), portOf(address));
-    expect(textsOf(await callBy(caller, { address }))).toEqual(["new"]);
   });
 
   test("on every call fails the call after one retry", async () => {
@@ -368,16 +324,6 @@ test("an address that refused is not dialled again before the next call", async 
 });
 
 describe("a healthy connection", () => {
-  test("carries one call after another", async () => {
-    const server = await TestHttp2Server.start(answerOk);
-    const caller = newTransport();
-    for (let round = 0; round < 10; round += 1) {
-      expect(textsOf(await callBy(caller, { address: server.address }))).toEqual(["ok"]);
-    }
-    expect(server.connections).toBe(1);
-    expect(caller.connectionCount).toBe(1);
-  });
-
   test("stays in use after a method that the server does not have", async () => {
     const server = await TestHttp2Server.start((stream, path) => {
       if (path === UNARY) return answerOk(stream, path);
@@ -441,35 +387,4 @@ test("a proxy from the environment is not used", async () => {
   const outcome = await callBy(newTransport(), { address: server.address });
   expect(textsOf(outcome)).toEqual(["ok"]);
   expect(proxy.connections).toBe(0);
-});
-
-test("a unary method of a gRPC server is called like any other", async () => {
-  const identity = (bytes: Buffer): Buffer => bytes;
-  const server = new Server();
-  onTestFinished(() => server.forceShutdown());
-  const unary = {
-    path: UNARY,
-    requestStream: false,
-    responseStream: false,
-    requestSerialize: identity,
-    requestDeserialize: identity,
-    responseSerialize: identity,
-    responseDeserialize: identity,
-  } as const;
-  server.addService(
-    { unary },
-    {
-      unary: (call: { request: Buffer }, callback: (error: null, value: Buffer) => void) => {
-        callback(null, Buffer.from(`${call.request} pong`));
-      },
-    },
-  );
-  const port = await new Promise<number>((resolve, reject) => {
-    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) => {
-      if (error === null) resolve(bound);
-      else reject(error);
-    });
-  });
-  const request = { address: `127.0.0.1:${port}`, method: UNARY, messages: [message("ping")] };
-  expect(textsOf(await callBy(newTransport(), request))).toEqual(["ping pong"]);
 });

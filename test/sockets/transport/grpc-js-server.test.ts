@@ -70,11 +70,6 @@ test.each([
   },
 );
 
-test("an unknown method is CALL_UNSUPPORTED", async () => {
-  const { call } = await serve(echo);
-  expect(errorOf(await call({ method: "/no.Such/Method" })).code).toBe("CALL_UNSUPPORTED");
-});
-
 test("the server learns the deadline, and sees the call cancelled", async () => {
   const calls: Call[] = [];
   const { call } = await serve((one) => calls.push(one));

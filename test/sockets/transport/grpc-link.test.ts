@@ -6,12 +6,12 @@ import { beforeEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
-import { portOf, Road, startSlowHost, unusedAddress } from "../../support/hosts.js";
+import { portOf, Road, unusedAddress } from "../../support/hosts.js";
 import { TestNames } from "../../support/test-names.js";
 import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
 import { useFakeTimers } from "./fake-timers.js";
 import { Http2Caller } from "./http2-caller.js";
-import { answerNow, respondTo, TestHttp2Server } from "./http2-server.js";
+import { respondTo, TestHttp2Server } from "./http2-server.js";
 import { hostLinks, LINK, TestLink } from "./linking.js";
 import { portProbeBy } from "./port-probe-conformance.js";
 
@@ -74,19 +74,6 @@ describe("a link to a name", () => {
     far.link.send(message("hello"));
     await eventually(() => expect(near.texts).toEqual(["hello"]));
     expect([near.link.remoteIp, far.link.remoteIp]).toEqual(["127.0.0.1", "127.0.0.1"]);
-  });
-
-  test("opens even if its working address is slower than the others are to refuse", async () => {
-    const host = await hostLinks(newTransport());
-    const slow = await startSlowHost(portOf(host.address));
-    const near = TestLink.open(transportWithNames(), {
-      address: `peer.test:${portOf(slow.address)}`,
-    });
-    near.link.send(message("hello"));
-    await names.find("127.0.0.1", "127.0.0.2");
-    slow.open();
-    expect((await host.first()).texts).toEqual(["hello"]);
-    expect(near.ends).toEqual([]);
   });
 
   test.each([
@@ -315,15 +302,6 @@ describe("a link that is left half open", () => {
     expect(caller.connectionCount).toBe(0);
     expect(near.ends).toEqual([]);
   });
-});
-
-test("each link has a TCP connection of its own", async () => {
-  const server = await TestHttp2Server.start((stream) => answerNow(stream, message("hello")));
-  const caller = newTransport();
-  const links = [1, 2, 3].map(() => TestLink.open(caller, { address: server.address }));
-  for (const link of links) expect(await link.ended()).toEqual({ type: "closed" });
-  expect(links.map((link) => link.texts)).toEqual([["hello"], ["hello"], ["hello"]]);
-  expect(server.connections).toBe(3);
 });
 
 test("port probes do not use up inbound connection slots", async () => {

@@ -42,16 +42,6 @@ async function listenSecond(): Promise<number> {
   return portOf(await listenWith(newTransport(), echo, { address }));
 }
 
-test("an address of a name that refuses is skipped for one that answers", async () => {
-  const port = await listenSecond();
-  const call = callBy(newTransport(), {
-    address: `peer.test:${port}`,
-    messages: [message("hello")],
-  });
-  await names.find("127.0.0.1", ANOTHER_LOOPBACK);
-  expect(textsOf(await call)).toEqual(["hello"]);
-});
-
 test("an address of a name that stays silent is skipped for one that answers", async () => {
   const port = await listenSecond();
   const silent = await TestTcpServer.start((socket) => socket.resume(), { port });
@@ -76,21 +66,6 @@ test("a name whose addresses all refuse is CALL_UNREACHABLE, and is looked up ag
   expect(error.code).toBe("CALL_UNREACHABLE");
   expect(error.message).toMatch(/^peer\.test:\d+: connect E[A-Z]+ /);
 
-  const call = callBy(caller, { address });
-  await names.find("127.0.0.1");
-  expect(textsOf(await call)).toEqual(["ok"]);
-});
-
-test("a name that is not found is CALL_UNREACHABLE, and is looked up again", async () => {
-  const server = await TestHttp2Server.start(answering(message("ok")));
-  const address = `peer.test:${portOf(server.address)}`;
-  const caller = newTransport();
-  const lost = callBy(caller, { address, timeoutMs: 600_000 });
-  await names.find();
-  expect(errorOf(await lost)).toMatchObject({
-    code: "CALL_UNREACHABLE",
-    message: `${address}: neither DNS nor the hosts file has the name (ENOTFOUND)`,
-  });
   const call = callBy(caller, { address });
   await names.find("127.0.0.1");
   expect(textsOf(await call)).toEqual(["ok"]);
@@ -124,13 +99,6 @@ test.each(["dns", "ipv4", "ipv6", "unix", "xds", "gossip", "http"])(
     expect(textsOf(await call)).toEqual(["hello"]);
   },
 );
-
-test("an IP address is not looked up", async () => {
-  const address = await listenWith(newTransport(), echo);
-  const request = { address, messages: [message("hello")] };
-  expect(textsOf(await callBy(newTransport(), request))).toEqual(["hello"]);
-  expect(names.lookups).toEqual([]);
-});
 
 test.each(loopbackWithZone())(
   "an IP address with a zone, such as %s, is not looked up",

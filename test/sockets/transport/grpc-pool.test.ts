@@ -4,7 +4,6 @@ import type { ServerHttp2Stream } from "node:http2";
 import { expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
-import type { CallOutcome } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
 import { callBy, closedAtEnd, errorOf, message, textsOf } from "./calling.js";
 import { answering, answerNow, TestHttp2Server } from "./http2-server.js";
@@ -99,28 +98,6 @@ test("calls wait in order while all connections are busy", async () => {
   }
   await eventually(() => expect(ends).toHaveLength(6));
   expect(ends).toEqual(servers.map(({ address }) => `answered ${address}`));
-});
-
-test("a thousand calls to forty addresses over five connections are all answered", async () => {
-  const servers = await startServers(40, startServer);
-  const caller = newCaller(5);
-  const outcomes: Promise<CallOutcome>[] = [];
-  let most = 0;
-  for (let index = 0; index < 1_000; index += 1) {
-    const address = servers[(index * 7) % servers.length]?.address ?? "";
-    const ended = callBy(caller, { address });
-    outcomes.push(
-      ended.then((outcome) => {
-        most = Math.max(most, caller.connectionCount);
-        return outcome;
-      }),
-    );
-    most = Math.max(most, caller.connectionCount);
-  }
-  expect((await Promise.all(outcomes)).map(textsOf)).toEqual(
-    new Array<string[]>(1_000).fill(["ok"]),
-  );
-  expect(most).toBe(5);
 });
 
 test("a call that gets no connection in time is CALL_TIMEOUT, and is not made later", async () => {

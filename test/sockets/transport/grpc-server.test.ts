@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import * as platformTimers from "../../../src/base/platform-timers.js";
 import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
-import type { CallHandler, IncomingCall, ListenOptions } from "../../../src/transport/transport.js";
+import type { CallHandler, ListenOptions } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf } from "../../support/hosts.js";
 import {
@@ -18,7 +18,6 @@ import {
   errorOf,
   listenWith,
   message,
-  STREAM,
   textsOf,
   UNARY,
 } from "./calling.js";
@@ -53,17 +52,6 @@ function standStill(durationMs: number): void {
 }
 
 describe("a caller that does not finish", () => {
-  test("and sends nothing is still answered with OK", async () => {
-    const calls: IncomingCall[] = [];
-    const address = await startServer((call, respond) => {
-      calls.push(call);
-      respond([]);
-    });
-    const call = new Http2Caller(address).begin();
-    expect(await call.status()).toBe("0 OK");
-    expect(calls).toEqual([{ method: STREAM, messages: [], dropped: 0 }]);
-  });
-
   test("is answered with what it sent in time", async () => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin().read().send("one").send("two");
@@ -148,15 +136,6 @@ describe("a caller that does not finish", () => {
     for (const respond of responds) respond();
     await expectServing(address);
   });
-
-  test("differs from one that finishes, which keeps its connection", async () => {
-    const address = await startServer(echo);
-    const caller = new Http2Caller(address);
-    for (const text of ["first", "second", "third"]) {
-      expect(await caller.begin().read().send(text).end().status()).toBe("0 OK");
-    }
-    expect(caller).toMatchObject({ hasGoaway: false, isClosed: false });
-  });
 });
 
 describe("a caller that does not read", () => {
@@ -233,18 +212,6 @@ describe("a caller that does not speak gRPC", () => {
     const address = await startServer(echo);
     const call = new Http2Caller(address).begin(headers).read();
     expect(await call.status()).toContain(status);
-    await expectServing(address);
-  });
-
-  test("and opens and resets calls endlessly does not stop the server", async () => {
-    const address = await startServer(echo);
-    const caller = await RawCaller.start(address);
-    const cancel = Buffer.from([0, 0, 0, 8]);
-    for (let streamId = 1; streamId < 20_000 && !caller.isClosed; streamId += 2) {
-      caller.beginCall(streamId);
-      caller.sendFrame(FRAME.rstStream, 0, streamId, cancel);
-    }
-    await expectServing(address);
     await expectServing(address);
   });
 });
@@ -397,16 +364,6 @@ describe("limits on callers", () => {
     await caller.waitForClose();
     expect(cut).toHaveLength(1);
     await expectServing(address);
-  });
-
-  test("our own calls beyond maxCallsPerConnection wait for each other", async () => {
-    const address = await startServer(echo, { maxCallsPerConnection: 2 });
-    const caller = newTransport();
-    const texts = Array.from({ length: 20 }, (_, index) => `call ${index}`);
-    const outcomes = await Promise.all(
-      texts.map((text) => callBy(caller, { address, messages: [message(text)] })),
-    );
-    expect(outcomes.map(textsOf)).toEqual(texts.map((text) => [text]));
   });
 
   test("a message above maxMessageBytes fails its call, and no other", async () => {

@@ -44,7 +44,7 @@ test("a closed gRPC transport leaves nothing behind", async () => {
   const silent = await startSilentHost();
   const addresses = [address, mute, silent.address, await startFullHost(), await unusedAddress()];
 
-  const report = await run({ kind: "gRPC", addresses }, async (listening) => {
+  const report = await run({ addresses }, async (listening) => {
     await RawCaller.connect(listening);
     const caller = new Http2Caller(listening);
     caller.begin().send("half of it");
@@ -70,7 +70,7 @@ test("a closed gRPC transport over TLS leaves nothing behind", async () => {
   const { address: silent } = await startSilentHost();
   const addresses = [address, mute, plain, silent, await startFullHost(), await unusedAddress()];
 
-  const task: Task = { kind: "gRPC", addresses, tls: material };
+  const task: Task = { addresses, tls: material };
   const report = await run(task, async (listening) => {
     await RawCaller.connect(listening);
     const { port } = new URL(`tcp://${listening}`);
@@ -85,14 +85,3 @@ test("a closed gRPC transport over TLS leaves nothing behind", async () => {
     pendingCalls: 0,
   });
 }, 120_000);
-
-test("a closed in-memory transport leaves nothing behind", async () => {
-  const addresses = ["127.0.0.1:1", "127.0.0.1:2"];
-  const report = await run({ kind: "memory", addresses }, async () => {});
-  expect(report).toEqual({
-    type: "done",
-    rounds: 2 + 14 + 28 + 14,
-    leftovers: [],
-    pendingCalls: 0,
-  });
-}, 60_000);

@@ -7,11 +7,9 @@ import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { type TlsMaterial, TransportTls } from "../../../src/transport/tls/transport-tls.js";
 import type { CallHandler, Link, Transport } from "../../../src/transport/transport.js";
-import { MemoryNetwork, MemoryTransport } from "../../support/memory-transport.js";
 
 /** What the parent tells this process. */
 export interface Task {
-  readonly kind: "gRPC" | "memory";
   /** Has gRPC go over TLS. */
   readonly tls?: TlsMaterial;
   /** Addresses to call: one that answers, and those that do not in all ways there are. */
@@ -167,12 +165,9 @@ async function runListener(create: () => Transport): Promise<void> {
 }
 
 /** All that a transport may be used for. */
-async function run({ kind, addresses, tls: material }: Task): Promise<void> {
-  const network = new MemoryNetwork();
+async function run({ addresses, tls: material }: Task): Promise<void> {
   const tls = material === undefined ? undefined : new TransportTls(material);
-  const create = (): Transport =>
-    kind === "gRPC" ? new GrpcTransport(DEFAULT_LIMITS, { tls }) : new MemoryTransport(network);
-  if (kind === "memory") for (const address of addresses) network.setSilent(address, true);
+  const create = (): Transport => new GrpcTransport(DEFAULT_LIMITS, { tls });
   await look("unused", () => create().close());
   await look("on its way to listen", async () => {
     const listener = create();
@@ -182,7 +177,7 @@ async function run({ kind, addresses, tls: material }: Task): Promise<void> {
   await runCaller(create, addresses);
   await runPair(create);
   await runLink(create);
-  if (kind === "gRPC") await runListener(create);
+  await runListener(create);
 }
 
 const [task] = await once(process, "message");

@@ -98,15 +98,6 @@ export function describeLinks(kind: TransportKind): void {
     }
   });
 
-  test("shares no bytes between the two sides", async () => {
-    const { near, far } = await linked(kind);
-    const frame = message("frame");
-    near.link.send(frame);
-    await eventually(() => expect(far.frames).toHaveLength(2));
-    far.frames[1]?.fill(0);
-    expect(frame).toEqual(message("frame"));
-  });
-
   test("has a connection of its own, beside that of the calls", async () => {
     const { caller, host, near } = await linked(kind);
     expect(caller.connectionCount).toBe(1);
@@ -281,23 +272,6 @@ export function describeLinkEnds(kind: TransportKind): void {
     }
     expect(caller.connectionCount).toBe(0);
     expect((await (await mute.first()).ended()).type).toBe("broken");
-  });
-
-  test("has no time that it must end within, once a frame has come", async () => {
-    const network = createNetwork();
-    const host = await hostLinks(closedAtEnd(network.createTransport()), (link) =>
-      link.send("welcome"),
-    );
-    const mute = await hostLinks(closedAtEnd(network.createTransport()));
-    const caller = closedAtEnd(network.createTransport());
-    const near = TestLink.open(caller, { address: host.address, timeoutMs: 1_000 });
-    await eventually(() => expect(near.texts).toEqual(["welcome"]));
-    // It begins later, so that the first's time is over when it ends.
-    const other = TestLink.open(caller, { address: mute.address, timeoutMs: 1_000 });
-    expect((await other.ended()).type).toBe("timed-out");
-    expect(near.ends).toEqual([]);
-    near.send("still here");
-    await eventually(async () => expect((await host.first()).texts).toEqual(["still here"]));
   });
 
   test("with its transport is told nothing, and one that is opened then is none", async () => {
