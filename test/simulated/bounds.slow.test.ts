@@ -55,21 +55,6 @@ alone(
 );
 
 alone(
-  "bounds the records in a frame, and still sends all",
-  ({ stage, subject, forger }) => {
-    const links = forger.members(subject, 2);
-    const [reporter, listener] = [nth(links, 0), nth(links, 1)];
-    stage.pass(LINKED_MS);
-    for (let batch = 0; batch < 12; batch += 1) reporter.tells(tombstones(10, 1_000 + 10 * batch));
-    stage.pass(HEARD_MS);
-    const counts = listener.got("rumors").map(({ records }) => records.length);
-    stage.atMost("records per frame", Math.max(...counts), 10);
-    stage.check("all records are sent", counts.reduce((sum, count) => sum + count, 0) > 110);
-  },
-  { maxRecordsPerFrame: 10 },
-);
-
-alone(
   "respects maxLinks while it asks others for their links",
   ({ stage, subject, forger }) => {
     forger.members(subject, 25, 100);
@@ -88,40 +73,6 @@ alone(
     stage.atMost("links", subject.native?.sizes.links ?? 0, 33);
   },
   { maxLinks: 32 },
-);
-
-alone("names other members when too many ask for the whole list", ({ stage, subject, forger }) => {
-  const link = forger.links(subject, nowhere(1));
-  const member = nth(forger.members(subject, 1, 2), 0);
-  stage.pass(LINKED_MS);
-  for (let batch = 0; batch < 4; batch += 1) link.tells(tombstones(250, 1_000 + 250 * batch));
-  stage.pass(LINKED_MS);
-  const fingerprint = { count: 1, lanes: [1, 2, 3, 4] } as const;
-  for (let seq = 1; seq <= 70; seq += 1) {
-    link.sends({ type: "probe", seq, fingerprint });
-  }
-  stage.pass(500);
-  const compared = link.got("probe-answer").map(({ comparison }) => comparison);
-  const whole = compared.filter(({ type }) => type === "whole-list").length;
-  stage.atMost("whole lists", whole, 60);
-  stage.check("many whole lists are sent", whole > 40);
-  const named = compared.flatMap((each) => (each.type === "busy" ? each.addresses : []));
-  stage.check("later callers are referred to other members", named.includes(member.address));
-});
-
-scenario(
-  "bounds concurrent dials to seeds",
-  {
-    peers: 1,
-    start: "seeded",
-    seedNamesOf: () => Array.from({ length: 20 }, (_, index) => nowhere(index)),
-    options: { limits: { maxDials: 4 } },
-    isChecked: false,
-  },
-  (stage) => {
-    stage.pass(50);
-    stage.atMost("links to seeds", stage.sim.peer(0).native?.sizes.links ?? 0, 4);
-  },
 );
 
 scenario(

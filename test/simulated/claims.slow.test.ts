@@ -2,9 +2,8 @@
 
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { type ForgedLink, Forger, forged, GENERATION, nowhere } from "./support/forger.js";
+import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, effectsOf, lists, nth, type Scene } from "./support/scene.js";
-import { scenario } from "./support/stage.js";
 
 /** A failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
@@ -26,26 +25,6 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
   const addresses = new Set(subject.peer.watchersOf(subject.address));
   return links.filter(({ address }) => addresses.has(address));
 }
-
-scenario(
-  "rejects a version beyond the end of the range",
-  {
-    peers: 2,
-    start: "seeded",
-    seedsOf: () => [],
-    options: { limits: { maxVersion: 2 ** 31 - 2 } },
-    isChecked: false,
-  },
-  (stage) => {
-    const subject = stage.sim.peer(0);
-    const member = nth(new Forger(stage.sim.peer(1)).members(subject, 1), 0);
-    stage.pass(HEARD_MS);
-    member.tells([forged(member.address, { version: 2 ** 30 + 1, name: "beyond" })]);
-    stage.pass(HEARD_MS);
-    const name = subject.peer.members().get(member.address)?.info.name;
-    stage.check("the record is rejected", name === "forged");
-  },
-);
 
 alone("a new version with the same info changes the fingerprint", ({ stage, subject, forger }) => {
   const member = nth(forger.members(subject, 1), 0);

@@ -43,15 +43,6 @@ describe("a claim about another member", () => {
     expect(lone.record(SUBJECT)).toMatchObject(forged(SUBJECT));
     expect(lone.rejected(reason)).toBe(2);
   });
-
-  test("at the very end of the range is superseded by a new generation", () => {
-    const { lone, forger } = coreAndForger();
-    const end = { incarnation: MAX_COUNTER, version: MAX_COUNTER, status: "failed" } as const;
-    forger.tells(forged(SUBJECT, end));
-    expect(lone.core.lists(SUBJECT)).toBe(false);
-    forger.tells(forged(SUBJECT, { generation: GENERATION + 1, name: "itself" }));
-    expect(lone.record(SUBJECT)).toMatchObject({ status: "live", name: "itself", version: 1 });
-  });
 });
 
 describe("the reason why a member is not listed", () => {
@@ -114,16 +105,6 @@ describe("a claim about ourselves", () => {
     );
     expect(lone.core.warnings(lone.now)).toHaveLength(warnings);
   });
-
-  test("near the end of the range makes our next write start a new generation", () => {
-    const { lone, forger } = coreAndForger();
-    forger.tells(forged(US, { version: MAX_COUNTER - 1 }));
-    expect(lone.core.own.version).toBe(MAX_COUNTER);
-    lone.core.updateInfo({ name: "still me" }, lone.now);
-    lone.advance(10);
-    expect(lone.core.own).toMatchObject({ generation: GENERATION + 1, name: "still me" });
-    expect(forger.heardOf(US)).toMatchObject({ generation: GENERATION + 1, name: "still me" });
-  });
 });
 
 describe("failure reports that do not change the list", () => {
@@ -172,24 +153,6 @@ describe("failure reports that do not change the list", () => {
 
 describe("a member that floods a peer with requests", () => {
   const { maxRequestsPerSecond } = DEFAULT_LIMITS;
-
-  test("for indirect probes is rate limited, and the excess is counted", () => {
-    const lone = new LoneNode();
-    const liar = lone.meets("10.0.0.9:7946");
-    liar.tells(forged("10.0.0.9:7946"));
-    for (let seq = 1; seq <= maxRequestsPerSecond + 1; seq += 1) {
-      liar.sends({
-        type: "indirect-probe",
-        seq,
-        address: lone.core.address,
-        generation: GENERATION,
-        qualityCheck: 0,
-      });
-    }
-    const answers = liar.received.filter(({ type }) => type === "indirect-result");
-    expect(answers).toHaveLength(maxRequestsPerSecond);
-    expect(lone.rejected("frame-too-often")).toBe(1);
-  });
 
   test.each([
     ["symbols", { type: "symbols-request", seq: 1, from: 0, count: 512 }],

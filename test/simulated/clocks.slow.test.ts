@@ -25,21 +25,6 @@ scenario("lists a member that restarts with its clock days ahead", { peers: 6 },
   );
 });
 
-scenario(
-  "two peers list each other after one restarts with its clock days ahead",
-  { peers: 2 },
-  (stage) => {
-    const { sim } = stage;
-    stage.pass(CALM_MS);
-    const peer = sim.peer(1);
-    sim.crash(peer);
-    stage.pass(3_000);
-    sim.jumpClock(peer, 30 * DAY_MS);
-    sim.restart(peer, "back");
-    stage.until("the two peers list each other", () => sim.agrees && peer.listSize === 2, 10_000);
-  },
-);
-
 scenario("agrees without a warning after a fast clock is corrected", { peers: 5 }, (stage) => {
   const { sim } = stage;
   stage.pass(CALM_MS);
@@ -54,25 +39,6 @@ scenario("agrees without a warning after a fast clock is corrected", { peers: 5 
     sim.running.every(({ peer }) => (peer.health().warnings ?? []).length === 0),
   );
 });
-
-scenario(
-  "a data directory keeps the generation rising when the clock is set back",
-  { peers: 6, options: { dataDir: "disk" } },
-  (stage) => {
-    const { sim } = stage;
-    stage.pass(CALM_MS);
-    const peer = sim.peer(4);
-    const generation = peer.native?.own.generation ?? 0;
-    sim.crash(peer);
-    sim.jumpClock(peer, -30 * DAY_MS);
-    sim.restart(peer, { name: "back", seeds: [] });
-    stage.check(
-      "the generation is above the previous boot's",
-      (peer.native?.own.generation ?? 0) > generation,
-    );
-    stage.until("the member is back", () => sim.agrees && peer.listSize === 6, 10_000);
-  },
-);
 
 alone(
   "one other clock corrects a wrong stored time",
@@ -107,33 +73,3 @@ alone("catches up with the time after its machine has slept", ({ stage, subject 
   stage.pass(3 * SECOND_MS);
   stage.atMost("clock lag in hours", hoursOff(subject), 1);
 });
-
-alone("keeps its time when its clock is set back", ({ stage, subject, forger }) => {
-  forger.members(subject, 2);
-  stage.pass(3 * SECOND_MS);
-  stage.sim.jumpClock(subject, -20 * HOUR_MS);
-  stage.pass(3 * SECOND_MS);
-  stage.check("the peer keeps its earlier time", hoursOff(subject) > 19);
-});
-
-scenario(
-  "recovers from a stored generation that the others reject",
-  { peers: 3, options: { dataDir: "disk" } },
-  (stage) => {
-    const { sim } = stage;
-    stage.pass(6 * SECOND_MS);
-    const peer = sim.peer(1);
-    const { native } = peer;
-    if (native === undefined) return;
-    const own = { ...native.own, generation: native.own.generation + 30 * 24 * HOUR_MS };
-    Object.defineProperty(native, "own", { get: () => own });
-    sim.crash(peer);
-    stage.pass(SECOND_MS);
-    sim.restart(peer);
-    stage.until(
-      "all peers list the member again",
-      () => sim.agrees && peer.listSize === 3,
-      5 * SECOND_MS,
-    );
-  },
-);

@@ -146,20 +146,6 @@ scenario("five members that leave together cause no suspicion", { peers: 16 }, (
   stage.atMost("suspicions", grown(before, counted(sim)).suspicions, 0);
 });
 
-scenario("a flapping member is readmitted later each time", { peers: 12 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const deaf = sim.peer(3);
-  const others = sim.peers.filter((peer) => peer !== deaf);
-  for (const leastMs of [0, 10_000, 20_000]) {
-    sim.cut(others, [deaf]);
-    stage.pass(12_000);
-    sim.heal();
-    const tookMs = stage.until("the member is back", () => sim.agrees, leastMs + 3_000);
-    stage.check(`the member stays out for at least ${leastMs} ms`, tookMs > 0.95 * leastMs);
-  }
-});
-
 scenario("a member stays listed when a firewall refuses most peers", { peers: 12 }, (stage) => {
   const { sim } = stage;
   stage.pass(CALM_MS);

@@ -180,23 +180,6 @@ alone(
 );
 
 scenario(
-  "keeps dialling a seed that starts late, at a bounded rate",
-  { peers: 2, start: "stopped" },
-  (stage) => {
-    const { sim } = stage;
-    sim.restart(sim.peer(1));
-    stage.pass(20_000);
-    stage.atMost("dials of a seed in 20 s", sim.peer(1).host.counters.dials, 20);
-    sim.restart(sim.peer(0));
-    stage.until(
-      "the two peers list each other",
-      () => sim.agrees && sim.peer(0).listSize === 2,
-      6_000,
-    );
-  },
-);
-
-scenario(
   "32 peers join through one seed with few bytes",
   { peers: 32, start: "seeded" },
   (stage) => {

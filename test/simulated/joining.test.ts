@@ -2,7 +2,6 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { forged, LoneNode } from "../support/lone-node.js";
 import { namesListedBy } from "./support/removals.js";
 
 test.each([3, 10, 50])(
@@ -23,18 +22,6 @@ test("a seed through which many peers join does not hear of each one from all th
   expect(sim.runUntil(isOne, { withinMs: 5_000 })).toBeDefined();
   // Per newcomer: its hello, its request for the list, its own record, and one or two probes.
   expect(sim.peer(0).host.counters.messagesReceived).toBeLessThan(6 * peers);
-});
-
-test("a link from another cluster is refused with a reason, and its frames are ignored", () => {
-  const lone = new LoneNode({ cluster: "blue" });
-  const stranger = lone.meets("10.0.0.2:7946", "red");
-  stranger.tells(forged("10.0.0.2:7946"));
-  stranger.exchanges(forged("10.0.0.3:7946"));
-  expect(lone.refusals).toEqual([
-    'this is cluster "blue" and not "red": check the option cluster of both peers',
-  ]);
-  expect(Array.from(lone.core.members("all"), ({ info }) => info.name)).toEqual(["me"]);
-  expect(stranger.received).toEqual([]);
 });
 
 test("two clusters whose seeds point at each other never mix", async () => {

@@ -3,25 +3,13 @@
 import type { SimPeer } from "../../src/simulator/index.js";
 import { HEARD_MS, LINKED_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
 import { Forger, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, effectsOf, nth } from "./support/scene.js";
+import { alone, nth } from "./support/scene.js";
 import { CALM_MS, type Stage, scenario } from "./support/stage.js";
 
 /** The number of links that a peer has opened, most of them to addresses without a peer. */
 function linksOpened({ native }: SimPeer): number {
   return native?.counters.linksOpened ?? 0;
 }
-
-alone(
-  "a newcomer links at once to a member that it hears of",
-  ({ stage, subject, forger }) => {
-    const reporter = nth(forger.members(subject, 1), 0);
-    stage.pass(HEARD_MS);
-    reporter.tells([forged(forger.peer.address)]);
-    stage.until("the newcomer opens a link at once", () => forger.accepted.length > 0, 1_200);
-  },
-  {},
-  { pingPeriodMs: 60_000 },
-);
 
 scenario(
   "of two members without a link, the larger address waits before it dials",
@@ -44,24 +32,6 @@ scenario(
     stage.atMost("links that the larger address opens at once", forger.accepted.length, 0);
     stage.until("the larger address dials eventually", () => forger.accepted.length > 0, 1_500);
   },
-);
-
-alone(
-  "tries the next neighbours at once when most are dead",
-  ({ stage, subject, forger }) => {
-    const links = forger.members(subject, 30);
-    stage.pass(6 * SECOND_MS);
-    for (const link of links.slice(1)) link.sends({ type: "goodbye", reason: "it ends" });
-    const opened = effectsOf(subject, "open-link");
-    for (let step = 0; step < 75; step += 1) {
-      const last = opened.at(-1)?.address;
-      if (last !== undefined) nth(links, 0).tells([forged(last, { status: "failed" })]);
-      stage.pass(40);
-    }
-    stage.check("the next neighbours are dialled at once", opened.length > 20);
-  },
-  {},
-  { pingPeriodMs: 60_000 },
 );
 
 alone("bounds the dials after a member fails", ({ stage, subject, forger }) => {

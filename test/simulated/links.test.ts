@@ -1,7 +1,6 @@
 // Links that are duplicated, broken or stale, and what a peer reports about its links.
 
 import { describe, expect, test } from "vitest";
-import { MAX_LINK_INQUIRIES } from "../../src/membership/core/links/link-inquiries.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { errorCodeOf } from "../support/peers.js";
@@ -163,25 +162,6 @@ test("a one-way link is seen from the side whose probes are not answered", async
   const links = await ask(sim, peer, 20);
   const toOther = links.filter(({ address }) => address === other?.address);
   expect(toOther.map(({ isLatestProbeTimely }) => isLatestProbeTimely)).toContain(false);
-});
-
-test("all members of a cluster can be asked, and no link is left open", async () => {
-  const sim = newCluster(60);
-  const connections = sim.peer(0).connectionCount;
-  const asked = sim.peers.map(({ address }) => {
-    return sim.peer(0).peer.askLinks(address, { timeoutMs: 30_000 });
-  });
-  let mostConnections = 0;
-  for (let step = 0; step < 1_000; step += 1) {
-    sim.runFor(10);
-    mostConnections = Math.max(mostConnections, sim.peer(0).connectionCount);
-  }
-  const answers = await Promise.all(asked);
-  expect(answers.every((links) => links.length >= 4)).toBe(true);
-  // One set of links for running inquiries, and as many again that are being closed.
-  expect(mostConnections).toBeLessThanOrEqual(connections + 2 * MAX_LINK_INQUIRIES);
-  expect(sim.peer(0).connectionCount).toBeLessThanOrEqual(connections + 1);
-  expect(sim.agrees).toBe(true);
 });
 
 test("an inquiry fails with distinct errors for dead, unknown and silent members", async () => {

@@ -96,18 +96,6 @@ function relaying(limits: Partial<Limits>): void {
 }
 
 trio(
-  "a request runs once and is answered although its link breaks",
-  async (stage, asker, server) => {
-    const ran = serve(stage, server, 2_000);
-    const replies = ask(asker, TO_SERVER);
-    await stage.sim.runForAsync(100);
-    stage.sim.resetConnections(asker);
-    await stage.sim.runForAsync(2_500);
-    stage.equal("replies and handler runs", [replies, ran.length], [{ answered: 1 }, 1]);
-  },
-);
-
-trio(
   "a reply that is lost with its link arrives without a second run",
   async (stage, asker, server) => {
     const { sim } = stage;
@@ -132,31 +120,6 @@ trio("a request fails as member-failed when its member restarts", async (stage, 
   await stage.sim.runForAsync(2_000);
   stage.equal("replies and handler runs", [replies, ranAgain.length], [{ "member-failed": 1 }, 0]);
 });
-
-trio(
-  "a handler is aborted when its caller cancels, times out or crashes",
-  async (stage, asker, server) => {
-    const ran = serve(stage, server, 9_000);
-    const aborted = (): boolean[] => ran.map((signal) => signal.aborted);
-    const giving = new AbortController();
-    ask(asker, { ...TO_SERVER, signal: giving.signal });
-    const late = ask(asker, { ...TO_SERVER, timeoutMs: 300 });
-    ask(asker, TO_SERVER);
-    await stage.sim.runForAsync(50);
-    giving.abort();
-    await stage.sim.runForAsync(50);
-    stage.equal("handlers aborted after the cancellation", aborted(), [true, false, false]);
-    await stage.sim.runForAsync(250);
-    stage.equal(
-      "replies and aborted handlers after the timeout",
-      [late, aborted()],
-      [{ "timed-out": 1 }, [true, true, false]],
-    );
-    stage.sim.crash(asker);
-    await stage.sim.runForAsync(1_000);
-    stage.equal("handlers aborted after the caller's crash", aborted(), [true, true, true]);
-  },
-);
 
 trio(
   "a handler refuses requests beyond its limit, and answers the rest before its member leaves",

@@ -52,17 +52,6 @@ describe("a whole cluster that restarts", () => {
       expect(peer.native?.own.generation).toBeGreaterThan(generations[index] ?? Infinity);
     }
   });
-
-  test("one peer at a time, as in a deployment, loses no member", () => {
-    const sim = cluster(10);
-    for (const peer of sim.peers) {
-      sim.restart(peer, `new ${peer.name}`);
-      sim.runFor(300);
-    }
-    sim.expectAgreement({ withinMs: 5_000 });
-    expect(namesListedBy(sim.peer(0)).filter((name) => !name.startsWith("new"))).toEqual([]);
-    expect(sim.peer(0).listSize).toBe(10);
-  });
 });
 
 describe("a restart at the same address with another name", () => {

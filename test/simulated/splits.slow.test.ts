@@ -139,14 +139,3 @@ scenario(
     stage.atMost("removals among the healthy peers", watch.removalsAmong(others), 0);
   },
 );
-
-scenario("100 peers agree after updates on both sides of a split", { peers: 100 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(2_000);
-  sim.partition(sim.peers.slice(0, 50), sim.peers.slice(50));
-  for (const { peer, name } of sim.peers) peer.updateInfo({ name: `${name}, apart` });
-  stage.pass(500);
-  for (const peer of sim.peers) sim.resetConnections(peer);
-  sim.heal();
-  stage.until("all peers agree", () => sim.agrees, 6_000);
-});

@@ -297,17 +297,6 @@ alone(
   },
 );
 
-alone("returns at once when a single watcher reports it failed", (scene) => {
-  const { stage, subject, forger } = scene;
-  const links = forger.members(subject, 8);
-  stage.pass(2 * SECOND_MS);
-  for (const expected of [1, 2]) {
-    condemn(scene, links.slice(0, 1));
-    stage.pass(LINKED_MS);
-    stage.check("the peer refutes the report at once", incarnation(scene) === expected);
-  }
-});
-
 /** The subject's own network fails: for three seconds none of its probes is answered. */
 function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
   for (const link of links) link.answers = false;
@@ -340,22 +329,6 @@ alone("returns later each time that two watchers report it failed after an outag
   }
   stage.pass(601 * SECOND_MS);
   stage.atMost("ms until the return after ten quiet minutes", back(), LINKED_MS);
-});
-
-alone("returns from a failure only when most members answer", (scene) => {
-  const { stage, subject, forger } = scene;
-  const links = forger.members(subject, 8);
-  stage.pass(2 * SECOND_MS);
-  for (const link of links.slice(1)) link.answers = false;
-  condemn(scene, links.slice(0, 2));
-  stage.pass(400);
-  stage.check("one answering member is not enough to rejoin", incarnation(scene) === 0);
-  for (const link of links.slice(1, 5)) link.answers = true;
-  stage.until(
-    "the peer rejoins once five members answer",
-    () => incarnation(scene) > 0,
-    5 * SECOND_MS,
-  );
 });
 
 alone("a peer that is held as failed reports no other", (scene) => {

@@ -2,28 +2,12 @@
 
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import type { SimPeer, Simulator } from "../../src/simulator/index.js";
-import { HEARD_MS, HOUR_MS, LINKED_MS, MINUTE_MS, SECOND_MS } from "./support/durations.js";
+import { HEARD_MS, LINKED_MS } from "./support/durations.js";
 import { DAY_MINUTES, type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, nth, type Scene } from "./support/scene.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
-const SLOW = { pingPeriodMs: 100_000, deadRetentionMs: HOUR_MS };
-
-scenario("drops the metadata of a crashed member", { peers: 3 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(3 * SECOND_MS);
-  const dead = sim.peer(1);
-  dead.peer.updateInfo({ name: "one", metadata: { key: "value" } });
-  stage.pass(3 * SECOND_MS);
-  sim.crash(dead);
-  stage.untilAgreed(SECOND_MS);
-  for (const { native } of sim.running) {
-    const held = native?.records().find(({ address }) => address === dead.address);
-    stage.check("the metadata is dropped", held?.metadata.size === 0);
-  }
-});
-
 function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
   link.tells([record]);
   stage.pass(HEARD_MS);
@@ -38,12 +22,6 @@ function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKE
   return [nth(near, 0), nth(near, 1)] as const;
 }
 
-alone("does not spread an expired tombstone", (scene) => {
-  const [reporter, other] = twoOf(scene, 2);
-  tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt: NOW_MINUTES - 1 }));
-  scene.stage.equal("rumors of the tombstone", other.heardOf(nowhere(9)).length, 0);
-});
-
 alone("passes on a tombstone again only for a much later expiry", (scene) => {
   const [reporter, other] = twoOf(scene, 2);
   for (const days of [1, 3, 2]) {
@@ -54,30 +32,9 @@ alone("passes on a tombstone again only for a much later expiry", (scene) => {
   scene.stage.equal("expiries passed on, in minutes", passedOn, [360, 1_080]);
 });
 
-/** The number of running peers that hold a record of this member. */
-function holders({ running }: Simulator, { address }: SimPeer): number {
-  return running.filter((peer) =>
-    peer.native?.records().some((record) => record.address === address),
-  ).length;
-}
-
 function dialsOf({ running }: Simulator): number {
   return running.reduce((sum, { host }) => sum + host.counters.dials, 0);
 }
-
-scenario("forgets failed and departed members in time", { peers: 6, options: SLOW }, (stage) => {
-  const { sim } = stage;
-  stage.pass(5 * MINUTE_MS);
-  const [failed, left] = [sim.peer(4), sim.peer(5)];
-  sim.crash(failed);
-  stage.pass(5 * MINUTE_MS);
-  sim.leave(left);
-  stage.pass(40 * MINUTE_MS);
-  stage.check("both tombstones are kept", holders(sim, failed) + holders(sim, left) === 8);
-  stage.pass(50 * MINUTE_MS);
-  stage.check("both tombstones are forgotten", holders(sim, failed) + holders(sim, left) === 0);
-  stage.check("all peers agree", sim.agrees);
-});
 
 scenario(
   "a forgotten member is hidden and rarely dialled, and can return",

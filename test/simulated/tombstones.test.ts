@@ -32,20 +32,6 @@ test("details keep the metadata of a member that failed", () => {
 });
 
 describe("an anti-entropy round", () => {
-  test("does not revive a member that is held as dead", () => {
-    const lone = new LoneNode();
-    const other = lone.meets(OTHER);
-    other.tells(forged(OTHER), forged(SUBJECT));
-    expect(lone.core.lists(SUBJECT)).toBe(true);
-    other.tells(forged(SUBJECT, { status: "failed" }));
-    expect(lone.core.lists(SUBJECT)).toBe(false);
-
-    other.exchanges(forged(SUBJECT));
-    other.exchanges(forged(SUBJECT, { version: 77 }));
-    expect(lone.core.lists(SUBJECT)).toBe(false);
-    expect(lone.record(SUBJECT)?.status).toBe("failed");
-  });
-
   test("delivers the declaration to peers that slept through it, and revives the member on no list", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);

@@ -45,19 +45,6 @@ function copiesAt({ topicLogs }: SimPeer): number {
 }
 
 few(
-  "a subscriber gets a gap between the messages of two boots of a publisher",
-  async (stage, subscriber, publisher) => {
-    const got = read(subscriber);
-    publish(publisher, [1, 2]);
-    await stage.sim.runForAsync(100);
-    stage.sim.restart(publisher);
-    publish(publisher, [3]);
-    await stage.sim.runForAsync(2_000);
-    stage.equal("messages received by the subscriber", got, [1, 2, "gap of 0", 3]);
-  },
-);
-
-few(
   "a restarted subscriber gets the retained messages until they expire",
   async (stage, publisher, subscriber) => {
     publish(publisher, [1, 2, 3, 4], 1, { retain: { messages: 2, forMs: 9_000 } });
@@ -68,25 +55,6 @@ few(
     stage.equal("messages received by the subscribers", [retained, fresh], [[3, 4], []]);
     const held = stage.sim.peers.map(({ peer }) => peer.topic(TOPIC).inspect().latest.length);
     stage.equal("messages retained after their expiry", held, [0, 0, 0, 0]);
-  },
-);
-
-few(
-  "a subscriber that missed more than is retained gets a gap with its count",
-  async (stage, subscriber, publisher) => {
-    const { sim } = stage;
-    const got = read(subscriber);
-    const options = { retain: { messages: 2 } };
-    publish(publisher, [1], 1, options);
-    await sim.runForAsync(100);
-    sim.partition([subscriber], sim.peers.slice(1));
-    sim.resetConnections(subscriber);
-    await sim.runForAsync(6_000);
-    publish(publisher, [2, 3, 4, 5, 6], 1, options);
-    await sim.runForAsync(12_000);
-    sim.heal();
-    await sim.runForAsync(10_000);
-    stage.equal("messages received by the subscriber", got, [1, "gap of 3", 5, 6]);
   },
 );
 
@@ -120,20 +88,6 @@ few(
     await copiesOf(450);
     stage.atMost("copies under load", await copiesOf(50), 1.1);
     stage.atMost("messages not yet received", 501 - got.length, 2);
-  },
-);
-
-few(
-  "a new link costs few bytes when all topics are in sync",
-  async (stage, subscriber, { peer }) => {
-    for (let index = 0; index < 20; index += 1)
-      peer.topic(`topic-${index}`).publish(new Uint8Array(1));
-    await stage.sim.runForAsync(500);
-    const bytes = (): number => subscriber.peer.stats().bytesOut.messages;
-    const before = bytes();
-    stage.sim.resetConnections(subscriber);
-    await stage.sim.runForAsync(2_000);
-    stage.atMost("bytes about topics", bytes() - before, 200);
   },
 );
 

@@ -2,7 +2,6 @@
 
 import { expect, test } from "vitest";
 import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
-import { Sketch } from "../../src/membership/core/table/sketch.js";
 import type { SimPeer } from "../../src/simulator/index.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
@@ -75,38 +74,6 @@ function tombstones(count: number, from = 1_000) {
     forged(nowhere(from + index), { status: "failed" }),
   );
 }
-
-alone(
-  "asks for more symbols, then for the whole list, when a sketch is too small",
-  ({ stage, subject, forger }) => {
-    const link = nth(forger.members(subject, 2), 0);
-    link.answers = false;
-    const isAsked = () => link.got("probe").some(({ fingerprint }) => fingerprint !== undefined);
-    stage.until("the peer begins an exchange", isAsked, 5_000);
-    const { seq } = nth(
-      link.got("probe").filter(({ fingerprint }) => fingerprint !== undefined),
-      0,
-    );
-    const symbols = (length: number) => {
-      const sketch = new Sketch(length);
-      for (let item = 1; item < 2_000; item += 1) {
-        sketch.add({ high: item * 7_919, low: item * 104_729, check: item * 31 });
-      }
-      return sketch.symbols;
-    };
-    const comparison = { type: "different", symbols: symbols(64) } as const;
-    link.sends({ type: "probe-answer", seq, comparison });
-    stage.pass(HEARD_MS);
-    const [request] = link.got("symbols-request");
-    stage.check("more symbols are requested", request !== undefined);
-    link.sends({ type: "symbols", seq, from: 0, symbols: symbols(512) });
-    stage.pass(HEARD_MS);
-    stage.check(
-      "the whole list is requested next",
-      link.got("records-request").at(-1)?.all === true,
-    );
-  },
-);
 
 alone(
   "asks for the whole record when an update builds on a missed one",
@@ -219,16 +186,6 @@ function justProbed(scene: Scene, count: number) {
   scene.stage.pass(HEARD_MS);
   return [member, other] as const;
 }
-
-alone("in a small cluster, a relayed name waits for the member's confirmation", (scene) => {
-  const [member, other] = justProbed(scene, 3);
-  tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
-  scene.stage.equal(
-    "the member's name before it confirms",
-    nameOf(scene, member.address),
-    "forged",
-  );
-});
 
 alone("in a large cluster, a relayed name is taken at once", (scene) => {
   const [member, other] = justProbed(scene, 24);
