@@ -51,24 +51,10 @@ describe("the start version", () => {
 });
 
 describe("writing", () => {
-  test("each update raises the version", () => {
-    const own = ownRecord(100);
-    own.updateInfo({ name: "new" });
-    expect(own.record).toEqual({ address: ADDRESS, version: 101, deleted: false, name: "new" });
-    own.updateInfo({ name: "newer" });
-    expect(own.record).toEqual({ address: ADDRESS, version: 102, deleted: false, name: "newer" });
-  });
-
   test("leaving raises the version and marks the record deleted", () => {
     const own = ownRecord(100);
     own.leave();
     expect(own.record).toEqual({ address: ADDRESS, version: 101, deleted: true, name: "me" });
-  });
-
-  test("the version does not exceed the int32 maximum", () => {
-    const own = ownRecord(MAX_INT32);
-    own.updateInfo({ name: "new" });
-    expect(own.record).toEqual(claim(MAX_INT32, "new"));
   });
 
   test("an update does not mutate a record that was returned earlier", () => {

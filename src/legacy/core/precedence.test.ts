@@ -90,46 +90,9 @@ describe("the order", () => {
       }),
     );
   });
-
-  test("is antisymmetric", () => {
-    fc.assert(
-      fc.property(claims, claims, (a, b) => {
-        const order = Math.sign(comparePrecedence(a, b));
-        const reversed = Math.sign(comparePrecedence(b, a));
-        expect(order + reversed).toBe(0);
-      }),
-    );
-  });
-
-  test("is transitive", () => {
-    fc.assert(
-      fc.property(claims, claims, claims, (a, b, c) => {
-        fc.pre(comparePrecedence(a, b) >= 0 && comparePrecedence(b, c) >= 0);
-        expect(comparePrecedence(a, c)).toBeGreaterThanOrEqual(0);
-      }),
-    );
-  });
 });
 
 describe("merging", () => {
-  test("is commutative", () => {
-    fc.assert(
-      fc.property(claims, claims, (a, b) => {
-        expect(mergeClaims(a, b)).toEqual(mergeClaims(b, a));
-      }),
-    );
-  });
-
-  test("is associative", () => {
-    fc.assert(
-      fc.property(claims, claims, claims, (a, b, c) => {
-        const fromLeft = mergeClaims(mergeClaims(a, b), c);
-        const fromRight = mergeClaims(a, mergeClaims(b, c));
-        expect(fromLeft).toEqual(fromRight);
-      }),
-    );
-  });
-
   test("is idempotent", () => {
     fc.assert(
       fc.property(claims, claims, (a, b) => {

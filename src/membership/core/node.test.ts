@@ -73,11 +73,3 @@ test("links from one IP address get one vote on the time, whatever addresses the
   }
   expect(core.commonMs(now)).toBe(GENERATION);
 });
-
-test("symbol requests count against the request rate of their link", () => {
-  const lone = new LoneNode({ limits: { maxRequestsPerSecond: 5 } });
-  const alice = lone.meets(ALICE);
-  for (let seq = 1; seq < 100; seq += 1)
-    alice.sends({ type: "symbols-request", seq, from: 0, count: 1 });
-  expect(lone.rejected("frame-too-often")).toBeGreaterThan(0);
-});

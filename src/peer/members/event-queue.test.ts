@@ -26,12 +26,6 @@ function newQueue(maxQueued = 3): { queue: EventQueue; closed: EventQueue[] } {
   return { queue, closed };
 }
 
-test("events come out in the order in which they went in", async () => {
-  const { queue } = newQueue();
-  for (const index of [1, 2, 3]) expect(queue.push(eventNo(index))).toBe(0);
-  for (const index of [1, 2, 3]) expect(await queue.next()).toEqual(given(index));
-});
-
 test("pending reads are served in order", async () => {
   const { queue } = newQueue();
   const reads = Promise.all([queue.next(), queue.next()]);

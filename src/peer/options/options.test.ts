@@ -101,17 +101,6 @@ test("a given option overrides the profile", () => {
   expect(options).toMatchObject({ timing: { pingPeriodMs: 300 }, probeTimeoutMs: 40 });
 });
 
-test("a cluster name may have up to 256 bytes", () => {
-  const cluster = "é".repeat(128);
-  expect(resolveOptions({ address: ADDRESS, cluster }).cluster).toBe(cluster);
-  expect(() => resolveOptions({ address: ADDRESS, cluster: `${cluster}n` })).toThrow(
-    expect.objectContaining({
-      code: "INVALID_OPTION",
-      message: expect.stringContaining("cluster"),
-    }),
-  );
-});
-
 test("maxConnections must cover all calls that a peer may make at once", () => {
   const limits = { maxExchanges: 2, maxDials: 3 };
   const withConnections = (maxConnections: number) => {

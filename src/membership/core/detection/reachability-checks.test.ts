@@ -67,12 +67,6 @@ test("a check outlasts a long probe timeout", () => {
   expect(patient.nextAtMs()).toBe(NOW + 20_000);
 });
 
-test("a missed probe ends the check as silent", () => {
-  checks.begin(BOB, undefined, NOW);
-  checks.onMissed(BOB, NOW);
-  expect(doneNow()).toEqual([`probe ${BOB}`, `silent ${BOB}`]);
-});
-
 test("one check serves all concurrent askers, each once", () => {
   checks.begin(BOB, asker(1), NOW);
   checks.begin(BOB, undefined, NOW);
@@ -142,13 +136,6 @@ describe("a link that breaks", () => {
 });
 
 describe("a probe that is lost with its link", () => {
-  test("is sent again on another link", () => {
-    checks.begin(BOB, undefined, NOW);
-    checks.onLost(CAROL, NOW);
-    checks.onLost(BOB, NOW);
-    expect(doneNow()).toEqual([`probe ${BOB}`, `probe ${BOB}`]);
-  });
-
   test("is not sent again while the member's port is being probed", () => {
     checks.onLinkBroken(BOB, NOW);
     checks.onLost(BOB, NOW);

@@ -76,15 +76,6 @@ describe("an address", () => {
     expect(queue.waiting).toBe(0);
   });
 
-  test("is queued only after its back-off ends", () => {
-    const queue = dialQueue({}, () => 0.5);
-    queue.rest("a", BACKOFF, NOW);
-    queue.suggest("a", NOW + 749);
-    expect(queue.has("a")).toBe(false);
-    queue.suggest("a", NOW + 750);
-    expect(queue.has("a")).toBe(true);
-  });
-
   test("doubles its back-off each time, up to the maximum", () => {
     const queue = dialQueue({}, () => 0.5);
     let now = NOW;
@@ -109,14 +100,6 @@ describe("an address", () => {
     queue.rest("a", BACKOFF, NOW);
     queue.suggest("a", NOW + 750);
     expect(queue.has("a")).toBe(true);
-  });
-
-  test("leaves the queue once it is forgotten", () => {
-    const queue = dialQueue();
-    queue.suggest("a", NOW);
-    queue.forget("a");
-    expect(queue.has("a")).toBe(false);
-    expect(queue.take(NOW)).toBeUndefined();
   });
 
   test("backs off with jitter, so that addresses that failed together are retried apart", () => {

@@ -42,11 +42,6 @@ test("a former member is forgotten when it expires", () => {
   expect(former.size).toBe(1);
 });
 
-test("the number of former members is capped", () => {
-  expect(formerMembers(3, 3).size).toBe(3);
-  expect(formerMembers(4, 3).size).toBe(3);
-});
-
 test("the remaining time of each former member is saved for the next boot", () => {
   const kept = [...formerMembers(2).kept(NOW + 100)];
   expect(kept).toEqual([

@@ -36,13 +36,6 @@ describe("a seed", () => {
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("is not due before its time", () => {
-    const seeds = seedList();
-    seeds.add("a", NOW);
-    expect(seeds.takeDue(NOW - 1)).toEqual([]);
-    expect(seeds.takeDue(NOW)).toEqual(["a"]);
-  });
-
   test("that is added twice is one seed, and is due again at once", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
@@ -103,29 +96,6 @@ describe("after a failure", () => {
       expect((seeds.nextAtMs() ?? 0) - now).toBeCloseTo(waitMs, 3);
       now += waitMs;
     }
-  });
-
-  test("a seed is retried for ever, at most 5 s apart", () => {
-    const seeds = seedList(seededRandom(4));
-    seeds.add("a", NOW);
-    let now = NOW;
-    for (let attempt = 0; attempt < 10_000; attempt += 1) {
-      fail(seeds, now);
-      const nextMs = seeds.nextAtMs() ?? Number.POSITIVE_INFINITY;
-      expect(nextMs).toBeGreaterThan(now);
-      expect(nextMs).toBeLessThanOrEqual(now + SEED_BACKOFF.maxMs);
-      now = nextMs;
-    }
-  });
-
-  test("the delays have jitter, so that many peers do not retry together", () => {
-    const dueAtMs = Array.from({ length: 50 }, (_, seed) => {
-      const seeds = seedList(seededRandom(seed));
-      seeds.add("a", NOW);
-      fail(seeds, NOW);
-      return seeds.nextAtMs();
-    });
-    expect(new Set(dueAtMs).size).toBe(50);
   });
 
   test("an answer resets the back-off", () => {

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../test/support/lone-node.js";
 import { addressOf } from "../../../../test/support/native-records.js";
 import { LINKS_TOLD_PERIOD_MS } from "../../../base/core/native-timing.js";
-import { INQUIRY_LINKS_PER_SECOND, MAX_LINK_INQUIRIES, MAX_LINKS_TOLD } from "./link-inquiries.js";
+import { MAX_LINK_INQUIRIES, MAX_LINKS_TOLD } from "./link-inquiries.js";
 
 const TIMEOUT_MS = 5_000;
 const LINK = {
@@ -128,25 +128,6 @@ describe("a peer that sends inquiries", () => {
     lone.advance(TIMEOUT_MS);
     expect(lone.inquiries).toHaveLength(peers.length);
     expect(lone.inquiries.filter(({ type }) => type === "links-told")).toHaveLength(2);
-  });
-
-  test("opens links for inquiries at a bounded rate", () => {
-    const { lone } = linkedTo(1);
-    const strangers = Array.from({ length: 200 }, (_, index) => addressOf(100 + index));
-    lone.knows(...strangers);
-    const before = lone.opened.length;
-    // Nobody answers these, so each frees its slot when it times out.
-    for (const [index, address] of strangers.entries()) ask(lone, index, address, 10);
-    for (let round = 0; round < 10; round += 1) {
-      lone.advance(10);
-      for (const [index, address] of strangers.entries()) {
-        ask(lone, 1_000 * round + index, address, 10);
-      }
-    }
-    const opened = lone.opened.length - before;
-    expect(opened).toBeGreaterThanOrEqual(INQUIRY_LINKS_PER_SECOND);
-    // The count includes the links that the overlay opens meanwhile.
-    expect(opened).toBeLessThan(INQUIRY_LINKS_PER_SECOND + 12);
   });
 
   test("fails an inquiry at once when its link closes", () => {

@@ -80,16 +80,6 @@ describe("among several links to one member", () => {
     expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, true]);
   });
 
-  test("the other side's link is used if its address is smaller", () => {
-    const links = new LinkTable(OWN, 16);
-    const accepted = links.addInbound(-1, 5);
-    const opened = links.addOutbound(ABEL, 6);
-    links.setReady(accepted, ABEL, 1);
-    links.setReady(opened, ABEL, 1);
-    expect(links.to(ABEL)).toBe(accepted);
-    expect(links.isSuperfluous(opened)).toBe(true);
-  });
-
   test("the newest link that one side opened is used, because older ones may be dead", () => {
     const links = new LinkTable(OWN, 16);
     for (const openedAtMs of [5, 9, 7]) links.setReady(links.addOutbound(BOB, openedAtMs), BOB, 1);

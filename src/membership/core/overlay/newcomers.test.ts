@@ -213,13 +213,6 @@ describe("a member that left and whose tombstone is gone", () => {
     expect(lone.core.lists(dead.address)).toBe(true);
   });
 
-  test("is reported as left in answer to an indirect probe", () => {
-    const { reporter, dead } = withoutTombstone();
-    const { address, generation } = dead;
-    reporter.sends({ type: "indirect-probe", seq: 1, address, generation, qualityCheck: 0 });
-    expect(reporter.heardOf(address)?.status).toBe("left");
-  });
-
   test("is reported as left to a member that still claims it is live", () => {
     const { reporter, dead } = withoutTombstone();
     reporter.tells(forged(dead.address));

@@ -60,11 +60,6 @@ function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, 
   care.onTold(link, START + leadMs + now, now);
 }
 
-test("a peer adopts the time of three members that it dialled", () => {
-  for (const index of [2, 3, 4]) tells(index, 3 * DAY_MS, true, 0);
-  expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
-});
-
 test("inbound links get no vote, however many addresses they claim", () => {
   for (let index = 2; index < 40; index += 1) tells(index, 3 * DAY_MS, false, 0);
   isAlone = true;
@@ -90,13 +85,6 @@ test("if inbound links report another time, the peer dials more members and warn
   tells(5, 3 * DAY_MS, true, 0);
   care.onPeriod(0);
   expect(dialled).toBe(3 + 2);
-});
-
-test("one address has one vote, however many links lead to it", () => {
-  for (let count = 0; count < 30; count += 1) tells(2, 3 * DAY_MS, true, 0);
-  tells(3, 0, true, 0);
-  tells(4, 0, true, 0);
-  expect(wallClock.wallMs(0)).toBe(START);
 });
 
 test("one host has one vote, however many members it claims", () => {

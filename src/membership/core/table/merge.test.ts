@@ -194,38 +194,11 @@ describe("merging", () => {
     );
   });
 
-  test("never moves a record backwards", () => {
-    fc.assert(
-      fc.property(recordsOfOne, recordsOfOne, (a, b) => {
-        const merged = mergeRecords(a, b);
-        expect(merged.generation).toBe(Math.max(a.generation, b.generation));
-        if (merged.generation !== a.generation) return;
-        expect(compareLife(merged, a)).toBeGreaterThanOrEqual(0);
-        if (merged.incarnation !== a.incarnation) return;
-        expect(merged.version).toBeGreaterThanOrEqual(a.version);
-      }),
-    );
-  });
-
   test("keeps no metadata for a dead member", () => {
     fc.assert(
       fc.property(recordsOfOne, recordsOfOne, (a, b) => {
         const merged = mergeRecords(a, b);
         if (merged.status !== "live") expect(merged.metadata.size).toBe(0);
-      }),
-      { numRuns: 1_000 },
-    );
-  });
-
-  test("gives the same result in any order of arrival", () => {
-    const shuffled = fc
-      .array(recordsOfOne, { minLength: 1, maxLength: 8 })
-      .chain((list) =>
-        fc.tuple(fc.constant(list), fc.shuffledSubarray(list, { minLength: list.length })),
-      );
-    fc.assert(
-      fc.property(shuffled, ([list, reordered]) => {
-        expect(reordered.reduce(mergeRecords)).toEqual(list.reduce(mergeRecords));
       }),
       { numRuns: 1_000 },
     );

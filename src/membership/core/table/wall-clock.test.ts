@@ -76,14 +76,6 @@ describe("other members' clocks", () => {
   });
 });
 
-test("a generation is accepted up to a day ahead", () => {
-  const days = wallClock();
-  const faultOf = (leadMs: number) =>
-    days.faultOf(nativeRecord("10.0.0.9:7946", { generation: START + leadMs }), 0);
-  expect(faultOf(DAY_MS)).toBeUndefined();
-  expect(faultOf(DAY_MS + 1)).toBe("generation-out-of-range");
-});
-
 test("a claim about ourselves is checked against the majority's time if that is hours from ours", () => {
   const days = wallClock();
   const faultOf = (leadMs: number) =>

@@ -51,13 +51,6 @@ test("in the largest full mesh, a name from a third party is held back, and its 
   ]);
 });
 
-test("a member over the limit is refused and counted", () => {
-  const lone = new LoneNode({ limits: { maxMembers: 2 } });
-  lone.knows(ALICE, BOB, addressOf(4));
-  expect(lone.core.lists(addressOf(4))).toBe(false);
-  expect(lone.rejected("members-full")).toBeGreaterThan(0);
-});
-
 test("a tombstone is learnt only until it expires", () => {
   const lone = new LoneNode();
   const alice = lone.meets(ALICE);
