@@ -8,18 +8,10 @@ import { expect, onTestFinished } from "vitest";
 import { startNode } from "./child.js";
 import { eventually } from "./eventually.js";
 
-/**
- * Listens, and accepts nobody until it is told to: two are let in by the system, and then nobody. Then it
- * leads to the port that it was given, if it was.
- */
+/** Listens, and accepts nobody until it is told to: two are let in by the system, and then nobody. */
 const FULL_HOST = `
   const net = require("node:net");
-  const server = net.createServer((socket) => {
-    if (process.argv[1] === undefined) return;
-    const onward = net.connect(Number(process.argv[1]), "127.0.0.1");
-    for (const each of [socket, onward]) each.on("error", () => {});
-    socket.pipe(onward).pipe(socket);
-  });
+  const server = net.createServer();
   server.listen({ port: 0, host: "127.0.0.1", backlog: 1 }, () => {
     process.send(server.address().port, () => require("node:fs").readSync(0, Buffer.alloc(1)));
   });
@@ -53,12 +45,9 @@ export async function startFullHost(): Promise<string> {
   return (await startSlowHost()).address;
 }
 
-/** A host that lets nobody in until it is told to, and then leads to that port of loopback. */
-export async function startSlowHost(
-  toPort?: number,
-): Promise<{ readonly address: string; open(): void }> {
-  const args = ["-e", FULL_HOST, ...(toPort === undefined ? [] : [String(toPort)])];
-  const child = startNode(args, { stdio: ["pipe", "ignore", "inherit", "ipc"] });
+/** A host that lets nobody in until it is told to. */
+export async function startSlowHost(): Promise<{ readonly address: string; open(): void }> {
+  const child = startNode(["-e", FULL_HOST], { stdio: ["pipe", "ignore", "inherit", "ipc"] });
   onTestFinished(() => child.stop());
   const port = await child.messages.next();
   const sockets = Array.from({ length: 16 }, () => {
