@@ -62,6 +62,7 @@ const ADDRESS = "127.0.0.1:7946";
 const MIB = 1_048_576;
 const OWN = nativeRecord(addressOf(1));
 const REFLECTION = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+const TRUST_TIMING = { graceMs: 1_000, maxSuspicionMs: 10_000 };
 const NOTHING = (): void => {};
 
 afterEach(() => {
@@ -244,22 +245,24 @@ function tellsLinks(count: number): boolean {
 
 /** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
 function remembersDeclarations(count: number): boolean {
-  const trust = new ReporterTrust(1);
+  const trust = new ReporterTrust(1, TRUST_TIMING);
   for (let index = 0; index < count; index += 1) {
-    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`, 0);
   }
   trust.onLive(nativeRecord(addressOf(0), { incarnation: 1 }), 0);
-  return trust.isSpent("reporter 0", 0);
+  return trust.isSpent("reporter 0", addressOf(0), 0);
 }
 
 /** Whether the first of so many reporters that were wrong is known as such. */
 function remembersReporters(count: number): boolean {
-  const trust = new ReporterTrust(1);
+  const trust = new ReporterTrust(1, TRUST_TIMING);
+  // After a missed probe a wrong declaration takes one entry, and otherwise two.
+  trust.onMissed(0);
   for (let index = 0; index < count; index += 1) {
-    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`);
+    trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`, 0);
     trust.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
   }
-  return trust.isSpent("reporter 0", 0);
+  return trust.isSpent("reporter 0", addressOf(0), 0);
 }
 
 /** Whether the codec remembers a record of so many bytes, and gives the same one again. */
