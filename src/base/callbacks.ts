@@ -8,12 +8,8 @@ const LEVELS = ["debug", "info", "warn", "error"] as const;
 
 /** Calls the application's callbacks. */
 export class Callbacks {
-  #failed = 0;
-
   /** The number of failed callbacks. */
-  get failed(): number {
-    return this.#failed;
-  }
+  failed = 0;
 
   /**
    * Wraps a logger so that it never throws. Lost lines are reported once it works again. Messages may contain text from
@@ -55,7 +51,7 @@ export class Callbacks {
     try {
       return await call();
     } catch (error) {
-      this.#failed += 1;
+      this.failed += 1;
       const reason = thrownText(error);
       logger.warn({ reason }, `${what} failed: ${reason}`, what);
       return undefined;
@@ -77,7 +73,7 @@ export class Callbacks {
     onFailed: (error: unknown) => void,
   ): { readonly isDone: boolean; readonly value?: T } {
     const fail = (error: unknown): void => {
-      this.#failed += 1;
+      this.failed += 1;
       onFailed(error);
     };
     try {

@@ -20,16 +20,13 @@ export class MessageOutbox {
   #chunks: Uint8Array[] = [];
   /** Bytes of the first chunk that have been sent. */
   #sent = 0;
-  #byteLength = 0;
   /** Queued bytes. */
-  get byteLength(): number {
-    return this.#byteLength;
-  }
+  byteLength = 0;
 
   add(message: Uint8Array): void {
     const length = lengthOf(message);
     this.#chunks.push(length, message);
-    this.#byteLength += length.length + message.length;
+    this.byteLength += length.length + message.length;
   }
 
   /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
@@ -51,7 +48,7 @@ export class MessageOutbox {
       index += 1;
     }
     if (index > 0) this.#chunks = this.#chunks.slice(index);
-    this.#byteLength -= filled;
+    this.byteLength -= filled;
     return scratch.subarray(0, filled);
   }
 }

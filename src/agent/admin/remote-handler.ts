@@ -37,17 +37,13 @@ export class RemoteHandler {
   readonly #sleepers = new Set<() => void>();
   readonly #onCancelled: RemoteHandlerOptions["onCancelled"];
   readonly #remove: () => void;
-  #isClosed = false;
+  isClosed = false;
 
   constructor(peer: Peer, { name, concurrency = CONCURRENCY, onCancelled }: RemoteHandlerOptions) {
     this.#onCancelled = onCancelled;
     this.#remove = peer.handle(name, { schema: ANY_VALUE, concurrency }, (value, context) =>
       this.#serve(value, context),
     );
-  }
-
-  get isClosed(): boolean {
-    return this.#isClosed;
   }
 
   /** True while the client owes an answer. */
@@ -91,7 +87,7 @@ export class RemoteHandler {
 
   /** Frees the name and fails all open requests. */
   close(): void {
-    this.#isClosed = true;
+    this.isClosed = true;
     this.#remove();
     for (const requests of [this.#waiting, this.#taken]) {
       for (const request of requests.values()) request.reject(handlerGone());
@@ -102,7 +98,7 @@ export class RemoteHandler {
 
   #serve(value: unknown, { from, signal, headers }: RequestContext): Promise<unknown> {
     signal.throwIfAborted();
-    if (this.#isClosed) throw handlerGone();
+    if (this.isClosed) throw handlerGone();
     const id = randomUUID();
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { from, value, headers, resolve, reject });

@@ -10,7 +10,8 @@ export class WatchBuffer<T> {
   /** The position of `#entries[0]`. */
   #first = 0;
   readonly #waiting = new Set<() => void>();
-  #isClosed = false;
+  /** Whether the log has ended. */
+  isClosed = false;
 
   /** The epoch distinguishes this log's cursors from those of another, such as one before a restart. */
   constructor(epoch: string, maxEntries: number) {
@@ -28,11 +29,6 @@ export class WatchBuffer<T> {
     return this.#first + this.#entries.length;
   }
 
-  /** Whether the log has ended. */
-  get isClosed(): boolean {
-    return this.#isClosed;
-  }
-
   append(entry: T): void {
     this.#entries.push(entry);
     // Drops half at a time, so that the amortized cost of an append is constant.
@@ -45,7 +41,7 @@ export class WatchBuffer<T> {
 
   /** Ends the log, and wakes all waiting watchers. */
   close(): void {
-    this.#isClosed = true;
+    this.isClosed = true;
     this.#wake();
   }
 
@@ -68,7 +64,7 @@ export class WatchBuffer<T> {
 
   /** Resolves when an entry exists at or after `position`, the log closes, or the signal aborts. */
   async reaches(position: number, signal: AbortSignal): Promise<void> {
-    while (this.end <= position && !this.#isClosed && !signal.aborted) {
+    while (this.end <= position && !this.isClosed && !signal.aborted) {
       await new Promise<void>((resolve) => {
         const wake = (): void => {
           this.#waiting.delete(wake);

@@ -5,14 +5,10 @@ import { Code, ConnectError } from "@connectrpc/connect";
 /** A bounded number of slots. */
 export class WatcherSlots {
   readonly #maxWatchers: number;
-  #taken = 0;
+  taken = 0;
 
   constructor(maxWatchers: number) {
     this.#maxWatchers = maxWatchers;
-  }
-
-  get taken(): number {
-    return this.#taken;
   }
 
   /** Holds a slot for the stream until it ends or its watcher disconnects. */
@@ -20,7 +16,7 @@ export class WatcherSlots {
     this.#take();
     let isHeld = true;
     const release = (): void => {
-      if (isHeld) this.#taken -= 1;
+      if (isHeld) this.taken -= 1;
       isHeld = false;
     };
     // A watcher that disconnects while a message waits to be sent never resumes this generator.
@@ -39,15 +35,15 @@ export class WatcherSlots {
     try {
       return await call();
     } finally {
-      this.#taken -= 1;
+      this.taken -= 1;
     }
   }
 
   #take(): void {
-    if (this.#taken >= this.#maxWatchers) {
+    if (this.taken >= this.#maxWatchers) {
       const message = `there are ${this.#maxWatchers} streams already (limits.maxWatchers): end one of them first`;
       throw new ConnectError(message, Code.ResourceExhausted);
     }
-    this.#taken += 1;
+    this.taken += 1;
   }
 }

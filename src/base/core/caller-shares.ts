@@ -20,17 +20,13 @@ export class CallerShares {
   readonly limit: number;
   readonly #onHeldBack: (caller: string) => void;
   readonly #callers = new Map<string, Caller>();
-  #total = 0;
+  /** The amount held by all callers. */
+  total = 0;
 
   /** `onHeldBack` is called with the caller of each evicted holder. */
   constructor(limit: number, onHeldBack: (caller: string) => void) {
     this.limit = limit;
     this.#onHeldBack = onHeldBack;
-  }
-
-  /** The amount held by all callers. */
-  get total(): number {
-    return this.#total;
   }
 
   /** Sets the amount that a holder holds; 0 releases it. A holder's caller must stay the same. */
@@ -41,7 +37,7 @@ export class CallerShares {
     if (amount === 0) held.holders.delete(holder);
     else held.holders.set(holder, amount);
     held.amount += growth;
-    this.#total += growth;
+    this.total += growth;
     if (held.holders.size === 0) this.#callers.delete(caller);
     else this.#callers.set(caller, held);
     if (growth > 0) this.#takeBack();
@@ -52,7 +48,7 @@ export class CallerShares {
    * the newest holder of a caller that has more than this one. There may be nothing to evict.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
-    if (this.#total < this.limit) return "free";
+    if (this.total < this.limit) return "free";
     const callers = Array.from(this.#callers).sort(([, a], [, b]) => b.amount - a.amount);
     for (const [name, { holders }] of callers) {
       const spare = Array.from(holders.keys()).find(({ isSpare }) => isSpare === true);
@@ -67,7 +63,7 @@ export class CallerShares {
 
   /** Evicts the largest holder of the largest caller until the total is within the limit. */
   #takeBack(): void {
-    while (this.#total > this.limit) {
+    while (this.total > this.limit) {
       const [name, caller] = largest(this.#callers, ({ amount }) => amount);
       const [holder] = largest(caller.holders, (amount) => amount);
       this.#letGo(name, holder);

@@ -12,11 +12,7 @@ export interface QueueNode<Value> {
 export class LinkedQueue<Value> {
   #first: QueueNode<Value> | undefined;
   #last: QueueNode<Value> | undefined;
-  #size = 0;
-
-  get size(): number {
-    return this.#size;
-  }
+  size = 0;
 
   get first(): Value | undefined {
     return this.#first?.value;
@@ -27,7 +23,7 @@ export class LinkedQueue<Value> {
     if (this.#last === undefined) this.#first = node;
     else this.#last.next = node;
     this.#last = node;
-    this.#size += 1;
+    this.size += 1;
     return node;
   }
 
@@ -44,7 +40,7 @@ export class LinkedQueue<Value> {
     else previous.next = next;
     if (next === undefined) this.#last = previous;
     else next.previous = previous;
-    this.#size -= 1;
+    this.size -= 1;
   }
 
   findLast(isWanted: (value: Value) => boolean): Value | undefined {

@@ -36,18 +36,14 @@ export class OwnRecord {
   #writtenVersion: number;
   /** The last version step taken for each legacy peer that did not list us. */
   readonly #steps = new Map<string, number>();
-  #record: PeerRecord;
+  record: PeerRecord;
 
   constructor(address: string, info: PeerInfo, version: number, limits: Limits, now: number) {
     this.#limits = limits;
     this.#startVersion = version;
     this.#startMs = now;
     this.#writtenVersion = version;
-    this.#record = { address, version, deleted: false, name: info.name };
-  }
-
-  get record(): PeerRecord {
-    return this.#record;
+    this.record = { address, version, deleted: false, name: info.name };
   }
 
   updateInfo(info: PeerInfo): void {
@@ -56,7 +52,7 @@ export class OwnRecord {
 
   /** Raises the version to this one, if it is higher. */
   raiseTo(version: number): void {
-    if (version > this.#record.version) this.#setVersion(version);
+    if (version > this.record.version) this.#setVersion(version);
   }
 
   /** Marks our own record as deleted. */
@@ -69,9 +65,9 @@ export class OwnRecord {
    * record, is older, or exceeds `maxVersion`: following a forged version to the end of the range would lock us there.
    */
   refute(claim: PeerRecord): boolean {
-    const isOlder = claim.version < this.#record.version;
+    const isOlder = claim.version < this.record.version;
     if (isOlder || claim.version > this.#limits.maxVersion) return false;
-    if (sameRecord(claim, this.#record)) return false;
+    if (sameRecord(claim, this.record)) return false;
     this.#setVersion(claim.version + 1);
     return true;
   }
@@ -84,14 +80,14 @@ export class OwnRecord {
    * sent.
    */
   onUnlisted(by: string, sentVersion: number, now: number): boolean {
-    if (sentVersion < this.#record.version) return true;
+    if (sentVersion < this.record.version) return true;
     const clockVersion = this.#startVersion + Math.floor((now - this.#startMs) / 1_000);
     const most = Math.max(clockVersion, this.#writtenVersion) + this.#limits.maxVersionLead;
     const step = 2 * (this.#steps.get(by) ?? 1);
     const version = sentVersion + step;
     if (version > Math.min(most, MAX_VERSION_ON_WIRE)) return false;
     this.#steps.set(by, step);
-    this.#record = { ...this.#record, version };
+    this.record = { ...this.record, version };
     return true;
   }
 
@@ -101,12 +97,12 @@ export class OwnRecord {
   }
 
   #write(change: Partial<PeerRecord>): void {
-    this.#record = { ...this.#record, ...change };
-    this.#setVersion(Math.min(this.#record.version + 1, MAX_VERSION_ON_WIRE));
+    this.record = { ...this.record, ...change };
+    this.#setVersion(Math.min(this.record.version + 1, MAX_VERSION_ON_WIRE));
   }
 
   #setVersion(version: number): void {
     this.#writtenVersion = version;
-    this.#record = { ...this.#record, version };
+    this.record = { ...this.record, version };
   }
 }

@@ -15,26 +15,22 @@ export class ExchangeRounds {
   readonly #calls: Calls;
   /** Members to exchange with ahead of their turn. */
   readonly #urgent = new Set<string>();
-  #nextAtMs: number;
+  nextAtMs: number;
 
   constructor(state: LegacyState, calls: Calls, now: number) {
     this.#state = state;
     this.#calls = calls;
     // A random phase keeps peers that start together from acting in lockstep.
-    this.#nextAtMs = now + state.random() * state.timing.pingPeriodMs;
-  }
-
-  get nextAtMs(): number {
-    return this.#nextAtMs;
+    this.nextAtMs = now + state.random() * state.timing.pingPeriodMs;
   }
 
   /** Each period, exchanges with the least recently contacted member. */
   onTimeout(now: number): void {
-    if (now < this.#nextAtMs) return;
+    if (now < this.nextAtMs) return;
     const { members, limits, timing } = this.#state;
-    members.onAway(now - this.#nextAtMs, this.#nextAtMs);
-    const missedPeriods = Math.floor((now - this.#nextAtMs) / timing.pingPeriodMs);
-    this.#nextAtMs += (missedPeriods + 1) * timing.pingPeriodMs;
+    members.onAway(now - this.nextAtMs, this.nextAtMs);
+    const missedPeriods = Math.floor((now - this.nextAtMs) / timing.pingPeriodMs);
+    this.nextAtMs += (missedPeriods + 1) * timing.pingPeriodMs;
     if (this.#calls.rotationCount >= limits.maxExchanges) return;
     const address = members.rotation.next((member) => this.#calls.isInRotation(member));
     if (address !== undefined) this.#calls.exchange(address, { type: "rotation" }, now);

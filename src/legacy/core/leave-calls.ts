@@ -13,32 +13,24 @@ export interface LeaveContext {
 export class LeaveCalls {
   readonly #context: LeaveContext;
   #waiting: string[] = [];
-  #deadlineMs: number | undefined;
+  /** Undefined until the leave begins. */
+  deadlineMs: number | undefined;
   #pending = 0;
   #answered = 0;
   #failed = 0;
-  #hasEnded = false;
+  hasEnded = false;
 
   constructor(context: LeaveContext) {
     this.#context = context;
   }
 
   get isBegun(): boolean {
-    return this.#deadlineMs !== undefined;
-  }
-
-  get hasEnded(): boolean {
-    return this.#hasEnded;
-  }
-
-  /** Undefined until the leave begins. */
-  get deadlineMs(): number | undefined {
-    return this.#deadlineMs;
+    return this.deadlineMs !== undefined;
   }
 
   begin(members: string[], deadlineMs: number, now: number): void {
     this.#waiting = members;
-    this.#deadlineMs = deadlineMs;
+    this.deadlineMs = deadlineMs;
     this.#callNext(now);
   }
 
@@ -50,11 +42,11 @@ export class LeaveCalls {
   }
 
   onTimeout(now: number): void {
-    if (this.#deadlineMs !== undefined && now >= this.#deadlineMs) this.#end();
+    if (this.deadlineMs !== undefined && now >= this.deadlineMs) this.#end();
   }
 
   #callNext(now: number): void {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     while (this.#pending < this.#context.maxUnderWay) {
       const address = this.#waiting.pop();
       if (address === undefined) break;
@@ -65,7 +57,7 @@ export class LeaveCalls {
   }
 
   #end(): void {
-    this.#hasEnded = true;
+    this.hasEnded = true;
     this.#context.onEnded(this.#answered, this.#waiting.length + this.#pending + this.#failed);
   }
 }

@@ -19,8 +19,10 @@ export class MetadataReader {
   #deletedKeys: string[] | undefined;
   #bytes = 0;
   #ownKeys = 0;
-  #highestVersion = 0;
-  #rejection: RejectionReason | undefined;
+  /** The highest version of an entry. */
+  highestVersion = 0;
+  /** Why the record must be rejected, if it must. */
+  rejection: RejectionReason | undefined;
 
   constructor(limits: NativeLimits) {
     this.#limits = limits;
@@ -34,20 +36,10 @@ export class MetadataReader {
     return this.#deletedKeys ?? NO_KEYS;
   }
 
-  /** The highest version of an entry. */
-  get highestVersion(): number {
-    return this.#highestVersion;
-  }
-
-  /** Why the record must be rejected, if it must. */
-  get rejection(): RejectionReason | undefined {
-    return this.#rejection;
-  }
-
   /** Reads one entry of `size` bytes. */
   read(reader: ByteReader, size: number): void {
     const end = reader.position + size;
-    if (this.#rejection === undefined) this.#rejection = this.#add(readEntry(reader, end));
+    if (this.rejection === undefined) this.rejection = this.#add(readEntry(reader, end));
     else reader.position = end;
   }
 
@@ -67,7 +59,7 @@ export class MetadataReader {
     // The package's own keys have a small separate allowance.
     if (!isOwn || entry.valueBytes > MAX_OWN_VALUE_BYTES)
       this.#bytes += keyBytes + entry.valueBytes;
-    this.#highestVersion = Math.max(this.#highestVersion, version);
+    this.highestVersion = Math.max(this.highestVersion, version);
     if (this.#entries.size - this.#ownKeys > this.#limits.maxMetadataKeys) return "too-many-keys";
     return this.#bytes > this.#limits.maxMetadataBytes ? "metadata-too-large" : undefined;
   }

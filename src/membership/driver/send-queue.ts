@@ -15,19 +15,15 @@ const RECORD_BYTES = 8;
 export class SendQueue {
   readonly #rumors: Rumors[] = [];
   readonly #records: Records[] = [];
-  #byteLength = 0;
+  /** About what they take. */
+  byteLength = 0;
 
   get length(): number {
     return this.#rumors.length + this.#records.length;
   }
 
-  /** About what they take. */
-  get byteLength(): number {
-    return this.#byteLength;
-  }
-
   add(frame: Rumors | Records): void {
-    this.#byteLength += bytesOf(frame);
+    this.byteLength += bytesOf(frame);
     if (frame.type === "rumors") this.#rumors.push(frame);
     else this.#records.push(frame);
   }
@@ -35,7 +31,7 @@ export class SendQueue {
   /** The next one to send; undefined when none waits. */
   take(): Frame | undefined {
     const frame = this.#rumors.shift() ?? this.#records.shift();
-    if (frame !== undefined) this.#byteLength -= bytesOf(frame);
+    if (frame !== undefined) this.byteLength -= bytesOf(frame);
     return frame;
   }
 }

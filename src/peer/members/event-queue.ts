@@ -94,16 +94,12 @@ export class EventReaders {
   readonly #maxQueued: number;
   readonly #wallClockMs: () => number;
   readonly #queues = new Set<EventQueue>();
-  #dropped = 0;
+  /** The number of events dropped because their readers were too slow. */
+  dropped = 0;
 
   constructor(maxQueued: number, wallClockMs: () => number) {
     this.#maxQueued = maxQueued;
     this.#wallClockMs = wallClockMs;
-  }
-
-  /** The number of events dropped because their readers were too slow. */
-  get dropped(): number {
-    return this.#dropped;
   }
 
   /** The queue length of the slowest reader. */
@@ -128,7 +124,7 @@ export class EventReaders {
     if (this.#queues.size === 0) return;
     // The spread comes last: V8 is several times slower where a key follows it. And a worker's event has its own time.
     const timed = { at: this.#wallClockMs(), ...event };
-    for (const queue of this.#queues) this.#dropped += queue.push(timed);
+    for (const queue of this.#queues) this.dropped += queue.push(timed);
   }
 
   /** Ends all queues. Queued events can still be read. */

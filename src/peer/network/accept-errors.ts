@@ -5,18 +5,14 @@ import type { Logger } from "../../base/logger.js";
 /** Counts and logs the connections that were not accepted. */
 export class AcceptErrors {
   readonly #logger: Logger;
-  #failed = 0;
+  failed = 0;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  get failed(): number {
-    return this.#failed;
-  }
-
   onFailed(reason: string): void {
-    this.#failed += 1;
+    this.failed += 1;
     this.#logger.warn({ reason }, `a connection was not accepted: ${reason}`);
   }
 }

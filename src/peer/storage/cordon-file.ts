@@ -13,7 +13,8 @@ const MAX_BYTES = 4_096;
 export class CordonFile {
   readonly #file: string;
   readonly #logger: Logger;
-  #reason: string | undefined;
+  /** The cordon reason that {@link read} found; undefined if the peer is not cordoned. */
+  reason: string | undefined;
   #writing = Promise.resolve();
 
   constructor(dataDir: string, logger: Logger) {
@@ -21,16 +22,11 @@ export class CordonFile {
     this.#logger = logger;
   }
 
-  /** The cordon reason that {@link read} found; undefined if the peer is not cordoned. */
-  get reason(): string | undefined {
-    return this.#reason;
-  }
-
   /** Reads the file that an earlier boot left. Never rejects. */
   async read(): Promise<void> {
     try {
       const found = await readRegularFile(this.#file, { maxBytes: MAX_BYTES, followsLinks: false });
-      if (found.type === "read") this.#reason = found.bytes.toString("utf8").trimEnd();
+      if (found.type === "read") this.reason = found.bytes.toString("utf8").trimEnd();
       else this.#tell(found.fault);
     } catch (error) {
       // A missing directory also means no file, and is reported where the directory is created.

@@ -98,18 +98,14 @@ export class IncomingRequests {
   /** The latest refusals by id: a second copy must not run after the asker was told that nothing ran. */
   readonly #refusals = new Map<number, { readonly owner: Owner; readonly outcome: Outcome }>();
   readonly #running = new Map<number, Incoming>();
-  #size = 0;
+  /** The number of open and remembered requests. */
+  size = 0;
   #keptBytes = 0;
   #lastId = 0;
   #sweepAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: IncomingContext) {
     this.#context = context;
-  }
-
-  /** The number of open and remembered requests. */
-  get size(): number {
-    return this.#size;
   }
 
   /** Whether an asker waits for an answer; without an argument, any asker. */
@@ -184,7 +180,7 @@ export class IncomingRequests {
     for (const [owner, held] of this.#held) if (held.size === 0) this.#held.delete(owner);
     for (const [from, queue] of this.#remembered)
       if (queue.size === 0) this.#remembered.delete(from);
-    this.#sweepAtMs = this.#size === 0 ? Number.POSITIVE_INFINITY : now + SWEEP_MS;
+    this.#sweepAtMs = this.size === 0 ? Number.POSITIVE_INFINITY : now + SWEEP_MS;
   }
 
   nextAtMs(): number {
@@ -223,7 +219,7 @@ export class IncomingRequests {
     if (held === undefined) this.#held.set(owner, new Map([[request.id, incoming]]));
     else held.set(request.id, incoming);
     add(this.#openOf, asker, 1);
-    this.#size += 1;
+    this.size += 1;
     this.#sweepAtMs = Math.min(this.#sweepAtMs, now + SWEEP_MS);
     handler.bytes += incoming.bytes;
     if (handler.running < handler.bounds.concurrency) return this.#serve(incoming, request);
@@ -250,7 +246,7 @@ export class IncomingRequests {
         `the handler is busy with ${running} requests, and ${waiting.size} wait: send fewer at once`,
       );
     }
-    if (this.#size >= maxRequests) {
+    if (this.size >= maxRequests) {
       return refused("busy", `${maxRequests} requests are held (limits.maxRequests)`);
     }
     if ((this.#openOf.get(asker) ?? 0) < maxRequestsPerMember) return undefined;
@@ -270,7 +266,7 @@ export class IncomingRequests {
           now,
         );
     }
-    if (this.#size < this.#context.limits.maxRequests) return;
+    if (this.size < this.#context.limits.maxRequests) return;
     const heaviest = heaviestBeside(this.#remembered, broughtBy, ({ size }) => size);
     this.#forget(this.#remembered.get(heaviest ?? "")?.first);
   }
@@ -355,8 +351,8 @@ export class IncomingRequests {
     const held = this.#held.get(incoming.owner);
     held?.delete(incoming.id);
     // The sweep removes empty tables, unless forged process numbers pile them up faster.
-    if (held?.size === 0 && this.#held.size > this.#size + 1) this.#held.delete(incoming.owner);
-    this.#size -= 1;
+    if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
+    this.size -= 1;
   }
 
   *#all(): Generator<Incoming> {

@@ -43,21 +43,17 @@ export class RelayedQuestions {
   /** The total weight of each sender's questions. */
   readonly #weights = new Map<string, number>();
   #weight = 0;
-  #size = 0;
+  /** The number of questions being relayed. */
+  size = 0;
   #dueAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: ServiceContext) {
     this.#context = context;
   }
 
-  /** The number of questions being relayed. */
-  get size(): number {
-    return this.#size;
-  }
-
   /** Forwards a question from `replyTo` to the hops below us in its route. */
   onRequest(replyTo: string, request: Request, now: number): void {
-    if (this.#size === 0 && request.route.length <= 1) return;
+    if (this.size === 0 && request.route.length <= 1) return;
     const [own] = request.route;
     const trees = treesBelow(request.route);
     if (own === undefined || trees.length === 0) return this.#answerAlone(request);
@@ -77,7 +73,7 @@ export class RelayedQuestions {
 
   /** Our own handler has answered. Returns false if the caller must send that answer separately. */
   onOwnOutcome(replyTo: string, question: QuestionId, outcome: Outcome, now: number): boolean {
-    if (this.#size === 0) return false;
+    if (this.size === 0) return false;
     const { address } = this.#context.membership;
     let isTaken = false;
     for (const relayed of this.#ofQuestion(question)) {
@@ -93,7 +89,7 @@ export class RelayedQuestions {
 
   /** Answers from one of our children. */
   onAnswers(from: string, message: Answers, now: number): void {
-    if (this.#size === 0) return;
+    if (this.size === 0) return;
     for (const relayed of this.#ofQuestion(message))
       this.#take(relayed, from, message.answers, now);
   }
@@ -129,7 +125,7 @@ export class RelayedQuestions {
   }
 
   nextAtMs(): number {
-    return this.#size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
+    return this.size === 0 ? Number.POSITIVE_INFINITY : this.#dueAtMs;
   }
 
   /** Stores a question. Returns undefined if there is no room for it. */
@@ -144,7 +140,7 @@ export class RelayedQuestions {
     const key = keyOf({ process, id });
     const ways = this.#relayed.get(key) ?? new Map<string, Relayed>();
     const held = ways.get(replyTo);
-    if (held === undefined && this.#size >= maxRequests) return undefined;
+    if (held === undefined && this.size >= maxRequests) return undefined;
     this.#weights.set(replyTo, weightOfAll);
     this.#weight += weight;
     if (held !== undefined) {
@@ -163,7 +159,7 @@ export class RelayedQuestions {
       flushAtMs: Number.POSITIVE_INFINITY,
     };
     this.#relayed.set(key, ways.set(replyTo, relayed));
-    this.#size += 1;
+    this.size += 1;
     this.#dueBy(relayed.deadlineMs);
     return relayed;
   }
@@ -223,7 +219,7 @@ export class RelayedQuestions {
     const key = keyOf(relayed);
     const ways = this.#relayed.get(key);
     if (ways?.delete(relayed.replyTo) !== true) return;
-    this.#size -= 1;
+    this.size -= 1;
     this.#weight -= relayed.weight;
     const left = (this.#weights.get(relayed.replyTo) ?? 0) - relayed.weight;
     if (left > 0) this.#weights.set(relayed.replyTo, left);

@@ -14,21 +14,17 @@ const STALL_MS = 100;
 export class Calm {
   readonly #sim: Simulator;
   #disturbedAtMs = 0;
-  #count = 0;
+  /** The number of faults and repairs so far. */
+  count = 0;
 
   constructor(sim: Simulator) {
     this.#sim = sim;
   }
 
-  /** The number of faults and repairs so far. */
-  get count(): number {
-    return this.#count;
-  }
-
   onFault(kind: FaultKind): void {
     if (HARMLESS.has(kind)) return;
     this.#disturbedAtMs = this.#sim.nowMs;
-    this.#count += 1;
+    this.count += 1;
   }
 
   /** True if no fault is active, and none has occurred for `durationMs`. */

@@ -171,16 +171,12 @@ export class Removals {
       else if (before === undefined) subject.bringBack(observer);
       if (subject.removedBy === this.#observers)
         subject.allMs ??= cluster.sim.nowMs - this.#startMs;
-      if (this.isDone) this.#doneMs ??= cluster.sim.nowMs - this.#startMs;
+      if (this.isDone) this.doneMs ??= cluster.sim.nowMs - this.#startMs;
     });
   }
 
-  #doneMs: number | undefined;
-
   /** When for the first time all observers had removed all subjects. */
-  get doneMs(): number | undefined {
-    return this.#doneMs;
-  }
+  doneMs: number | undefined;
 
   /** True while all observers have removed all subjects. */
   get isDone(): boolean {

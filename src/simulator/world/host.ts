@@ -73,7 +73,7 @@ export class Host {
   readonly #cpu: Cpu;
   readonly #sharesCpu: boolean;
   #isStopped = false;
-  #isBlocked = false;
+  isBlocked = false;
   #asleepSinceMs: number | undefined;
   /** The total time for which its monotonic clock has stood still. */
   #frozenMs = 0;
@@ -109,10 +109,6 @@ export class Host {
     return this.#isStopped || this.isAsleep;
   }
 
-  get isBlocked(): boolean {
-    return this.#isBlocked;
-  }
-
   /** True while the machine sleeps: nothing runs there, and nothing gets in or out. */
   get isAsleep(): boolean {
     return this.#asleepSinceMs !== undefined;
@@ -120,7 +116,7 @@ export class Host {
 
   /** True while the process handles no input. */
   get isDeaf(): boolean {
-    return this.isPaused || this.#isBlocked;
+    return this.isPaused || this.isBlocked;
   }
 
   /** How long what it sends now waits for its line. */
@@ -219,11 +215,11 @@ export class Host {
 
   /** Lifeguard's anomaly: timers run, but each send and each receive blocks until unblocked. */
   block(): void {
-    this.#isBlocked = true;
+    this.isBlocked = true;
   }
 
   unblock(): void {
-    this.#isBlocked = false;
+    this.isBlocked = false;
     const messages = this.#blockedMessages;
     this.#blockedMessages = [];
     for (const run of messages) this.work(0, run);
@@ -231,7 +227,7 @@ export class Host {
 
   /** Runs something that sends or takes in a message; it waits while the host is blocked. */
   onMessage(run: () => void): void {
-    if (this.#isBlocked) this.#blockedMessages.push(run);
+    if (this.isBlocked) this.#blockedMessages.push(run);
     else run();
   }
 
@@ -297,7 +293,7 @@ export class Host {
     // A shared CPU still has other hosts' work to do.
     if (!this.#sharesCpu) this.#cpu.freeAtMs = 0;
     this.#isStopped = false;
-    this.#isBlocked = false;
+    this.isBlocked = false;
     this.#asleepSinceMs = undefined;
     this.#pausedWork = [];
     this.#blockedMessages = [];

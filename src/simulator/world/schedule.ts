@@ -16,19 +16,11 @@ export interface Scheduled {
 export class Schedule {
   readonly #heap: Scheduled[] = [];
   #order = 0;
-  #nowMs = 0;
-  #steps = 0;
-  #advancedAtStep = 0;
-
   /** Virtual time since the start, in milliseconds. */
-  get nowMs(): number {
-    return this.#nowMs;
-  }
-
+  nowMs = 0;
   /** How many things have happened. */
-  get steps(): number {
-    return this.#steps;
-  }
+  steps = 0;
+  #advancedAtStep = 0;
 
   get size(): number {
     return this.#heap.length;
@@ -64,16 +56,16 @@ export class Schedule {
   /** Lets virtual time pass until `endMs`, or until a step after which `isReached`; returns whether there was one. */
   runUntil(endMs: number, isReached?: () => boolean): boolean {
     for (let next = this.take(endMs); next !== undefined; next = this.take(endMs)) {
-      if (next.atMs > this.#nowMs) this.#advancedAtStep = this.#steps;
-      this.#nowMs = next.atMs;
-      this.#steps += 1;
-      if (this.#steps - this.#advancedAtStep > MAX_STEPS_AT_ONCE) {
+      if (next.atMs > this.nowMs) this.#advancedAtStep = this.steps;
+      this.nowMs = next.atMs;
+      this.steps += 1;
+      if (this.steps - this.#advancedAtStep > MAX_STEPS_AT_ONCE) {
         throw new Error(`time stands still at ${next.atMs} ms: a timer is always due`);
       }
       next.run?.();
       if (isReached?.() === true) return true;
     }
-    this.#nowMs = endMs;
+    this.nowMs = endMs;
     return false;
   }
 

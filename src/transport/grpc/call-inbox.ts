@@ -10,33 +10,25 @@ export class CallInbox {
   readonly messages: Uint8Array[] = [];
   readonly #maxMessages: number;
   readonly #maxBytes: number;
-  #byteLength = 0;
-  #dropped = 0;
+  /** Approximate memory used by the kept messages. */
+  byteLength = 0;
+  /** The number of dropped messages. */
+  dropped = 0;
 
   constructor(maxMessages: number, maxBytes: number = MAX_CALL_BYTES) {
     this.#maxMessages = maxMessages;
     this.#maxBytes = maxBytes;
   }
 
-  /** Approximate memory used by the kept messages. */
-  get byteLength(): number {
-    return this.#byteLength;
-  }
-
-  /** The number of dropped messages. */
-  get dropped(): number {
-    return this.#dropped;
-  }
-
   /** Keeps or drops a message. Once one is dropped, all later ones are too. */
   add(message: Uint8Array): void {
     const isFull = this.messages.length >= this.#maxMessages;
     const cost = message.byteLength + MESSAGE_COST_BYTES;
-    if (this.#dropped > 0 || isFull || this.#byteLength + cost > this.#maxBytes) {
-      this.#dropped += 1;
+    if (this.dropped > 0 || isFull || this.byteLength + cost > this.#maxBytes) {
+      this.dropped += 1;
       return;
     }
-    this.#byteLength += cost;
+    this.byteLength += cost;
     this.messages.push(message);
   }
 }

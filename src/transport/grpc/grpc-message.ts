@@ -199,31 +199,27 @@ export class MessageReader {
 /** Collects small pieces in one contiguous buffer. A buffer per byte would use a hundred times the memory. */
 class GrowingBuffer {
   #memory = NOTHING;
-  #byteLength = 0;
-
-  get byteLength(): number {
-    return this.#byteLength;
-  }
+  byteLength = 0;
 
   /** All bytes so far. The returned view stays valid after {@link clear}. */
   get bytes(): Buffer {
-    return this.#memory.subarray(0, this.#byteLength);
+    return this.#memory.subarray(0, this.byteLength);
   }
 
   /** `expected` is the announced total length. It is trusted only up to four times the bytes received. */
   append(piece: Buffer, expected: number): void {
-    const needed = this.#byteLength + piece.byteLength;
+    const needed = this.byteLength + piece.byteLength;
     if (needed > this.#memory.byteLength) {
       const grown = Buffer.allocUnsafe(Math.max(needed, Math.min(expected, 4 * needed)));
-      this.#memory.copy(grown, 0, 0, this.#byteLength);
+      this.#memory.copy(grown, 0, 0, this.byteLength);
       this.#memory = grown;
     }
-    piece.copy(this.#memory, this.#byteLength);
-    this.#byteLength = needed;
+    piece.copy(this.#memory, this.byteLength);
+    this.byteLength = needed;
   }
 
   clear(): void {
     this.#memory = NOTHING;
-    this.#byteLength = 0;
+    this.byteLength = 0;
   }
 }

@@ -44,7 +44,7 @@ export class OutboundLink implements Link, Holder {
   #stalls = 0;
   /** The timeout for the first frame, then for the close. */
   #timer: NodeJS.Timeout | undefined;
-  #holder: TlsIdentity | undefined;
+  holder: TlsIdentity | undefined;
   #unwatch: () => void = () => {};
   #tls: TransportTls | undefined;
 
@@ -70,10 +70,6 @@ export class OutboundLink implements Link, Holder {
 
   get unsentBytes(): number {
     return this.#state === "ended" ? 0 : this.#frames.unsentBytes;
-  }
-
-  get holder(): TlsIdentity | undefined {
-    return this.#holder;
   }
 
   get remoteIp(): string | undefined {
@@ -159,7 +155,7 @@ export class OutboundLink implements Link, Holder {
     this.#hasHeard = true;
     clearTimeout(this.#timer);
     const holder = this.#connection?.holder;
-    this.#holder = holder;
+    this.holder = holder;
     if (holder === undefined || this.#tls === undefined) return;
     this.#unwatch = this.#tls.watch(holder, () => {
       this.#end({ type: "broken", error: expiredError(this.#request.address) });

@@ -18,7 +18,8 @@ export class WriteBatches {
   readonly #write: WriteFrames;
   readonly #onDrained: () => void;
   #waiting: Uint8Array[] = [];
-  #unsentBytes = 0;
+  /** Bytes given to `send` that the network has not taken. */
+  unsentBytes = 0;
   /** The size of the batch being written; undefined if there is none. */
   #batchBytes: number | undefined;
   #onEnd: (() => void) | undefined;
@@ -29,13 +30,8 @@ export class WriteBatches {
     this.#onDrained = onDrained;
   }
 
-  /** Bytes given to `send` that the network has not taken. */
-  get unsentBytes(): number {
-    return this.#unsentBytes;
-  }
-
   send(frame: Uint8Array): void {
-    this.#unsentBytes += frame.byteLength;
+    this.unsentBytes += frame.byteLength;
     this.#waiting.push(frame);
     if (this.#batchBytes !== undefined) return;
     this.#batchBytes = 0;
@@ -60,7 +56,7 @@ export class WriteBatches {
   };
 
   readonly #onSent = (): void => {
-    this.#unsentBytes -= this.#batchBytes ?? 0;
+    this.unsentBytes -= this.#batchBytes ?? 0;
     // The batch still counts as in progress, so frames sent from the callback are queued as usual.
     this.#onDrained();
     if (this.#waiting.length > 0) return this.#writeNext();

@@ -11,15 +11,11 @@ const RETRY_MS = 1_000;
 /** Guards the calls from the network and the clock into the peer. */
 export class FaultBarrier {
   readonly #logger: KindLogger;
-  #faults = 0;
+  /** The number of caught exceptions. */
+  faults = 0;
 
   constructor(logger: KindLogger) {
     this.#logger = logger;
-  }
-
-  /** The number of caught exceptions. */
-  get faults(): number {
-    return this.#faults;
   }
 
   /** Wraps an environment so that all its callbacks are guarded. */
@@ -135,7 +131,7 @@ export class FaultBarrier {
   }
 
   #onFault(what: string, error: unknown): void {
-    this.#faults += 1;
+    this.faults += 1;
     const stack = thrownStack(error);
     const message = `internal error, please report it: ${what} was dropped`;
     // Group by stack, so that one bug counts as one kind however many peers trigger it.

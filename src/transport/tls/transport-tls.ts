@@ -34,24 +34,16 @@ export class TransportTls {
   readonly onFailure: (failure: TlsFailure) => void;
   readonly #onChange = new Set<(options: ContextOptions) => void>();
   #options: ContextOptions;
-  #context: SecureContext;
-  #own: TlsIdentity;
+  /** For the connections that we make. @internal */
+  context: SecureContext;
+  /** The identity in our own certificate. @internal */
+  own: TlsIdentity;
 
   constructor(material: TlsMaterial, onFailure: (failure: TlsFailure) => void = () => {}) {
     this.onFailure = onFailure;
     this.#options = contextOptions(material);
-    this.#context = createSecureContext(this.#options);
-    this.#own = new TlsIdentity(new X509Certificate(material.cert));
-  }
-
-  /** The identity in our own certificate. @internal */
-  get own(): TlsIdentity {
-    return this.#own;
-  }
-
-  /** For the connections that we make. @internal */
-  get context(): SecureContext {
-    return this.#context;
+    this.context = createSecureContext(this.#options);
+    this.own = new TlsIdentity(new X509Certificate(material.cert));
   }
 
   get contextOptions(): ContextOptions {
@@ -62,9 +54,9 @@ export class TransportTls {
   change(material: TlsMaterial): void {
     const options = contextOptions(material);
     const context = createSecureContext(options);
-    this.#own = new TlsIdentity(new X509Certificate(material.cert));
+    this.own = new TlsIdentity(new X509Certificate(material.cert));
     this.#options = options;
-    this.#context = context;
+    this.context = context;
     for (const onChange of this.#onChange) onChange(options);
   }
 

@@ -6,24 +6,20 @@ const WORST = 8;
 
 /** A score from 0 (good) to {@link WORST}. */
 export class LocalHealth {
-  #score = 0;
-
-  get score(): number {
-    return this.#score;
-  }
+  score = 0;
 
   /** What timeouts are multiplied by. */
   get factor(): number {
-    return 1 + this.#score;
+    return 1 + this.score;
   }
 
   /** An answer came in time. */
   onTimely(): void {
-    this.#score = Math.max(0, this.#score - 1);
+    this.score = Math.max(0, this.score - 1);
   }
 
   /** This peer was late, or found a member silent that answers others. */
   onOwnFault(): void {
-    this.#score = Math.min(WORST, this.#score + 1);
+    this.score = Math.min(WORST, this.score + 1);
   }
 }

@@ -44,7 +44,8 @@ export interface RumorBatch extends RumorKind {
 export class RumorQueue {
   readonly #rumors = new Map<string, Rumor>();
   readonly #limit: number;
-  #flushAtMs: number | undefined;
+  /** When they are to be sent; undefined when there are none. */
+  flushAtMs: number | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(limit: number) {
@@ -53,11 +54,6 @@ export class RumorQueue {
 
   get size(): number {
     return this.#rumors.size;
-  }
-
-  /** When they are to be sent; undefined when there are none. */
-  get flushAtMs(): number | undefined {
-    return this.#flushAtMs;
   }
 
   /**
@@ -78,7 +74,7 @@ export class RumorQueue {
     const rumor = { record, first, unconfirmed, knownBy, addedAtMs: now, ageMs };
     setLatest(this.#rumors, record.address, rumor, this.#limit);
     const dueAtMs = Math.max(now, this.#flushedAtMs + pauseMs);
-    this.#flushAtMs = Math.min(this.#flushAtMs ?? dueAtMs, dueAtMs);
+    this.flushAtMs = Math.min(this.flushAtMs ?? dueAtMs, dueAtMs);
   }
 
   /** All queued records. */
@@ -104,7 +100,7 @@ export class RumorQueue {
 
   /** True if one forwarded rumor is due after a quiet time. Under load, sharing frames saves more than going ahead. */
   isLone(now: number): boolean {
-    if (this.#flushAtMs !== now || this.#rumors.size > 1) return false;
+    if (this.flushAtMs !== now || this.#rumors.size > 1) return false;
     const [rumor] = this.#rumors.values();
     return rumor?.first === false && now - this.#flushedAtMs >= RUMOR_QUIET_MS;
   }
@@ -112,7 +108,7 @@ export class RumorQueue {
   /** Yields the lone rumor for the first neighbours that lack it. It stays queued for the others, without a deadline. */
   *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
-    this.#flushAtMs = undefined;
+    this.flushAtMs = undefined;
     this.#flushedAtMs = now;
     let count = 0;
     for (const neighbour of neighbours) {
@@ -129,7 +125,7 @@ export class RumorQueue {
   *take(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
     this.#rumors.clear();
-    this.#flushAtMs = undefined;
+    this.flushAtMs = undefined;
     this.#flushedAtMs = now;
     const kinds = KINDS.map(({ first, unconfirmed }) => {
       return rumors.filter((rumor) => rumor.first === first && rumor.unconfirmed === unconfirmed);

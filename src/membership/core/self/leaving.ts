@@ -39,7 +39,7 @@ export class Leaving {
   #endsAtMs: number | undefined;
   #lastSeq = 0;
   #told = 0;
-  #hasEnded = false;
+  hasEnded = false;
 
   constructor(context: LeavingContext) {
     this.#context = context;
@@ -47,10 +47,6 @@ export class Leaving {
 
   get isBegun(): boolean {
     return this.#endsAtMs !== undefined;
-  }
-
-  get hasEnded(): boolean {
-    return this.#hasEnded;
   }
 
   /** The leave's deadline; Infinity before it begins. */
@@ -96,7 +92,7 @@ export class Leaving {
    * further members are told.
    */
   endIfTold(now: number): void {
-    if (!this.isBegun || this.#hasEnded) return;
+    if (!this.isBegun || this.hasEnded) return;
     const again = this.#toTellAnew.filter((address) => this.#untold.has(address));
     this.#toTellAnew = [];
     if (again.length > 0) this.#context.tell(again, now);
@@ -128,8 +124,8 @@ export class Leaving {
   }
 
   #end(now: number): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.#context.onEnded({ told: this.#told, untold: this.#untold.size + this.#lost }, now);
   }
 }

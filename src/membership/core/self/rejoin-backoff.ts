@@ -17,7 +17,7 @@ const UNSOUND_COST = 2;
 export class RejoinBackoff {
   /** The times of our confirmed failures. */
   #failures: number[] = [];
-  #isOn = false;
+  isOn = false;
   /** The start of an unbroken healthy stretch that would equal the progress so far. */
   #soundSinceMs: number | undefined;
   #latestRoundMs = 0;
@@ -25,19 +25,15 @@ export class RejoinBackoff {
   #durationMs = 0;
   #isConfirmed = false;
 
-  get isOn(): boolean {
-    return this.#isOn;
-  }
-
   /** True while a declaration about us stands, and for a while after a confirmed one. */
   hasFailedLately(now: number): boolean {
-    return this.#isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
+    return this.isOn || this.#failures.some((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
   }
 
   /** A declaration about us arrived. */
   begin(now: number): void {
-    if (this.#isOn) return;
-    this.#isOn = true;
+    if (this.isOn) return;
+    this.isOn = true;
     this.#isConfirmed = false;
     this.#failures = this.#failures.filter((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
     const repeated = this.#failures.length;
@@ -56,7 +52,7 @@ export class RejoinBackoff {
 
   /** Several of our watchers hold the latest declaration, so it counts, even if we have already rejoined. */
   confirm(now: number): void {
-    if (this.#isOn && this.#isConfirmed) return;
+    if (this.isOn && this.#isConfirmed) return;
     this.#isConfirmed = true;
     this.#failures.push(now);
   }
@@ -67,7 +63,7 @@ export class RejoinBackoff {
    * back-off each time would keep it out for ever.
    */
   onRound(isSound: boolean, now: number): boolean {
-    if (!this.#isOn) return false;
+    if (!this.isOn) return false;
     const roundMs = now - this.#latestRoundMs;
     this.#latestRoundMs = now;
     if (!isSound) {
@@ -77,7 +73,7 @@ export class RejoinBackoff {
     }
     this.#soundSinceMs ??= now;
     if (this.#isConfirmed && now - this.#soundSinceMs < this.#durationMs) return false;
-    this.#isOn = false;
+    this.isOn = false;
     return true;
   }
 }

@@ -17,7 +17,8 @@ export class TableDigest {
   readonly #lanes = new Uint32Array(4);
   readonly sketch = new Sketch(KEPT_SYMBOLS);
   #count = 0;
-  #payloadBytes = 0;
+  /** The total payload size of all records. */
+  payloadBytes = 0;
   /** Asked for far more often than it changes; undefined after a change. */
   #fingerprint: Fingerprint | undefined;
 
@@ -29,15 +30,10 @@ export class TableDigest {
     return this.#fingerprint;
   }
 
-  /** The total payload size of all records. */
-  get payloadBytes(): number {
-    return this.#payloadBytes;
-  }
-
   add(record: MemberRecord): void {
     const { lanes, item, payloadBytes } = hashOf(record);
     this.#combine(lanes, 1);
-    this.#payloadBytes += payloadBytes;
+    this.payloadBytes += payloadBytes;
     this.#count += 1;
     this.sketch.add(item);
   }
@@ -45,7 +41,7 @@ export class TableDigest {
   subtract(record: MemberRecord): void {
     const { lanes, item, payloadBytes } = hashOf(record);
     this.#combine(lanes, -1);
-    this.#payloadBytes -= payloadBytes;
+    this.payloadBytes -= payloadBytes;
     this.#count -= 1;
     this.sketch.subtract(item);
   }
@@ -54,7 +50,7 @@ export class TableDigest {
   addSum(other: TableDigest): void {
     this.#combine(other.#lanes, 1);
     this.#count += other.#count;
-    this.#payloadBytes += other.#payloadBytes;
+    this.payloadBytes += other.payloadBytes;
     this.sketch.addSketch(other.sketch);
   }
 
