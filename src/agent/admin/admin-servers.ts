@@ -5,22 +5,22 @@ import { ActionGuard } from "./action-guard.js";
 import { AdminActions, type AdminServiceParts } from "./admin-service.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import { DashboardFiles } from "./dashboard-files.js";
-import type { EventLog } from "./event-log.js";
-import { Feeds } from "./feeds.js";
 import { HostGuard } from "./host-guard.js";
-import { HttpHandler } from "./http-handler.js";
+import { httpHandler } from "./http-handler.js";
 import { HttpServers } from "./http-servers.js";
+import { MemberFeed } from "./member-feed.js";
 import { MetricsEndpoint } from "./metrics-endpoint.js";
 import type { OpenCalls } from "./open-calls.js";
-import { PlainApi } from "./plain-api.js";
+import { plainApi } from "./plain-api.js";
 import { plainRoutes } from "./plain-routes.js";
+import { ReachFeed } from "./reach-feed.js";
 import { RemoteHandlers } from "./remote-handlers.js";
 import { RpcHandler } from "./rpc-handler.js";
 import { WatcherSlots } from "./watcher-slots.js";
 
 /** The parts that exist before the first client connects. */
-export interface ServersSetup extends Omit<AdminServiceParts, "feeds" | "slots" | "handlers"> {
-  readonly events: EventLog;
+export interface ServersSetup
+  extends Omit<AdminServiceParts, "members" | "reach" | "slots" | "handlers"> {
   readonly callers: CertifiedCallers;
   readonly calls: OpenCalls;
   readonly shutdownSignal: AbortSignal;
@@ -30,18 +30,26 @@ export interface ServersSetup extends Omit<AdminServiceParts, "feeds" | "slots" 
 export function newServers(setup: ServersSetup): HttpServers {
   const { peer, delay, options, logger, callers, calls, shutdownSignal } = setup;
   const { limits, token, allowedHosts } = options;
-  const feeds = new Feeds(peer, setup.events, limits);
+  const members = new MemberFeed(peer, setup.events.epoch, limits);
+  setup.events.onEvent = (event) => {
+    if ("member" in event) members.touch(event.member.address);
+    else members.refresh();
+  };
+  void setup.events.ended.then(() => members.close());
+  const reach = new ReachFeed(peer, limits);
   const slots = new WatcherSlots(limits.maxWatchers);
   const handlers = new RemoteHandlers(peer, limits);
   shutdownSignal.addEventListener("abort", () => handlers.close());
-  const actions = new AdminActions({ ...setup, feeds, slots, handlers });
+  const actions = new AdminActions({ ...setup, members, reach, slots, handlers });
   const guard = new ActionGuard({ token, takesCertificates: options.tls !== undefined, logger });
   const responders = [
     new RpcHandler({ actions, callers, guard, peer, slots, limits, shutdownSignal, logger }),
-    new PlainApi(plainRoutes(actions), shutdownSignal, logger),
+    plainApi(plainRoutes(actions), shutdownSignal, logger),
     new MetricsEndpoint(peer, delay),
     new DashboardFiles(options.dashboardDir),
   ];
-  const handler = new HttpHandler(new HostGuard(allowedHosts), responders, calls, logger);
-  return new HttpServers((request, response) => handler.handle(request, response), limits);
+  return new HttpServers(
+    httpHandler(new HostGuard(allowedHosts), responders, calls, logger),
+    limits,
+  );
 }

@@ -10,20 +10,18 @@ import {
   type Peer,
   type QuestionReply,
   thrownText,
+  VERSION,
 } from "gossip/internal/peer.js";
 import {
   type AnswerRequest,
-  AnswerResponseSchema,
   type AskAllRequest,
   AskAllResponseSchema,
   type AskRequest,
   type AskResponseSchema,
   type CordonRequest,
-  CordonResponseSchema,
   type ExplainRequest,
   ExplainResponseSchema,
   type ForgetRequest,
-  ForgetResponseSchema,
   GetHealthResponseSchema,
   GetInfoResponseSchema,
   type GetOwnersRequest,
@@ -33,8 +31,6 @@ import {
   type HandleRequest,
   type JoinOutcomeSchema,
   type JoinRequest,
-  JoinResponseSchema,
-  LeaveResponseSchema,
   type ListLinksRequest,
   ListLinksResponseSchema,
   type ListMembersRequest,
@@ -43,28 +39,24 @@ import {
   type MeasureRoundTripRequest,
   MeasureRoundTripResponseSchema,
   type PollRequestsRequest,
-  PollRequestsResponseSchema,
   type PublishRequest,
-  PublishResponseSchema,
   ReplySchema,
   type RequestRequest,
-  RequestResponseSchema,
   type SetInfoRequest,
-  SetInfoResponseSchema,
   type SetReadyRequest,
-  SetReadyResponseSchema,
-  UncordonResponseSchema,
   type WatchEventsRequest,
   type WatchMembersRequest,
   type WatchReachRequest,
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { deprecatedFigures } from "./deprecated.js";
 import { Diagnosis } from "./diagnosis.js";
+import { watchEvents } from "./event-feed.js";
+import type { EventLog } from "./event-log.js";
 import type { EventLoopDelay } from "./event-loop-delay.js";
-import type { Feeds } from "./feeds.js";
 import type { FigureHistory } from "./figure-history.js";
 import { KeySpread } from "./key-spread.js";
 import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./limits.js";
+import type { MemberFeed } from "./member-feed.js";
 import { MemberMessages } from "./member-messages.js";
 import { inParts } from "./member-parts.js";
 import { isSelective, isWantedBy, pickedBy } from "./member-query.js";
@@ -75,14 +67,13 @@ import {
   infoMessage,
   linkMessage,
   memberMessage,
-  metadataValueOf,
   seedMessage,
   stepMessage,
   timestampOf,
 } from "./messages.js";
 import type { ResolvedAdminOptions } from "./options.js";
-import { packageVersion } from "./package-version.js";
 import { processFigures } from "./process-figures.js";
+import type { ReachFeed } from "./reach-feed.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
 import { listShards } from "./shard-list.js";
 import { StateActions } from "./state-actions.js";
@@ -96,7 +87,9 @@ const READY_TIMEOUT_MS = 10_000;
 /** The dependencies of the service. */
 export interface AdminServiceParts {
   readonly peer: Peer;
-  readonly feeds: Feeds;
+  readonly members: MemberFeed;
+  readonly reach: ReachFeed;
+  readonly events: EventLog;
   readonly delay: EventLoopDelay;
   readonly history: FigureHistory;
   readonly slots: WatcherSlots;
@@ -114,15 +107,12 @@ export class AdminActions {
   readonly diagnosis: Diagnosis;
   readonly #peer: Peer;
   readonly #parts: AdminServiceParts;
-  readonly #slots: WatcherSlots;
   readonly #messages = new MemberMessages();
   readonly #keySpread = new KeySpread();
-  readonly #version = packageVersion();
 
   constructor(parts: AdminServiceParts) {
     this.#peer = parts.peer;
     this.#parts = parts;
-    this.#slots = parts.slots;
     this.diagnosis = new Diagnosis(parts.peer);
     this.state = new StateActions(parts.peer, parts.slots, () => this.#checkWritable());
     this.topics = new TopicReads(parts.peer, parts.slots, parts.options.limits);
@@ -143,19 +133,19 @@ export class AdminActions {
   }
 
   watchMembers(request: WatchMembersRequest, signal: AbortSignal) {
-    const { members } = this.#parts.feeds;
+    const { members } = this.#parts;
     const answers = isSelective(request)
       ? members.watch("", signal, isWantedBy(request))
       : members.watch(request.cursor, signal);
-    return this.#slots.hold(signal, answers);
+    return this.#parts.slots.hold(signal, answers);
   }
 
   watchReach({ addresses }: WatchReachRequest, signal: AbortSignal) {
-    return this.#slots.hold(signal, this.#parts.feeds.reach.watch(addresses, signal));
+    return this.#parts.slots.hold(signal, this.#parts.reach.watch(addresses, signal));
   }
 
   watchEvents(request: WatchEventsRequest, signal: AbortSignal) {
-    return this.#slots.hold(signal, this.#parts.feeds.events.watch(request, signal));
+    return this.#parts.slots.hold(signal, watchEvents(this.#parts.events.changes, request, signal));
   }
 
   getInfo() {
@@ -169,7 +159,7 @@ export class AdminActions {
     const next = new Map(Object.entries(info.metadata ?? {}));
     for (const key of removedKeys) next.delete(key);
     for (const [key, value] of Object.entries(metadata)) {
-      const given = metadataValueOf(value);
+      const given = value.kind.value;
       if (given === undefined) {
         const message = `the metadata key ${JSON.stringify(key)} has neither text nor data: give one, or name the key in removed_keys`;
         throw new ConnectError(message, Code.InvalidArgument);
@@ -177,7 +167,7 @@ export class AdminActions {
       next.set(key, given);
     }
     this.#peer.updateInfo({ name: name ?? info.name, metadata: Object.fromEntries(next) });
-    return create(SetInfoResponseSchema, { info: infoMessage(this.#peer.info) });
+    return { info: infoMessage(this.#peer.info) };
   }
 
   async join({ addresses }: JoinRequest) {
@@ -188,7 +178,7 @@ export class AdminActions {
       throw new ConnectError(message, Code.InvalidArgument);
     }
     const outcomes = await Promise.all(addresses.map((address) => this.#join(address)));
-    return create(JoinResponseSchema, { outcomes });
+    return { outcomes };
   }
 
   async leave() {
@@ -198,33 +188,33 @@ export class AdminActions {
     await this.#peer.leave();
     // Lets the response go out first.
     void nextTurn().then(this.#parts.onLeft);
-    return create(LeaveResponseSchema);
+    return {};
   }
 
   forget({ address }: ForgetRequest) {
     this.#checkWritable();
     this.#peer.forget(address);
-    this.#parts.feeds.members.touch(address);
-    return create(ForgetResponseSchema);
+    this.#parts.members.touch(address);
+    return {};
   }
 
   cordon({ reason }: CordonRequest) {
     this.#checkWritable();
     void this.#peer.cordon(reason);
-    return create(CordonResponseSchema);
+    return {};
   }
 
   async setReady({ timeout }: SetReadyRequest, signal: AbortSignal) {
     this.#checkWritable();
     this.#peer.setReady();
     await this.#peer.ready({ signal, timeoutMs: timeoutMsOf(timeout) ?? READY_TIMEOUT_MS });
-    return create(SetReadyResponseSchema);
+    return {};
   }
 
   uncordon() {
     this.#checkWritable();
     this.#peer.uncordon();
-    return create(UncordonResponseSchema);
+    return {};
   }
 
   getOwners({ key, count, where, spread }: GetOwnersRequest) {
@@ -270,7 +260,7 @@ export class AdminActions {
 
   async measureRoundTrip({ address }: MeasureRoundTripRequest) {
     if (this.#peer.detail(address) === undefined) throw notKnown(address);
-    const roundTripMs = await this.#parts.feeds.reach.roundTrip(address);
+    const roundTripMs = await this.#parts.reach.roundTrip(address);
     return create(MeasureRoundTripResponseSchema, { roundTrip: durationOf(roundTripMs) });
   }
 
@@ -290,12 +280,12 @@ export class AdminActions {
             near: any.near || undefined,
           });
     const reply = await replyTo(answer, address);
-    return create(RequestResponseSchema, { reply: replyMessage(reply) });
+    return { reply: replyMessage(reply) };
   }
 
   ask(request: AskRequest | AskAllRequest, signal: AbortSignal) {
     this.#checkWritable();
-    return this.#slots.hold(signal, this.#repliesTo(request, signal));
+    return this.#parts.slots.hold(signal, this.#repliesTo(request, signal));
   }
 
   async askAll(request: AskAllRequest, signal: AbortSignal) {
@@ -334,12 +324,12 @@ export class AdminActions {
   async pollRequests(poll: PollRequestsRequest, signal: AbortSignal) {
     this.#checkWritable();
     const request = await this.#parts.handlers.poll(poll, signal);
-    return create(PollRequestsResponseSchema, { request });
+    return { request };
   }
 
   answer(answer: AnswerRequest) {
     this.#checkWritable();
-    return create(AnswerResponseSchema, { accepted: this.#parts.handlers.answer(answer) });
+    return { accepted: this.#parts.handlers.answer(answer) };
   }
 
   async publish({ topic, value, headers, noRetain, flush }: PublishRequest, signal: AbortSignal) {
@@ -347,7 +337,7 @@ export class AdminActions {
     const target = this.#peer.topic(topic, { schema: ANY_VALUE, retain: !noRetain });
     const id = await target.send(sentValue(value), { headers, signal });
     const unsupported = flush ? [...(await this.#peer.flush({ signal })).unsupported] : [];
-    return create(PublishResponseSchema, { id, unsupported });
+    return { id, unsupported };
   }
 
   getStats() {
@@ -374,7 +364,7 @@ export class AdminActions {
       eventLoopDelay: durationOf(this.#parts.delay.p99Ms),
       // Computed on each call: the clock may have been wrong at startup.
       startedAt: timestampOf(Date.now() - process.uptime() * 1_000),
-      version: this.#version,
+      version: VERSION,
       runtime: process.version,
       counts: countsOf(this.#peer.details()),
       address: this.#peer.address,

@@ -79,7 +79,8 @@ export class Admin implements AsyncDisposable {
       servers,
       limits,
       callers,
-      { calls, acceptance: new AcceptErrors(logger) },
+      calls,
+      new AcceptErrors(logger),
       tls?.transport,
     );
     const end = async (): Promise<void> => {

@@ -14,54 +14,49 @@ import type { LoggedEvent } from "./event-log.js";
 import { memberMessage, timestampOf } from "./messages.js";
 import type { WatchBuffer } from "./watch-buffer.js";
 
-/** The events of one peer. */
-export class EventFeed {
-  readonly #log: WatchBuffer<LoggedEvent>;
-
-  constructor(log: WatchBuffer<LoggedEvent>) {
-    this.#log = log;
-  }
-
-  /** Yields events until the watcher disconnects. */
-  async *watch(
-    { cursor, latest, pastOnly }: WatchEventsRequest,
-    signal: AbortSignal,
-  ): AsyncGenerator<WatchEventsResponse> {
-    const log = this.#log;
-    const known = log.positionOf(cursor);
-    if (known === undefined && cursor !== "") yield this.#gap(log.begin, 0);
-    const first = cursor === "" ? Math.max(log.begin, log.end - latest) : log.begin;
-    let position = known ?? first;
-    const end = pastOnly ? log.end : Number.POSITIVE_INFINITY;
-    while (!signal.aborted && position < end) {
-      if (position < log.begin) {
-        const missing = log.begin - position;
-        position = log.begin;
-        yield this.#gap(position, missing);
-      }
-      await log.reaches(position, signal);
-      // One event at a time: each has its own cursor, and a slow watcher learns what it missed.
-      const [event] = position < log.begin ? [] : log.since(position);
-      if (event !== undefined) {
-        position += 1;
-        const cursor = log.cursorOf(position);
-        yield create(WatchEventsResponseSchema, { event: messageOf(event), cursor });
-      } else if (log.isClosed && log.end <= position) return;
+/** Yields events until the watcher disconnects. */
+export async function* watchEvents(
+  log: WatchBuffer<LoggedEvent>,
+  { cursor, latest, pastOnly }: WatchEventsRequest,
+  signal: AbortSignal,
+): AsyncGenerator<WatchEventsResponse> {
+  const known = log.positionOf(cursor);
+  if (known === undefined && cursor !== "") yield gap(log, log.begin, 0);
+  const first = cursor === "" ? Math.max(log.begin, log.end - latest) : log.begin;
+  let position = known ?? first;
+  const end = pastOnly ? log.end : Number.POSITIVE_INFINITY;
+  while (!signal.aborted && position < end) {
+    if (position < log.begin) {
+      const missing = log.begin - position;
+      position = log.begin;
+      yield gap(log, position, missing);
     }
+    await log.reaches(position, signal);
+    // One event at a time: each has its own cursor, and a slow watcher learns what it missed.
+    const [event] = position < log.begin ? [] : log.since(position);
+    if (event !== undefined) {
+      position += 1;
+      const cursor = log.cursorOf(position);
+      yield create(WatchEventsResponseSchema, { event: messageOf(event), cursor });
+    } else if (log.isClosed && log.end <= position) return;
   }
+}
 
-  /** The marker that replaces events that are no longer kept. */
-  #gap(position: number, dropped: number): WatchEventsResponse {
-    const reason =
-      dropped === 0
-        ? "the cursor is from an earlier run of the agent, so the missed events are unknown"
-        : "the watcher was too slow, or away for too long";
-    const at = timestampOf(Date.now());
-    return create(WatchEventsResponseSchema, {
-      event: { type: EventType.DROPPED, at, reason, dropped },
-      cursor: this.#log.cursorOf(position),
-    });
-  }
+/** The marker that replaces events that are no longer kept. */
+function gap(
+  log: WatchBuffer<LoggedEvent>,
+  position: number,
+  dropped: number,
+): WatchEventsResponse {
+  const reason =
+    dropped === 0
+      ? "the cursor is from an earlier run of the agent, so the missed events are unknown"
+      : "the watcher was too slow, or away for too long";
+  const at = timestampOf(Date.now());
+  return create(WatchEventsResponseSchema, {
+    event: { type: EventType.DROPPED, at, reason, dropped },
+    cursor: log.cursorOf(position),
+  });
 }
 
 type EventFields = Pick<Event, "type"> & Partial<Pick<Event, "reason" | "dropped">>;

@@ -3,7 +3,7 @@ import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RecordingLogger } from "../../../test/support/recording-logger.js";
 import { HostGuard } from "./host-guard.js";
-import { HttpHandler, type Responder } from "./http-handler.js";
+import { httpHandler, type Responder } from "./http-handler.js";
 import { DEFAULT_ADMIN_LIMITS } from "./limits.js";
 import { OpenCalls } from "./open-calls.js";
 import { sendText } from "./responses.js";
@@ -26,8 +26,7 @@ afterEach(() => server.close().closeAllConnections());
 
 async function serve(...responders: Responder[]): Promise<string> {
   const calls = new OpenCalls(DEFAULT_ADMIN_LIMITS);
-  const handler = new HttpHandler(new HostGuard([]), responders, calls, logger);
-  server = createServer((request, response) => handler.handle(request, response));
+  server = createServer(httpHandler(new HostGuard([]), responders, calls, logger));
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }

@@ -11,76 +11,73 @@ export interface Responder {
   handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void>;
 }
 
-/** Applies the host guard, then tries each responder in turn. */
-export class HttpHandler {
-  readonly #guard: HostGuard;
-  readonly #responders: readonly Responder[];
-  readonly #calls: OpenCalls;
-  readonly #logger: KindLogger;
-
-  constructor(
-    guard: HostGuard,
-    responders: readonly Responder[],
-    calls: OpenCalls,
-    logger: KindLogger,
-  ) {
-    this.#guard = guard;
-    this.#calls = calls;
-    this.#responders = responders;
-    this.#logger = logger;
-  }
-
-  /** Never throws: a failed request must not end the process. */
-  handle(request: AdminRequest, response: AdminResponse): void {
-    const onAnswered = this.#calls.begin(request, response);
+/** Applies the host guard, then tries each responder in turn. Never throws: a failed request must not end the process. */
+export function httpHandler(
+  guard: HostGuard,
+  responders: readonly Responder[],
+  calls: OpenCalls,
+  logger: KindLogger,
+) {
+  return (request: AdminRequest, response: AdminResponse): void => {
+    const onAnswered = calls.begin(request, response);
     if (onAnswered === undefined) {
       return sendText(response, 503, "too many calls are under way (limits.maxCalls): try again");
     }
-    this.#answer(request, response)
-      .catch((error: unknown) => this.#onFault(request.url, response, error))
+    answer(guard, responders, request, response)
+      .catch((error: unknown) => onFault(logger, request.url, response, error))
       .finally(onAnswered);
-  }
+  };
+}
 
-  async #answer(request: AdminRequest, response: AdminResponse): Promise<void> {
-    // A client that disconnects or violates HTTP ends only its own call.
-    request.on("error", () => {});
-    response.on("error", () => {});
-    response.setHeader("X-Content-Type-Options", "nosniff");
-    response.setHeader("Referrer-Policy", "no-referrer");
-    response.setHeader("Cross-Origin-Resource-Policy", "same-origin");
-    const { headers, socket } = request;
-    const refusal = this.#guard.refusal({
-      authority: headerOf(headers[":authority"]) ?? headers.host,
-      origin: headers.origin,
-      fetchSite: headerOf(headers["sec-fetch-site"]),
-      fetchDest: headerOf(headers["sec-fetch-dest"]),
-      localAddress: socket?.localAddress,
-    });
-    if (refusal !== undefined) return sendText(response, 403, refusal);
-    const path = pathOf(request.url);
-    if (path === undefined) return sendText(response, 400, "the path of the request is malformed");
-    for (const responder of this.#responders) {
-      const answering = responder.handle(path, request, response);
-      if (answering !== false) return answering === true ? undefined : await answering;
-    }
-    sendText(
-      response,
-      404,
-      `there is nothing at ${path}: the API is described in docs/OPERATIONS.md`,
-    );
+async function answer(
+  guard: HostGuard,
+  responders: readonly Responder[],
+  request: AdminRequest,
+  response: AdminResponse,
+): Promise<void> {
+  // A client that disconnects or violates HTTP ends only its own call.
+  request.on("error", () => {});
+  response.on("error", () => {});
+  response.setHeader("X-Content-Type-Options", "nosniff");
+  response.setHeader("Referrer-Policy", "no-referrer");
+  response.setHeader("Cross-Origin-Resource-Policy", "same-origin");
+  const { headers, socket } = request;
+  const refusal = guard.refusal({
+    authority: headerOf(headers[":authority"]) ?? headers.host,
+    origin: headers.origin,
+    fetchSite: headerOf(headers["sec-fetch-site"]),
+    fetchDest: headerOf(headers["sec-fetch-dest"]),
+    localAddress: socket?.localAddress,
+  });
+  if (refusal !== undefined) return sendText(response, 403, refusal);
+  const path = pathOf(request.url);
+  if (path === undefined) return sendText(response, 400, "the path of the request is malformed");
+  for (const responder of responders) {
+    const answering = responder.handle(path, request, response);
+    if (answering !== false) return answering === true ? undefined : await answering;
   }
+  sendText(
+    response,
+    404,
+    `there is nothing at ${path}: the API is described in docs/OPERATIONS.md`,
+  );
+}
 
-  #onFault(path: string | undefined, response: AdminResponse, error: unknown): void {
-    const reason = thrownText(error);
-    const message = "a request could not be answered";
-    this.#logger.error({ path, reason }, `${message}: ${reason}`, message);
-    try {
-      // Once the headers are sent, only a reset can signal an incomplete response.
-      if (response.headersSent) response.destroy();
-      else sendText(response, 500, "the agent could not answer: see its log, and try again");
-    } catch {
-      response.destroy();
-    }
+function onFault(
+  logger: KindLogger,
+  path: string | undefined,
+  response: AdminResponse,
+  error: unknown,
+): void {
+  const reason = thrownText(error);
+  const message = "a request could not be answered";
+  logger.error({ path, reason }, `${message}: ${reason}`, message);
+  try {
+    // Once the headers are sent, only a reset can signal an incomplete response.
+    if (response.headersSent) response.destroy();
+    else sendText(response, 500, "the agent could not answer: see its log, and try again");
+  } catch {
+    response.destroy();
   }
 }
 

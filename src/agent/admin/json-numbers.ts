@@ -2,6 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { UniversalServerRequest } from "@connectrpc/connect/protocol";
+import { isInPieces } from "./request-bodies.js";
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
@@ -28,8 +29,9 @@ export function refusingChangedNumbers(call: UniversalServerRequest): UniversalS
   const { body, header } = call;
   const [type = ""] = (header.get("content-type") ?? "").split(";");
   const offset = JSON_OFFSETS.get(type.trim().toLowerCase());
-  const isInPieces = typeof body === "object" && body !== null && Symbol.asyncIterator in body;
-  return offset === undefined || !isInPieces ? call : { ...call, body: checked(body, offset) };
+  return offset === undefined || !isInPieces(body)
+    ? call
+    : { ...call, body: checked(body, offset) };
 }
 
 async function* checked(body: AsyncIterable<Uint8Array>, offset: number) {

@@ -105,11 +105,6 @@ export function infoMessage(info: PeerInfo): Info {
   return create(InfoSchema, { name: info.name, metadata });
 }
 
-/** The value of an incoming metadata entry; undefined if it is unset. */
-export function metadataValueOf({ kind }: WireValue): MetadataValue | undefined {
-  return kind.value;
-}
-
 /** A link of a peer. */
 export function linkMessage(link: LinkDetail): Link {
   return create(LinkSchema, {

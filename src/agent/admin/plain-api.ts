@@ -13,6 +13,7 @@ import { Code, type ConnectError } from "@connectrpc/connect";
 import { codeToHttpStatus, errorToJson } from "@connectrpc/connect/protocol-connect";
 import { type KindLogger, thrownText } from "gossip/internal/peer.js";
 import { adminError } from "./admin-error.js";
+import type { Responder } from "./http-handler.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 import { sendStream, streamFormat } from "./plain-stream.js";
 import { requestOf } from "./query-request.js";
@@ -74,30 +75,34 @@ export function streamRoute<I extends DescMessage, O extends DescMessage>(
 }
 
 /** Serves the plain routes. */
-export class PlainApi {
-  readonly #routes: ReadonlyMap<string, PlainRoute>;
-  readonly #shutdownSignal: AbortSignal;
-  readonly #logger: KindLogger;
-
-  constructor(routes: readonly PlainRoute[], shutdownSignal: AbortSignal, logger: KindLogger) {
-    this.#routes = new Map(routes.map((route) => [route.path, route]));
-    this.#shutdownSignal = shutdownSignal;
-    this.#logger = logger;
-  }
+export function plainApi(
+  all: readonly PlainRoute[],
+  shutdownSignal: AbortSignal,
+  logger: KindLogger,
+): Responder {
+  const routes = new Map(all.map((route) => [route.path, route]));
 
   /** Answers at a route's path; returns false for other paths. */
-  handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void> {
-    const route = this.#routes.get(path);
+  function handle(
+    path: string,
+    request: AdminRequest,
+    response: AdminResponse,
+  ): boolean | Promise<void> {
+    const route = routes.get(path);
     if (route === undefined) return false;
     if (request.method !== "GET") {
       response.setHeader("Allow", "GET");
       sendText(response, 405, `${path} is read-only: call an action by the name of its method`);
       return true;
     }
-    return this.#answer(route, request, response);
+    return answer(route, request, response);
   }
 
-  async #answer(route: PlainRoute, request: AdminRequest, response: AdminResponse): Promise<void> {
+  async function answer(
+    route: PlainRoute,
+    request: AdminRequest,
+    response: AdminResponse,
+  ): Promise<void> {
     const gone = new AbortController();
     response.once("close", () => gone.abort());
     const query = new URLSearchParams(request.url?.split("?", 2)[1]);
@@ -107,18 +112,19 @@ export class PlainApi {
         accept,
         lastEventId: typeof lastEventId === "string" ? lastEventId : undefined,
         response,
-        signal: AbortSignal.any([gone.signal, this.#shutdownSignal]),
+        signal: AbortSignal.any([gone.signal, shutdownSignal]),
       });
     } catch (error) {
       const failure = adminError(error);
       if (failure.code === Code.Internal && !gone.signal.aborted) {
         const reason = thrownText(error);
         const { path } = route;
-        this.#logger.error({ path, reason }, `an admin call failed: ${reason}`, `failed ${path}`);
+        logger.error({ path, reason }, `an admin call failed: ${reason}`, `failed ${path}`);
       }
       sendFailure(response, failure);
     }
   }
+  return { handle };
 }
 
 function sendFailure(response: AdminResponse, error: ConnectError): void {

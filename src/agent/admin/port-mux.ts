@@ -24,12 +24,6 @@ const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** TCP keepalive detects clients that have vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
 
-/** The open calls, which identify idle connections, and the log of rejected connections. */
-interface Room {
-  readonly calls: OpenCalls;
-  readonly acceptance: AcceptErrors;
-}
-
 /** A listening port for both HTTP versions. */
 export class PortMux {
   /** Created for the first connection. */
@@ -44,7 +38,8 @@ export class PortMux {
     makeServers: () => HttpServers,
     limits: Pick<AdminLimits, "firstBytesTimeoutMs" | "maxConnections">,
     callers: CertifiedCallers,
-    { calls, acceptance }: Room,
+    calls: OpenCalls,
+    acceptance: AcceptErrors,
     tls?: TransportTls,
   ) {
     this.#firstBytesTimeoutMs = limits.firstBytesTimeoutMs;

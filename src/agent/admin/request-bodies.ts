@@ -46,7 +46,9 @@ export class RequestBodies {
   }
 }
 
-function isInPieces(body: UniversalServerRequest["body"]): body is AsyncIterable<Uint8Array> {
+export function isInPieces(
+  body: UniversalServerRequest["body"],
+): body is AsyncIterable<Uint8Array> {
   return typeof body === "object" && body !== null && Symbol.asyncIterator in body;
 }
 

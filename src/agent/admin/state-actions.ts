@@ -6,7 +6,6 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import type { Peer } from "gossip/internal/peer.js";
 import {
   type DeleteMapEntryRequest,
-  DeleteMapEntryResponseSchema,
   type GetMapEntryRequest,
   GetMapEntryResponseSchema,
   type ListMapEntriesRequest,
@@ -15,7 +14,6 @@ import {
   ListPresenceResponseSchema,
   ListStateResponseSchema,
   type SetMapEntryRequest,
-  SetMapEntryResponseSchema,
   type StateEntry,
   StateEntrySchema,
   type WatchMapRequest,
@@ -85,7 +83,7 @@ export class StateActions {
     const [map, value] = [this.#map(request), sentValue(request.value)];
     if (request.seenByAll) await map.set(request.key, value, { seenBy: "all", signal });
     else map.set(request.key, value);
-    return create(SetMapEntryResponseSchema);
+    return {};
   }
 
   async delete(request: DeleteMapEntryRequest, signal: AbortSignal) {
@@ -93,7 +91,7 @@ export class StateActions {
     const map = this.#map(request);
     if (request.seenByAll) await map.delete(request.key, { seenBy: "all", signal });
     else map.delete(request.key);
-    return create(DeleteMapEntryResponseSchema);
+    return {};
   }
 
   watch(request: WatchMapRequest, signal: AbortSignal) {

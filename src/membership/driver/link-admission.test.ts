@@ -1,16 +1,16 @@
 // Which peers may link, given what is known about them.
 
 import { expect, test } from "vitest";
-import { LinkAdmission } from "./link-admission.js";
+import { linkRefusal } from "./link-admission.js";
 
-const admission = new LinkAdmission({ isSecure: false, allow: undefined });
+const admission = { isSecure: false, allow: undefined };
 
 test.each([
   ["127.0.0.1:7946", "10.0.0.7"],
   ["localhost:7946", "10.0.0.7"],
   ["[::1]:7946", "2001:db8::7"],
 ])("the address %s is refused from another machine, such as %s", (address, remoteIp) => {
-  expect(admission.refusal({ remoteIp }, address)).toMatchObject({
+  expect(linkRefusal(admission, { remoteIp }, address)).toMatchObject({
     reason: "not-allowed",
     text: expect.stringContaining(
       `give the peer at ${remoteIp} an address by which others reach it`,
@@ -24,5 +24,5 @@ test.each([
   ["10.0.0.7:7946", "10.0.0.7"],
   ["name:7946", "10.0.0.7"],
 ])("the address %s is accepted from %s", (address, remoteIp) => {
-  expect(admission.refusal({ remoteIp }, address)).toBeUndefined();
+  expect(linkRefusal(admission, { remoteIp }, address)).toBeUndefined();
 });

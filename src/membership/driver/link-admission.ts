@@ -39,32 +39,26 @@ export interface LinkAdmissionOptions {
   readonly allow: ((candidate: LinkCandidate) => boolean) | undefined;
 }
 
-/** Admits or refuses links. */
-export class LinkAdmission {
-  readonly #options: LinkAdmissionOptions;
-
-  constructor(options: LinkAdmissionOptions) {
-    this.#options = options;
+/** Why the other side of a link may not be the peer at this address; undefined if it may. */
+export function linkRefusal(
+  { isSecure, isAllowed, allow }: LinkAdmissionOptions,
+  { holder, remoteIp }: LinkSource,
+  address: string,
+): AdmissionRefusal | undefined {
+  const fault = isSecure && holder === undefined ? "no certificate" : holder?.claimFault(address);
+  if (fault !== undefined) return { reason: "identity-mismatch", text: fault };
+  if (isAllowed?.(address) === false) {
+    const text = `${address} is outside of the allowedAddresses of this peer`;
+    return { reason: "not-allowed", text };
   }
-
-  /** Why the other side of a link may not be the peer at this address; undefined if it may. */
-  refusal({ holder, remoteIp }: LinkSource, address: string): AdmissionRefusal | undefined {
-    const { isSecure, isAllowed, allow } = this.#options;
-    const fault = isSecure && holder === undefined ? "no certificate" : holder?.claimFault(address);
-    if (fault !== undefined) return { reason: "identity-mismatch", text: fault };
-    if (isAllowed?.(address) === false) {
-      const text = `${address} is outside of the allowedAddresses of this peer`;
-      return { reason: "not-allowed", text };
-    }
-    if (remoteIp !== undefined && leadsAstray(address, remoteIp)) {
-      const text = `${address} cannot be dialled from another machine: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
-      return { reason: "not-allowed", text };
-    }
-    if (allow === undefined) return undefined;
-    const candidate = { address, ip: remoteIp, peerIds: holder?.peerIds ?? [] };
-    if (allow(candidate)) return undefined;
-    return { reason: "not-allowed", text: `this peer does not allow ${address} (option allow)` };
+  if (remoteIp !== undefined && leadsAstray(address, remoteIp)) {
+    const text = `${address} cannot be dialled from another machine: give the peer at ${remoteIp} an address by which others reach it (advertiseAddress; --advertise of gossip agent)`;
+    return { reason: "not-allowed", text };
   }
+  if (allow === undefined) return undefined;
+  const candidate = { address, ip: remoteIp, peerIds: holder?.peerIds ?? [] };
+  if (allow(candidate)) return undefined;
+  return { reason: "not-allowed", text: `this peer does not allow ${address} (option allow)` };
 }
 
 /** True if another machine claims a loopback address. */

@@ -12,7 +12,6 @@ import { realEnvironment } from "../../transport/host/environment.js";
 import type { Link } from "../../transport/transport.js";
 import { NativeCodec } from "../codec/native-dialect.js";
 import type { Hello } from "../core/links/frames.js";
-import { LinkAdmission } from "./link-admission.js";
 import { NativeDriver } from "./native-driver.js";
 
 const NOTHING = (): void => {};
@@ -31,7 +30,7 @@ function driverAt(nowMs: number, limits = DEFAULT_LIMITS) {
     codec: new NativeCodec(DEFAULT_LIMITS),
     limits,
     logger: SILENT_LOGGER,
-    admission: new LinkAdmission({ isSecure: false, allow: undefined }),
+    admission: { isSecure: false, allow: undefined },
     accounts: new CallerAccounts(limits, nowMs),
     isSeedDialectOff: false,
     newMessages: (links, maxUnsentBytes) =>

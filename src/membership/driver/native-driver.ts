@@ -12,7 +12,7 @@ import type { Dialect, NodeEffect, NodeInput } from "../core/links/node-io.js";
 import type { Node } from "../core/node.js";
 import { Driver, type DriverOptions } from "./driver.js";
 import { FrameCounters } from "./frame-counters.js";
-import type { LinkAdmission } from "./link-admission.js";
+import { type LinkAdmissionOptions, linkRefusal } from "./link-admission.js";
 import type { MessageSide } from "./message-links.js";
 import { MESSAGE_FRAMES_FACTOR, type MessageLinks } from "./message-links.js";
 import { type OpenLink, OpenLinks } from "./open-links.js";
@@ -36,7 +36,7 @@ export interface NativeDriverOptions extends DriverOptions {
   readonly codec: NativeCodec;
   readonly limits: Limits;
   readonly legacy: BridgeHooks;
-  readonly admission: LinkAdmission;
+  readonly admission: LinkAdmissionOptions;
   readonly accounts: CallerAccounts;
   /** Whether peers that lack the native protocol are refused. */
   readonly isSeedDialectOff: boolean;
@@ -241,7 +241,11 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     const link = this.links.get(linkId)?.link;
     if (link === undefined) return false;
     const remoteIp = linkId < 0 ? link.remoteIp : undefined;
-    const refusal = this.#options.admission.refusal({ holder: link.holder, remoteIp }, address);
+    const refusal = linkRefusal(
+      this.#options.admission,
+      { holder: link.holder, remoteIp },
+      address,
+    );
     if (refusal === undefined) return false;
     const { reason, text } = refusal;
     this.onRejected({ reason, count: 1, example: text }, address);

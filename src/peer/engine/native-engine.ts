@@ -1,20 +1,26 @@
-// The engine of the native protocol.
+// The default engine: the native protocol, and the legacy peers that its bridge reaches.
 
 import { startGeneration } from "../../base/core/own-record.js";
 import type { PeerInfo } from "../../base/core/record.js";
 import type { RejectionReason } from "../../base/core/rejection.js";
 import { LegacyBridge } from "../../legacy/legacy-bridge.js";
 import { Node } from "../../membership/core/node.js";
-import type { MemberDetail, MemberEvent } from "../../membership/core/table/member.js";
-import { LinkAdmission } from "../../membership/driver/link-admission.js";
+import {
+  compareDetails,
+  type MemberDetail,
+  type MemberEvent,
+} from "../../membership/core/table/member.js";
 import { NativeDriver } from "../../membership/driver/native-driver.js";
 import type { Membership } from "../../mesh/core/member-lookup.js";
+import type { CallHandler } from "../../transport/transport.js";
 import { Engine } from "./engine.js";
 import type { EngineSetup, NewMesh } from "./engine-setup.js";
+import { withLegacyStats } from "./legacy-stats.js";
 
-/** Runs a `Node`, and answers for the native members only. */
-export abstract class NativeEngine extends Engine {
+/** Runs a `Node` and a `LegacyBridge`, and answers for the members of both. */
+export class NativeEngine extends Engine {
   readonly native: Node;
+  readonly onCall: CallHandler = (call, respond) => this.bridge.driver.onCall(call, respond);
   protected readonly bridge: LegacyBridge;
   protected readonly driver: NativeDriver;
   /** The exchanges that had found equal lists when the latest member was listed. */
@@ -41,7 +47,8 @@ export abstract class NativeEngine extends Engine {
   }
 
   get listSize() {
-    return this.native.liveCount;
+    // Both cores count this peer.
+    return this.native.liveCount + this.bridge.core.liveCount - 1;
   }
 
   override get isListComplete(): boolean {
@@ -50,31 +57,45 @@ export abstract class NativeEngine extends Engine {
   }
 
   get hasLeft() {
-    return this.native.hasLeft;
+    return this.native.hasLeft && this.bridge.core.hasLeft;
   }
 
   members() {
-    return [...this.native.members("live")];
+    return [...this.native.members("live"), ...this.bridge.shown(this.bridge.core.members("live"))];
   }
 
   details(): readonly MemberDetail[] {
-    return this.native.details(this.clockOffset.offsetMs);
+    const legacy = this.bridge.shown(this.bridge.core.details(this.clockOffset.offsetMs));
+    const native = this.native.details(this.clockOffset.offsetMs);
+    return legacy.length === 0 ? native : [...native, ...legacy].sort(compareDetails);
   }
 
   detail(address: string) {
+    const legacy = this.bridge.core.detail(address, this.clockOffset.offsetMs);
+    if (legacy && this.bridge.isShown(legacy)) return legacy;
     return this.native.detail(address, this.clockOffset.offsetMs);
   }
 
   remembers(address: string): boolean {
-    return this.native.remembers(address);
+    return this.native.remembers(address) || this.bridge.core.remembers(address);
   }
 
   watchersOf(address: string) {
     return this.native.watchersOf(address);
   }
 
+  stats() {
+    const stats = withLegacyStats(this.bridge.driver, this.nativeStats());
+    // Each protocol has its own dead members and connections.
+    const { maxDeadMembers, maxConnections, maxLinks } = this.setup.options.limits;
+    const deadMembers = { length: stats.deadMembers, limit: 2 * maxDeadMembers };
+    const connections = { length: stats.connections, limit: maxConnections + maxLinks };
+    return { ...stats, queues: { ...stats.queues, deadMembers, connections } };
+  }
+
   start(): void {
     this.driver.drain();
+    this.bridge.driver.drain();
   }
 
   addSeed(seed: string): boolean {
@@ -84,6 +105,7 @@ export abstract class NativeEngine extends Engine {
   }
 
   forget(address: string): void {
+    this.bridge.core.forget(address);
     this.native.forget(address, this.now);
     this.driver.drain();
   }
@@ -100,23 +122,32 @@ export abstract class NativeEngine extends Engine {
 
   checkWake(): void {
     this.driver.checkWake();
+    this.bridge.driver.checkWake();
   }
 
   stop(): void {
     this.driver.stop();
+    this.bridge.driver.stop();
   }
 
+  /** Both protocols announce at the same time, so that each has the whole timeout. */
   protected announceLeave(now: number): void {
+    this.bridge.core.leave(now);
     this.native.leave(now);
     this.driver.drain();
+    if (this.bridge.core.liveCount > 1) this.bridge.driver.drain();
   }
 
   protected stepsOf(address: string) {
-    return this.native.explain(address);
+    return [...this.native.explain(address), ...this.bridge.driver.history.of(address)];
   }
 
   protected kept(now: number) {
-    return { version: this.native.own.version, members: [...this.native.keptMembers(now)] };
+    const { core } = this.bridge;
+    return {
+      version: Math.max(this.native.own.version, core.own.version),
+      members: [...this.native.keptMembers(now), ...core.keptMembers(now)],
+    };
   }
 
   #newNode(): Node {
@@ -146,7 +177,7 @@ export abstract class NativeEngine extends Engine {
       logger,
       accounts,
       isSeedDialectOff,
-      admission: new LinkAdmission({ isSecure: options.tls !== undefined, isAllowed, allow }),
+      admission: { isSecure: options.tls !== undefined, isAllowed, allow },
       newMessages: (links, maxUnsentBytes) =>
         newMesh({ links, maxUnsentBytes, membership, isAllowed, process: core.process }),
       listener: {

@@ -22,7 +22,7 @@ import { DeclarationChecker } from "./failure-declarations.js";
 import { LeaveChecker } from "./leaves.js";
 import { LegacyRules } from "./legacy-rules.js";
 import { NativeRules } from "./native-rules.js";
-import { OneClusterChecker } from "./one-cluster.js";
+import { oneClusterChecker } from "./one-cluster.js";
 import { OriginalListsChecker } from "./original-lists.js";
 import { PromisedTimesChecker } from "./promised-times.js";
 import { Reach } from "./reach.js";
@@ -98,7 +98,7 @@ export class CheckerSet implements StepObserver {
       new EventStreamChecker(sim, violate),
       this.#truth,
       new DialChecker(sim, violate),
-      new OneClusterChecker(sim, clusterOf, violate),
+      oneClusterChecker(sim, clusterOf, violate),
       ...(sim.originals.length > 0
         ? [
             new OriginalListsChecker({

@@ -1,31 +1,26 @@
 // Two clusters that no seed connects stay separate: no peer lists a member of the other.
 
-import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { StepObserver } from "../world/observers.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import type { Violate } from "./violation.js";
 
 /** Assigns peers to clusters by the seeds that their processes were started with. */
-export class OneClusterChecker implements StepObserver {
-  readonly #sim: Simulator;
-  readonly #violate: Violate;
-  readonly #clusterOf: (peer: SimPeer) => number;
-
-  constructor(sim: Simulator, clusterOf: (peer: SimPeer) => number, violate: Violate) {
-    this.#sim = sim;
-    this.#violate = violate;
-    this.#clusterOf = clusterOf;
-  }
-
-  onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
-    const subject = this.#sim.peerAt(member.address);
-    if (type !== "member-joined" || subject === undefined || !subject.isRunning) return;
-    if (this.#clusterOf(subject) === this.#clusterOf(observer)) return;
-    // The record may be of an earlier process at that address.
-    const held = observer.native?.records().find(({ address }) => address === member.address);
-    if (held !== undefined && held.generation !== subject.native?.own.generation) return;
-    const message = `${observer.address} lists ${member.address}, which is of another cluster`;
-    this.#violate("one-cluster", message, { observer: observer.address, subject: member.address });
-  }
+export function oneClusterChecker(
+  sim: Simulator,
+  clusterOf: (peer: SimPeer) => number,
+  violate: Violate,
+): StepObserver {
+  return {
+    onMemberEvent(observer, { type, member }) {
+      const subject = sim.peerAt(member.address);
+      if (type !== "member-joined" || subject === undefined || !subject.isRunning) return;
+      if (clusterOf(subject) === clusterOf(observer)) return;
+      // The record may be of an earlier process at that address.
+      const held = observer.native?.records().find(({ address }) => address === member.address);
+      if (held !== undefined && held.generation !== subject.native?.own.generation) return;
+      const message = `${observer.address} lists ${member.address}, which is of another cluster`;
+      violate("one-cluster", message, { observer: observer.address, subject: member.address });
+    },
+  };
 }

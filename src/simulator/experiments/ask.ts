@@ -4,13 +4,7 @@
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent } from "./ladder.js";
 import { cumulative, median } from "./statistics.js";
 
@@ -58,31 +52,29 @@ export const ask: Experiment = {
     "questions at whose moment a member crashes, without loss": CRASHES,
   },
   budgetSeconds: 120,
-  run,
+  async run({ seed, budget, onProgress }) {
+    const results: Result[] = [];
+    for (const lossRate of LOSS_RATES) {
+      results.push(await askAll(lossRate, seed, budget));
+      onProgress(results.length, LOSS_RATES.length);
+    }
+    return {
+      rows: results.flatMap(rowsOf),
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "One question: the share of the members that have answered",
+          x: { label: "milliseconds since the question" },
+          y: { label: "share" },
+          series: results.map(({ lossRate, calm }) => ({
+            name: `${inPercent(lossRate)} loss`,
+            points: cumulative(calm.flatMap(({ answeredMs }) => answeredMs)),
+          })),
+        },
+      ],
+    };
+  },
 };
-
-async function run({ seed, budget, onProgress }: ExperimentContext): Promise<ExperimentResult> {
-  const results: Result[] = [];
-  for (const lossRate of LOSS_RATES) {
-    results.push(await askAll(lossRate, seed, budget));
-    onProgress(results.length, LOSS_RATES.length);
-  }
-  return {
-    rows: results.flatMap(rowsOf),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "One question: the share of the members that have answered",
-        x: { label: "milliseconds since the question" },
-        y: { label: "share" },
-        series: results.map(({ lossRate, calm }) => ({
-          name: `${inPercent(lossRate)} loss`,
-          points: cumulative(calm.flatMap(({ answeredMs }) => answeredMs)),
-        })),
-      },
-    ],
-  };
-}
 
 async function askAll(lossRate: number, seed: number, budget: Budget): Promise<Result> {
   const cluster = new Cluster({

@@ -4,13 +4,7 @@
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inSeconds, runLadder, unfinished } from "./ladder.js";
 import { mean } from "./statistics.js";
 
@@ -56,25 +50,23 @@ export const churn: Experiment = {
     "virtual time": "5 s to settle, 10 s without churn, 180 s with",
   },
   budgetSeconds: 200,
-  run,
+  run({ seed, budget, onProgress }) {
+    const results = runLadder(SIZES, budget, (size, share) => runChurn(size, seed, share));
+    onProgress(1, 1);
+    return {
+      rows: results.flatMap(rowsOf),
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "Longest queue of a peer (to dial, to tell, probes and suspects)",
+          x: { label: "seconds since the churn began" },
+          y: { label: "entries" },
+          series: results.map(({ size, samples }) => ({ name: `${size} peers`, points: samples })),
+        },
+      ],
+    };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const results = runLadder(SIZES, budget, (size, share) => runChurn(size, seed, share));
-  onProgress(1, 1);
-  return {
-    rows: results.flatMap(rowsOf),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "Longest queue of a peer (to dial, to tell, probes and suspects)",
-        x: { label: "seconds since the churn began" },
-        y: { label: "entries" },
-        series: results.map(({ size, samples }) => ({ name: `${size} peers`, points: samples })),
-      },
-    ],
-  };
-}
 
 function runChurn(size: number, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: size, start: "converged" });

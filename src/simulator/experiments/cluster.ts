@@ -1,6 +1,5 @@
 // A simulated cluster under an experiment: it is run within a budget, and its numbers are taken.
 
-import { randomIndex } from "../../base/core/random.js";
 import type { RecordChange } from "../../legacy/core/legacy-table.js";
 import { forkRandom } from "../world/random.js";
 import type { SimPeer } from "../world/sim-peer.js";
@@ -8,6 +7,7 @@ import { Simulator } from "../world/simulator.js";
 import type { SimulatorOptions } from "../world/simulator-options.js";
 import type { Budget } from "./budget.js";
 import type { RunNumbers } from "./experiment.js";
+import { drawSome } from "./grid.js";
 
 /** How a wait ended. */
 export interface Waited {
@@ -70,13 +70,7 @@ export class Cluster {
 
   /** Draws different peers. */
   draw(count: number, purpose: string, from: readonly SimPeer[] = this.sim.peers): SimPeer[] {
-    const random = forkRandom(this.sim.seed, purpose);
-    const rest = [...from];
-    const drawn: SimPeer[] = [];
-    while (drawn.length < count && rest.length > 0) {
-      drawn.push(...rest.splice(randomIndex(rest.length, random), 1));
-    }
-    return drawn;
+    return drawSome(from, count, forkRandom(this.sim.seed, purpose));
   }
 
   /** Lets virtual time pass; false when the budget ended first. */

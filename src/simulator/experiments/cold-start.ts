@@ -5,7 +5,7 @@ import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../world/random.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";
+import type { Experiment, Row, Scale } from "./experiment.js";
 import { inSeconds } from "./ladder.js";
 import { quantile } from "./statistics.js";
 
@@ -28,7 +28,37 @@ export const coldStart: Experiment = {
     "share of runs in which the network is split until the last start": SPLIT_SHARE,
   },
   budgetSeconds: 10,
-  run,
+  run({ seed, scale, budget, onProgress }) {
+    const starts: ColdStart[] = [];
+    while (starts.length < RUNS[scale] && !budget.isSpent) {
+      const start = startCold(seed * 100_003 + starts.length, budget);
+      if (start === undefined) break;
+      starts.push(start);
+      onProgress(starts.length, RUNS[scale]);
+    }
+    const times = starts.flatMap(({ oneAfterMs }) => oneAfterMs ?? []);
+    const longestMs = quantile(times, 1);
+    const longest = longestMs === undefined ? "" : `; the longest took ${inSeconds(longestMs)}`;
+    const rowOf = (what: string, count: number): Row => ({
+      what,
+      unit: "count",
+      goal: { atMost: 0 },
+      ours: starts.length === 0 ? undefined : count,
+      note: `of ${starts.length} runs${longest}`,
+    });
+    const falselyWarned = starts.reduce((sum, start) => sum + start.falselyWarned, 0);
+    return {
+      rows: [
+        rowOf(
+          `cold starts that were no one cluster ${inSeconds(ONE_WITHIN_MS)} after the last start`,
+          starts.length - times.length,
+        ),
+        rowOf("peers that were told of another cluster, though there is but one", falselyWarned),
+      ],
+      runs: [],
+      charts: [],
+    };
+  },
 };
 
 /** The outcome of one cold start. */
@@ -37,38 +67,6 @@ interface ColdStart {
   readonly oneAfterMs: number | undefined;
   /** Warnings about another cluster, although there is only one. */
   readonly falselyWarned: number;
-}
-
-function run({ seed, scale, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const starts: ColdStart[] = [];
-  while (starts.length < RUNS[scale] && !budget.isSpent) {
-    const start = startCold(seed * 100_003 + starts.length, budget);
-    if (start === undefined) break;
-    starts.push(start);
-    onProgress(starts.length, RUNS[scale]);
-  }
-  const times = starts.flatMap(({ oneAfterMs }) => oneAfterMs ?? []);
-  const longestMs = quantile(times, 1);
-  const longest = longestMs === undefined ? "" : `; the longest took ${inSeconds(longestMs)}`;
-  const rowOf = (what: string, count: number): Row => ({
-    what,
-    unit: "count",
-    goal: { atMost: 0 },
-    ours: starts.length === 0 ? undefined : count,
-    note: `of ${starts.length} runs${longest}`,
-  });
-  const falselyWarned = starts.reduce((sum, start) => sum + start.falselyWarned, 0);
-  return {
-    rows: [
-      rowOf(
-        `cold starts that were no one cluster ${inSeconds(ONE_WITHIN_MS)} after the last start`,
-        starts.length - times.length,
-      ),
-      rowOf("peers that were told of another cluster, though there is but one", falselyWarned),
-    ],
-    runs: [],
-    charts: [],
-  };
 }
 
 /** Runs one cold start; undefined if the budget ran out. */

@@ -25,8 +25,6 @@ export interface Row {
   readonly ours: number | undefined;
   /** For an unfinished run: a lower bound on the figure, from the part that was simulated. */
   readonly atLeast?: number | undefined;
-  /** True when `ours` is an upper bound: nothing was counted, by the rule of three. */
-  readonly isBound?: boolean | undefined;
   /** Context for the figure, such as the number of runs, or how far an unfinished one got. */
   readonly note: string;
 }

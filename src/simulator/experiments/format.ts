@@ -20,19 +20,8 @@ function formatFigure(value: number, unit: Unit): string {
   }
 }
 
-/** The cells of a row: what, anchor, ours, ratio, goal, and whether it is met. */
-export interface RowCells {
-  readonly what: string;
-  readonly anchor: string;
-  readonly ours: string;
-  readonly ratio: string;
-  readonly goal: string;
-  readonly isMet: string;
-  readonly note: string;
-}
-
 /** A row as text; what there is no figure for is a dash. */
-export function formatRow(row: Row): RowCells {
+export function formatRow(row: Row) {
   const { what, unit, anchor, goal, note } = row;
   return {
     what,
@@ -45,14 +34,14 @@ export function formatRow(row: Row): RowCells {
   };
 }
 
-function formatOurs({ ours, atLeast, isBound, unit }: Row): string {
-  if (ours !== undefined) return (isBound === true ? "< " : "") + formatFigure(ours, unit);
+function formatOurs({ ours, atLeast, unit }: Row): string {
+  if (ours !== undefined) return formatFigure(ours, unit);
   return atLeast === undefined ? "not finished" : `not finished, ≥ ${formatFigure(atLeast, unit)}`;
 }
 
-function formatRatio({ anchor, ours, isBound }: Row): string {
+function formatRatio({ anchor, ours }: Row): string {
   if (typeof anchor !== "number" || ours === undefined || anchor === 0) return "–";
-  return (isBound === true ? "< " : "") + significant(ours / anchor);
+  return significant(ours / anchor);
 }
 
 function formatGoal(goal: Goal, unit: Unit): string {
@@ -62,14 +51,13 @@ function formatGoal(goal: Goal, unit: Unit): string {
 }
 
 /** `open` where too little was run to say. */
-function verdict({ ours, atLeast, isBound }: Row, goal: Goal): string {
+function verdict({ ours, atLeast }: Row, goal: Goal): string {
   if (ours === undefined) {
     const isMissed = "atMost" in goal && atLeast !== undefined && atLeast > goal.atMost;
     return isMissed ? "no" : "open";
   }
   const isMet = "atMost" in goal ? ours <= goal.atMost : ours >= goal.atLeast;
-  if (isMet) return "yes";
-  return isBound === true ? "open" : "no";
+  return isMet ? "yes" : "no";
 }
 
 function bytes(value: number): string {

@@ -1,9 +1,19 @@
 // A random sample of a grid of runs, stratified by the number of members in trouble. The counts vary a hundredfold with
 // that number, so an unstratified sample would scatter.
 
-import { randomIndex } from "../../base/core/random.js";
+import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../world/random.js";
 import type { Scale } from "./experiment.js";
+
+/** Draws up to `count` different items. */
+export function drawSome<T>(items: readonly T[], count: number, random: Random): T[] {
+  const rest = [...items];
+  const drawn: T[] = [];
+  while (rest.length > 0 && drawn.length < count) {
+    drawn.push(...rest.splice(randomIndex(rest.length, random), 1));
+  }
+  return drawn;
+}
 
 /** Draws `perStratum` items from each stratum, in an order in which every prefix is a fair sample. */
 export function drawPart<T>(
@@ -14,12 +24,7 @@ export function drawPart<T>(
   const shuffled = strata.map((items, stratum) => {
     // Its own generator, so that a larger part has all the runs of a smaller one.
     const random = forkRandom(seed, `stratum ${stratum}`);
-    const rest = [...items];
-    const drawn: T[] = [];
-    while (rest.length > 0 && drawn.length < perStratum) {
-      drawn.push(...rest.splice(randomIndex(rest.length, random), 1));
-    }
-    return drawn;
+    return drawSome(items, perStratum, random);
   });
   const rounds = Math.max(...shuffled.map((items) => items.length));
   return Array.from({ length: rounds }, (_, round) =>
@@ -29,14 +34,5 @@ export function drawPart<T>(
 
 /** How many runs of a stratum a scale takes. */
 export function runsPerStratum(scale: Scale, all: number, part: number): number {
-  switch (scale) {
-    case "part":
-      return part;
-    case "tenth":
-      return Math.ceil(all / 10);
-    case "full":
-      return all;
-    default:
-      return scale satisfies never;
-  }
+  return { part, tenth: Math.ceil(all / 10), full: all }[scale];
 }

@@ -8,13 +8,7 @@ import { forkRandom } from "../world/random.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { runCases } from "./ladder.js";
 
 const SIZES = [8, 32, 128] as const;
@@ -46,42 +40,40 @@ export const hostile: Experiment = {
     "a lie every, ms": LIES_EVERY_MS,
   },
   budgetSeconds: 120,
-  run,
-};
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const cases = SIZES.flatMap((size) => DECEIT_NAMES.map((deceit) => ({ size, deceit })));
-  const results = runCases(
-    cases,
-    budget,
-    onProgress,
-    ({ size, deceit }, share) => lie(size, deceit, seed, share),
-    ({ size }) => size,
-  );
-  const series = DECEIT_NAMES.map((name) => ({
-    name,
-    points: results
-      .filter(({ deceit, isFinished }) => deceit === name && isFinished)
-      .map(({ size, lostShare }) => [size, 100 * lostShare] as const),
-  }));
-  return {
-    rows: SIZES.flatMap((size) =>
-      rowsOf(
-        size,
-        results.filter((result) => result.size === size),
+  run({ seed, budget, onProgress }) {
+    const cases = SIZES.flatMap((size) => DECEIT_NAMES.map((deceit) => ({ size, deceit })));
+    const results = runCases(
+      cases,
+      budget,
+      onProgress,
+      ({ size, deceit }, share) => lie(size, deceit, seed, share),
+      ({ size }) => size,
+    );
+    const series = DECEIT_NAMES.map((name) => ({
+      name,
+      points: results
+        .filter(({ deceit, isFinished }) => deceit === name && isFinished)
+        .map(({ size, lostShare }) => [size, 100 * lostShare] as const),
+    }));
+    return {
+      rows: SIZES.flatMap((size) =>
+        rowsOf(
+          size,
+          results.filter((result) => result.size === size),
+        ),
       ),
-    ),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "Honest members missing from honest lists while one lies",
-        x: { label: "peers", isLogarithmic: true },
-        y: { label: "per cent of the time" },
-        series: series.filter(({ points }) => points.length > 0),
-      },
-    ],
-  };
-}
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "Honest members missing from honest lists while one lies",
+          x: { label: "peers", isLogarithmic: true },
+          y: { label: "per cent of the time" },
+          series: series.filter(({ points }) => points.length > 0),
+        },
+      ],
+    };
+  },
+};
 
 function lie(size: number, deceit: DeceitName, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: size, start: "converged" });

@@ -12,13 +12,7 @@ import { EPOCH_MS } from "../world/sim-peer.js";
 import { Simulator } from "../world/simulator.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inSeconds, runCases } from "./ladder.js";
 
 const SIZES = [100, 500, 1_000, 2_000, 5_000] as const;
@@ -61,37 +55,37 @@ export const idle: Experiment = {
     "the two that differ": "hold all members; the others are silent, so that nothing else is sent",
   },
   budgetSeconds: 240,
-  run,
+  run({ seed, budget, onProgress }) {
+    const results = runCases(SIZES, budget, onProgress, (size, share) =>
+      runIdle(size, seed, share),
+    );
+    return {
+      rows: [...results.flatMap(rowsOf), growthRow(results)],
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "Bytes in a cluster at rest, and for 10 changed records",
+          x: { label: "peers", isLogarithmic: true },
+          y: { label: "bytes", isLogarithmic: true },
+          series: [
+            {
+              name: "sent by a peer in a period",
+              points: results.flatMap(({ size, bytesPerPeriod }) =>
+                bytesPerPeriod === undefined ? [] : [[size, bytesPerPeriod] as const],
+              ),
+            },
+            {
+              name: "10 changed records, beyond the records",
+              points: results.flatMap(({ size, pair }) =>
+                pair === undefined ? [] : [[size, pair.bytes] as const],
+              ),
+            },
+          ],
+        },
+      ],
+    };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const results = runCases(SIZES, budget, onProgress, (size, share) => runIdle(size, seed, share));
-  return {
-    rows: [...results.flatMap(rowsOf), growthRow(results)],
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "Bytes in a cluster at rest, and for 10 changed records",
-        x: { label: "peers", isLogarithmic: true },
-        y: { label: "bytes", isLogarithmic: true },
-        series: [
-          {
-            name: "sent by a peer in a period",
-            points: results.flatMap(({ size, bytesPerPeriod }) =>
-              bytesPerPeriod === undefined ? [] : [[size, bytesPerPeriod] as const],
-            ),
-          },
-          {
-            name: "10 changed records, beyond the records",
-            points: results.flatMap(({ size, pair }) =>
-              pair === undefined ? [] : [[size, pair.bytes] as const],
-            ),
-          },
-        ],
-      },
-    ],
-  };
-}
 
 function runIdle(size: number, seed: number, budget: Budget): Result {
   const pair = runPair(size, seed);

@@ -2,13 +2,7 @@
 
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, runCases, runLadder, unfinished } from "./ladder.js";
 
 const SIZES = [1_000, 2_000] as const;
@@ -40,30 +34,28 @@ export const join: Experiment = {
     "virtual time at most, ms": VIRTUAL_MS,
   },
   budgetSeconds: 180,
-  run,
+  run({ seed, budget, onProgress }) {
+    const asked = runCases(SIZES, budget.share(SIZES_SHARE), onProgress, (size, share) =>
+      runJoin(size, seed, share),
+    );
+    const smaller = asked.every(({ isFinished }) => isFinished)
+      ? []
+      : runLadder(SMALLER_SIZES, budget, (size, share) => runJoin(size, seed, share));
+    const results = [...asked, ...smaller];
+    return {
+      rows: results.flatMap(rowsOf),
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "Listed, of all pairs of two peers",
+          x: { label: "seconds since all started" },
+          y: { label: "share" },
+          series: results.map(({ size, samples }) => ({ name: `${size} peers`, points: samples })),
+        },
+      ],
+    };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const asked = runCases(SIZES, budget.share(SIZES_SHARE), onProgress, (size, share) =>
-    runJoin(size, seed, share),
-  );
-  const smaller = asked.every(({ isFinished }) => isFinished)
-    ? []
-    : runLadder(SMALLER_SIZES, budget, (size, share) => runJoin(size, seed, share));
-  const results = [...asked, ...smaller];
-  return {
-    rows: results.flatMap(rowsOf),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "Listed, of all pairs of two peers",
-        x: { label: "seconds since all started" },
-        y: { label: "share" },
-        series: results.map(({ size, samples }) => ({ name: `${size} peers`, points: samples })),
-      },
-    ],
-  };
-}
 
 function runJoin(size: number, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: size });

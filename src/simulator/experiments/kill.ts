@@ -4,13 +4,7 @@
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, runCases, runLadder, unfinished } from "./ladder.js";
 import { Spread } from "./spread.js";
 import { mean, median } from "./statistics.js";
@@ -66,44 +60,42 @@ export const kill: Experiment = {
     "virtual time": "15 s to settle, at most 600 s to agree, then 3 updates of at most 60 s",
   },
   budgetSeconds: 500,
-  run,
-};
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const charted: { way: Way; share: number; result: Result }[] = [];
-  const runs: RunNumbers[] = [];
-  const rows = runCases(CASES, budget, onProgress, ({ way, share }, ofCase) => {
-    if (share === undefined) return singleRow(way, seed, ofCase, runs);
-    const tried = runLadder(SIZES, ofCase, (size, ofSize) =>
-      runKill(way, share, size, seed, ofSize),
+  run({ seed, budget, onProgress }) {
+    const charted: { way: Way; share: number; result: Result }[] = [];
+    const runs: RunNumbers[] = [];
+    const rows = runCases(CASES, budget, onProgress, ({ way, share }, ofCase) => {
+      if (share === undefined) return singleRow(way, seed, ofCase, runs);
+      const tried = runLadder(SIZES, ofCase, (size, ofSize) =>
+        runKill(way, share, size, seed, ofSize),
+      );
+      for (const result of tried) charted.push({ way, share, result });
+      runs.push(...tried.map(({ numbers }) => numbers));
+      return tried.flatMap((result) => rowsOf(way, share, result));
+    }).flat();
+    const series = WAYS.flatMap((way) =>
+      SIZES.map((size) => ({
+        name: `${way}, ${size} peers`,
+        points: charted.flatMap(({ way: other, share, result }) =>
+          other === way && result.size === size && result.isFinished
+            ? [[100 * share, result.waited.tookMs / 1_000] as const]
+            : [],
+        ),
+      })),
     );
-    for (const result of tried) charted.push({ way, share, result });
-    runs.push(...tried.map(({ numbers }) => numbers));
-    return tried.flatMap((result) => rowsOf(way, share, result));
-  }).flat();
-  const series = WAYS.flatMap((way) =>
-    SIZES.map((size) => ({
-      name: `${way}, ${size} peers`,
-      points: charted.flatMap(({ way: other, share, result }) =>
-        other === way && result.size === size && result.isFinished
-          ? [[100 * share, result.waited.tookMs / 1_000] as const]
-          : [],
-      ),
-    })),
-  );
-  return {
-    rows,
-    runs,
-    charts: [
-      {
-        title: "Killed at once: how long until the rest agree",
-        x: { label: "killed, per cent" },
-        y: { label: "seconds" },
-        series: series.filter(({ points }) => points.length > 0),
-      },
-    ],
-  };
-}
+    return {
+      rows,
+      runs,
+      charts: [
+        {
+          title: "Killed at once: how long until the rest agree",
+          x: { label: "killed, per cent" },
+          y: { label: "seconds" },
+          series: series.filter(({ points }) => points.length > 0),
+        },
+      ],
+    };
+  },
+};
 
 /** One peer of a small cluster, several times: the median of when all others have removed it. */
 function singleRow(way: Way, seed: number, budget: Budget, runs: RunNumbers[]): Row[] {

@@ -2,17 +2,16 @@
 // it?
 
 import type { Budget } from "./budget.js";
-import type { Experiment, ExperimentContext, ExperimentResult, RunNumbers } from "./experiment.js";
+import type { Experiment, ExperimentResult, RunNumbers } from "./experiment.js";
 import { drawPart, runsPerStratum } from "./grid.js";
 import {
   ANOMALOUS_MS,
-  blockAll,
+  blockFor,
   CONCURRENT,
   MEMBERS,
   REPETITIONS,
   runSeed,
   troubledCluster,
-  unblockAll,
 } from "./lifeguard.js";
 import { scaleCount } from "./statistics.js";
 
@@ -62,22 +61,20 @@ export const lifeguardInterval: Experiment = {
     "part by default": `${PART_PER_STRATUM} random runs for each C`,
   },
   budgetSeconds: 150,
-  run,
+  run({ seed, scale, budget, onProgress }) {
+    const strata = CONCURRENT.map((concurrent, index) => cellsOf(concurrent, index));
+    const perStratum = strata[0]?.length ?? 0;
+    const part = drawPart(strata, runsPerStratum(scale, perStratum, PART_PER_STRATUM), seed);
+    const results: CellResult[] = [];
+    for (const cell of part) {
+      const result = runCell(cell, seed, budget);
+      if (result === undefined) break;
+      results.push(result);
+      onProgress(results.length, part.length);
+    }
+    return summarise(results, part.length, strata.flat().length);
+  },
 };
-
-function run({ seed, scale, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const strata = CONCURRENT.map((concurrent, index) => cellsOf(concurrent, index));
-  const perStratum = strata[0]?.length ?? 0;
-  const part = drawPart(strata, runsPerStratum(scale, perStratum, PART_PER_STRATUM), seed);
-  const results: CellResult[] = [];
-  for (const cell of part) {
-    const result = runCell(cell, seed, budget);
-    if (result === undefined) break;
-    results.push(result);
-    onProgress(results.length, part.length);
-  }
-  return summarise(results, part.length, strata.flat().length);
-}
 
 function cellsOf(concurrent: number, stratum: number): Cell[] {
   const cells: Cell[] = [];
@@ -100,9 +97,7 @@ function runCell(cell: Cell, seed: number, budget: Budget): CellResult | undefin
   cluster.pass(WARM_UP_MS, budget);
   cluster.startCounting();
   while (cluster.countedMs < RUN_MS) {
-    blockAll(cluster, anomalous);
-    cluster.pass(anomalousMs, budget);
-    unblockAll(cluster, anomalous);
+    blockFor(cluster, anomalous, anomalousMs, budget);
     if (!cluster.pass(normalMs, budget)) return undefined;
   }
   const label = `C ${concurrent}, D ${anomalousMs} ms, I ${normalMs} ms`;
@@ -123,7 +118,7 @@ function summarise(
   const early = runs.length < planned ? `; the CPU budget ended it before ${planned}` : "";
   const share = runs.length / allRuns;
   const note = (swim: number): string => {
-    const most = runs.length === 0 ? "unknown" : scaleCount(0, runs.length, allRuns).value;
+    const most = runs.length === 0 ? "unknown" : scaleCount(0, runs.length, allRuns);
     const rest = share < 1 ? `; none would mean at most ${Math.ceil(Number(most))} in all` : "";
     return `in ${runs.length} runs of ${allRuns}${early}${rest}; SWIM, scaled: ${Math.round(swim * share)}`;
   };
@@ -165,7 +160,7 @@ function chartOf(results: readonly CellResult[], allRuns: number) {
     const stratum = results.filter(({ cell }) => cell.concurrent === concurrent);
     const count = stratum.reduce((sum, { numbers }) => sum + numbers.falsePositives, 0);
     if (count === 0) return [];
-    return [[concurrent, scaleCount(count, stratum.length, allPerStratum).value] as const];
+    return [[concurrent, scaleCount(count, stratum.length, allPerStratum)] as const];
   });
   const published = (counts: readonly number[]) =>
     counts.map((count, index) => [CONCURRENT[index] ?? 0, count] as const);

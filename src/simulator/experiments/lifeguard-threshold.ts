@@ -3,23 +3,16 @@
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
 import { Removals } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { drawPart, runsPerStratum } from "./grid.js";
 import {
   ANOMALOUS_MS,
-  blockAll,
+  blockFor,
   CONCURRENT,
   MEMBERS,
   REPETITIONS,
   runSeed,
   troubledCluster,
-  unblockAll,
 } from "./lifeguard.js";
 import { median, quantile } from "./statistics.js";
 
@@ -60,23 +53,21 @@ export const lifeguardThreshold: Experiment = {
     "where none is noticed by all": `${SMALL_RUNS} runs more of ${SMALL_MEMBERS} members, C 1, D 32768`,
   },
   budgetSeconds: 60,
-  run,
+  run({ seed, scale, budget, onProgress }) {
+    const strata = CONCURRENT.map((concurrent, stratum) => cellsOf(concurrent, stratum));
+    const all = strata[0]?.length ?? 0;
+    const part = drawPart(strata, runsPerStratum(scale, all, PART_PER_STRATUM), seed);
+    const results = runCells(part, seed, budget.share(0.8), onProgress);
+    const small = results.some(({ allMs }) => allMs.length > 0)
+      ? []
+      : runCells(smallCells(), seed, budget, () => {});
+    return {
+      rows: rowsOf(results, small, part.length, strata.flat().length),
+      runs: [...results, ...small].map(({ numbers }) => numbers),
+      charts: [chartOf(results)],
+    };
+  },
 };
-
-function run({ seed, scale, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const strata = CONCURRENT.map((concurrent, stratum) => cellsOf(concurrent, stratum));
-  const all = strata[0]?.length ?? 0;
-  const part = drawPart(strata, runsPerStratum(scale, all, PART_PER_STRATUM), seed);
-  const results = runCells(part, seed, budget.share(0.8), onProgress);
-  const small = results.some(({ allMs }) => allMs.length > 0)
-    ? []
-    : runCells(smallCells(), seed, budget, () => {});
-  return {
-    rows: rowsOf(results, small, part.length, strata.flat().length),
-    runs: [...results, ...small].map(({ numbers }) => numbers),
-    charts: [chartOf(results)],
-  };
-}
 
 function cellsOf(concurrent: number, stratum: number): Cell[] {
   const perStratum = ANOMALOUS_MS.length * REPETITIONS;
@@ -120,9 +111,7 @@ function runCell(cell: Cell, seed: number, budget: Budget): CellResult | undefin
   cluster.startCounting();
   const healthy = cluster.sim.peers.filter((peer) => !cluster.anomalous.has(peer));
   const removals = new Removals(cluster, anomalous, healthy);
-  blockAll(cluster, anomalous);
-  cluster.pass(anomalousMs, budget);
-  unblockAll(cluster, anomalous);
+  blockFor(cluster, anomalous, anomalousMs, budget);
   if (!cluster.pass(AFTER_MS, budget)) return undefined;
   const { firstMs, allMs } = removals;
   const label = `${members} members, C ${concurrent}, D ${anomalousMs} ms`;

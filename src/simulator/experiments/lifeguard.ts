@@ -1,6 +1,7 @@
 // What the two grids of the Lifeguard paper share: their parameters, and members that block.
 
 import type { SimPeer } from "../world/sim-peer.js";
+import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
 
 /** Members of the cluster. */
@@ -25,12 +26,14 @@ export function troubledCluster(
 }
 
 /** The members block in lock-step: timers run, but each send and each receive waits. */
-export function blockAll(cluster: Cluster, peers: readonly SimPeer[]): void {
+export function blockFor(
+  cluster: Cluster,
+  peers: readonly SimPeer[],
+  durationMs: number,
+  budget: Budget,
+): void {
   for (const peer of peers) cluster.sim.block(peer);
-}
-
-/** Ends {@link blockAll}. */
-export function unblockAll(cluster: Cluster, peers: readonly SimPeer[]): void {
+  cluster.pass(durationMs, budget);
   for (const peer of peers) cluster.sim.unblock(peer);
 }
 

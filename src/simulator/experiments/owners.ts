@@ -4,7 +4,7 @@ import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";
+import type { Experiment, Row } from "./experiment.js";
 
 const PEERS = 100;
 const SIZES = [PEERS, 1_000];
@@ -64,37 +64,35 @@ export const owners: Experiment = {
     "one-way delay, ms": ONE_WAY_MS,
   },
   budgetSeconds: 60,
-  run,
-};
-
-function run({ seed, budget, onProgress }: ExperimentContext): Promise<ExperimentResult> {
-  const rows: Row[] = [];
-  const total = SIZES.length + 1;
-  const cluster = startedCluster(seed, budget);
-  const joining = cluster.sim.peers.slice(PEERS - JOINING);
-  const [phase, list] = watched(cluster, [byPhase, byList], budget, () => {
-    for (const peer of joining) cluster.sim.restart(peer);
-  });
-  rows.push(...joinRows(phase, list));
-  const runs = [cluster.numbers("join", !budget.isSpent, {})];
-  onProgress(1, total);
-  for (const peers of SIZES) {
-    const calm = calmCluster(seed, peers, budget);
-    for (const [what, happen] of Object.entries(EVENTS)) {
-      const [seen] = watched(calm, [byPhase], budget, () => happen(calm));
-      rows.push({
-        what: `${peers.toLocaleString("en-US")} peers, ${what}: how long two members name different owners`,
-        unit: "ms",
-        goal: { atMost: 10 },
-        ours: seen?.forMs,
-        note: noteOf(seen),
-      });
+  run({ seed, budget, onProgress }) {
+    const rows: Row[] = [];
+    const total = SIZES.length + 1;
+    const cluster = startedCluster(seed, budget);
+    const joining = cluster.sim.peers.slice(PEERS - JOINING);
+    const [phase, list] = watched(cluster, [byPhase, byList], budget, () => {
+      for (const peer of joining) cluster.sim.restart(peer);
+    });
+    rows.push(...joinRows(phase, list));
+    const runs = [cluster.numbers("join", !budget.isSpent, {})];
+    onProgress(1, total);
+    for (const peers of SIZES) {
+      const calm = calmCluster(seed, peers, budget);
+      for (const [what, happen] of Object.entries(EVENTS)) {
+        const [seen] = watched(calm, [byPhase], budget, () => happen(calm));
+        rows.push({
+          what: `${peers.toLocaleString("en-US")} peers, ${what}: how long two members name different owners`,
+          unit: "ms",
+          goal: { atMost: 10 },
+          ours: seen?.forMs,
+          note: noteOf(seen),
+        });
+      }
+      runs.push(calm.numbers(`${peers} peers`, !budget.isSpent, {}));
+      onProgress(runs.length, total);
     }
-    runs.push(calm.numbers(`${peers} peers`, !budget.isSpent, {}));
-    onProgress(runs.length, total);
-  }
-  return Promise.resolve({ rows, runs, charts: [] });
-}
+    return Promise.resolve({ rows, runs, charts: [] });
+  },
+};
 
 /** Of a thousand members some own none of the keys, and their end would show nothing. The seed is never chosen. */
 function someOwner(sim: Cluster["sim"]): SimPeer {

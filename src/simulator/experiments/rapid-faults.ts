@@ -4,13 +4,7 @@
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster, Removals, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, inSeconds, runCases, runLadder, unfinished } from "./ladder.js";
 
 const SIZES = [1_000, 100] as const;
@@ -54,29 +48,27 @@ export const rapidFaults: Experiment = {
     "virtual time": "15 s to settle, then until done (crash) or 400 s (flip, loss)",
   },
   budgetSeconds: 420,
-  run,
+  run({ seed, budget, onProgress }) {
+    const results = runCases(FAULTS, budget, onProgress, (fault, share) =>
+      runLadder(SIZES, share, (size, ofSize) => runFault(fault, size, seed, ofSize)),
+    ).flat();
+    return {
+      rows: results.flatMap(rowsOf),
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title: "Removed, of all pairs of a healthy and a faulty member",
+          x: { label: "seconds since the fault began" },
+          y: { label: "share" },
+          series: results.map(({ fault, size, samples }) => ({
+            name: `${fault}, ${size} members`,
+            points: samples,
+          })),
+        },
+      ],
+    };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const results = runCases(FAULTS, budget, onProgress, (fault, share) =>
-    runLadder(SIZES, share, (size, ofSize) => runFault(fault, size, seed, ofSize)),
-  ).flat();
-  return {
-    rows: results.flatMap(rowsOf),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title: "Removed, of all pairs of a healthy and a faulty member",
-        x: { label: "seconds since the fault began" },
-        y: { label: "share" },
-        series: results.map(({ fault, size, samples }) => ({
-          name: `${fault}, ${size} members`,
-          points: samples,
-        })),
-      },
-    ],
-  };
-}
 
 function runFault(fault: Fault, size: number, seed: number, budget: Budget): Result {
   const cluster = new Cluster({ seed, peers: size, start: "converged" });

@@ -18,20 +18,13 @@ export function mean(values: readonly number[]): number | undefined {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-/** A count in some runs, scaled to more. */
-export interface ScaledCount {
-  readonly value: number;
-  /** True when nothing was counted: then it is the bound of the rule of three (95 % confidence). */
-  readonly isBound: boolean;
-}
-
 /**
  * Scales a count from `runs` runs to `allRuns`. Of zero the rule of three says that, with 95 %
  * confidence, a run has on average fewer than 3 / `runs`; when all were run, zero is zero.
  */
-export function scaleCount(count: number, runs: number, allRuns: number): ScaledCount {
-  if (count === 0 && runs < allRuns) return { value: (3 / runs) * allRuns, isBound: true };
-  return { value: (count / runs) * allRuns, isBound: false };
+export function scaleCount(count: number, runs: number, allRuns: number): number {
+  if (count === 0 && runs < allRuns) return (3 / runs) * allRuns;
+  return (count / runs) * allRuns;
 }
 
 /** The share of all values that are no larger than each, as the points of a curve. */

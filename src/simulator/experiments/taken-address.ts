@@ -6,7 +6,7 @@ import { forkRandom } from "../world/random.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type { Experiment, ExperimentContext, ExperimentResult, Row, Scale } from "./experiment.js";
+import type { Experiment, Row, Scale } from "./experiment.js";
 
 const RUNS: Readonly<Record<Scale, number>> = { part: 20, tenth: 100, full: 1_000 };
 const [FEWEST_PEERS, MOST_PEERS] = [3, 9];
@@ -28,7 +28,31 @@ export const takenAddress: Experiment = {
     "of those runs in which all of one cluster are started again meanwhile": "half",
   },
   budgetSeconds: 10,
-  run,
+  run({ seed, scale, budget, onProgress }) {
+    const runs: Taken[] = [];
+    while (runs.length < RUNS[scale] && !budget.isSpent) {
+      const taken = takeAddress(seed * 100_003 + runs.length, budget);
+      if (taken === undefined) break;
+      runs.push(taken);
+      onProgress(runs.length, RUNS[scale]);
+    }
+    const rowOf = (what: string, isSo: (taken: Taken) => boolean): Row => ({
+      what,
+      unit: "count",
+      goal: { atMost: 0 },
+      ours: runs.length === 0 ? undefined : runs.filter(isSo).length,
+      note: `of ${runs.length} runs`,
+    });
+    return {
+      rows: [
+        rowOf("two clusters that became one", ({ isMerged }) => isMerged),
+        rowOf("nobody, or one side alone, told of it", ({ isTold }) => !isTold),
+        rowOf("one told of it more than once", ({ isRepeated }) => isRepeated),
+      ],
+      runs: [],
+      charts: [],
+    };
+  },
 };
 
 /** The outcome of one taken address. */
@@ -38,32 +62,6 @@ interface Taken {
   readonly isTold: boolean;
   /** Whether one process warned of one address more than once. */
   readonly isRepeated: boolean;
-}
-
-function run({ seed, scale, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const runs: Taken[] = [];
-  while (runs.length < RUNS[scale] && !budget.isSpent) {
-    const taken = takeAddress(seed * 100_003 + runs.length, budget);
-    if (taken === undefined) break;
-    runs.push(taken);
-    onProgress(runs.length, RUNS[scale]);
-  }
-  const rowOf = (what: string, isSo: (taken: Taken) => boolean): Row => ({
-    what,
-    unit: "count",
-    goal: { atMost: 0 },
-    ours: runs.length === 0 ? undefined : runs.filter(isSo).length,
-    note: `of ${runs.length} runs`,
-  });
-  return {
-    rows: [
-      rowOf("two clusters that became one", ({ isMerged }) => isMerged),
-      rowOf("nobody, or one side alone, told of it", ({ isTold }) => !isTold),
-      rowOf("one told of it more than once", ({ isRepeated }) => isRepeated),
-    ],
-    runs: [],
-    charts: [],
-  };
 }
 
 /** Runs one takeover of an address; undefined if the budget ran out. */

@@ -3,15 +3,7 @@
 import { Audience, ONE_WAY_MS, restingCluster } from "./audience.js";
 import type { Budget } from "./budget.js";
 import type { Chart } from "./chart.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Goal,
-  Row,
-  RunNumbers,
-  Unit,
-} from "./experiment.js";
+import type { Experiment, Goal, Row, RunNumbers, Unit } from "./experiment.js";
 import { cumulative, quantile } from "./statistics.js";
 
 const PEERS = 1_000;
@@ -68,35 +60,34 @@ export const topics: Experiment = {
     "load, from a cluster without messages on, ms": LOAD_MS,
   },
   budgetSeconds: 180,
-  run,
-};
-
-async function run({ seed, budget, onProgress }: ExperimentContext): Promise<ExperimentResult> {
-  const rows: Row[] = [];
-  const runs: RunNumbers[] = [];
-  const series: Chart["series"][number][] = [];
-  for (const [name, scenario] of Object.entries(SCENARIOS)) {
-    const { audience, figures } = await scenario({ seed, budget });
-    const { cluster, latenciesMs } = audience;
-    const isFinished = !budget.isSpent;
-    const note = isFinished ? `${latenciesMs.length} deliveries` : "not finished";
-    for (const [what, unit, ours, goal] of figures) {
-      rows.push({
-        what: `${name}: ${what}`,
-        unit,
-        goal,
-        ours: isFinished ? ours : undefined,
-        note,
-      });
+  async run({ seed, budget, onProgress }) {
+    const rows: Row[] = [];
+    const runs: RunNumbers[] = [];
+    const series: Chart["series"][number][] = [];
+    for (const [name, scenario] of Object.entries(SCENARIOS)) {
+      const { audience, figures } = await scenario({ seed, budget });
+      const { cluster, latenciesMs } = audience;
+      const isFinished = !budget.isSpent;
+      const note = isFinished ? `${latenciesMs.length} deliveries` : "not finished";
+      for (const [what, unit, ours, goal] of figures) {
+        rows.push({
+          what: `${name}: ${what}`,
+          unit,
+          goal,
+          ours: isFinished ? ours : undefined,
+          note,
+        });
+      }
+      if (cluster.sim.peers.length === PEERS)
+        series.push({ name, points: cumulative(latenciesMs) });
+      runs.push(cluster.numbers(name, isFinished, {}));
+      onProgress(runs.length, Object.keys(SCENARIOS).length);
     }
-    if (cluster.sim.peers.length === PEERS) series.push({ name, points: cumulative(latenciesMs) });
-    runs.push(cluster.numbers(name, isFinished, {}));
-    onProgress(runs.length, Object.keys(SCENARIOS).length);
-  }
-  const title = "The share of the deliveries that have been made";
-  const axes = { x: { label: "milliseconds since the publication" }, y: { label: "share" } };
-  return { rows, runs, charts: [{ title, ...axes, series }] };
-}
+    const title = "The share of the deliveries that have been made";
+    const axes = { x: { label: "milliseconds since the publication" }, y: { label: "share" } };
+    return { rows, runs, charts: [{ title, ...axes, series }] };
+  },
+};
 
 async function small(setting: Setting, lossRate: number, goalMs: number): Promise<Measured> {
   const audience = new Audience({ ...setting, peers: PEERS, lossRate });

@@ -4,7 +4,7 @@
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Budget } from "./budget.js";
 import { Cluster } from "./cluster.js";
-import type { Experiment, ExperimentContext, ExperimentResult, Row } from "./experiment.js";
+import type { Experiment, ExperimentResult, Row } from "./experiment.js";
 import { inSeconds, runCases, unfinished } from "./ladder.js";
 
 const PEERS = 128;
@@ -32,19 +32,17 @@ export const trouble: Experiment = {
     "split for, ms": SPLIT_MS,
   },
   budgetSeconds: 90,
-  run,
+  run({ seed, budget, onProgress }) {
+    const results = runCases(
+      TROUBLES,
+      budget,
+      onProgress,
+      (kind, share) => (kind === "split" ? split(seed, share) : watch(kind, seed, share)),
+      (kind) => WEIGHTS[kind],
+    );
+    return { rows: results.map(({ row }) => row), runs: results.map(({ run }) => run), charts: [] };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const results = runCases(
-    TROUBLES,
-    budget,
-    onProgress,
-    (kind, share) => (kind === "split" ? split(seed, share) : watch(kind, seed, share)),
-    (kind) => WEIGHTS[kind],
-  );
-  return { rows: results.map(({ row }) => row), runs: results.map(({ run }) => run), charts: [] };
-}
 
 interface Result {
   readonly row: Row;

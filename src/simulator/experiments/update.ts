@@ -2,13 +2,7 @@
 
 import type { Budget } from "./budget.js";
 import { Cluster, type Waited } from "./cluster.js";
-import type {
-  Experiment,
-  ExperimentContext,
-  ExperimentResult,
-  Row,
-  RunNumbers,
-} from "./experiment.js";
+import type { Experiment, Row, RunNumbers } from "./experiment.js";
 import { inPercent, runCases, unfinished } from "./ladder.js";
 import { Spread } from "./spread.js";
 import { cumulative, median, quantile } from "./statistics.js";
@@ -59,35 +53,38 @@ export const update: Experiment = {
     "virtual time": "15 s to settle, then at most 60 s an update",
   },
   budgetSeconds: 200,
-  run,
+  run({ seed, budget, onProgress }) {
+    const results = runCases(
+      CASES,
+      budget,
+      onProgress,
+      (item, share) => runUpdates(item, seed, share),
+      ({ size }) => WEIGHTS[size],
+    );
+    return {
+      rows: results.flatMap(rowsOf),
+      runs: results.map(({ numbers }) => numbers),
+      charts: [
+        {
+          title:
+            "One update: the share of the other peers that have it (mean of those that reached all)",
+          x: { label: "milliseconds since the update" },
+          y: { label: "share" },
+          series: results.flatMap(({ size, lossRate, timesMs }) =>
+            timesMs.length === 0
+              ? []
+              : [
+                  {
+                    name: `${size} peers, ${inPercent(lossRate)} loss`,
+                    points: cumulative(timesMs),
+                  },
+                ],
+          ),
+        },
+      ],
+    };
+  },
 };
-
-function run({ seed, budget, onProgress }: ExperimentContext): ExperimentResult {
-  const results = runCases(
-    CASES,
-    budget,
-    onProgress,
-    (item, share) => runUpdates(item, seed, share),
-    ({ size }) => WEIGHTS[size],
-  );
-  return {
-    rows: results.flatMap(rowsOf),
-    runs: results.map(({ numbers }) => numbers),
-    charts: [
-      {
-        title:
-          "One update: the share of the other peers that have it (mean of those that reached all)",
-        x: { label: "milliseconds since the update" },
-        y: { label: "share" },
-        series: results.flatMap(({ size, lossRate, timesMs }) =>
-          timesMs.length === 0
-            ? []
-            : [{ name: `${size} peers, ${inPercent(lossRate)} loss`, points: cumulative(timesMs) }],
-        ),
-      },
-    ],
-  };
-}
 
 function runUpdates({ size, lossRate }: Case, seed: number, budget: Budget): Result {
   const cluster = new Cluster({

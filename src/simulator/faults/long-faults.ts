@@ -27,73 +27,65 @@ function repeat(stage: Stage, fault: PlannedFault, begin: () => void, end: () =>
   }
 }
 
-const repeatedSplit: FaultKindSpec = {
-  weight: 2,
-  fire(stage, fault) {
-    const { sim } = stage;
-    const group = groupOf(stage, fault);
-    const others = othersOf(stage, group);
-    repeat(
-      stage,
-      fault,
-      () => sim.partition(group, others),
-      () => sim.heal(),
-    );
-    return others.length > 0;
-  },
-};
-
-const repeatedStall: FaultKindSpec = {
-  weight: 2,
-  fire(stage, fault) {
-    const { sim } = stage;
-    const peer = firstOf(stage, fault);
-    if (!peer.isRunning) return false;
-    repeat(
-      stage,
-      fault,
-      () => sim.pause(peer),
-      () => sim.resume(peer),
-    );
-    return true;
-  },
-};
-
-/** Two members cannot reach each other, and all others reach both. */
-const cutPair: FaultKindSpec = {
-  weight: 1,
-  fire(stage, fault) {
-    const { sim } = stage;
-    const one = firstOf(stage, fault);
-    const others = othersOf(stage, [one]);
-    const other = others[Math.floor(fault.reach * others.length)];
-    if (other === undefined) return false;
-    sim.partition([one], [other]);
-    sim.after(fault.durationMs, () => sim.heal());
-    return true;
-  },
-};
-
-/** The paths to and from one member drop large packets. */
-const sizeLimit: FaultKindSpec = {
-  weight: 1,
-  fire(stage, fault) {
-    const { sim } = stage;
-    const subject = firstOf(stage, fault);
-    const others = othersOf(stage, [subject]);
-    const maxBytes =
-      SMALLEST_PACKET_BYTES + (LARGEST_PACKET_BYTES - SMALLEST_PACKET_BYTES) * fault.strength;
-    sim.dropLargePackets(others, [subject], maxBytes);
-    sim.dropLargePackets([subject], others, maxBytes);
-    sim.after(fault.durationMs, () => sim.heal());
-    return others.length > 0;
-  },
-};
-
 /** By their names in plans. */
 export const LONG_FAULTS = {
-  "repeated-split": repeatedSplit,
-  "repeated-stall": repeatedStall,
-  "cut-pair": cutPair,
-  "size-limit": sizeLimit,
-} as const satisfies Readonly<Record<string, FaultKindSpec>>;
+  "repeated-split": {
+    weight: 2,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const group = groupOf(stage, fault);
+      const others = othersOf(stage, group);
+      repeat(
+        stage,
+        fault,
+        () => sim.partition(group, others),
+        () => sim.heal(),
+      );
+      return others.length > 0;
+    },
+  },
+  "repeated-stall": {
+    weight: 2,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning) return false;
+      repeat(
+        stage,
+        fault,
+        () => sim.pause(peer),
+        () => sim.resume(peer),
+      );
+      return true;
+    },
+  },
+  /** Two members cannot reach each other, and all others reach both. */
+  "cut-pair": {
+    weight: 1,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const one = firstOf(stage, fault);
+      const others = othersOf(stage, [one]);
+      const other = others[Math.floor(fault.reach * others.length)];
+      if (other === undefined) return false;
+      sim.partition([one], [other]);
+      sim.after(fault.durationMs, () => sim.heal());
+      return true;
+    },
+  },
+  /** The paths to and from one member drop large packets. */
+  "size-limit": {
+    weight: 1,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const subject = firstOf(stage, fault);
+      const others = othersOf(stage, [subject]);
+      const maxBytes =
+        SMALLEST_PACKET_BYTES + (LARGEST_PACKET_BYTES - SMALLEST_PACKET_BYTES) * fault.strength;
+      sim.dropLargePackets(others, [subject], maxBytes);
+      sim.dropLargePackets([subject], others, maxBytes);
+      sim.after(fault.durationMs, () => sim.heal());
+      return others.length > 0;
+    },
+  },
+} satisfies Readonly<Record<string, FaultKindSpec>>;

@@ -18,8 +18,4 @@ test("counts the time from a removal to the return, and only of those who are wa
   // Two of six pairs, for nearly half of the time; those of the crashed one itself are not missing.
   expect(watch.lostShare).toBeGreaterThan(0.16);
   expect(watch.lostShare).toBeLessThan(1 / 6);
-  watch.giveUp(c);
-  const before = watch.lostShare;
-  sim.runFor(40_000);
-  expect(watch.lostShare).toBeLessThan(before);
 });

@@ -4,28 +4,27 @@
 import type { SimPeer } from "./sim-peer.js";
 import type { Simulator } from "./simulator.js";
 
-/** Watches the honest members of a cluster, all of whom run, until some are given up. */
+/** Watches the honest members of a cluster, all of whom run. */
 export class HonestWatch {
   readonly #sim: Simulator;
   readonly #honest: Set<SimPeer>;
   /** When each missing pair went missing, by the addresses of observer and subject. */
   readonly #missing = new Map<string, number>();
-  readonly #stop: () => void;
-  #atMs: number;
+  readonly stop: () => void;
+  readonly #startMs: number;
   #lostMs = 0;
-  #watchedMs = 0;
 
   constructor(sim: Simulator, honest: readonly SimPeer[]) {
     this.#sim = sim;
     this.#honest = new Set(honest);
-    this.#atMs = sim.nowMs;
+    this.#startMs = sim.nowMs;
     for (const observer of honest) {
       const listed = observer.peer.members();
       for (const { address } of honest) {
         if (!listed.has(address)) this.#missing.set(`${observer.address} ${address}`, sim.nowMs);
       }
     }
-    this.#stop = sim.observe({
+    this.stop = sim.observe({
       onRecordChange: (observer, { address, before, after }) => {
         const subject = sim.peerAt(address);
         if (subject === undefined || !this.#honest.has(observer) || !this.#honest.has(subject)) {
@@ -38,33 +37,14 @@ export class HonestWatch {
     });
   }
 
-  /** Stops watching a peer that really goes. From now on it is rightly missing, and misses nobody. */
-  giveUp(peer: SimPeer): void {
-    this.#count();
-    this.#honest.delete(peer);
-    for (const pair of [...this.#missing.keys()]) {
-      if (pair.split(" ").includes(peer.address)) this.#end(pair);
-    }
-  }
-
   /** The share of the time for which one honest member was missing from the list of another, so far. */
   get lostShare(): number {
-    this.#count();
     const { nowMs } = this.#sim;
     let lostMs = this.#lostMs;
     for (const sinceMs of this.#missing.values()) lostMs += nowMs - sinceMs;
-    return this.#watchedMs === 0 ? 0 : lostMs / this.#watchedMs;
-  }
-
-  stop(): void {
-    this.#stop();
-  }
-
-  /** Adds up the watched time, in milliseconds per pair. */
-  #count(): void {
     const { size } = this.#honest;
-    this.#watchedMs += (this.#sim.nowMs - this.#atMs) * size * (size - 1);
-    this.#atMs = this.#sim.nowMs;
+    const watchedMs = (nowMs - this.#startMs) * size * (size - 1);
+    return watchedMs === 0 ? 0 : lostMs / watchedMs;
   }
 
   #end(pair: string): void {

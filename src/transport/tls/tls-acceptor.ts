@@ -1,7 +1,6 @@
 // Inbound TLS: runs the handshake of each connection, with limits on time and concurrency, and hands on the
 // secured connections.
 
-import type { X509Certificate } from "node:crypto";
 import { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { TlsIdentity } from "./tls-identity.js";
@@ -113,7 +112,7 @@ export class TlsAcceptor {
     const isOutdated = raw !== undefined && this.#trusted.get(raw) !== this.#authorities;
     const { tls } = this.#options;
     if (tls instanceof TransportKeys && !tls.isProven(socket)) socket.destroy();
-    const certificate = socket.authorized ? certificateOf(socket) : undefined;
+    const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
     const holder = certificate === undefined ? undefined : new TlsIdentity(certificate);
     // The socket may also have just been aborted or closed.
     if (isOutdated || socket.destroyed || socket.remoteAddress === undefined) socket.destroy();
@@ -152,10 +151,6 @@ export class TlsAcceptor {
 const names = new WeakMap<Socket, string>();
 /** Connections whose handshake we aborted and already reported. */
 const given = new WeakSet<Socket>();
-
-function certificateOf(socket: TLSSocket): X509Certificate | undefined {
-  return socket.getPeerX509Certificate();
-}
 
 /** The underlying TCP socket. Node exposes it only through an internal property. */
 function rawSocketOf(socket: TLSSocket): Socket | undefined {

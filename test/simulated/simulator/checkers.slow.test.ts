@@ -35,7 +35,7 @@ import { Sketch } from "../../../src/membership/core/table/sketch.js";
 import { TableDigest } from "../../../src/membership/core/table/table-digest.js";
 import { WallClock } from "../../../src/membership/core/table/wall-clock.js";
 import { MeshCore } from "../../../src/mesh/core/mesh-core.js";
-import { BridgedEngine } from "../../../src/peer/engine/bridged-engine.js";
+import { NativeEngine } from "../../../src/peer/engine/native-engine.js";
 import { Peer } from "../../../src/peer/peer.js";
 import * as incoming from "../../../src/requests/core/incoming-requests.js";
 import { OwnerSet } from "../../../src/routing/core/owner-set.js";
@@ -373,7 +373,7 @@ catches("truth", "reports that it has not joined", "writes", () =>
   patch(Peer, "health", (sound) => ({ ...sound(), isJoined: false })),
 );
 catches("truth", "counts one member too many", "writes", () =>
-  patch(BridgedEngine, "stats", (sound, args) => {
+  patch(NativeEngine, "stats", (sound, args) => {
     const stats = sound(...args);
     return { ...stats, liveMembers: stats.liveMembers + 1 };
   }),

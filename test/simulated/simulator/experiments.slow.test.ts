@@ -54,12 +54,12 @@ describe("figures", () => {
   });
 
   test("a count is scaled from the runs that it comes from", () => {
-    expect(scaleCount(6, 36, 4_320)).toEqual({ value: 720, isBound: false });
+    expect(scaleCount(6, 36, 4_320)).toBe(720);
   });
 
   test("a count of zero is a bound by the rule of three, unless all was run", () => {
-    expect(scaleCount(0, 30, 4_320)).toEqual({ value: 432, isBound: true });
-    expect(scaleCount(0, 4_320, 4_320)).toEqual({ value: 0, isBound: false });
+    expect(scaleCount(0, 30, 4_320)).toBe(432);
+    expect(scaleCount(0, 4_320, 4_320)).toBe(0);
   });
 });
 
@@ -221,11 +221,6 @@ describe("rows", () => {
     const reached = { ...row, ours: undefined, atLeast: 5_000 };
     expect(formatRow(reached)).toMatchObject({ ours: "not finished, ≥ 5 s", isMet: "no" });
     expect(formatRow({ ...reached, atLeast: 5 }).isMet).toBe("open");
-  });
-
-  test("a bound above the goal leaves it open", () => {
-    const bound = { ...row, unit: "count", goal: { atMost: 0 }, isBound: true } as const;
-    expect(formatRow({ ...bound, ours: 432 })).toMatchObject({ ours: "< 432", isMet: "open" });
   });
 
   test("a goal can be a least", () => {

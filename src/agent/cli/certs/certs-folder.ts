@@ -91,9 +91,7 @@ export class CertsFolder {
       await replaceRegularFile(files.key, made.key, 0o600);
       await replaceRegularFile(files.cert, made.cert, 0o644);
     } catch (cause) {
-      const problem = thrownText(cause);
-      const failure = new CommandFailed(`${files.cert} cannot be written (${problem})`, { cause });
-      throw failure;
+      throw new CommandFailed(`${files.cert} cannot be written (${thrownText(cause)})`, { cause });
     }
   }
 }

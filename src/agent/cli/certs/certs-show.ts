@@ -60,14 +60,8 @@ function factsOf(pem: string, file: string) {
   try {
     certificate = new X509Certificate(pem);
   } catch (cause) {
-    const problem = thrownText(cause);
-    const failure = new CommandFailed(
-      `${file} is not a certificate (${problem}): name one, as PEM`,
-      {
-        cause,
-      },
-    );
-    throw failure;
+    const message = `${file} is not a certificate (${thrownText(cause)}): name one, as PEM`;
+    throw new CommandFailed(message, { cause });
   }
   const identity = new TlsIdentity(certificate);
   return {

@@ -11,7 +11,7 @@ import { givenValue, takingValue, type ValueFlags } from "../common/given-value.
 import { type HeaderFlags, headerOption } from "../common/header-flag.js";
 import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { StreamPrinter } from "../output/answer-output.js";
+import { streamPrinter } from "../output/answer-output.js";
 import { ANSWER_TIMEOUT_MS, valueText } from "./request.js";
 
 interface AskFlags extends ClientFlags, ValueFlags, HeaderFlags {
@@ -28,11 +28,7 @@ export function askCommand(): Command {
       "only members that match, like role=api and not cordoned",
       parseFilter,
     );
-  takingValue(command)
-    .addOption(headerOption())
-    .action((name: string, value: string | undefined, flags: AskFlags) =>
-      askMembers(name, value, flags),
-    );
+  takingValue(command).addOption(headerOption()).action(askMembers);
   return teach(command, {
     examples: [
       ["gossip ask cache-size", "everyone"],
@@ -41,7 +37,6 @@ export function askCommand(): Command {
     text: `It ends as soon as each member has answered, failed or left. Members answer by peer.handle, or by
 gossip agent --handle.`,
     failure: "a member did not answer, and its line says why; or nobody was asked",
-    asksAgent: true,
   });
 }
 
@@ -53,7 +48,7 @@ async function askMembers(name: string, text: string | undefined, flags: AskFlag
   const replies = follow(flags, (client, options) => {
     return client.ask({ name, value, where, timeout, headers }, options);
   });
-  const printer = new StreamPrinter("ask", flags);
+  const print = streamPrinter("ask", flags);
   let asked = 0;
   let failed = 0;
   for await (const answer of replies) {
@@ -61,7 +56,7 @@ async function askMembers(name: string, text: string | undefined, flags: AskFlag
     if (reply === undefined) continue;
     asked += 1;
     if (reply.outcome.case === "failure") failed += 1;
-    printer.print(answer, () => console.log(replyLine(reply)));
+    print(answer, () => console.log(replyLine(reply)));
   }
   if (asked === 0) {
     throw new CommandFailed(

@@ -21,7 +21,6 @@ export function cordonCommand(): Command {
       ["gossip members --where cordoned", "who is"],
     ],
     text: "Running work continues. gossip uncordon ends the cordon.",
-    asksAgent: true,
   });
 }
 
@@ -29,10 +28,9 @@ export function cordonCommand(): Command {
 export function uncordonCommand(): Command {
   const command = clientCommand("uncordon")
     .description("let the agent take work again")
-    .action((flags: ClientFlags) => uncordon(flags));
+    .action(uncordon);
   return teach(command, {
     examples: [["gossip uncordon", "after gossip cordon"]],
-    asksAgent: true,
   });
 }
 
@@ -40,14 +38,13 @@ export function uncordonCommand(): Command {
 export function readyCommand(): Command {
   const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
     .description("mark the agent's service as ready, and wait until its peer takes work")
-    .action((flags: ClientFlags) => ready(flags));
+    .action(ready);
   return teach(command, {
     examples: [
       ["gossip ready && ./start.sh", "once the agent is part of its cluster"],
       ["gossip ready --timeout 1m", "where the others take long to start"],
     ],
     text: "An agent that was started with --ready manual owns no keys before that.",
-    asksAgent: true,
   });
 }
 

@@ -13,7 +13,7 @@ import { printAnswer } from "../output/answer-output.js";
 export function doctorCommand(): Command {
   const command = clientCommand("doctor", { timeoutMs: 60_000 })
     .description("examine the cluster, and print each fault with its member and its remedy")
-    .action((flags: ClientFlags) => examine(flags));
+    .action(examine);
   return teach(command, {
     examples: [
       ["gossip doctor", "takes about three seconds"],
@@ -22,7 +22,6 @@ export function doctorCommand(): Command {
     text: `It finds one-way and cut pairs, clock skew, blocked event loops, mixed versions, certificates near
 expiry, limits nearly reached, plain text on a public address, and members that failed or do not serve.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
-    asksAgent: true,
   });
 }
 

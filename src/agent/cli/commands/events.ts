@@ -7,7 +7,7 @@ import { agentNowMs, type ClientFlags, clientCommand, follow } from "../common/a
 import { parseCount } from "../common/arguments.js";
 import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { StreamPrinter } from "../output/answer-output.js";
+import { streamPrinter } from "../output/answer-output.js";
 import { eventLine } from "../output/member-table.js";
 import { formatTime } from "../output/output.js";
 
@@ -33,7 +33,7 @@ export function eventsCommand(): Command {
     .option("--last <n>", "start with this many of the latest events", parseCount)
     .option("--count <n>", "exit after this many events", parseCount)
     .option("--no-follow", "exit after the events so far")
-    .action((flags: EventsFlags) => showEvents(flags));
+    .action(showEvents);
   return teach(command, {
     examples: [
       ["gossip events", "until Ctrl-C"],
@@ -44,7 +44,6 @@ export function eventsCommand(): Command {
     ],
     text: `A cursor is good for the latest events of that agent's boot; with one that is too old, the
 first line says how many are missing.`,
-    asksAgent: true,
   });
 }
 
@@ -64,7 +63,7 @@ async function showEvents(flags: EventsFlags): Promise<void> {
     latest: last ?? (isPast ? ALL_EVENTS : 0),
     pastOnly: !flags.follow,
   };
-  const printer = new StreamPrinter("events", flags);
+  const print = streamPrinter("events", flags);
   let fromMs: number | undefined;
   let shown = 0;
   const answers = follow(flags, (client, options) => client.watchEvents(request, options));
@@ -75,7 +74,7 @@ async function showEvents(flags: EventsFlags): Promise<void> {
     fromMs ??= agoMs === undefined ? 0 : agentNowMs(flags) - agoMs;
     const atMs = event.at === undefined ? agentNowMs(flags) : timestampMs(event.at);
     if (atMs < fromMs) continue;
-    printer.print(answer, () => {
+    print(answer, () => {
       console.log(`${formatTime(atMs)}  ${eventLine(event)}`);
     });
     shown += 1;

@@ -17,14 +17,13 @@ export function explainCommand(): Command {
   const command = clientCommand("explain")
     .description("explain a member's status: the probes, the watchers' results and the decision")
     .argument("<member>", "its address, or its name if that is unique among live members")
-    .action((member: string, flags: ClientFlags) => explain(member, flags));
+    .action(explain);
   return teach(command, {
     examples: [
       ["gossip explain 10.0.0.7:7946", "why is it listed as it is?"],
       ["gossip explain worker-3", "by name"],
     ],
     text: "The steps are the latest that this agent's peer took part in, oldest first.",
-    asksAgent: true,
   });
 }
 

@@ -12,14 +12,13 @@ export function forgetCommand(): Command {
   const command = clientCommand("forget")
     .description("remove a failed or left member from every list now")
     .argument("<member>", "its address, or its name if that is unique among dead members")
-    .action((member: string, flags: ClientFlags) => forget(member, flags));
+    .action(forget);
   return teach(command, {
     examples: [
       ["gossip members --status failed left", "who can be forgotten"],
       ["gossip forget 10.0.0.7:7946", "it spreads to every peer"],
     ],
     text: "A live member cannot be forgotten. One that comes back after it was forgotten is listed again.",
-    asksAgent: true,
   });
 }
 

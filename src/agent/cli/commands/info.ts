@@ -31,7 +31,6 @@ export function infoCommand(): Command {
       ["gossip info unset role", "remove one"],
     ],
     text: "Only a peer's own agent changes its info; the others see it with the next rumor.",
-    asksAgent: true,
   });
 }
 
@@ -39,14 +38,13 @@ function getCommand(): Command {
   const command = clientCommand("get")
     .description("print the name and the metadata, or the value of one key")
     .argument("[key]", "a key of the metadata")
-    .action((key: string | undefined, flags: ClientFlags) => getInfo(key, flags));
+    .action(getInfo);
   return teach(command, {
     examples: [
       ["gossip info get", "all of it"],
       ["gossip info get zone", "the value alone, for scripts"],
     ],
     failure: "there is no such key",
-    asksAgent: true,
   });
 }
 
@@ -55,14 +53,13 @@ function setCommand(): Command {
     .description("set metadata keys or the name; other keys stay")
     .argument("[key=value...]", "what to set", collectPair, {})
     .option("--name <name>", "the new name")
-    .action((pairs: Pairs, flags: SetFlags) => setInfo(pairs, flags));
+    .action(setInfo);
   return teach(command, {
     examples: [
       ["gossip info set zone=eu-1 role=web", "two keys"],
       ['gossip info set motd="hello there"', "a value with a space"],
       ["gossip info set --name worker-2", "the name"],
     ],
-    asksAgent: true,
   });
 }
 
@@ -73,7 +70,6 @@ function unsetCommand(): Command {
     .action((removedKeys: string[], flags: ClientFlags) => changeInfo({ removedKeys }, flags));
   return teach(command, {
     examples: [["gossip info unset role zone", "a missing key is not an error"]],
-    asksAgent: true,
   });
 }
 

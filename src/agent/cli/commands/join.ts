@@ -17,7 +17,7 @@ export function joinCommand(): Command {
   const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS })
     .description("add seeds, and wait until each has answered or failed")
     .argument("<host:port...>", "addresses of peers of the cluster", collectAddress)
-    .action((addresses: string[], flags: ClientFlags) => join(addresses, flags));
+    .action(join);
   return teach(command, {
     examples: [
       ["gossip join 10.0.0.6:7946", "one is enough: the peers find the rest"],
@@ -25,7 +25,6 @@ export function joinCommand(): Command {
     ],
     text: "The agent keeps dialling a seed that does not answer.",
     failure: "none of the seeds answered",
-    asksAgent: true,
   });
 }
 

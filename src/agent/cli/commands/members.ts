@@ -18,7 +18,7 @@ import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { listAll } from "../common/member-list.js";
 import { usage } from "../common/usage.js";
-import { printAnswer, StreamPrinter } from "../output/answer-output.js";
+import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import {
   countsText,
   memberTable,
@@ -68,7 +68,6 @@ export function membersCommand(): Command {
       ["gossip members --admin 10.0.0.5:7980", "what another agent sees"],
     ],
     text: "With --watch and --json, each line is one answer of WatchMembers.",
-    asksAgent: true,
   });
 }
 
@@ -120,12 +119,12 @@ async function watchMembers(flags: MembersFlags): Promise<void> {
   if (requireMatch !== undefined)
     throw usage("--watch waits for matches: leave out --require-match");
   if (format === "csv") throw usage("--watch has no columns: take --format jsonl");
-  const printer = new StreamPrinter("members --watch", flags);
+  const print = streamPrinter("members --watch", flags);
   const watched: Watched = { snapshot: [], shown: new Map() };
   const wanted = wantedBy(flags);
   const answers = follow(flags, (client, options) => client.watchMembers(wanted, options));
   for await (const answer of answers) {
-    printer.print(answer, () => {
+    print(answer, () => {
       watched.snapshot = showAnswer(answer, watched, flags);
     });
   }

@@ -22,14 +22,13 @@ export function ownerCommand(): Command {
     .option("--count <n>", "print this many owners, in order", parseCount, 1)
     .option("--where <filter>", "only members that match, like role=api", parseFilter)
     .option("--spread <key>", "prefer members with different values of this metadata key")
-    .action((key: string, flags: OwnerFlags) => owner(key, flags));
+    .action(owner);
   return teach(command, {
     examples: [
       ["gossip owner cart-17", "one address"],
       ["gossip owner cart-17 --count 3 --spread zone", "for copies in several zones"],
     ],
     text: "Members with the same list name the same owners.",
-    asksAgent: true,
   });
 }
 

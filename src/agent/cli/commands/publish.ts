@@ -21,16 +21,13 @@ export function publishCommand(): Command {
     .option("--no-retain", "send only to members with a subscriber, and keep nothing")
     .option("--flush", "wait until every member that should have the message has it")
     .addOption(headerOption());
-  takingValue(command).action((topic: string, value: string | undefined, flags: PublishFlags) =>
-    publish(topic, value, flags),
-  );
+  takingValue(command).action(publish);
   return teach(command, {
     examples: [
       [`gossip publish deploys '{"version": 42}'`, "JSON"],
       ["gossip publish pictures --file logo.png", "what is in a file"],
     ],
     text: "Members subscribe by peer.topic(name).subscribe(), or by gossip subscribe.",
-    asksAgent: true,
   });
 }
 

@@ -29,11 +29,7 @@ export function requestCommand(): Command {
     .description("send a request to one member, and print its answer")
     .argument("<member>", "its address, or its name if that is unique among live members")
     .argument("<name>", "the name of the handler");
-  takingValue(command)
-    .addOption(headerOption())
-    .action((member: string, name: string, value: string | undefined, flags: RequestFlags) =>
-      request(member, name, value, flags),
-    );
+  takingValue(command).addOption(headerOption()).action(request);
   return teach(command, {
     examples: [
       ["gossip request worker-3 cache-size", "without a value"],
@@ -42,7 +38,6 @@ export function requestCommand(): Command {
     ],
     text: "Members answer by peer.handle, or by gossip agent --handle.",
     failure: "it was not answered; the reason says whether the handler may have run",
-    asksAgent: true,
   });
 }
 
@@ -62,7 +57,6 @@ export function requestAnyCommand(): Command {
     examples: [["gossip request-any cache-size --near zone", "in this zone, if possible"]],
     text: "Members answer by peer.handle, or by gossip agent --handle.",
     failure: "it was not answered; the reason says whether the handler may have run",
-    asksAgent: true,
   });
 }
 

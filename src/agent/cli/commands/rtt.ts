@@ -20,14 +20,13 @@ export function rttCommand(): Command {
   const command = clientCommand("rtt", { timeoutMs: RTT_TIMEOUT_MS })
     .description("show the links of a peer, and the latest round trip over each")
     .argument("[member]", "whose links: an address or a name (default: the agent's own peer)")
-    .action((member: string | undefined, flags: ClientFlags) => showLinks(member, flags));
+    .action(showLinks);
   return teach(command, {
     examples: [
       ["gossip rtt", "the links of the agent's own peer"],
       ["gossip rtt worker-3", "those of another, which is asked for them over a link"],
     ],
     text: "Round trips are those of probes: a link that has not been probed yet has none.",
-    asksAgent: true,
   });
 }
 

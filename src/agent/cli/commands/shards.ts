@@ -29,7 +29,6 @@ export function shardsCommand(): Command {
       ["gossip shards --moves", "the latest 64 moves"],
     ],
     text: "The agent counts the moves that it has seen since it started.",
-    asksAgent: true,
   });
 }
 

@@ -10,7 +10,7 @@ import { givenValue, takingValue, type ValueFlags } from "../common/given-value.
 import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
 import { usage } from "../common/usage.js";
-import { printAnswer, StreamPrinter } from "../output/answer-output.js";
+import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import { formatDuration, spanMs } from "../output/output.js";
 import { plainTable } from "../output/table.js";
 import { valueText } from "./request.js";
@@ -55,7 +55,6 @@ export function mapCommand(): Command {
       ["gossip map list", "all maps"],
     ],
     text: "Of concurrent writes to one key, only one is kept.",
-    asksAgent: true,
   });
 }
 
@@ -68,7 +67,6 @@ export function presenceCommand(): Command {
     .action(listPresence);
   return teach(command, {
     examples: [["gossip presence online", "who is connected where"]],
-    asksAgent: true,
   });
 }
 
@@ -81,7 +79,7 @@ function subcommand(name: string, description: string, example: string): Command
       "the lifetime of the map's keys, or 0ms for none; by default that of the existing map",
       (text) => (/^0(ms|s)?$/.test(text) ? 0 : parseDuration(text)),
     );
-  return teach(command, { examples: [[example, description]], asksAgent: true });
+  return teach(command, { examples: [[example, description]] });
 }
 
 function mapOf(map: string, { expireAfter }: StateFlags) {
@@ -163,14 +161,14 @@ async function listNames(kind: "maps" | "presence", flags: StateFlags): Promise<
 
 async function watchMap(map: string, flags: StateFlags): Promise<void> {
   endOnSignal();
-  const printer = new StreamPrinter("map watch", flags);
+  const print = streamPrinter("map watch", flags);
   const request = { ...mapOf(map, flags), prefix: flags.prefix ?? "" };
   let left = flags.count ?? Number.POSITIVE_INFINITY;
   for await (const change of follow(flags, (client, options) =>
     client.watchMap(request, options),
   )) {
     const text = change.deleted ? "(deleted)" : textOf(change.value);
-    printer.print(change, () => console.log(`${printable(change.key)}  ${text}`));
+    print(change, () => console.log(`${printable(change.key)}  ${text}`));
     left -= 1;
     if (left <= 0) return;
   }

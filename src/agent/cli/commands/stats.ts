@@ -16,7 +16,7 @@ export function statsCommand(): Command {
   const command = clientCommand("stats")
     .description("print the agent's counters and queue lengths")
     .option("--filter <text>", "only figures whose name contains the text")
-    .action((flags: StatsFlags) => showStats(flags));
+    .action(showStats);
   return teach(command, {
     examples: [
       ["gossip stats", "all figures"],
@@ -24,7 +24,6 @@ export function statsCommand(): Command {
       ["gossip stats --json | jq .figures", "for scripts"],
     ],
     text: "For graphs, let Prometheus read /metrics at the admin address.",
-    asksAgent: true,
   });
 }
 

@@ -7,7 +7,7 @@ import { type ClientFlags, clientCommand, follow } from "../common/admin-client.
 import { parseCount } from "../common/arguments.js";
 import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { StreamPrinter } from "../output/answer-output.js";
+import { streamPrinter } from "../output/answer-output.js";
 import { valueText } from "./request.js";
 
 interface SubscribeFlags extends ClientFlags {
@@ -26,7 +26,7 @@ export function subscribeCommand(): Command {
     .option("--count <n>", "exit after this many messages", parseCount)
     .option("--pattern", "the name is a pattern: * matches one token, and > the rest")
     .option("--ready", "first print ready, once all members know of the subscription")
-    .action((topic: string, flags: SubscribeFlags) => subscribe(topic, flags));
+    .action(subscribe);
   return teach(command, {
     examples: [
       ["gossip subscribe deploys", "until Ctrl-C"],
@@ -34,14 +34,13 @@ export function subscribeCommand(): Command {
       ["gossip subscribe deploys --json | jq .message.value", "a line of JSON each"],
     ],
     text: "Missed messages are reported on a line of their own, with their count.",
-    asksAgent: true,
   });
 }
 
 async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
   endOnSignal();
   const { from, count = Number.POSITIVE_INFINITY, pattern = false, ready = false } = flags;
-  const printer = new StreamPrinter("subscribe", flags);
+  const print = streamPrinter("subscribe", flags);
   let shown = 0;
   const request = {
     topic,
@@ -52,7 +51,7 @@ async function subscribe(topic: string, flags: SubscribeFlags): Promise<void> {
   };
   const answers = follow(flags, (client, options) => client.subscribe(request, options));
   for await (const answer of answers) {
-    printer.print(answer, () => console.log(answerLine(answer)));
+    print(answer, () => console.log(answerLine(answer)));
     if (answer.event.case === "message") shown += 1;
     if (shown >= count) return;
   }

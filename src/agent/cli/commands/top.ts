@@ -50,7 +50,6 @@ export function topCommand(): Command {
       ["gossip top --json --interval 10s", "a line of JSON each time"],
     ],
     text: "Members that need attention come first: those suspected, then those that failed.",
-    asksAgent: true,
   });
 }
 

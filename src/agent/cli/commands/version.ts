@@ -1,7 +1,7 @@
 // `gossip version`: prints the versions of gossip and Node.js, and the platform.
 
 import { Command } from "commander";
-import { packageVersion } from "../../admin/package-version.js";
+import { VERSION } from "gossip/internal/peer.js";
 import { teach } from "../common/help.js";
 
 /** The command, to be added to the program. */
@@ -10,7 +10,8 @@ export function versionCommand(): Command {
     .description("print the versions of gossip and its runtime")
     .option("--json", "print JSON")
     .action(({ json }: { readonly json?: true }) => {
-      const versions = { gossip: packageVersion(), node: process.version, platform: platform() };
+      const platform = `${process.platform}-${process.arch}`;
+      const versions = { gossip: VERSION, node: process.version, platform };
       if (json === true) console.log(JSON.stringify(versions, undefined, 2));
       else
         for (const [name, version] of Object.entries(versions)) console.log(`${name} ${version}`);
@@ -21,8 +22,4 @@ export function versionCommand(): Command {
       ["gossip version --json", "for scripts"],
     ],
   });
-}
-
-function platform(): string {
-  return `${process.platform}-${process.arch}`;
 }

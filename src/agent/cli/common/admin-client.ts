@@ -5,7 +5,6 @@ import type { SecureContextOptions } from "node:tls";
 import { type CallOptions, type Client, createClient, type Interceptor } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { Command, Option } from "commander";
-import { parseAddress } from "gossip/internal/peer.js";
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
@@ -176,9 +175,4 @@ function clocked(admin: string): Interceptor {
     clockLeadsMs.set(admin, Math.abs(leadMs) > NEAR_MS ? leadMs : 0);
     return response;
   };
-}
-
-/** Whether the text looks like an address rather than a name. */
-export function isAddress(text: string): boolean {
-  return parseAddress(text) !== undefined;
 }

@@ -18,13 +18,15 @@ export interface Lesson {
   readonly text?: string;
   /** A more specific meaning of exit code 1. */
   readonly failure?: string;
-  /** Whether it asks a running agent, which may be absent or refuse. */
-  readonly asksAgent?: boolean;
 }
 
 /** Adds the lesson to the command's help. */
 export function teach(command: Command, lesson: Lesson): Command {
-  const { examples, text, failure = EXIT_MEANINGS[EXIT_FAILURE], asksAgent = false } = lesson;
+  const { examples, text, failure = EXIT_MEANINGS[EXIT_FAILURE] } = lesson;
+  // A command that asks a running agent, which may be absent or refuse, has a timeout.
+  const asksAgent = [command, ...command.commands].some(({ options }) =>
+    options.some(({ long }) => long === "--timeout"),
+  );
   const widest = Math.max(...examples.map(([example]) => example.length));
   const agentCodes = asksAgent ? ([EXIT_NO_AGENT, EXIT_REFUSED] as const) : [];
   const codes = ([EXIT_USAGE, ...agentCodes] as const).map(

@@ -1,10 +1,10 @@
 // The `<member>` argument of a command: an address, or a unique name. A command prefers either live or dead
 // members, because a member that came back at a new address is still listed as dead at the old one.
 
-import { bracketsHint, printable } from "gossip/internal/peer.js";
+import { bracketsHint, parseAddress, printable } from "gossip/internal/peer.js";
 import type { Member } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { MemberStatus } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { type ClientFlags, isAddress } from "./admin-client.js";
+import type { ClientFlags } from "./admin-client.js";
 import { AdminRefusal } from "./admin-failure.js";
 import { listAll } from "./member-list.js";
 
@@ -14,7 +14,7 @@ export async function addressOf(
   flags: ClientFlags,
   meant: "live" | "dead" = "live",
 ): Promise<string> {
-  if (isAddress(member)) return member;
+  if (parseAddress(member) !== undefined) return member;
   const { members } = await listAll({ contains: member }, flags);
   const named = members.filter(({ info }) => info?.name === member);
   const likely = named.filter((each) => isDead(each) === (meant === "dead"));

@@ -1,15 +1,14 @@
 // The root command `gossip`, and the error format that all commands share.
 
 import { Command } from "commander";
-import { withoutPrivateKey } from "gossip/internal/peer.js";
-import { packageVersion } from "../../admin/package-version.js";
+import { VERSION, withoutPrivateKey } from "gossip/internal/peer.js";
 import { withDeprecatedFlags } from "./deprecated.js";
 
 /** The root, with these commands. */
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
     .description("Cluster membership, messages and key ownership over gRPC, without a server.")
-    .version(packageVersion())
+    .version(VERSION)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
   for (const command of commands) root.addCommand(inheriting(withDeprecatedFlags(command), root));

@@ -56,20 +56,14 @@ export function printAnswer<Name extends AnsweredCommand>(
 }
 
 /** Prints a stream's answers as they arrive. The `json` format is treated as `jsonl`. */
-export class StreamPrinter<Name extends AnsweredCommand> {
-  readonly #name: Name;
-  #flags: OutputFlags;
-
-  constructor(name: Name, flags: OutputFlags) {
-    this.#name = name;
-    this.#flags = { ...flags, format: flags.format === "json" ? "jsonl" : flags.format };
-  }
-
-  print(answer: Answer<Name>, show: () => void): void {
-    printAnswer(this.#name, answer, this.#flags, show);
+export function streamPrinter<Name extends AnsweredCommand>(name: Name, flags: OutputFlags) {
+  const format = flags.format === "json" ? "jsonl" : flags.format;
+  let { header } = flags;
+  return (answer: Answer<Name>, show: () => void): void => {
+    printAnswer(name, answer, { format, header }, show);
     // Print the header only before the first row.
-    this.#flags = { ...this.#flags, header: false };
-  }
+    header = false;
+  };
 }
 
 /** Escapes control characters for a terminal. Programs get the text unchanged. */

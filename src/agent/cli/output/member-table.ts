@@ -54,10 +54,6 @@ export function statusText(status: MemberStatus): string {
   return STATUS_WORDS[status] ?? "unknown";
 }
 
-function eventText(type: EventType): string {
-  return EVENT_WORDS[type] ?? "unknown";
-}
-
 /** The members as a table, with ages relative to `nowMs`. */
 export function memberTable(
   members: readonly Member[],
@@ -142,6 +138,7 @@ export function eventLine({ type, member, reason, dropped, state }: Event): stri
     type === EventType.UPDATED ? "" : printable(state),
     printable(reason),
   ];
-  const word = type === EventType.UPDATED && state !== "" ? printable(state) : eventText(type);
+  const typeWord = EVENT_WORDS[type] ?? "unknown";
+  const word = type === EventType.UPDATED && state !== "" ? printable(state) : typeWord;
   return `${word.padEnd(10)} ${parts.filter((part) => part !== "").join(" ")}`;
 }

@@ -76,18 +76,13 @@ function axisOption(axis: Axis, gridIndex: number, nameGap: number) {
   return { ...common, type: axis.isLogarithmic === true ? ("log" as const) : ("value" as const) };
 }
 
-/** Throws when charts cannot be drawn here. */
-export async function checkPlots(): Promise<void> {
-  await loadEcharts();
-}
-
 /** ECharts counts its drawings within a process; the same charts should give the same file. */
 function stableIds(svg: string): string {
   return svg.replaceAll(/\bzr\d+-/g, "zr-");
 }
 
 /** The package accepts every version as its peer, so that the project's own echarts never blocks an install. */
-async function loadEcharts(): Promise<typeof import("echarts")> {
+export async function loadEcharts(): Promise<typeof import("echarts")> {
   const message = "plots need echarts 5.3 or newer: install it beside gossip (npm install echarts)";
   const echarts = await import("echarts").catch((cause: unknown) => {
     throw new GossipError("INVALID_OPTION", message, { cause });

@@ -5,7 +5,7 @@ import { access } from "node:fs/promises";
 import { dirname } from "node:path";
 import { replaceRegularFile, thrownText } from "gossip/internal/peer.js";
 import { usage } from "../common/usage.js";
-import { checkPlots } from "./chart.js";
+import { loadEcharts } from "./chart.js";
 
 /** The user's umask narrows this. */
 const PLOT_MODE = 0o666;
@@ -14,7 +14,7 @@ const PLOT_MODE = 0o666;
 export async function checkPlot(path: string): Promise<void> {
   if (!path.endsWith(".svg")) throw usage(`--plot writes SVG: ${path} must end in .svg`);
   await tryOrTell(path, () => access(dirname(path), constants.W_OK));
-  await checkPlots();
+  await loadEcharts();
 }
 
 /** Writes the plot, replacing any existing file. */
@@ -26,8 +26,6 @@ async function tryOrTell(path: string, write: () => Promise<unknown>): Promise<v
   try {
     await write();
   } catch (cause) {
-    const problem = thrownText(cause);
-    const error = usage(`--plot ${path} cannot be written: ${problem}`, cause);
-    throw error;
+    throw usage(`--plot ${path} cannot be written: ${thrownText(cause)}`, cause);
   }
 }

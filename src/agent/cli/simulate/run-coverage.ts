@@ -6,31 +6,23 @@ import { type Profiler, Session } from "node:inspector";
 /** One script's functions and the ranges within them, with their execution counts. */
 export type ScriptCoverage = Profiler.ScriptCoverage;
 
-/** A running coverage collection. */
-export interface Coverage {
-  /** Stops collecting, and returns the coverage since the start. */
-  take(): readonly ScriptCoverage[];
-}
-
 /** The folder of the built library. */
 export const LIBRARY = new URL("./", import.meta.resolve("gossip"));
 
-/** Starts collecting coverage. */
-export function takeCoverage(): Coverage {
+/** Starts collecting coverage. The result stops that, and returns the coverage since the start. */
+export function takeCoverage(): () => readonly ScriptCoverage[] {
   const session = new Session();
   session.connect();
   session.post("Profiler.enable");
   session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
-  return {
-    take: () => {
-      let scripts: readonly ScriptCoverage[] = [];
-      // An in-process session calls back before `post` returns.
-      session.post("Profiler.takePreciseCoverage", (error, { result }) => {
-        if (error !== null) throw error;
-        scripts = result.filter(({ url }) => url.startsWith(LIBRARY.href));
-      });
-      session.disconnect();
-      return scripts;
-    },
+  return () => {
+    let scripts: readonly ScriptCoverage[] = [];
+    // An in-process session calls back before `post` returns.
+    session.post("Profiler.takePreciseCoverage", (error, { result }) => {
+      if (error !== null) throw error;
+      scripts = result.filter(({ url }) => url.startsWith(LIBRARY.href));
+    });
+    session.disconnect();
+    return scripts;
   };
 }

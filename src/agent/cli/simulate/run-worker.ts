@@ -41,7 +41,7 @@ async function run(seed: number, peers: number | undefined): Promise<RunOutcome>
 }
 
 async function end(): Promise<void> {
-  if (coverage !== undefined) await tell({ type: "coverage", scripts: coverage.take() });
+  if (coverage !== undefined) await tell({ type: "coverage", scripts: coverage() });
   process.disconnect();
 }
 

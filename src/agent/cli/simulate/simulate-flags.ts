@@ -37,34 +37,22 @@ const MAX_WORKERS = 256;
 const MAX_PEERS = 1_000;
 
 /** The value of `--seed`. */
-export function parseSeed(text: string): number {
-  return parseWhole("--seed", text, 0, MAX_SEED);
-}
+export const parseSeed = wholeParser("--seed", 0, MAX_SEED);
 
 /** The value of `--peers`. */
-export function parsePeers(text: string): number {
-  return parseWhole("--peers", text, 1, MAX_PEERS);
-}
+export const parsePeers = wholeParser("--peers", 1, MAX_PEERS);
 
 /** The value of `--runs`. */
-export function parseRuns(text: string): number {
-  return parseWhole("--runs", text, 1, MAX_RUNS);
-}
+export const parseRuns = wholeParser("--runs", 1, MAX_RUNS);
 
 /** The value of `--workers`. */
-export function parseWorkers(text: string): number {
-  return parseWhole("--workers", text, 1, MAX_WORKERS);
-}
+export const parseWorkers = wholeParser("--workers", 1, MAX_WORKERS);
 
 /** The value of `--faults-for`, in milliseconds. */
-export function parseFaultsFor(text: string): number {
-  return parseSpan("--faults-for", text, "12s");
-}
+export const parseFaultsFor = spanParser("--faults-for", "12s");
 
 /** The value of `--budget`, in milliseconds. */
-export function parseBudget(text: string): number {
-  return parseSpan("--budget", text, "30s or 5m");
-}
+export const parseBudget = spanParser("--budget", "30s or 5m");
 
 /** The value of `--faults`: numbers with commas in between, `none` or `all`. */
 export function parseFaults(text: string): FaultChoice {
@@ -122,16 +110,20 @@ function flagOf(name: string): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
 
-function parseSpan(flag: string, text: string, example: string): number {
-  try {
-    return parseDuration(text);
-  } catch (cause) {
-    throw usage(`${flag} must be a duration like ${example} (it is ${text})`, cause);
-  }
+function spanParser(flag: string, example: string) {
+  return (text: string): number => {
+    try {
+      return parseDuration(text);
+    } catch (cause) {
+      throw usage(`${flag} must be a duration like ${example} (it is ${text})`, cause);
+    }
+  };
 }
 
-function parseWhole(flag: string, text: string, least: number, most: number): number {
-  const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (value >= least && value <= most) return value;
-  throw usage(`${flag} must be a whole number from ${least} to ${most} (it is ${text})`);
+function wholeParser(flag: string, least: number, most: number) {
+  return (text: string): number => {
+    const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
+    if (value >= least && value <= most) return value;
+    throw usage(`${flag} must be a whole number from ${least} to ${most} (it is ${text})`);
+  };
 }

@@ -42,7 +42,7 @@ function asker(seq: number): Asker {
 test("a check sends a probe, and ends with its answer", () => {
   checks.begin(BOB, undefined, NOW);
   expect(doneNow()).toEqual([`probe ${BOB}`]);
-  expect([checks.has(BOB), checks.has(CAROL), checks.size]).toEqual([true, false, 1]);
+  expect([checks.has(BOB), checks.has(CAROL)]).toEqual([true, false]);
   checks.onAnswered(CAROL, NOW);
   expect(doneNow()).toEqual([]);
   checks.onAnswered(BOB, NOW);
@@ -50,7 +50,7 @@ test("a check sends a probe, and ends with its answer", () => {
   checks.onAnswered(BOB, NOW);
   checks.onMissed(BOB, NOW);
   expect(doneNow()).toEqual([]);
-  expect(checks.size).toBe(0);
+  expect(checks.has(BOB)).toBe(false);
 });
 
 test("a member that refuses every link is probed again at most twice", () => {

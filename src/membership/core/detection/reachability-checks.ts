@@ -48,10 +48,6 @@ export class ReachabilityChecks {
     this.#context = context;
   }
 
-  get size(): number {
-    return this.#checks.size;
-  }
-
   has(address: string): boolean {
     return this.#checks.has(address);
   }
