@@ -2,7 +2,7 @@
 // agent loads them when the first client connects.
 
 import { ActionGuard } from "./action-guard.js";
-import { AdminActions, type AdminServiceParts } from "./admin-service.js";
+import { type AdminServiceParts, adminMethods } from "./admin-service.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import { DashboardFiles } from "./dashboard-files.js";
 import { HostGuard } from "./host-guard.js";
@@ -40,11 +40,11 @@ export function newServers(setup: ServersSetup): HttpServers {
   const slots = new WatcherSlots(limits.maxWatchers);
   const handlers = new RemoteHandlers(peer, limits);
   shutdownSignal.addEventListener("abort", () => handlers.close());
-  const actions = new AdminActions({ ...setup, members, reach, slots, handlers });
+  const methods = adminMethods({ ...setup, members, reach, slots, handlers });
   const guard = new ActionGuard({ token, takesCertificates: options.tls !== undefined, logger });
   const responders = [
-    new RpcHandler({ actions, callers, guard, peer, slots, limits, shutdownSignal, logger }),
-    plainApi(plainRoutes(actions), shutdownSignal, logger),
+    new RpcHandler({ methods, callers, guard, peer, slots, limits, shutdownSignal, logger }),
+    plainApi(plainRoutes(methods), shutdownSignal, logger),
     new MetricsEndpoint(peer, delay),
     new DashboardFiles(options.dashboardDir),
   ];

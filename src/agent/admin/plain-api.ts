@@ -2,10 +2,12 @@
 // JSON lines or server-sent events.
 
 import {
+  create,
   type DescMessage,
   type DescMethodServerStreaming,
   type DescMethodUnary,
   type JsonObject,
+  type MessageInitShape,
   type MessageShape,
   toJson,
 } from "@bufbuild/protobuf";
@@ -43,14 +45,14 @@ export function unaryRoute<I extends DescMessage, O extends DescMessage>(
   { input, output }: DescMethodUnary<I, O>,
   answer: (
     request: MessageShape<I>,
-    signal: AbortSignal,
-  ) => MessageShape<O> | Promise<MessageShape<O>>,
+    call: { signal: AbortSignal },
+  ) => MessageInitShape<NoInfer<O>> | Promise<MessageInitShape<NoInfer<O>>>,
   isFine: (answer: MessageShape<O>) => boolean = () => true,
 ): PlainRoute {
   return {
     path,
     answer: async (query, { response, signal }) => {
-      const message = await answer(requestOf(input, query), signal);
+      const message = create(output, await answer(requestOf(input, query), { signal }));
       sendJson(response, isFine(message) ? 200 : 503, toJson(output, message, WITH_ALL));
     },
   };
@@ -60,15 +62,19 @@ export function unaryRoute<I extends DescMessage, O extends DescMessage>(
 export function streamRoute<I extends DescMessage, O extends DescMessage>(
   path: string,
   { input, output }: DescMethodServerStreaming<I, O>,
-  answer: (request: MessageShape<I>, signal: AbortSignal) => AsyncIterable<MessageShape<O>>,
+  answer: (
+    request: MessageShape<I>,
+    call: { signal: AbortSignal },
+  ) => AsyncIterable<MessageInitShape<NoInfer<O>>>,
 ): PlainRoute {
   return {
     path,
     answer: async (query, { accept, lastEventId, response, signal }) => {
       if (lastEventId !== undefined) query.set("cursor", lastEventId);
-      const stream = answer(requestOf(input, query), signal);
+      const stream = answer(requestOf(input, query), { signal });
       // These messages are JSON objects, unlike some of the well-known types.
-      const toObject = (message: MessageShape<O>) => toJson(output, message) as JsonObject;
+      const toObject = (message: MessageInitShape<O>) =>
+        toJson(output, create(output, message)) as JsonObject;
       await sendStream(response, signal, streamFormat(accept), stream, toObject);
     },
   };

@@ -2,13 +2,7 @@
 
 import type { DescMethod } from "@bufbuild/protobuf";
 import { MethodOptions_IdempotencyLevel } from "@bufbuild/protobuf/wkt";
-import {
-  Code,
-  ConnectError,
-  createConnectRouter,
-  type Interceptor,
-  type ServiceImpl,
-} from "@connectrpc/connect";
+import { Code, ConnectError, createConnectRouter, type Interceptor } from "@connectrpc/connect";
 import type { UniversalHandler } from "@connectrpc/connect/protocol";
 import {
   compressionGzip,
@@ -19,7 +13,7 @@ import type { Logger, Peer } from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
 import type { ActionGuard } from "./action-guard.js";
 import { adminError } from "./admin-error.js";
-import type { AdminActions } from "./admin-service.js";
+import type { AdminMethods } from "./admin-methods.js";
 import type { CertifiedCallers } from "./certified-callers.js";
 import { LENIENT_SERVICE } from "./deprecated.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
@@ -36,7 +30,7 @@ const MAX_QUESTION_BYTES = 262_144;
 
 /** The dependencies of the handler. */
 export interface RpcHandlerParts {
-  readonly actions: AdminActions;
+  readonly methods: AdminMethods;
   readonly callers: CertifiedCallers;
   readonly guard: ActionGuard;
   readonly peer: Peer;
@@ -60,7 +54,7 @@ export class RpcHandler {
   readonly #logger: Logger;
 
   constructor(parts: RpcHandlerParts) {
-    const { actions, callers, guard, peer, slots, limits, shutdownSignal, logger } = parts;
+    const { methods, callers, guard, peer, slots, limits, shutdownSignal, logger } = parts;
     this.#guard = guard;
     this.#callers = callers;
     this.#acting = new RequestBodies(limits.maxBodyBytes);
@@ -75,7 +69,6 @@ export class RpcHandler {
       shutdownSignal,
       interceptors: [telling(logger)],
     });
-    const methods = methodsOf(actions);
     router.service(AdminService, methods);
     // A later handler of a path replaces the earlier one.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
@@ -133,55 +126,6 @@ export class RpcHandler {
       response.destroy();
     }
   }
-}
-
-function methodsOf(actions: AdminActions): ServiceImpl<typeof AdminService> {
-  return {
-    // Only gRPC clients limit the size of an answer. Others get the whole list, unless they page.
-    listMembers: (request, { protocolName }) =>
-      protocolName === "grpc" || request.after !== ""
-        ? actions.listMembers(request)
-        : actions.listMembers(request, Number.POSITIVE_INFINITY),
-    watchMembers: (request, { signal }) => actions.watchMembers(request, signal),
-    getInfo: () => actions.getInfo(),
-    setInfo: (request) => actions.setInfo(request),
-    join: (request) => actions.join(request),
-    leave: () => actions.leave(),
-    forget: (request) => actions.forget(request),
-    cordon: (request) => actions.cordon(request),
-    uncordon: () => actions.uncordon(),
-    setReady: (request, { signal }) => actions.setReady(request, signal),
-    getOwners: (request) => actions.getOwners(request),
-    getKeySpread: () => actions.getKeySpread(),
-    listShards: (request) => actions.listShards(request),
-    explain: (request) => actions.explain(request),
-    listLinks: (request) => actions.listLinks(request),
-    measureRoundTrip: (request) => actions.measureRoundTrip(request),
-    watchReach: (request, { signal }) => actions.watchReach(request, signal),
-    watchEvents: (request, { signal }) => actions.watchEvents(request, signal),
-    request: (request, { signal }) => actions.request(request, signal),
-    ask: (request, { signal }) => actions.ask(request, signal),
-    askAll: (request, { signal }) => actions.askAll(request, signal),
-    handle: (input, { signal }) => actions.handle(input, signal),
-    pollRequests: (request, { signal }) => actions.pollRequests(request, signal),
-    answer: (request) => actions.answer(request),
-    publish: (request, { signal }) => actions.publish(request, signal),
-    subscribe: (request, { signal }) => actions.topics.subscribe(request, signal),
-    pollMessages: (request, { signal }) => actions.topics.poll(request, signal),
-    listTopics: () => actions.topics.list(),
-    getTopic: (request) => actions.topics.get(request),
-    listState: () => actions.state.list(),
-    listMapEntries: (request) => actions.state.entries(request),
-    getMapEntry: (request) => actions.state.get(request),
-    setMapEntry: (request, { signal }) => actions.state.set(request, signal),
-    deleteMapEntry: (request, { signal }) => actions.state.delete(request, signal),
-    watchMap: (request, { signal }) => actions.state.watch(request, signal),
-    listPresence: (request) => actions.state.presence(request),
-    getStats: () => actions.getStats(),
-    getStatsHistory: (request) => actions.getStatsHistory(request),
-    diagnose: () => actions.diagnosis.run(),
-    getHealth: () => actions.getHealth(),
-  };
 }
 
 const UNSUPPORTED_TYPE = 415;

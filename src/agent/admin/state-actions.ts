@@ -5,20 +5,11 @@ import type { Duration } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Peer } from "gossip/internal/peer.js";
 import {
-  type DeleteMapEntryRequest,
-  type GetMapEntryRequest,
-  GetMapEntryResponseSchema,
-  type ListMapEntriesRequest,
-  ListMapEntriesResponseSchema,
-  type ListPresenceRequest,
-  ListPresenceResponseSchema,
-  ListStateResponseSchema,
-  type SetMapEntryRequest,
   type StateEntry,
   StateEntrySchema,
-  type WatchMapRequest,
   WatchMapResponseSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
+import type { AdminMethods } from "./admin-methods.js";
 import { durationOf } from "./messages.js";
 import { ANY_VALUE, sentValue, timeoutMsOf, valueMessage } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
@@ -27,100 +18,88 @@ import type { WatcherSlots } from "./watcher-slots.js";
 const PAGE_BYTES = 512 * 1_024;
 
 /** Reads and writes the maps of one peer, and reads its presence sets. */
-export class StateActions {
-  readonly #peer: Peer;
-  readonly #slots: WatcherSlots;
-  readonly #checkWritable: () => void;
-
-  constructor(peer: Peer, slots: WatcherSlots, checkWritable: () => void) {
-    this.#peer = peer;
-    this.#slots = slots;
-    this.#checkWritable = checkWritable;
-  }
-
-  list() {
-    const stats = this.#peer.stateStats();
-    const summaries = (kind: string) =>
-      stats
-        .filter((each) => each.kind === kind)
-        .map(({ name, size, tombstones, bytes, expireAfterMs }) => ({
-          ...{ name, size, tombstones, bytes },
-          expireAfter: expireAfterMs === undefined ? undefined : durationOf(expireAfterMs),
-        }));
-    return create(ListStateResponseSchema, {
-      maps: summaries("map"),
-      presence: summaries("presence"),
-    });
-  }
-
-  get(request: GetMapEntryRequest) {
-    const value = this.#map(request).get(request.key);
-    if (value === undefined) {
-      const message = `the map ${JSON.stringify(request.map)} has no key ${JSON.stringify(request.key)}`;
-      throw new ConnectError(message, Code.NotFound);
-    }
-    return create(GetMapEntryResponseSchema, { value: valueMessage(value) });
-  }
-
-  entries(request: ListMapEntriesRequest) {
-    const map = this.#map(request);
-    const page = pageOf(map.keys({ prefix: request.prefix }), request, (key) => [
-      { key, value: valueMessage(map.get(key)) },
-    ]);
-    return create(ListMapEntriesResponseSchema, page);
-  }
-
-  presence(request: ListPresenceRequest) {
-    const presence = this.#peer.presence(request.name, { schema: ANY_VALUE });
-    const page = pageOf(presence.keys({ prefix: request.prefix }), request, (key) =>
-      presence.get(key).map(({ member, value }) => ({ key, member, value: valueMessage(value) })),
-    );
-    return create(ListPresenceResponseSchema, page);
-  }
-
-  async set(request: SetMapEntryRequest, signal: AbortSignal) {
-    this.#checkWritable();
-    const [map, value] = [this.#map(request), sentValue(request.value)];
-    if (request.seenByAll) await map.set(request.key, value, { seenBy: "all", signal });
-    else map.set(request.key, value);
-    return {};
-  }
-
-  async delete(request: DeleteMapEntryRequest, signal: AbortSignal) {
-    this.#checkWritable();
-    const map = this.#map(request);
-    if (request.seenByAll) await map.delete(request.key, { seenBy: "all", signal });
-    else map.delete(request.key);
-    return {};
-  }
-
-  watch(request: WatchMapRequest, signal: AbortSignal) {
-    const map = this.#map(request);
-    async function* changes() {
-      for await (const { type, key, value } of map.watch({ prefix: request.prefix, signal })) {
-        const change = type === "delete" ? { deleted: true } : { value: valueMessage(value) };
-        yield create(WatchMapResponseSchema, { key, ...change });
-      }
-    }
-    return this.#slots.hold(signal, changes());
-  }
-
+export function stateMethods(peer: Peer, slots: WatcherSlots, checkWritable: () => void) {
   /** Without a lifetime in the request, the map of that name which this peer holds. */
-  #map({ map: name, expireAfter }: { map: string; expireAfter?: Duration | undefined }) {
-    const held = this.#peer
-      .stateStats()
-      .filter((each) => each.kind === "map" && each.name === name);
+  function mapOf({ map: name, expireAfter }: { map: string; expireAfter?: Duration | undefined }) {
+    const held = peer.stateStats().filter((each) => each.kind === "map" && each.name === name);
     if (expireAfter === undefined && held.length > 1) {
       const lifetimes = held.map(({ expireAfterMs = 0 }) => `${expireAfterMs}ms`).join(" and ");
       const message = `the map ${JSON.stringify(name)} exists with the lifetimes ${lifetimes}: choose one with --expire-after, or the field expire_after`;
       throw new ConnectError(message, Code.FailedPrecondition);
     }
     const lifetimeMs = timeoutMsOf(expireAfter) ?? held[0]?.expireAfterMs;
-    return this.#peer.runtime.usable.maps.openAny(name, {
+    return peer.runtime.usable.maps.openAny(name, {
       schema: ANY_VALUE,
       expireAfterMs: lifetimeMs || undefined,
     });
   }
+
+  return {
+    listState() {
+      const stats = peer.stateStats();
+      const summaries = (kind: string) =>
+        stats
+          .filter((each) => each.kind === kind)
+          .map(({ name, size, tombstones, bytes, expireAfterMs }) => ({
+            ...{ name, size, tombstones, bytes },
+            expireAfter: expireAfterMs === undefined ? undefined : durationOf(expireAfterMs),
+          }));
+      return {
+        maps: summaries("map"),
+        presence: summaries("presence"),
+      };
+    },
+
+    getMapEntry(request) {
+      const value = mapOf(request).get(request.key);
+      if (value === undefined) {
+        const message = `the map ${JSON.stringify(request.map)} has no key ${JSON.stringify(request.key)}`;
+        throw new ConnectError(message, Code.NotFound);
+      }
+      return { value: valueMessage(value) };
+    },
+
+    listMapEntries(request) {
+      const map = mapOf(request);
+      return pageOf(map.keys({ prefix: request.prefix }), request, (key) => [
+        { key, value: valueMessage(map.get(key)) },
+      ]);
+    },
+
+    listPresence(request) {
+      const presence = peer.presence(request.name, { schema: ANY_VALUE });
+      return pageOf(presence.keys({ prefix: request.prefix }), request, (key) =>
+        presence.get(key).map(({ member, value }) => ({ key, member, value: valueMessage(value) })),
+      );
+    },
+
+    async setMapEntry(request, { signal }) {
+      checkWritable();
+      const [map, value] = [mapOf(request), sentValue(request.value)];
+      if (request.seenByAll) await map.set(request.key, value, { seenBy: "all", signal });
+      else map.set(request.key, value);
+      return {};
+    },
+
+    async deleteMapEntry(request, { signal }) {
+      checkWritable();
+      const map = mapOf(request);
+      if (request.seenByAll) await map.delete(request.key, { seenBy: "all", signal });
+      else map.delete(request.key);
+      return {};
+    },
+
+    watchMap(request, { signal }) {
+      const map = mapOf(request);
+      async function* changes() {
+        for await (const { type, key, value } of map.watch({ prefix: request.prefix, signal })) {
+          const change = type === "delete" ? { deleted: true } : { value: valueMessage(value) };
+          yield create(WatchMapResponseSchema, { key, ...change });
+        }
+      }
+      return slots.hold(signal, changes());
+    },
+  } satisfies Partial<AdminMethods>;
 }
 
 function pageOf(

@@ -8,15 +8,12 @@ import type {
   TopicSubscription,
 } from "gossip/internal/peer.js";
 import {
-  type GetTopicRequest,
-  GetTopicResponseSchema,
-  ListTopicsResponseSchema,
   type PollMessagesRequest,
-  PollMessagesResponseSchema,
   type SubscribeRequest,
   type SubscribeResponse,
   SubscribeResponseSchema,
 } from "../gen/gossip/admin/v1/admin_pb.js";
+import type { AdminMethods } from "./admin-methods.js";
 import {
   type AdminLimits,
   MAX_LISTED_PUBLISHERS,
@@ -30,43 +27,8 @@ import { subscribeToAny, topicMessage } from "./topic-messages.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
 /** Reads the topics of one peer. */
-export class TopicReads {
-  readonly #peer: Peer;
-  readonly #slots: WatcherSlots;
-  readonly #limits: AdminLimits;
-
-  constructor(peer: Peer, slots: WatcherSlots, limits: AdminLimits) {
-    this.#peer = peer;
-    this.#slots = slots;
-    this.#limits = limits;
-  }
-
-  subscribe(request: SubscribeRequest, signal: AbortSignal) {
-    // Subscribe now, not on the first read, so that no message is missed in between.
-    const events = subscribeToAny(this.#peer, request, signal);
-    return this.#slots.hold(signal, this.#responses(events, request, signal));
-  }
-
-  /** The agent keeps nothing between two polls: the cursor and the retained messages bridge the time. */
-  poll(request: PollMessagesRequest, signal: AbortSignal) {
-    return this.#slots.during(() =>
-      longPoll(request.wait, this.#limits, signal, (over) => this.#batch(request, over)),
-    );
-  }
-
-  list() {
-    return create(ListTopicsResponseSchema, { topics: [...this.#peer.topicStats()] });
-  }
-
-  get({ topic }: GetTopicRequest) {
-    const { publishers, latest } = this.#peer.topic(topic).inspect();
-    return create(GetTopicResponseSchema, {
-      publishers: publishers.slice(0, MAX_LISTED_PUBLISHERS),
-      latest: latest.map(previewOf),
-    });
-  }
-
-  async *#responses(
+export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimits) {
+  async function* responses(
     events: Subscription<unknown>,
     { omitCursors, pattern, announceReady }: SubscribeRequest,
     signal: AbortSignal,
@@ -76,13 +38,13 @@ export class TopicReads {
       yield { event: { case: "ready", value: { unsupported: [...unsupported] } } };
     }
     for await (const event of events) {
-      const cursor = omitCursors ? "" : clientCursor(event.cursor, this.#limits);
+      const cursor = omitCursors ? "" : clientCursor(event.cursor, limits);
       yield { ...topicMessage(event, pattern), cursor };
     }
   }
 
-  async #batch(request: PollMessagesRequest, over: AbortSignal) {
-    const subscription = subscribeToAny(this.#peer, request) as TopicSubscription;
+  async function batch(request: PollMessagesRequest, over: AbortSignal) {
+    const subscription = subscribeToAny(peer, request) as TopicSubscription;
     over.addEventListener("abort", () => subscription.end());
     const events: SubscribeResponse[] = [];
     for (let bytes = 0; bytes < POLL_BATCH_BYTES; ) {
@@ -94,9 +56,36 @@ export class TopicReads {
       events.push(event);
       bytes += toBinary(SubscribeResponseSchema, event).length;
     }
-    const cursor = clientCursor(subscription.cursor, this.#limits);
-    return create(PollMessagesResponseSchema, { events, cursor });
+    const cursor = clientCursor(subscription.cursor, limits);
+    return { events, cursor };
   }
+
+  return {
+    subscribe(request, { signal }) {
+      // Subscribe now, not on the first read, so that no message is missed in between.
+      const events = subscribeToAny(peer, request, signal);
+      return slots.hold(signal, responses(events, request, signal));
+    },
+
+    /** The agent keeps nothing between two polls: the cursor and the retained messages bridge the time. */
+    pollMessages(request, { signal }) {
+      return slots.during(() =>
+        longPoll(request.wait, limits, signal, (over) => batch(request, over)),
+      );
+    },
+
+    listTopics() {
+      return { topics: [...peer.topicStats()] };
+    },
+
+    getTopic({ topic }) {
+      const { publishers, latest } = peer.topic(topic).inspect();
+      return {
+        publishers: publishers.slice(0, MAX_LISTED_PUBLISHERS),
+        latest: latest.map(previewOf),
+      };
+    },
+  } satisfies Partial<AdminMethods>;
 }
 
 function previewOf({ from, id, ageMs, data }: RetainedMessage) {
