@@ -1,10 +1,8 @@
 // Sends requests to the holders of one set of shards, and follows their moves.
 
-import * as v from "valibot";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
-import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { PreparedRequest } from "../requests/requests.js";
 import type { OwnerSource } from "../routing/owner-request.js";
 import { askOwner } from "../routing/owner-request.js";
@@ -12,22 +10,8 @@ import type { GroupId } from "./core/shard-entries.js";
 import { refText } from "./core/shard-entries.js";
 import { KeyOrder } from "./key-order.js";
 import { groupText } from "./shard-faults.js";
-import type { ShardGroups } from "./shard-groups.js";
+import { NEED_REQUEST, type Need, type ShardGroups } from "./shard-groups.js";
 import { NOT_HELD, notHeld } from "./shard-handlers.js";
-
-/** The request by which a caller says that it waits for a shard. */
-export const NEED_REQUEST = "gossip/shard-needed";
-export const NEED_SCHEMA: StandardSchema<Need> = v.object({
-  group: v.string(),
-  shard: v.number(),
-  withinMs: v.number(),
-});
-
-export interface Need {
-  readonly group: string;
-  readonly shard: number;
-  readonly withinMs: number;
-}
 
 /** The requests of this peer to one set of shards. */
 export class ShardCaller {

@@ -1,8 +1,10 @@
 // All shards and singletons of one peer: their directory, the groups that it is a candidate for, and their end.
 
+import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
 import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
@@ -15,14 +17,26 @@ import type { GroupId, GroupKind } from "./core/shard-entries.js";
 import { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
 import type { ShardLifecycle } from "./open-shards.js";
-import type { Need } from "./shard-caller.js";
-import { NEED_REQUEST, NEED_SCHEMA } from "./shard-caller.js";
 import { groupText } from "./shard-faults.js";
 import { ShardHost } from "./shard-host.js";
 import { type ShardStats, statsOf } from "./shard-stats.js";
 
 const MAX_NAME_LENGTH = 128;
 export const DEFAULT_TIMEOUT_MS = 30_000;
+
+/** The request by which a caller says that it waits for a shard. */
+export const NEED_REQUEST = "gossip/shard-needed";
+export const NEED_SCHEMA: StandardSchema<Need> = v.object({
+  group: v.string(),
+  shard: v.number(),
+  withinMs: v.number(),
+});
+
+export interface Need {
+  readonly group: string;
+  readonly shard: number;
+  readonly withinMs: number;
+}
 
 /** Options that {@link Peer.shards} and {@link Peer.singleton} share. */
 export interface HoldingOptions {

@@ -16,6 +16,7 @@ const COUNT = 6;
 const SINGLETON = "the singleton";
 const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`), SINGLETON];
 const REQUESTS = 60;
+const STANDBY_SHARE = 0.25;
 const MOST_WORK_MS = 600;
 /** A member that has just been listed may have claims that are still on their way. */
 const ACQUAINTED_MS = 2_000;
@@ -35,6 +36,8 @@ export class ShardApplications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #account: ShardAccount;
   readonly #applications = new Map<SimPeer, Application>();
+  /** Cordoned until a member dies, so that targets change just when shards have no holder. */
+  readonly #standbys = new Set<SimPeer["peer"]>();
   readonly #isMerging: boolean;
   #isOver = false;
 
@@ -80,6 +83,10 @@ export class ShardApplications implements StepObserver {
     const member: Application = { ...this.#viewOf(sim), shards, isCandidate };
     this.#applications.set(sim, member);
     if (!isCandidate) return;
+    if (this.#context.random() < STANDBY_SHARE) {
+      this.#standbys.add(peer);
+      void peer.cordon("a standby");
+    }
     shards.handle("add", {}, async (copy, task) => {
       await work();
       if (this.#applications.get(sim) !== member) return;
@@ -104,6 +111,8 @@ export class ShardApplications implements StepObserver {
   onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
     const application = this.#applications.get(observer);
     if (type === "member-failed") application?.failed.add(member.address);
+    if (type === "member-failed" && this.#standbys.delete(observer.peer))
+      observer.host.work(0, () => this.#uncordon(observer));
     if (type === "member-joined") application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
@@ -145,6 +154,10 @@ export class ShardApplications implements StepObserver {
         return failed.has(other.address) && !isListed(other) && listed.length > failed.size;
       },
     };
+  }
+
+  #uncordon({ peer, isLeaving, hasYielded }: SimPeer): void {
+    if (!isLeaving && !hasYielded) peer.uncordon();
   }
 
   async #runUntil(isReached: () => boolean): Promise<void> {

@@ -230,4 +230,5 @@ export const SCENARIOS = {
   ),
   applications: applications(12, 5, { hasShards: false }),
   shards: applications(6, 10, {}),
+  "shards under faults": applications(8, 16, { faults: undefined }),
 };

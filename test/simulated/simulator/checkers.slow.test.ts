@@ -469,6 +469,13 @@ catches("state", "keeps the first entry of a key", "shards", () =>
 catches("shards", "opens unconfirmed", "shards", stub(ShardCandidate, "nextRound", 0), "was open");
 catches(
   "shards",
+  "keeps the stale copy",
+  "shards under faults",
+  () => patch(ShardCandidate, "yieldsTo", (sound, args) => !sound(...args)),
+  "a stale copy",
+);
+catches(
+  "shards",
   "drops the state in a move",
   "shards",
   () => patch(ShardClaims, "onFetched", (sound, [shard, , now]) => sound(shard, undefined, now)),
