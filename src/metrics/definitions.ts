@@ -52,9 +52,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     late: stats.probesLate,
   })),
   counter("probes_served", "Probes of others that this peer answered", "probesServed"),
-  counterBy("exchanges", "Completed exchanges over links", "outcome", (stats) => ({
-    ...stats.exchanges,
-  })),
+  counterBy("exchanges", "Completed exchanges over links", "outcome", (stats) => stats.exchanges),
   counter("differences_found", "Exchanges in which the two lists differed", "differencesFound"),
   counter(
     "whole_lists_sent",
@@ -86,29 +84,28 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   counter("epoch_changes", "Look-ups of an owner that found a new set of owners", "epochChanges"),
   counter("keys_moved", "Watched keys that left their owner", "keysMoved"),
   counter("owner_refusals", "Requests that this peer refused as not its own", "ownerRefusals"),
-  gauge(
-    "shards_open",
-    "Shards and singletons that are open at this peer",
-    (peer) => peer.stats().shardsOpen,
-  ),
+  level("shards_open", "Shards and singletons that are open at this peer", "shardsOpen"),
   counter(
     "shard_moves",
     "Moves of shards and singletons that this peer saw in the cluster",
     "shardMoves",
   ),
   counter("shard_faults", "Errors that this peer's shards and singletons reported", "shardFaults"),
-  gauge("presence_keys", "Keys of all presence sets", (peer) => peer.stats().presenceKeys),
-  gauge("map_keys", "Keys of all maps", (peer) => peer.stats().mapKeys),
-  gauge("map_bytes", "Size of all maps, deleted keys included", (peer) => peer.stats().mapBytes),
+  level("presence_keys", "Keys of all presence sets", "presenceKeys"),
+  level("map_keys", "Keys of all maps", "mapKeys"),
+  level("map_bytes", "Size of all maps, deleted keys included", "mapBytes"),
   counter("map_file_faults", "Failures to read or write the map file", "mapFileFaults"),
   counter(
     "invalid_state_reads",
     "Reads of presence or maps that met a value which does not match the schema",
     "invalidStateReads",
   ),
-  counterBy("calls_reported", "Calls that the application reported", "outcome", (stats) => ({
-    ...stats.callsReported,
-  })),
+  counterBy(
+    "calls_reported",
+    "Calls that the application reported",
+    "outcome",
+    (stats) => stats.callsReported,
+  ),
   gauge(
     "degraded_members",
     "Members that most of their callers find failing",
@@ -123,18 +120,10 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     stats.bytesIn,
     stats.bytesOut,
   ]),
-  gauge("links", "Links to and from others", (peer) => peer.stats().links),
+  level("links", "Links to and from others", "links"),
   counter("links_opened", "Links that this peer opened", "linksOpened"),
-  gauge(
-    "connections",
-    "Connections to others, open or being made",
-    (peer) => peer.stats().connections,
-  ),
-  gauge(
-    "calls_under_way",
-    "Calls of this peer that have not ended",
-    (peer) => peer.stats().callsUnderWay,
-  ),
+  level("connections", "Connections to others, open or being made", "connections"),
+  level("calls_under_way", "Calls of this peer that have not ended", "callsUnderWay"),
   counterBy("seed_exchanges", "Legacy exchanges that this peer started", "outcome", (stats) => ({
     answered: stats.exchangesAnswered,
     failed: stats.exchangesFailed,
@@ -151,11 +140,9 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "callers_held_back",
     "Times that a caller was throttled for exceeding its share",
     "resource",
-    (stats) => ({ ...stats.heldBack }),
+    (stats) => stats.heldBack,
   ),
-  counterBy("rejected", "Rejected input from other peers", "reason", (stats) => ({
-    ...stats.rejected,
-  })),
+  counterBy("rejected", "Rejected input from other peers", "reason", (stats) => stats.rejected),
   counterBy("snapshots", "Writes of the snapshot to the data directory", "outcome", (stats) => ({
     written: stats.snapshotsWritten,
     failed: stats.snapshotsFailed,
@@ -167,16 +154,17 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     labels: [],
     read: readSnapshotAge,
   },
-  {
-    name: "gossip_certificate_expiry_timestamp_seconds",
-    type: "gauge",
-    help: "When this peer's own TLS certificate ends, in seconds since 1970; 0 without TLS",
-    labels: [],
-    read: (peer) => [[{}, (peer.stats().certificateExpiresAt ?? 0) / 1_000]],
-  },
-  counterBy("tls_refused", "TLS handshakes that this peer refused", "cause", (stats) => ({
-    ...stats.tlsRefused,
-  })),
+  gauge(
+    "certificate_expiry_timestamp_seconds",
+    "When this peer's own TLS certificate ends, in seconds since 1970; 0 without TLS",
+    (peer) => (peer.stats().certificateExpiresAt ?? 0) / 1_000,
+  ),
+  counterBy(
+    "tls_refused",
+    "TLS handshakes that this peer refused",
+    "cause",
+    (stats) => stats.tlsRefused,
+  ),
   counter(
     "tls_refused_by_others",
     "TLS handshakes that others broke off, mostly because of this peer's certificate",
@@ -250,24 +238,26 @@ type CounterKey = {
   [K in keyof PeerStats]: PeerStats[K] extends number ? K : never;
 }[keyof PeerStats];
 
+function metric(
+  type: MetricDefinition["type"],
+  name: string,
+  help: string,
+  labels: readonly string[],
+  read: MetricDefinition["read"],
+): MetricDefinition {
+  return { name: `gossip_${name}`, type, help, labels, read };
+}
+
 function gauge(name: string, help: string, read: (peer: MeasuredPeer) => number): MetricDefinition {
-  return {
-    name: `gossip_${name}`,
-    type: "gauge",
-    help,
-    labels: [],
-    read: (peer) => [[{}, read(peer)]],
-  };
+  return metric("gauge", name, help, [], (peer) => [[{}, read(peer)]]);
+}
+
+function level(name: string, help: string, key: CounterKey): MetricDefinition {
+  return gauge(name, help, (peer) => peer.stats()[key]);
 }
 
 function counter(name: string, help: string, key: CounterKey): MetricDefinition {
-  return {
-    name: `gossip_${name}_total`,
-    type: "counter",
-    help,
-    labels: [],
-    read: (peer) => [[{}, peer.stats()[key]]],
-  };
+  return metric("counter", `${name}_total`, help, [], (peer) => [[{}, peer.stats()[key]]]);
 }
 
 function counterBy(
@@ -276,13 +266,9 @@ function counterBy(
   label: string,
   read: (stats: PeerStats) => Readonly<Record<string, number>>,
 ): MetricDefinition {
-  return {
-    name: `gossip_${name}_total`,
-    type: "counter",
-    help,
-    labels: [label],
-    read: (peer) => samplesBy(label, read(peer.stats())),
-  };
+  return metric("counter", `${name}_total`, help, [label], (peer) =>
+    samplesBy(label, read(peer.stats())),
+  );
 }
 
 function byTopic(
@@ -291,19 +277,13 @@ function byTopic(
   help: string,
   key: Exclude<keyof TopicStats, "name">,
 ): MetricDefinition {
-  return {
-    name: `gossip_topic_${name}`,
-    type,
-    help,
-    labels: ["topic"],
-    read: (peer) => {
-      const sums = new Map([[OTHER_TOPICS, 0]]);
-      for (const topic of peer.topicStats()) {
-        sums.set(topic.name, (sums.get(topic.name) ?? 0) + topic[key]);
-      }
-      return Array.from(sums, ([topic, sum]) => [{ topic }, sum] as const);
-    },
-  };
+  return metric(type, `topic_${name}`, help, ["topic"], (peer) => {
+    const sums = new Map([[OTHER_TOPICS, 0]]);
+    for (const topic of peer.topicStats()) {
+      sums.set(topic.name, (sums.get(topic.name) ?? 0) + topic[key]);
+    }
+    return Array.from(sums, ([topic, sum]) => [{ topic }, sum] as const);
+  });
 }
 
 function traffic(
@@ -313,30 +293,19 @@ function traffic(
     stats: PeerStats,
   ) => readonly [Readonly<Record<string, number>>, Readonly<Record<string, number>>],
 ): MetricDefinition {
-  return {
-    name: `gossip_${name}_total`,
-    type: "counter",
-    help,
-    labels: ["direction", "kind"],
-    read: (peer) => {
-      const [incoming, outgoing] = read(peer.stats());
-      return [
-        ...samplesBy("kind", incoming, { direction: "in" }),
-        ...samplesBy("kind", outgoing, { direction: "out" }),
-      ];
-    },
-  };
+  return metric("counter", `${name}_total`, help, ["direction", "kind"], (peer) => {
+    const [incoming, outgoing] = read(peer.stats());
+    return [
+      ...samplesBy("kind", incoming, { direction: "in" }),
+      ...samplesBy("kind", outgoing, { direction: "out" }),
+    ];
+  });
 }
 
 function queue(name: string, help: string, part: "length" | "limit"): MetricDefinition {
-  return {
-    name: `gossip_${name}`,
-    type: "gauge",
-    help,
-    labels: ["queue"],
-    read: (peer) =>
-      Object.entries(peer.stats().queues).map(([of, fill]) => [{ queue: of }, fill[part]] as const),
-  };
+  return metric("gauge", name, help, ["queue"], (peer) =>
+    Object.entries(peer.stats().queues).map(([of, fill]) => [{ queue: of }, fill[part]] as const),
+  );
 }
 
 function samplesBy(

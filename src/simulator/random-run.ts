@@ -17,6 +17,7 @@ import { Applications, type ApplicationsContext } from "./workloads/applications
 import { ShardApplications } from "./workloads/shard-applications.js";
 import { startConverged } from "./world/converged-start.js";
 import { type Costs, MEASURED_COSTS } from "./world/costs.js";
+import { addressOf } from "./world/host.js";
 import type { StepObserver } from "./world/observers.js";
 import { forkRandom } from "./world/random.js";
 import type { SimPeer } from "./world/sim-peer.js";
@@ -279,7 +280,7 @@ class RandomWorld {
         ...(hasDisk ? { dataDir: "disk" } : {}),
       },
       optionsOf: (index) =>
-        hasTwin && index === peers - 1 ? { advertiseAddress: ipOf(peers - 2) } : undefined,
+        hasTwin && index === peers - 1 ? { advertiseAddress: addressOf(peers - 2) } : undefined,
       costs,
       network: this.#shape.network,
     });
@@ -297,14 +298,10 @@ class RandomWorld {
   }
 
   #seedIps(): string[] {
-    return this.#seeds[0].map((index) => ipOf(index).replace(/:\d+$/, ""));
+    return this.#seeds[0].map((index) => addressOf(index).replace(/:\d+$/, ""));
   }
 
   #isStranger(peer: SimPeer, ours: number): boolean {
     return peer.index >= ours || peer.name.startsWith("stranger-");
   }
-}
-
-function ipOf(index: number): string {
-  return Simulator.addressOf(index);
 }

@@ -28,7 +28,6 @@ import {
   MemberCountsSchema,
   MemberSchema,
   MetadataValueSchema,
-  ReachedSchema,
   ReachSchema,
   SeedAttemptSchema,
   type Step,
@@ -133,11 +132,7 @@ export function reachMessage({ address, links }: Reach): WireReach {
           ...(link.roundTripMs !== undefined && { roundTrip: durationOf(link.roundTripMs) }),
         },
   );
-  return create(ReachSchema, {
-    address,
-    answered: links !== undefined,
-    reached: reached.map((entry) => create(ReachedSchema, entry)),
-  });
+  return create(ReachSchema, { address, answered: links !== undefined, reached });
 }
 
 /** A step of the history of a member. */

@@ -11,26 +11,12 @@ export function reflectedFile(file: DescFile): ReflectedFile {
     name: file.proto.name,
     imports: file.dependencies.map(({ proto }) => proto.name),
     services: file.services.map(({ typeName }) => typeName),
-    symbols: Array.from(nestedTypes(file)).flatMap((type) =>
-      type.kind === "extension"
-        ? []
-        : [type.typeName, ...partsOf(type).map(({ name }) => `${type.typeName}.${name}`)],
-    ),
+    symbols: Array.from(nestedTypes(file)).flatMap((type) => {
+      if (type.kind === "extension") return [];
+      if (type.kind === "enum") return [type.typeName];
+      const parts = type.kind === "service" ? type.methods : type.fields;
+      return [type.typeName, ...parts.map(({ name }) => `${type.typeName}.${name}`)];
+    }),
     descriptor: Buffer.from(toBinary(FileDescriptorProtoSchema, file.proto)).toString("base64"),
   };
-}
-
-type NamedType = ReturnType<typeof nestedTypes> extends Iterable<infer Type> ? Type : never;
-
-function partsOf(type: Exclude<NamedType, { kind: "extension" }>): readonly { name: string }[] {
-  switch (type.kind) {
-    case "service":
-      return type.methods;
-    case "message":
-      return type.fields;
-    case "enum":
-      return [];
-    default:
-      return type satisfies never;
-  }
 }

@@ -20,18 +20,22 @@ export class RegistryIndex {
   readonly #tables = new Map<string, Map<string, Map<string, Uint8Array>>>();
   readonly #observers = new Map<string, Set<RegistryObserver>>();
 
+  /** The names of the tables that have entries. */
   tables(): Iterable<string> {
     return this.#tables.keys();
   }
 
+  /** All keys of a table. The map is live: copy it to keep it. */
   entries(table: string): ReadonlyMap<string, Owners> {
     return this.#tables.get(table) ?? NOTHING;
   }
 
+  /** The members that have set a key, this one included. The map is live: copy it to keep it. */
   ownersOf(table: string, key: string): Owners {
     return this.#tables.get(table)?.get(key) ?? NOTHING;
   }
 
+  /** Reports each later change of a table, our own included. Returns a function that ends that. */
   observe(table: string, observer: RegistryObserver): () => void {
     const observers = this.#observers.get(table) ?? new Set();
     this.#observers.set(table, observers.add(observer));

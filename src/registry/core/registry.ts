@@ -24,7 +24,7 @@ import {
   type RegistryFrame,
   sizeOf,
 } from "./registry-frames.js";
-import { type Owners, RegistryIndex, type RegistryObserver } from "./registry-index.js";
+import { RegistryIndex } from "./registry-index.js";
 import type { RegistryLink } from "./registry-links.js";
 import { RegistryLinks } from "./registry-links.js";
 
@@ -34,10 +34,9 @@ const SEQ_HEADROOM = 2 ** 40;
 const MAX_UNSENT = 4_096;
 
 /** The registry of one peer. */
-export class Registry implements Service<RegistryFrame> {
+export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly capability = CAPABILITIES.registry;
   readonly #context: RegistryContext;
-  readonly #index = new RegistryIndex();
   readonly #own: OwnerEntries;
   readonly #links: RegistryLinks;
   readonly #copies: RegistryCopies;
@@ -67,6 +66,7 @@ export class Registry implements Service<RegistryFrame> {
   readonly facts: ServiceFacts;
 
   constructor(mesh: ServiceContext) {
+    super();
     const { membership } = mesh;
     const context: RegistryContext = {
       ...mesh,
@@ -79,7 +79,7 @@ export class Registry implements Service<RegistryFrame> {
     const copies = new Map([[context.address, this.#own]]);
     const links = new RegistryLinks(context, copies, () => this.#copies.onLinksChanged());
     this.#links = links;
-    this.#copies = new RegistryCopies({ context, copies, links, index: this.#index });
+    this.#copies = new RegistryCopies({ context, copies, links, index: this });
     this.#confirmations = new Confirmations({
       context,
       links,
@@ -87,26 +87,6 @@ export class Registry implements Service<RegistryFrame> {
       commit: () => this.#commit(),
     });
     this.facts = { ...links.facts, "member-blocked": () => this.#confirmations.recheck() };
-  }
-
-  /** The members that have set a key, this one included. The map is live: copy it to keep it. */
-  ownersOf(table: string, key: string): Owners {
-    return this.#index.ownersOf(table, key);
-  }
-
-  /** The names of the tables that have entries. */
-  tables(): Iterable<string> {
-    return this.#index.tables();
-  }
-
-  /** All keys of a table. The map is live: copy it to keep it. */
-  entries(table: string): ReadonlyMap<string, Owners> {
-    return this.#index.entries(table);
-  }
-
-  /** Reports each later change of a table, our own included. Returns a function that ends that. */
-  observe(table: string, observer: RegistryObserver): () => void {
-    return this.#index.observe(table, observer);
   }
 
   /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
@@ -211,7 +191,7 @@ export class Registry implements Service<RegistryFrame> {
     if (!this.#isActive) this.#activate(now);
     if (this.#unsent.push(change) === 1) this.#writtenAtMs = now;
     if (this.#unsent.length >= MAX_UNSENT) this.#commit();
-    this.#index.apply(this.#context.address, [change], now);
+    this.apply(this.#context.address, [change], now);
   }
 
   #commit(): Head {

@@ -89,6 +89,7 @@ export class CheckerSet implements StepObserver {
       : new LegacyRules(sim, { limits, violate });
     if (isNative) this.#recovery = new RecoveryChecker({ sim, reach, pingPeriodMs, violate });
     const basis = { pingPeriodMs, probeTimeoutMs, roundTripMs: 2 * sim.network.longestOneWayMs };
+    const context = { sim, calm: this.#calm, words: this.#words, pingPeriodMs, violate };
     this.#observers = [
       // Before the checker that marks a leaving peer as in trouble.
       ...(isNative ? [new LeaveChecker(sim, reach, violate)] : []),
@@ -99,22 +100,12 @@ export class CheckerSet implements StepObserver {
       this.#truth,
       new DialChecker(sim, violate),
       oneClusterChecker(sim, clusterOf, violate),
-      ...(sim.originals.length > 0
-        ? [
-            new OriginalListsChecker({
-              sim,
-              calm: this.#calm,
-              words: this.#words,
-              pingPeriodMs,
-              violate,
-            }),
-          ]
-        : []),
+      ...(sim.originals.length > 0 ? [new OriginalListsChecker(context)] : []),
       ...(isNative
         ? [
             new DeclarationChecker(violate),
             new ClockChecker(sim, violate),
-            new PromisedTimesChecker({ sim, calm: this.#calm, words: this.#words, basis, violate }),
+            new PromisedTimesChecker({ ...context, basis }),
           ]
         : []),
     ];

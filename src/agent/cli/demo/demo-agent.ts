@@ -53,11 +53,15 @@ export class DemoAgent {
   /** Resolves once the agent and its dashboard listen; rejects if it cannot start. */
   readonly started: Promise<void>;
   readonly #child: ChildProcessByStdio<null, Readable, Readable>;
-  readonly #ended: Promise<void>;
-  readonly #members = new Map<string, DemoMember>();
+  /** Resolves when its process has ended. */
+  readonly ended: Promise<void>;
+  /** The members that it lists, itself included, by address. */
+  readonly members = new Map<string, DemoMember>();
   readonly #onChange: () => void;
-  #address = "";
-  #admin = "";
+  /** The peer's advertised address. */
+  address = "";
+  /** The `host:port` of its admin service and dashboard. */
+  admin = "";
   #lastWords = "";
   #answering: Promise<void> | undefined;
 
@@ -68,7 +72,7 @@ export class DemoAgent {
       stdio: ["ignore", "pipe", "pipe"],
       env: ownEnvironment(),
     });
-    this.#ended = new Promise((resolve) => {
+    this.ended = new Promise((resolve) => {
       this.#child.once("close", () => resolve());
     });
     this.#child.once("exit", this.#onChange);
@@ -76,16 +80,6 @@ export class DemoAgent {
       this.#lastWords = line;
     });
     this.started = new Promise((resolve, reject) => this.#follow(resolve, reject));
-  }
-
-  /** The peer's advertised address. */
-  get address(): string {
-    return this.#address;
-  }
-
-  /** The `host:port` of its admin service and dashboard. */
-  get admin(): string {
-    return this.#admin;
   }
 
   get pid(): number {
@@ -96,17 +90,9 @@ export class DemoAgent {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** The members that it lists, itself included, by address. */
-  get members(): ReadonlyMap<string, DemoMember> {
-    return this.#members;
-  }
-
   /** Makes it answer the demo's question with its name, until it ends. */
   startAnswering(): Promise<void> {
-    this.#answering ??= startAnswering(
-      { admin: this.#admin, timeout: START_TIMEOUT_MS },
-      this.name,
-    );
+    this.#answering ??= startAnswering({ admin: this.admin, timeout: START_TIMEOUT_MS }, this.name);
     return this.#answering;
   }
 
@@ -118,12 +104,7 @@ export class DemoAgent {
   /** Asks the agent to leave, and waits until it exits. */
   async leave(): Promise<void> {
     this.#child.kill("SIGTERM");
-    await this.#ended;
-  }
-
-  /** Resolves when its process has ended. */
-  ended(): Promise<void> {
-    return this.#ended;
+    await this.ended;
   }
 
   /** Reads the agent's log. The agent has started once its admin service has. */
@@ -146,8 +127,8 @@ export class DemoAgent {
     createInterface({ input: this.#child.stdout }).on("line", (text) => {
       const line = JSON.parse(text) as LogLine;
       if (line.admin === undefined) return;
-      this.#address = line.address;
-      this.#admin = line.admin;
+      this.address = line.address;
+      this.admin = line.admin;
       clearTimeout(timer);
       resolve();
       this.#onChange();
@@ -157,7 +138,7 @@ export class DemoAgent {
 
   /** Watches the agent's member list until the agent exits. */
   async #watch(): Promise<void> {
-    const flags = { admin: this.#admin, timeout: START_TIMEOUT_MS };
+    const flags = { admin: this.admin, timeout: START_TIMEOUT_MS };
     try {
       const answers = follow(flags, (client, options) => client.watchMembers({}, options));
       for await (const { kind } of answers) {
@@ -174,7 +155,7 @@ export class DemoAgent {
     if (known === undefined) return;
     const entries = Object.entries(info?.metadata ?? {});
     const metadata = Object.fromEntries(entries.map(([key, value]) => [key, valueText(value)]));
-    this.#members.set(address, { status: known, name: info?.name ?? "", metadata });
+    this.members.set(address, { status: known, name: info?.name ?? "", metadata });
   }
 }
 

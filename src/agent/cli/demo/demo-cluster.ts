@@ -88,6 +88,6 @@ export class DemoCast {
   /** Kills all agents, and waits until they exit. */
   async end(): Promise<void> {
     this.kill();
-    await Promise.all(Array.from(this.#all, (agent) => agent.ended()));
+    await Promise.all(Array.from(this.#all, (agent) => agent.ended));
   }
 }
