@@ -59,7 +59,8 @@ export class PeerRuntime {
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
   readonly #shutdown = new AbortController();
-  #info: PeerInfo;
+  /** The info as the application wrote it, without the reserved keys that others also get. */
+  info: PeerInfo;
   /** A peer that the others do not list names no owners, because they have taken over its keys. */
   #isListed = true;
   /** False until all seeds of the options have been added. */
@@ -75,7 +76,7 @@ export class PeerRuntime {
     const address = advertisedAddress(options, setup.port);
     const members = () => this.members.live();
     this.setup = setup;
-    this.#info = options.info;
+    this.info = options.info;
     this.#values = new ValuesContext(options);
     this.callbacks = setup.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
@@ -154,15 +155,10 @@ export class PeerRuntime {
     return this.#stopping !== undefined;
   }
 
-  /** The info as the application wrote it, without the reserved keys that others also get. */
-  get info(): PeerInfo {
-    return this.#info;
-  }
-
   setInfo(info: PeerInfo): void {
     const checked = checkInfo(info, this.setup.options.limits);
     this.setup.observer?.onInfoWritten(checked);
-    this.#info = checked;
+    this.info = checked;
     this.#tellInfo();
   }
 
@@ -369,7 +365,7 @@ export class PeerRuntime {
   }
 
   #tellInfo(): void {
-    this.engine.updateInfo(this.readiness.addedTo(this.#info));
+    this.engine.updateInfo(this.readiness.addedTo(this.info));
   }
 
   async #leave(): Promise<void> {

@@ -1,12 +1,13 @@
 // Certificates for tests, made by the library of `gossip certs`: sound ones, and one for each way in
 // which a certificate can be wrong.
 
+import { KeyObject, webcrypto } from "node:crypto";
 import {
   type CertificateAndKey,
   type CertificateSubject,
   issueCertificate,
+  leafExtensions,
   makeAuthority,
-  makeSelfSigned,
 } from "../../src/agent/cli/certs/certificates.js";
 import type { TlsMaterial } from "../../src/transport/tls/transport-tls.js";
 
@@ -42,7 +43,17 @@ export class TestAuthority {
 
   /** A certificate that this authority did not sign, nor any other, for a peer that trusts it. */
   async selfSigned(subject: TestSubject = {}): Promise<TlsMaterial> {
-    return { ca: this.keys.cert, ...(await makeSelfSigned(subjectOf(subject))) };
+    // Loaded after the library above, which provides the reflection that it needs.
+    const { X509CertificateGenerator } = await import("@peculiar/x509");
+    const signingAlgorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+    const keys = await webcrypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
+    const said = subjectOf(subject);
+    const extensions = await leafExtensions(said, keys.publicKey);
+    const name = [{ CN: [said.name] }];
+    const options = { ...said, name, keys, signingAlgorithm, extensions };
+    const cert = await X509CertificateGenerator.createSelfSigned(options);
+    const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
+    return { ca: this.keys.cert, cert: `${cert.toString("pem")}\n`, key: String(key) };
   }
 }
 

@@ -9,7 +9,7 @@ import { HostGuard } from "./host-guard.js";
 import { httpHandler } from "./http-handler.js";
 import { HttpServers } from "./http-servers.js";
 import { MemberFeed } from "./member-feed.js";
-import { MetricsEndpoint } from "./metrics-endpoint.js";
+import { metricsEndpoint } from "./metrics-endpoint.js";
 import type { OpenCalls } from "./open-calls.js";
 import { plainApi } from "./plain-api.js";
 import { plainRoutes } from "./plain-routes.js";
@@ -45,7 +45,7 @@ export function newServers(setup: ServersSetup): HttpServers {
   const responders = [
     new RpcHandler({ methods, callers, guard, peer, slots, limits, shutdownSignal, logger }),
     plainApi(plainRoutes(methods), shutdownSignal, logger),
-    new MetricsEndpoint(peer, delay),
+    metricsEndpoint(peer, delay),
     new DashboardFiles(options.dashboardDir),
   ];
   return new HttpServers(

@@ -5,7 +5,7 @@ import { monotonicMs, type Peer } from "gossip/internal/peer.js";
 import { Registry } from "prom-client";
 import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Responder } from "./http-handler.js";
-import type { AdminRequest, AdminResponse } from "./http-messages.js";
+import type { AdminResponse } from "./http-messages.js";
 import { sendBody } from "./responses.js";
 
 const PATH = "/metrics";
@@ -14,28 +14,21 @@ const PATH = "/metrics";
 const KEPT_MS = 1_000;
 
 /** Reads all metrics, at most once a second. */
-export class MetricsEndpoint implements Responder {
-  readonly #registry: Registry;
-  #text: Promise<string> | undefined;
-  #readAtMs = Number.NEGATIVE_INFINITY;
-
-  constructor(peer: Peer, delay: EventLoopDelay) {
-    const ofPeer = peerMetrics(peer, { eventLoopDelayMs: () => delay.p99Ms });
-    this.#registry = Registry.merge([ofPeer, processMetrics()]);
-  }
-
-  /** Answers at `/metrics`; returns false for other paths. */
-  handle(path: string, { method }: AdminRequest, response: AdminResponse): false | Promise<void> {
-    if (path !== PATH || (method !== "GET" && method !== "HEAD")) return false;
-    return this.#answer(response);
-  }
-
-  async #answer(response: AdminResponse): Promise<void> {
+export function metricsEndpoint(peer: Peer, delay: EventLoopDelay): Responder {
+  const ofPeer = peerMetrics(peer, { eventLoopDelayMs: () => delay.p99Ms });
+  const registry = Registry.merge([ofPeer, processMetrics()]);
+  let text: Promise<string> | undefined;
+  let readAtMs = Number.NEGATIVE_INFINITY;
+  const answer = async (response: AdminResponse): Promise<void> => {
     const now = monotonicMs();
-    if (this.#text === undefined || now - this.#readAtMs >= KEPT_MS) {
-      this.#readAtMs = now;
-      this.#text = this.#registry.metrics();
+    if (text === undefined || now - readAtMs >= KEPT_MS) {
+      readAtMs = now;
+      text = registry.metrics();
     }
-    sendBody(response, 200, this.#registry.contentType, await this.#text);
-  }
+    sendBody(response, 200, registry.contentType, await text);
+  };
+  return {
+    handle: (path, { method }, response) =>
+      path === PATH && (method === "GET" || method === "HEAD") && answer(response),
+  };
 }

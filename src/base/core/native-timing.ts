@@ -29,8 +29,6 @@ export interface NativeTiming {
   readonly deadRetentionMs: number;
   /** How often one dead member, picked at random, is dialled to see whether it is back. */
   readonly reconnectPeriodMs: number;
-  /** How often a seed that answers, but is not itself a member, is dialled. */
-  readonly seedPeriodMs: number;
   /** The longest time that `leave()` spends telling the others. */
   readonly leaveTimeoutMs: number;
 }
@@ -58,7 +56,6 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
     seedTimeoutMs: Math.max(5_000, 10 * probeTimeoutMs),
     deadRetentionMs: timing.deadRetentionMs,
     reconnectPeriodMs: timing.reconnectPeriodMs,
-    seedPeriodMs: timing.seedPeriodMs,
     leaveTimeoutMs: timing.leaveTimeoutMs,
   };
 }

@@ -12,15 +12,11 @@ const NONE: readonly number[] = [];
 /** The ids of ended requests. */
 export class AnswerAcks {
   readonly #waiting = new Map<string, number[]>();
-  #forwarded = NONE;
-
   /** The latest questions that ended after they went through other members. */
-  get forwarded(): readonly number[] {
-    return this.#forwarded;
-  }
+  forwarded = NONE;
 
   addForwarded(id: number): void {
-    this.#forwarded = [...this.#forwarded, id].slice(-MAX_FORWARDED);
+    this.forwarded = [...this.forwarded, id].slice(-MAX_FORWARDED);
   }
 
   add(address: string, id: number): void {

@@ -59,14 +59,8 @@ function falseFingerprint(random: Random) {
   return { lanes, count: 1 + randomIndex(1_000, random) };
 }
 
-function named<Name extends string>(
-  deceits: Readonly<Record<Name, Deceit>>,
-): Readonly<Record<Name, Deceit>> {
-  return deceits;
-}
-
 /** All deceits, by their names. */
-const DECEITS = named({
+const DECEITS = {
   /** Declares live members dead, as if most watchers had agreed. */
   declarations: {
     says(liar, random) {
@@ -193,7 +187,7 @@ const DECEITS = named({
       liar.says({ ...hello, clusterIds, isMerging: true });
     },
   },
-});
+} satisfies Record<string, Deceit>;
 
 /** The name of a deceit. */
 export type DeceitName = keyof typeof DECEITS;

@@ -29,8 +29,6 @@ export class HostileMember {
   #nextExtraLink = FIRST_EXTRA_LINK;
   /** Rewrites each frame that its honest half would send. */
   rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
-  /** How many frames of its own it has sent. */
-  sent = 0;
   /** Records that it has saved, to replay them once they are out of date. */
   readonly heard: MemberRecord[] = [];
 
@@ -94,9 +92,7 @@ export class HostileMember {
   /** Sends a frame on all its links, or on those that `to` selects. */
   says(frame: Frame, to: (address: string) => boolean = () => true): void {
     for (const [linkId, address] of this.#links) {
-      if (!to(address)) continue;
-      this.#said.push({ type: "send", linkId, frame });
-      this.sent += 1;
+      if (to(address)) this.#said.push({ type: "send", linkId, frame });
     }
     this.#utter();
   }
@@ -114,7 +110,6 @@ export class HostileMember {
     this.#links.set(linkId, address);
     this.#said.push({ type: "open-link", linkId, address, timeoutMs: LINK_TIMEOUT_MS });
     this.#said.push({ type: "send", linkId, frame: hello });
-    this.sent += 1;
     this.#utter();
   }
 

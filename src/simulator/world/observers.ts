@@ -76,16 +76,12 @@ const FAULT_TRACE_KIND = 9;
 /** The observers of a simulation. */
 export class Observers {
   readonly #schedule: Schedule;
-  readonly #trace = new Trace();
+  /** All steps and faults so far. */
+  readonly trace = new Trace();
   readonly #observers = new Set<StepObserver>();
 
   constructor(schedule: Schedule) {
     this.#schedule = schedule;
-  }
-
-  /** A hash of all steps and faults so far. */
-  get traceHash(): string {
-    return this.#trace.hash;
   }
 
   /** Reports everything to `observer` from now on, until the returned function is called. */
@@ -100,7 +96,7 @@ export class Observers {
   }
 
   onStep(process: SimProcess, kind: StepKind, amount: number, other?: SimProcess): void {
-    this.#trace.add(this.#schedule.nowMs, STEP_KINDS[kind], process.host.index, amount);
+    this.trace.add(this.#schedule.nowMs, STEP_KINDS[kind], process.host.index, amount);
     for (const observer of this.#observers) {
       if (process instanceof SimOriginal) observer.onOriginalStep?.(process);
       else observer.onStep?.(process, kind, other);
@@ -109,7 +105,7 @@ export class Observers {
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     const first = processes[0]?.host.index ?? 0;
-    this.#trace.add(this.#schedule.nowMs, FAULT_TRACE_KIND, processes.length, first);
+    this.trace.add(this.#schedule.nowMs, FAULT_TRACE_KIND, processes.length, first);
     for (const observer of this.#observers) observer.onFault?.(kind, processes);
   }
 }

@@ -279,7 +279,7 @@ class SimCall {
     const { costs } = this.#world;
     const { messages } = this.#request;
     const bytes = costs.callBytes + wireBytes(messages, costs);
-    const costMs = costs.callMs + sendMs(messages.length, bytes, costs);
+    const costMs = costs.callMs + cpuMs(costs.sendMessageMs, messages.length, bytes, costs);
     this.#host.work(costMs, () =>
       this.#host.onMessage(() => {
         if (this.#isEnded || !this.#transport.isOpen) return;
@@ -301,7 +301,8 @@ class SimCall {
     const { method, messages } = this.#request;
     // A call that its caller has abandoned by then costs only its setup, and is not handled.
     const costMs = (): number =>
-      costs.serveMs + (this.#isEnded ? 0 : receiveMs(messages.length, bytes, costs));
+      costs.serveMs +
+      (this.#isEnded ? 0 : cpuMs(costs.receiveMessageMs, messages.length, bytes, costs));
     to.work(costMs, () =>
       to.onMessage(() => {
         const handler = this.#world.handlerOf(to);
@@ -318,7 +319,7 @@ class SimCall {
     const { costs } = this.#world;
     const { to } = connection;
     const bytes = costs.callBytes + wireBytes(answers, costs);
-    to.work(answerMs(answers.length, bytes, costs), () =>
+    to.work(cpuMs(costs.answerMessageMs, answers.length, bytes, costs), () =>
       to.onMessage(() => {
         if (!connection.isAnswered) return;
         to.counters.messagesSent += answers.length;
@@ -330,7 +331,7 @@ class SimCall {
   /** Back at this side. */
   #onAnswerArrived(answers: readonly Uint8Array[], bytes: number): void {
     const { costs } = this.#world;
-    this.#host.work(receiveMs(answers.length, bytes, costs), () =>
+    this.#host.work(cpuMs(costs.receiveMessageMs, answers.length, bytes, costs), () =>
       this.#host.onMessage(() => {
         if (this.#isEnded || !this.#transport.isOpen) return;
         this.#host.counters.messagesReceived += answers.length;
@@ -365,16 +366,9 @@ class SimCall {
   }
 }
 
-function sendMs(messages: number, bytes: number, costs: Costs): number {
-  return messages * costs.sendMessageMs + (bytes / 1_000) * costs.kilobyteMs;
-}
-
-function answerMs(messages: number, bytes: number, costs: Costs): number {
-  return messages * costs.answerMessageMs + (bytes / 1_000) * costs.kilobyteMs;
-}
-
-function receiveMs(messages: number, bytes: number, costs: Costs): number {
-  return messages * costs.receiveMessageMs + (bytes / 1_000) * costs.kilobyteMs;
+/** The CPU time for messages, of which each costs `eachMs` beside its bytes. */
+function cpuMs(eachMs: number, messages: number, bytes: number, costs: Costs): number {
+  return messages * eachMs + (bytes / 1_000) * costs.kilobyteMs;
 }
 
 /** What messages take as HTTP/2 bytes. */

@@ -79,7 +79,7 @@ export class Simulator {
 
   /** A hash of the trace so far. The same random seed gives the same hash on every machine. */
   get traceHash(): string {
-    return this.#observers.traceHash;
+    return this.#observers.trace.hash;
   }
 
   /** The peers whose process runs. */

@@ -32,28 +32,24 @@ export class TransportKeys {
   readonly context: SecureContext = createSecureContext(KEYS_CONTEXT);
   /** The id of each connection's key, from the start of its handshake. */
   readonly #sockets = new Map<Socket, string>();
-  #keys: readonly SharedKey[] = [];
+  /** In the order in which a caller offers them. */
+  all: readonly SharedKey[] = [];
 
   constructor(keys: readonly Uint8Array[], onFailure: (failure: TlsFailure) => void) {
     this.onFailure = onFailure;
     this.change(keys);
   }
 
-  /** In the order in which a caller offers them. */
-  get all(): readonly SharedKey[] {
-    return this.#keys;
-  }
-
   /** Takes other keys, and cuts the connections made with a withdrawn one. Returns their count. */
   change(keys: readonly Uint8Array[]): number {
-    this.#keys = keys.map((bytes) => ({ id: idOf(bytes), bytes }));
+    this.all = keys.map((bytes) => ({ id: idOf(bytes), bytes }));
     const withdrawn = [...this.#sockets].filter(([, id]) => this.find(id) === undefined);
     for (const [socket] of withdrawn) socket.destroy();
     return withdrawn.length;
   }
 
   find(id: string): SharedKey | undefined {
-    return this.#keys.find((key) => key.id === id);
+    return this.all.find((key) => key.id === id);
   }
 
   /** Notes that a connection depends on a key. @internal */

@@ -49,8 +49,8 @@ export interface AgentReloadSetup {
 /** Reloads one agent. */
 export class AgentReload {
   readonly #setup: AgentReloadSetup;
-  /** Settings that need a restart keep their old values here. */
-  #settings: FullSettings;
+  /** The settings in force. Those that need a restart keep their old values here. */
+  settings: FullSettings;
   /** Settles when the last requested reload ends. */
   #last: Promise<void> = Promise.resolve();
   /** The queued reload, which has not started yet. */
@@ -58,12 +58,7 @@ export class AgentReload {
 
   constructor(setup: AgentReloadSetup) {
     this.#setup = setup;
-    this.#settings = setup.settings;
-  }
-
-  /** The settings in force. */
-  get settings(): FullSettings {
-    return this.#settings;
+    this.settings = setup.settings;
   }
 
   /**
@@ -82,8 +77,8 @@ export class AgentReload {
   async #reload(): Promise<void> {
     const { config, logger, peer } = this.#setup;
     const { address } = peer;
-    const hasTls = this.#settings.tlsCert !== undefined;
-    const hasKeysFile = this.#settings.keysFile !== undefined;
+    const hasTls = this.settings.tlsCert !== undefined;
+    const hasKeysFile = this.settings.keysFile !== undefined;
     if (config === undefined && !hasTls && !hasKeysFile) {
       const message =
         "there is nothing to reload: the agent was started without --config or --keys-file";
@@ -111,9 +106,9 @@ export class AgentReload {
 
   async #reloadConfig({ path, gather }: ConfigSource): Promise<void> {
     const { logger, peer } = this.#setup;
-    const plan = planReload(this.#settings, (await gather()).settings);
-    this.#apply(this.#settings, plan);
-    this.#settings = plan.settings;
+    const plan = planReload(this.settings, (await gather()).settings);
+    this.#apply(this.settings, plan);
+    this.settings = plan.settings;
     const what = plan.now.length === 0 ? "nothing changed" : `changed ${plan.now.join(", ")}`;
     const rest =
       plan.later.length === 0 ? "" : `; a restart is needed for ${plan.later.join(", ")}`;

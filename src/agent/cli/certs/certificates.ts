@@ -89,22 +89,7 @@ export async function issueCertificate(
   return { cert: certPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** Makes a self-signed certificate, for tests. */
-export async function makeSelfSigned(subject: CertificateSubject): Promise<CertificateAndKey> {
-  const keys = await newKeys();
-  const certificate = await X509CertificateGenerator.createSelfSigned({
-    notBefore: subject.notBefore,
-    notAfter: subject.notAfter,
-    serialNumber: newSerial(),
-    name: [{ CN: [subject.name] }],
-    keys,
-    signingAlgorithm: ALGORITHM,
-    extensions: await leafExtensions(subject, keys.publicKey),
-  });
-  return { cert: certPem(certificate), key: await keyPem(keys.privateKey) };
-}
-
-async function leafExtensions(
+export async function leafExtensions(
   { hosts, peerIds }: CertificateSubject,
   publicKey: webcrypto.CryptoKey,
 ): Promise<Extension[]> {

@@ -16,7 +16,15 @@ export function certsInitCommand(): Command {
   const command = certsWriter("init", DAYS)
     .description("make an authority that signs the certificates of a cluster")
     .option("--name <name>", "the authority's display name", "gossip CA")
-    .action((flags: InitFlags) => init(flags));
+    .action(async ({ dir, days, name, json }: InitFlags) => {
+      const folder = new CertsFolder(dir);
+      const files = folder.authorityFiles;
+      folder.checkFree(files, "name another folder with --dir");
+      const { makeAuthority } = await import("./certificates.js");
+      const made = await makeAuthority(name, validityOf(days));
+      await folder.write(files, made);
+      printCertificate(made.cert, files, json === true);
+    });
   return teach(command, {
     examples: [
       ["gossip certs init", "certs/ca.pem, and its key certs/ca-key.pem"],
@@ -24,14 +32,4 @@ export function certsInitCommand(): Command {
     ],
     text: "Every peer gets ca.pem. The key stays where certificates are issued, and nowhere else.",
   });
-}
-
-async function init({ dir, days, name, json }: InitFlags): Promise<void> {
-  const folder = new CertsFolder(dir);
-  const files = folder.authorityFiles;
-  folder.checkFree(files, "name another folder with --dir");
-  const { makeAuthority } = await import("./certificates.js");
-  const made = await makeAuthority(name, validityOf(days));
-  await folder.write(files, made);
-  printCertificate(made.cert, files, json === true);
 }

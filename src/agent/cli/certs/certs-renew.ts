@@ -21,7 +21,17 @@ export function certsRenewCommand(): Command {
   const command = certsWriter("renew", DAYS)
     .description("reissue a certificate for the same names, with a new key")
     .argument("<name>", "the name that it was issued with", parseFileName)
-    .action((name: string, flags: CertsFlags) => renew(name, flags));
+    .action(async (name: string, { dir, days, json }: CertsFlags) => {
+      const folder = new CertsFolder(dir);
+      const files = folder.filesOf(name);
+      const authority = await folder.readAuthority();
+      const old = await readText(files.cert, `issue it first, with gossip certs issue ${name}`);
+      const { hosts, peerIds } = new TlsIdentity(new X509Certificate(old));
+      const { issueCertificate } = await import("./certificates.js");
+      const made = await issueCertificate(authority, { name, hosts, peerIds, ...validityOf(days) });
+      await folder.write(files, made);
+      printCertificate(made.cert, files, json === true);
+    });
   return teach(command, {
     examples: [
       ["gossip certs renew worker-1", "then SIGHUP to the agent, which reloads it"],
@@ -29,16 +39,4 @@ export function certsRenewCommand(): Command {
     ],
     text: "The old certificate stays valid until it expires: there are no revocation lists.",
   });
-}
-
-async function renew(name: string, { dir, days, json }: CertsFlags): Promise<void> {
-  const folder = new CertsFolder(dir);
-  const files = folder.filesOf(name);
-  const authority = await folder.readAuthority();
-  const old = await readText(files.cert, `issue it first, with gossip certs issue ${name}`);
-  const { hosts, peerIds } = new TlsIdentity(new X509Certificate(old));
-  const { issueCertificate } = await import("./certificates.js");
-  const made = await issueCertificate(authority, { name, hosts, peerIds, ...validityOf(days) });
-  await folder.write(files, made);
-  printCertificate(made.cert, files, json === true);
 }

@@ -14,7 +14,13 @@ export function cordonCommand(): Command {
   const command = clientCommand("cordon")
     .description("stop the agent from taking new work; it stays a member")
     .argument("[reason]", "the reason, which all members see")
-    .action((reason: string | undefined, flags: ClientFlags) => cordon(reason ?? "", flags));
+    .action(async (reason: string | undefined, flags: ClientFlags) => {
+      const request = { reason: reason ?? "" };
+      const answer = await ask(flags, (client, options) => client.cordon(request, options));
+      printAnswer("cordon", answer, flags, () => {
+        console.log(`the peer of the agent at ${flags.admin} takes no new work`);
+      });
+    });
   return teach(command, {
     examples: [
       ['gossip cordon "new disks"', "it owns no keys from now on"],
@@ -28,7 +34,12 @@ export function cordonCommand(): Command {
 export function uncordonCommand(): Command {
   const command = clientCommand("uncordon")
     .description("let the agent take work again")
-    .action(uncordon);
+    .action(async (flags: ClientFlags) => {
+      const answer = await ask(flags, (client, options) => client.uncordon({}, options));
+      printAnswer("uncordon", answer, flags, () => {
+        console.log(`the peer of the agent at ${flags.admin} takes work`);
+      });
+    });
   return teach(command, {
     examples: [["gossip uncordon", "after gossip cordon"]],
   });
@@ -38,35 +49,19 @@ export function uncordonCommand(): Command {
 export function readyCommand(): Command {
   const command = clientCommand("ready", { timeoutMs: READY_TIMEOUT_MS })
     .description("mark the agent's service as ready, and wait until its peer takes work")
-    .action(ready);
+    .action(async (flags: ClientFlags) => {
+      const timeout = durationOf(flags.timeout);
+      const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
+      const answer = await ask(patient, (client, options) => client.setReady({ timeout }, options));
+      printAnswer("ready", answer, flags, () => {
+        console.log(`the peer of the agent at ${flags.admin} takes work`);
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip ready && ./start.sh", "once the agent is part of its cluster"],
       ["gossip ready --timeout 1m", "where the others take long to start"],
     ],
     text: "An agent that was started with --ready manual owns no keys before that.",
-  });
-}
-
-async function cordon(reason: string, flags: ClientFlags): Promise<void> {
-  const answer = await ask(flags, (client, options) => client.cordon({ reason }, options));
-  printAnswer("cordon", answer, flags, () => {
-    console.log(`the peer of the agent at ${flags.admin} takes no new work`);
-  });
-}
-
-async function ready(flags: ClientFlags): Promise<void> {
-  const timeout = durationOf(flags.timeout);
-  const patient = { ...flags, timeout: flags.timeout + AGENT_GRACE_MS };
-  const answer = await ask(patient, (client, options) => client.setReady({ timeout }, options));
-  printAnswer("ready", answer, flags, () => {
-    console.log(`the peer of the agent at ${flags.admin} takes work`);
-  });
-}
-
-async function uncordon(flags: ClientFlags): Promise<void> {
-  const answer = await ask(flags, (client, options) => client.uncordon({}, options));
-  printAnswer("uncordon", answer, flags, () => {
-    console.log(`the peer of the agent at ${flags.admin} takes work`);
   });
 }

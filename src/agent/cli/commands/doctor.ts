@@ -13,7 +13,19 @@ import { printAnswer } from "../output/answer-output.js";
 export function doctorCommand(): Command {
   const command = clientCommand("doctor", { timeoutMs: 60_000 })
     .description("examine the cluster, and print each fault with its member and its remedy")
-    .action(examine);
+    .action(async (flags: ClientFlags) => {
+      const answer = await ask(flags, (client, options) => client.diagnose({}, options));
+      printAnswer("doctor", answer, flags, () => show(answer, flags));
+      const { length } = answer.findings;
+      if (length === 0) return;
+      const critical = answer.findings.filter(({ severity }) => severity === "critical").length;
+      throw new CommandFailed(
+        `${length} ${length === 1 ? "finding" : "findings"}, ${critical} critical`,
+        {
+          exitCode: critical > 0 ? EXIT_CRITICAL : EXIT_FAILURE,
+        },
+      );
+    });
   return teach(command, {
     examples: [
       ["gossip doctor", "takes about three seconds"],
@@ -23,20 +35,6 @@ export function doctorCommand(): Command {
 expiry, limits nearly reached, plain text on a public address, and members that failed or do not serve.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
   });
-}
-
-async function examine(flags: ClientFlags): Promise<void> {
-  const answer = await ask(flags, (client, options) => client.diagnose({}, options));
-  printAnswer("doctor", answer, flags, () => show(answer, flags));
-  const { length } = answer.findings;
-  if (length === 0) return;
-  const critical = answer.findings.filter(({ severity }) => severity === "critical").length;
-  throw new CommandFailed(
-    `${length} ${length === 1 ? "finding" : "findings"}, ${critical} critical`,
-    {
-      exitCode: critical > 0 ? EXIT_CRITICAL : EXIT_FAILURE,
-    },
-  );
 }
 
 function show({ findings, members, examined }: DiagnoseResponse, { header }: ClientFlags): void {

@@ -17,21 +17,19 @@ export function explainCommand(): Command {
   const command = clientCommand("explain")
     .description("explain a member's status: the probes, the watchers' results and the decision")
     .argument("<member>", "its address, or its name if that is unique among live members")
-    .action(explain);
+    .action(async (member: string, flags: ClientFlags) => {
+      const address = await addressOf(member, flags);
+      const answer = await ask(flags, (client, options) => client.explain({ address }, options));
+      printAnswer("explain", answer, flags, () => {
+        console.log(explanation(answer, agentNowMs(flags)).join("\n"));
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip explain 10.0.0.7:7946", "why is it listed as it is?"],
       ["gossip explain worker-3", "by name"],
     ],
     text: "The steps are the latest that this agent's peer took part in, oldest first.",
-  });
-}
-
-async function explain(member: string, flags: ClientFlags): Promise<void> {
-  const address = await addressOf(member, flags);
-  const answer = await ask(flags, (client, options) => client.explain({ address }, options));
-  printAnswer("explain", answer, flags, () => {
-    console.log(explanation(answer, agentNowMs(flags)).join("\n"));
   });
 }
 

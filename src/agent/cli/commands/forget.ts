@@ -12,7 +12,11 @@ export function forgetCommand(): Command {
   const command = clientCommand("forget")
     .description("remove a failed or left member from every list now")
     .argument("<member>", "its address, or its name if that is unique among dead members")
-    .action(forget);
+    .action(async (member: string, flags: ClientFlags) => {
+      const address = await addressOf(member, flags, "dead");
+      const answer = await ask(flags, (client, options) => client.forget({ address }, options));
+      printAnswer("forget", answer, flags, () => console.log(`${printable(address)} is forgotten`));
+    });
   return teach(command, {
     examples: [
       ["gossip members --status failed left", "who can be forgotten"],
@@ -20,10 +24,4 @@ export function forgetCommand(): Command {
     ],
     text: "A live member cannot be forgotten. One that comes back after it was forgotten is listed again.",
   });
-}
-
-async function forget(member: string, flags: ClientFlags): Promise<void> {
-  const address = await addressOf(member, flags, "dead");
-  const answer = await ask(flags, (client, options) => client.forget({ address }, options));
-  printAnswer("forget", answer, flags, () => console.log(`${printable(address)} is forgotten`));
 }

@@ -17,7 +17,21 @@ export function joinCommand(): Command {
   const command = clientCommand("join", { timeoutMs: JOIN_TIMEOUT_MS })
     .description("add seeds, and wait until each has answered or failed")
     .argument("<host:port...>", "addresses of peers of the cluster", collectAddress)
-    .action(join);
+    .action(async (addresses: readonly string[], flags: ClientFlags) => {
+      const answer = await ask(flags, (client, options) => {
+        return client.join({ addresses: [...addresses] }, options);
+      });
+      printAnswer("join", answer, flags, () => {
+        const rows = answer.outcomes.map(({ address, answered, reason }) => {
+          return [printable(address), answered ? "answered" : "failed", printable(reason)];
+        });
+        console.log(plainTable(["SEED", "OUTCOME", "REASON"], rows, flags));
+      });
+      if (answer.outcomes.some(({ answered }) => answered)) return;
+      throw new CommandFailed(
+        "none of the seeds answered: the reason of each says why; they are dialled on in the background",
+      );
+    });
   return teach(command, {
     examples: [
       ["gossip join 10.0.0.6:7946", "one is enough: the peers find the rest"],
@@ -30,20 +44,4 @@ export function joinCommand(): Command {
 
 function collectAddress(text: string, addresses: readonly string[] = []): string[] {
   return [...addresses, parsePeerAddress(text)];
-}
-
-async function join(addresses: readonly string[], flags: ClientFlags): Promise<void> {
-  const answer = await ask(flags, (client, options) => {
-    return client.join({ addresses: [...addresses] }, options);
-  });
-  printAnswer("join", answer, flags, () => {
-    const rows = answer.outcomes.map(({ address, answered, reason }) => {
-      return [printable(address), answered ? "answered" : "failed", printable(reason)];
-    });
-    console.log(plainTable(["SEED", "OUTCOME", "REASON"], rows, flags));
-  });
-  if (answer.outcomes.some(({ answered }) => answered)) return;
-  throw new CommandFailed(
-    "none of the seeds answered: the reason of each says why; they are dialled on in the background",
-  );
 }

@@ -12,19 +12,17 @@ const LEAVE_TIMEOUT_MS = 15_000;
 export function leaveCommand(): Command {
   const command = clientCommand("leave", { timeoutMs: LEAVE_TIMEOUT_MS })
     .description("make the agent leave the cluster and exit")
-    .action(leave);
+    .action(async (flags: ClientFlags) => {
+      const answer = await ask(flags, (client, options) => client.leave({}, options));
+      printAnswer("leave", answer, flags, () => {
+        console.log(`the agent at ${flags.admin} has left the cluster`);
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip leave", "the agent on this machine"],
       ["gossip leave --admin 127.0.0.1:7981", "the one with that admin address"],
     ],
     text: "SIGTERM to the agent does the same. A supervisor that restarts it brings it back.",
-  });
-}
-
-async function leave(flags: ClientFlags): Promise<void> {
-  const answer = await ask(flags, (client, options) => client.leave({}, options));
-  printAnswer("leave", answer, flags, () => {
-    console.log(`the agent at ${flags.admin} has left the cluster`);
   });
 }

@@ -22,24 +22,22 @@ export function ownerCommand(): Command {
     .option("--count <n>", "print this many owners, in order", parseCount, 1)
     .option("--where <filter>", "only members that match, like role=api", parseFilter)
     .option("--spread <key>", "prefer members with different values of this metadata key")
-    .action(owner);
+    .action(async (key: string, flags: OwnerFlags) => {
+      const { count, where = "", spread = "" } = flags;
+      const request = { key, count, where, spread };
+      const answer = await ask(flags, (client, options) => client.getOwners(request, options));
+      printAnswer("owner", answer, flags, () => {
+        if (answer.owners.length === 0) {
+          throw new AdminRefusal("nobody owns that key: no member takes work, or none is picked");
+        }
+        for (const { address } of answer.owners) console.log(printable(address));
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip owner cart-17", "one address"],
       ["gossip owner cart-17 --count 3 --spread zone", "for copies in several zones"],
     ],
     text: "Members with the same list name the same owners.",
-  });
-}
-
-async function owner(key: string, flags: OwnerFlags): Promise<void> {
-  const { count, where = "", spread = "" } = flags;
-  const request = { key, count, where, spread };
-  const answer = await ask(flags, (client, options) => client.getOwners(request, options));
-  printAnswer("owner", answer, flags, () => {
-    if (answer.owners.length === 0) {
-      throw new AdminRefusal("nobody owns that key: no member takes work, or none is picked");
-    }
-    for (const { address } of answer.owners) console.log(printable(address));
   });
 }

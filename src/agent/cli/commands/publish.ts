@@ -21,7 +21,18 @@ export function publishCommand(): Command {
     .option("--no-retain", "send only to members with a subscriber, and keep nothing")
     .option("--flush", "wait until every member that should have the message has it")
     .addOption(headerOption());
-  takingValue(command).action(publish);
+  takingValue(command).action(
+    async (topic: string, text: string | undefined, flags: PublishFlags) => {
+      const value = await givenValue(text, flags);
+      const { messageHeader: headers = {}, flush = false, retain } = flags;
+      const request = { topic, value, headers, flush, noRetain: !retain };
+      const answer = await ask(flags, (client, options) => client.publish(request, options));
+      printAnswer("publish", answer, flags, () => console.log(answer.id));
+      if (answer.unsupported.length === 0) return;
+      const members = printable(answer.unsupported.join(", "));
+      console.error(`warning: these members run an older release, and cannot confirm: ${members}`);
+    },
+  );
   return teach(command, {
     examples: [
       [`gossip publish deploys '{"version": 42}'`, "JSON"],
@@ -29,19 +40,4 @@ export function publishCommand(): Command {
     ],
     text: "Members subscribe by peer.topic(name).subscribe(), or by gossip subscribe.",
   });
-}
-
-async function publish(
-  topic: string,
-  text: string | undefined,
-  flags: PublishFlags,
-): Promise<void> {
-  const value = await givenValue(text, flags);
-  const { messageHeader: headers = {}, flush = false, retain } = flags;
-  const request = { topic, value, headers, flush, noRetain: !retain };
-  const answer = await ask(flags, (client, options) => client.publish(request, options));
-  printAnswer("publish", answer, flags, () => console.log(answer.id));
-  if (answer.unsupported.length === 0) return;
-  const members = printable(answer.unsupported.join(", "));
-  console.error(`warning: these members run an older release, and cannot confirm: ${members}`);
 }

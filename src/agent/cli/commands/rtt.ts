@@ -20,23 +20,21 @@ export function rttCommand(): Command {
   const command = clientCommand("rtt", { timeoutMs: RTT_TIMEOUT_MS })
     .description("show the links of a peer, and the latest round trip over each")
     .argument("[member]", "whose links: an address or a name (default: the agent's own peer)")
-    .action(showLinks);
+    .action(async (member: string | undefined, flags: ClientFlags) => {
+      const address = member === undefined ? "" : await addressOf(member, flags);
+      const answer = await ask(flags, (client, options) => client.listLinks({ address }, options));
+      printAnswer("rtt", answer, flags, () => {
+        if (flags.header) console.log(`links of ${printable(answer.address)}`);
+        const rows = answer.links.map(linkRow);
+        console.log(fitted(plainTable(HEAD, rows, flags)));
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip rtt", "the links of the agent's own peer"],
       ["gossip rtt worker-3", "those of another, which is asked for them over a link"],
     ],
     text: "Round trips are those of probes: a link that has not been probed yet has none.",
-  });
-}
-
-async function showLinks(member: string | undefined, flags: ClientFlags): Promise<void> {
-  const address = member === undefined ? "" : await addressOf(member, flags);
-  const answer = await ask(flags, (client, options) => client.listLinks({ address }, options));
-  printAnswer("rtt", answer, flags, () => {
-    if (flags.header) console.log(`links of ${printable(answer.address)}`);
-    const rows = answer.links.map(linkRow);
-    console.log(fitted(plainTable(HEAD, rows, flags)));
   });
 }
 

@@ -16,7 +16,18 @@ export function statsCommand(): Command {
   const command = clientCommand("stats")
     .description("print the agent's counters and queue lengths")
     .option("--filter <text>", "only figures whose name contains the text")
-    .action(showStats);
+    .action(async (flags: StatsFlags) => {
+      const { filter = "" } = flags;
+      const answer = await ask(flags, (client, options) => client.getStats({}, options));
+      const entries = Object.entries(answer.figures)
+        .filter(([name]) => name.includes(filter))
+        .sort(([a], [b]) => (a < b ? -1 : 1));
+      const shown = { ...answer, figures: Object.fromEntries(entries) };
+      printAnswer("stats", shown, flags, () => {
+        const rows = entries.map(([name, value]) => [printable(name), String(value)]);
+        console.log(plainTable(["FIGURE", "VALUE"], rows, flags));
+      });
+    });
   return teach(command, {
     examples: [
       ["gossip stats", "all figures"],
@@ -24,18 +35,5 @@ export function statsCommand(): Command {
       ["gossip stats --json | jq .figures", "for scripts"],
     ],
     text: "For graphs, let Prometheus read /metrics at the admin address.",
-  });
-}
-
-async function showStats(flags: StatsFlags): Promise<void> {
-  const { filter = "" } = flags;
-  const answer = await ask(flags, (client, options) => client.getStats({}, options));
-  const entries = Object.entries(answer.figures)
-    .filter(([name]) => name.includes(filter))
-    .sort(([a], [b]) => (a < b ? -1 : 1));
-  const shown = { ...answer, figures: Object.fromEntries(entries) };
-  printAnswer("stats", shown, flags, () => {
-    const rows = entries.map(([name, value]) => [printable(name), String(value)]);
-    console.log(plainTable(["FIGURE", "VALUE"], rows, flags));
   });
 }

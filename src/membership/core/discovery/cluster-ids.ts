@@ -8,29 +8,24 @@ export const MAX_FORMER_IDS = 255;
 
 /** The ids of one peer's cluster. */
 export class ClusterIds {
-  /** In ascending order: the current id, then those merged into it. */
-  #ids: readonly number[];
+  /** In ascending order: the current id, then those merged into it. Empty for a peer that was never part of a cluster. */
+  all: readonly number[];
   /** An id that is never evicted, however many others a member reports. Peers that were away recognise us by it. */
   #lasting: number | undefined;
 
   constructor(ids: readonly number[]) {
-    this.#ids = ids.slice(0, MAX_FORMER_IDS + 1);
-    this.#lasting = this.#ids.at(-1);
-  }
-
-  /** The current id first; empty for a peer that was never part of a cluster. */
-  get all(): readonly number[] {
-    return this.#ids;
+    this.all = ids.slice(0, MAX_FORMER_IDS + 1);
+    this.#lasting = this.all.at(-1);
   }
 
   get isEmpty(): boolean {
-    return this.#ids.length === 0;
+    return this.all.length === 0;
   }
 
   /** True if we share an id with them. */
   knowsOneOf(theirs: readonly number[]): boolean {
-    if (theirs[0] === this.#ids[0]) return theirs.length > 0;
-    const ours = new Set(this.#ids);
+    if (theirs[0] === this.all[0]) return theirs.length > 0;
+    const ours = new Set(this.all);
     return theirs.some((id) => ours.has(id));
   }
 
@@ -40,16 +35,16 @@ export class ClusterIds {
    * others had just evicted.
    */
   merge(theirs: readonly number[]): boolean {
-    const all = [...new Set([...this.#ids, ...theirs])].sort((a, b) => a - b);
+    const all = [...new Set([...this.all, ...theirs])].sort((a, b) => a - b);
     this.#lasting ??= all.at(-1);
     const lasting = this.#lasting ?? 0;
     const smallest = all.slice(0, MAX_FORMER_IDS + 1);
     const kept = smallest.includes(lasting)
       ? smallest
       : [...smallest.slice(0, MAX_FORMER_IDS), lasting];
-    const ours = new Set(this.#ids);
+    const ours = new Set(this.all);
     if (kept.every((id) => ours.has(id))) return false;
-    this.#ids = kept;
+    this.all = kept;
     return true;
   }
 }

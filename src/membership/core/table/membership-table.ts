@@ -57,8 +57,8 @@ export class MembershipTable {
   #neighbours: Set<string> | undefined;
   /** Whether a neighbour is known only from third-party records. */
   #isNeighbourUnproven = false;
-  /** Counts changes to the sets of listed and suspected members. */
-  #listVersion = 0;
+  /** Counts changes to the sets of listed and suspected members, so it changes whenever {@link neighbours} may have. */
+  listVersion = 0;
 
   constructor({ own, limits, base, onChange }: MembershipTableOptions) {
     this.#own = own.address;
@@ -79,11 +79,6 @@ export class MembershipTable {
 
   get deadCount(): number {
     return this.#dead.size;
-  }
-
-  /** Changes whenever {@link neighbours} may have. */
-  get listVersion(): number {
-    return this.#listVersion;
   }
 
   get fingerprint(): Fingerprint {
@@ -228,7 +223,7 @@ export class MembershipTable {
     if (entry === undefined || entry.isSuspected === isSuspected) return;
     this.#changeable(entry).isSuspected = isSuspected;
     this.#neighbours = undefined;
-    this.#listVersion += 1;
+    this.listVersion += 1;
   }
 
   /** Sets whether a member is known only from third-party records; see `newcomers.ts`. */
@@ -239,7 +234,7 @@ export class MembershipTable {
     const isMatter = isUnproven ? this.#neighbours?.has(address) : this.#isNeighbourUnproven;
     if (isMatter !== true) return;
     this.#neighbours = undefined;
-    this.#listVersion += 1;
+    this.listVersion += 1;
   }
 
   /** Forgets the tombstones that have expired by then. */
@@ -427,7 +422,7 @@ export class MembershipTable {
         this.#liveCount <= FULL_MESH_MEMBERS || neighbours.has(entry.address);
     if (!isMatter) return;
     this.#neighbours = undefined;
-    this.#listVersion += 1;
+    this.listVersion += 1;
   }
 
   #comesBetween(entry: TableEntry, neighbours: ReadonlySet<string>): boolean {
