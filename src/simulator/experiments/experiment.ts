@@ -65,7 +65,7 @@ export interface ExperimentResult {
 }
 
 /** What an experiment is run with. */
-export interface ExperimentContext {
+interface ExperimentContext {
   /** The seed of all randomness. */
   readonly seed: number;
   readonly scale: Scale;

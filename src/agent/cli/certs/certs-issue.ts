@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { parseAddress, thrownText } from "gossip/internal/peer.js";
-import { collect, parsePeerAddress } from "../common/arguments.js";
+import { collect, collectAddress } from "../common/arguments.js";
 import { teach } from "../common/help.js";
 import { usage } from "../common/usage.js";
 import {
@@ -57,10 +57,6 @@ async function issue(name: string, { dir, days, host, peer, json }: IssueFlags):
   });
   await folder.write(files, made);
   printCertificate(made.cert, files, json === true);
-}
-
-function collectAddress(text: string, addresses: readonly string[]): string[] {
-  return collect(parsePeerAddress(text), addresses);
 }
 
 function collectHost(text: string, hosts: readonly string[]): string[] {

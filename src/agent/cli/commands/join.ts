@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
-import { parsePeerAddress } from "../common/arguments.js";
+import { collectAddress } from "../common/arguments.js";
 import { CommandFailed } from "../common/command-failed.js";
 import { teach } from "../common/help.js";
 import { printAnswer } from "../output/answer-output.js";
@@ -40,8 +40,4 @@ export function joinCommand(): Command {
     text: "The agent keeps dialling a seed that does not answer.",
     failure: "none of the seeds answered",
   });
-}
-
-function collectAddress(text: string, addresses: readonly string[] = []): string[] {
-  return [...addresses, parsePeerAddress(text)];
 }

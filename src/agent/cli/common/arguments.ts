@@ -20,9 +20,9 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError(`Write ${DURATION_RULE}.`);
 }
 
-/** The address of a peer. */
-export function parsePeerAddress(text: string): string {
-  return hostAndPort(text, "10.0.0.5", DEFAULT_PORT);
+/** Adds the address of a peer to those given before. */
+export function collectAddress(text: string, addresses: readonly string[] = []): string[] {
+  return [...addresses, hostAndPort(text, "10.0.0.5", DEFAULT_PORT)];
 }
 
 /** The admin address of an agent. */

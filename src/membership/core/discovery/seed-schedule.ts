@@ -74,10 +74,6 @@ export class SeedSchedule {
     return this.#seeds.size;
   }
 
-  has(seed: string): boolean {
-    return this.#seeds.has(seed);
-  }
-
   /** True for an address of one of our seeds, which somebody chose on purpose. */
   leadsTo(address: string): boolean {
     return [...this.#seeds.values()].some(({ addresses }) => addresses?.includes(address));
