@@ -1,5 +1,4 @@
-// What the peer needs of a network: calls that carry messages of bytes each way. The gRPC and the
-// memory transport implement it, and one conformance suite (conformance.ts in test/) runs on both.
+// What the peer needs of a network: calls that carry messages of bytes each way.
 
 import { GossipError } from "../base/core/errors.js";
 

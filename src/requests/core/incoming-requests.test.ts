@@ -75,6 +75,21 @@ describe("a request to one member", () => {
 });
 
 describe("requests that the asker no longer waits for", () => {
+  test("do not run if their cancel overtakes them on a new link", () => {
+    const asker = new LoneMessagesCore();
+    asker.link();
+    const { id } = asker.ask([OTHER]);
+    asker.core.requests.outgoing.cancel(id, asker.now);
+    asker.core.effects(asker.now);
+    const message = { type: "cancel", process: 1, id };
+    expect(asker.link(2)).toContainEqual({ type: "send", linkId: 2, message });
+
+    const lone = serving();
+    lone.link(2);
+    lone.hear({ type: "cancel", process, id: 1 }, 2);
+    expect(served(lone.hear(requestOf(1)))).toEqual([]);
+  });
+
   test("are held for at most a minute, whatever their timeout", () => {
     const lone = serving();
     for (let id = 1; id <= 3; id += 1) {

@@ -151,9 +151,12 @@ export class IncomingRequests {
     this.#serveNext(incoming.handler, now);
   }
 
+  /** A cancel may overtake its request on another link. */
   onCancel(from: string, question: QuestionId, now: number): void {
     const incoming = this.#find(from, question);
-    if (incoming !== undefined) this.#abort(incoming, "the caller no longer waits", now);
+    if (incoming !== undefined) return this.#abort(incoming, "the caller no longer waits", now);
+    const refusal = { owner: ownerOf(from, question), outcome: refused("too-late", TOO_LATE) };
+    setLatest(this.#refusals, question.id, refusal, MAX_REMEMBERED_REFUSALS);
   }
 
   onMemberDead(address: string, now: number): void {

@@ -129,6 +129,7 @@ export class OutgoingRequests {
    * are left out: they do not remember a refusal, and might run the second copy after refusing the first.
    */
   onLinkReady({ address }: ReadyLink, now: number): void {
+    for (const id of this.#acks.abandonedAt(address, now)) this.#cancelAt(id, [address]);
     this.#detours.forget(address);
     this.#sendAdmitted(address, this.#isCurrent(address), now);
     this.#windows.onResized(address);
@@ -375,7 +376,10 @@ export class OutgoingRequests {
   /** Tells the members that run or forward a question to stop. */
   #sendCancels({ id, firstHops, targets }: Asked, now: number): void {
     const { membership, process } = this.#context;
-    const sent = [...targets.values()].filter(({ linkId }) => linkId !== undefined);
+    const sent = [...targets.values()].filter(
+      ({ address, generation }) => generation !== undefined && address !== membership.address,
+    );
+    for (const { address } of sent) this.#acks.addAbandoned(address, id, now);
     this.#cancelAt(id, new Set([...firstHops, ...sent.map(({ address }) => address)]));
     if (targets.has(membership.address)) {
       this.#context.sendToSelf({ type: "cancel", process, id }, now);
