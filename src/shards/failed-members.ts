@@ -8,14 +8,10 @@ const INCIDENT_MS = 60_000;
 /** A member is declared failed about 1.5 s after its last answer, so this waits for 8 s after that answer. */
 const GRACE_MS = 6_500;
 const PROBE_TIMEOUT_MS = 300;
-/** A proxy in front of a dead process accepts a connection too, but closes it at once. */
-const PROBE_HOLD_MS = 50;
-const PROBE_PERIOD_MS = 250;
 
 interface Failure {
   readonly atMs: number;
   port: "untried" | "accepting" | "dead";
-  cancel(): void;
 }
 
 /** The recent failures that one peer has seen. */
@@ -31,10 +27,9 @@ export class FailedMembers {
 
   onDead(address: string, status: "failed" | "left", now: number): void {
     for (const [other, { atMs }] of this.#failures) {
-      if (other === address || now - atMs > INCIDENT_MS) this.#forget(other);
+      if (other === address || now - atMs > INCIDENT_MS) this.#failures.delete(other);
     }
-    if (status === "failed")
-      this.#failures.set(address, { atMs: now, port: "untried", cancel() {} });
+    if (status === "failed") this.#failures.set(address, { atMs: now, port: "untried" });
   }
 
   /** Whether members have failed, and more than half are left. */
@@ -56,28 +51,14 @@ export class FailedMembers {
     return failure.atMs + GRACE_MS;
   }
 
-  stop(): void {
-    for (const address of this.#failures.keys()) this.#forget(address);
-  }
-
+  /** The connection is held, because a proxy in front of a dead process accepts it too, and then closes it. */
   #probe(address: string, failure: Failure): void {
-    const { transport, setTimer, now } = this.#context.environment;
     const onEnd = (outcome: PortProbeOutcome): void => {
-      if (this.#failures.get(address) !== failure) return;
-      const atMs = now();
-      if (outcome === "accepted" && this.graceEndMs(address, atMs) > atMs) {
-        failure.cancel = setTimer(() => this.#probe(address, failure), PROBE_PERIOD_MS);
-        return;
-      }
+      if (outcome === "accepted") return;
       failure.port = "dead";
       this.#onGraceEnded();
     };
     failure.port = "accepting";
-    transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, PROBE_HOLD_MS);
-  }
-
-  #forget(address: string): void {
-    this.#failures.get(address)?.cancel();
-    this.#failures.delete(address);
+    this.#context.environment.transport.probePort(address, PROBE_TIMEOUT_MS, onEnd, GRACE_MS);
   }
 }

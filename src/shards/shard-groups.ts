@@ -242,7 +242,6 @@ export class ShardGroups implements Feature, Service {
   stop(): void {
     this.#stopped.abort(stopped());
     this.waits.stop();
-    this.#failed.stop();
     for (const host of this.#hosts.values()) host.stop(this.#stopped.signal.reason);
   }
 

@@ -139,7 +139,9 @@ export class GrpcTransport implements Transport {
     holdMs = 0,
   ): void {
     if (this.#closing !== undefined) return;
-    const probePort = new PortProbe({ address, timeoutMs, holdMs }, this.#dialSetup, (outcome) => {
+    // A held probe is made once for each failure, and the redials to that member may have used up the budget.
+    const setup = holdMs > 0 ? { ...this.#dialSetup, budget: undefined } : this.#dialSetup;
+    const probePort = new PortProbe({ address, timeoutMs, holdMs }, setup, (outcome) => {
       this.#portProbes.delete(probePort);
       onEnd(outcome);
     });
