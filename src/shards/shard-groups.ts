@@ -26,7 +26,7 @@ export const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** The request by which a caller says that it waits for a shard. */
 export const NEED_REQUEST = "gossip/shard-needed";
-export const NEED_SCHEMA: StandardSchema<Need> = v.object({
+const NEED_SCHEMA: StandardSchema<Need> = v.object({
   group: v.string(),
   shard: v.number(),
   withinMs: v.number(),

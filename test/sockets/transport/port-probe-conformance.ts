@@ -44,6 +44,20 @@ export function describePortProbes({ hosts, createNetwork }: TransportKind): voi
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
+  test("that is held needs no dial budget, and is refused when the other end closes", async () => {
+    const network = createNetwork();
+    const listener = closedAtEnd(network.createTransport());
+    const address = await listenWith(listener, echo);
+    const caller = closedAtEnd(network.createTransport());
+    while ((await portProbeBy(caller, address)) === "accepted");
+    const hold = (holdMs: number) =>
+      new Promise((resolve) => caller.probePort(address, 600_000, resolve, holdMs));
+    const long = hold(600_000);
+    expect(await hold(1)).toBe("accepted");
+    await listener.close();
+    expect(await long).toBe("refused");
+  });
+
   test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])("at %j is silent", async (address) => {
     const caller = closedAtEnd(createNetwork().createTransport());
     expect(await portProbeBy(caller, address)).toBe("silent");

@@ -12,7 +12,7 @@ import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./modul
 /** Maximum number of concurrent inquiries. Further ones wait. */
 export const MAX_LINK_INQUIRIES = 16;
 /** The rate and burst of links opened for inquiries. */
-export const INQUIRY_LINKS_PER_SECOND = 20;
+const INQUIRY_LINKS_PER_SECOND = 20;
 /** Maximum number of links in one answer. Links to neighbours come first. */
 export const MAX_LINKS_TOLD = 256;
 

@@ -46,7 +46,7 @@ export interface Module {
 }
 
 /** This peer's own condition. The modules in `self/` set it. */
-export interface OwnState {
+interface OwnState {
   isLeaving: boolean;
   /** We stay quiet because another process uses our address. */
   hasYielded: boolean;
