@@ -102,10 +102,10 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "038ffb7f2762b79a after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "746f0591e67e0ed3 after 1242 steps, suspicion: a join of 30 through one seed",
-        "28fafbef8e2e7620 after 10739 steps, suspicion: a partition under loss, between zones, with encryption",
-        "ed518de82a929592 after 14586 steps, suspicion: troubled processes among originals",
+        "6dcdaeb2e976f371 after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "29d57d1379975e55 after 1242 steps, suspicion: a join of 30 through one seed",
+        "9130e6b5c77fadb5 after 10791 steps, suspicion: a partition under loss, between zones, with encryption",
+        "77cf53927d246ac2 after 14561 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "8b6d693aec49c573 after 7031 steps, suspicion: seed 1",
-        "72b998bb51cafad4 after 2928 steps, suspicion: seed 2",
-        "627a939eef57f163 after 10820 steps, suspicion: seed 3",
-        "8cac07fe93c4027c after 103341 steps, suspicion: seed 17",
-        "9f1808670a0d8b45 after 13359 steps, suspicion: seed 119",
-        "ab60f7c971f6162b after 10522 steps, suspicion: seed 4000000000",
+        "3ad7f3a7df8ccab3 after 9724 steps, suspicion: seed 1",
+        "96a4f2b6b0a3f380 after 3028 steps, suspicion: seed 2",
+        "971fac879b80ef41 after 10752 steps, suspicion: seed 3",
+        "d7fa0b08442105b1 after 105660 steps, suspicion: seed 17",
+        "8ea48a58ee49df66 after 25461 steps, suspicion: seed 119",
+        "6f9a67c4990444ec after 10719 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
