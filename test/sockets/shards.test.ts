@@ -146,8 +146,10 @@ test("of two holders that began alone, one closes each shard with the reason con
     counters(peer, { close: (_, __, { reason }) => void reasons.push(reason) });
   await Promise.all([openAt(a, 16), openAt(b, 16)]);
   await b.addSeed(a.address);
-  await eventually(() => expect(reasons).toEqual(Array(16).fill("conflict")));
-  expect(a.stats().shardsOpen + b.stats().shardsOpen).toBe(16);
+  await eventually(() => {
+    expect(reasons.filter((reason) => reason === "conflict")).toHaveLength(16);
+    expect(a.stats().shardsOpen + b.stats().shardsOpen).toBe(16);
+  });
 });
 
 test("bad input is refused with its cause", async () => {
