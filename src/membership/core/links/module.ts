@@ -45,13 +45,6 @@ export interface Module {
   onTimeout?(now: number): void;
 }
 
-/** This peer's own condition. The modules in `self/` set it. */
-interface OwnState {
-  isLeaving: boolean;
-  /** We stay quiet because another process uses our address. */
-  hasYielded: boolean;
-}
-
 /** What this peer says of itself in each hello. */
 export interface Identity {
   readonly cluster: string;
@@ -92,7 +85,12 @@ interface Common {
   readonly random: Random;
   readonly counters: NodeCounters;
   readonly rejections: RejectionCounter;
-  readonly state: OwnState;
+  /** This peer's own condition. The modules in `self/` set it. */
+  readonly state: {
+    isLeaving: boolean;
+    /** We stay quiet because another process uses our address. */
+    hasYielded: boolean;
+  };
   readonly outbox: Outbox;
 }
 
