@@ -239,9 +239,10 @@ catches("owner-writes", "replaces newer records by older ones", "legacy lossyWri
   patch(LegacyTable, "adoptFirstHand", (_, args, table) => table.acceptRelayed(...args)),
 );
 catches("owner-writes", "lowers its own version", "legacy writes", () =>
-  patch(OwnRecord, "record", (sound) =>
-    sound().name.startsWith("round") ? { ...sound(), version: sound().version - 100 } : sound(),
-  ),
+  patch(OwnRecord, "updateInfo", (sound, args, own) => {
+    sound(...args);
+    own.record = { ...own.record, version: own.record.version - 100 };
+  }),
 );
 catches(
   "returns-by-itself",
@@ -301,7 +302,7 @@ catches("leave-is-a-leave", "records a failure", "leave", () =>
     return sound(hasLeft ? { ...record, status: "failed" } : record, ...rest);
   }),
 );
-catches("promised-times", "sends no rumors", "writes", stub(RumorQueue, "flushAtMs"));
+catches("promised-times", "sends no rumors", "writes", stub(RumorQueue, "add"));
 catches("promised-times", "ignores link breaks", "crash", stub(ReachabilityChecks, "onLinkBroken"));
 catches("declared-by-most", "needs only one watcher", "crashFarFromMost", () =>
   patch(suspicion, "confirmationsNeeded", () => 1),
@@ -466,7 +467,13 @@ catches("state", "keeps the first entry of a key", "shards", () =>
     sound({ ...delta, entries: delta.entries.filter(({ key }) => !entries.has(key)) }, ...rest),
   ),
 );
-catches("shards", "opens unconfirmed", "shards", stub(ShardCandidate, "nextRound", 0), "was open");
+catches(
+  "shards",
+  "opens unconfirmed",
+  "shards under faults",
+  stub(ShardCandidate, "nextRound", 0),
+  "was open",
+);
 catches(
   "shards",
   "keeps the stale copy",
