@@ -37,9 +37,11 @@ async function observed({ Simulator }: typeof Simulation): Promise<object> {
   const peer: Peer = sim.peer(0).peer;
   const startMs = peer.environment.now();
   const seen: Record<string, unknown> = { owners: peer.owners("key").length };
-  const timed = (name: string) => () => {
-    seen[name] ??= Math.round((peer.environment.now() - startMs) / 1_000);
-  };
+  const timed =
+    (name: string, sinceMs = startMs) =>
+    () => {
+      seen[name] ??= Math.round((peer.environment.now() - sinceMs) / 1_000);
+    };
 
   let running = 0;
   peer.handle("hang", {}, () => {
@@ -52,7 +54,12 @@ async function observed({ Simulator }: typeof Simulation): Promise<object> {
   peer.requestAny("hang").catch(timed("seconds until requestAny fails"));
   peer.requestOwner("key", "hang").catch(timed("seconds until requestOwner fails"));
   peer.update({}, { seenBy: 1 }).catch(timed("seconds until an unseen update fails"));
-  peer.shards("hang", { count: 1, open: never, onError: timed("seconds until an open fails") });
+  let onOpenFailed = () => {};
+  const open = () => {
+    onOpenFailed = timed("seconds until an open fails", peer.environment.now());
+    return never();
+  };
+  peer.shards("hang", { count: 1, open, onError: () => onOpenFailed() });
 
   const sizes = { small: 1, large: 16_384 };
   for (const [name, size] of Object.entries(sizes)) {

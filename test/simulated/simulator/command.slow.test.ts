@@ -155,11 +155,11 @@ describe("workers", () => {
   test("shrink a run that throws, tell its story, and make all others", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'throw new Error("no such thing")',
-      3,
+      4,
       ...["--runs", "6", "--peers", "2", "--workers", "2"],
     );
-    expect(stdout).toMatch(/^seed 3: broke off: Error: no such thing\n {4}at /m);
-    const replay = "--seed 3 --peers 2 --faults none --faults-for 1000ms";
+    expect(stdout).toMatch(/^seed 4: broke off: Error: no such thing\n {4}at /m);
+    const replay = "--seed 4 --peers 2 --faults none --faults-for 1000ms";
     expect(stdout).toContain(`replay: gossip simulate ${replay}\n`);
     expect(stdout).toMatch(/^ +0\.000 s {2}THROWN: no such thing$/m);
     expect(stdout).toContain("6 runs from seed 1: 1 failed");
@@ -246,7 +246,7 @@ describe("the coverage of random runs", () => {
       /^lines of the core and the wire format that were reached: \d+ of \d+, [\d.]+ %$/m,
     );
     expect(stdout).toMatch(
-      /^src\/wire\/services\/server-reflection.ts +\d+\/\d+ +[\d.]+ % +\d+-\d+/m,
+      /^src\/transport\/services\/server-reflection.ts +\d+\/\d+ +[\d.]+ % +\d+-\d+/m,
     );
   });
 });
