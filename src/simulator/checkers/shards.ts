@@ -4,7 +4,7 @@
 /** A process that may hold shards. */
 export interface ShardMember {
   readonly address: string;
-  /** Whether it does not list the other, or has listed it too briefly to know its claims. */
+  /** Whether it does not list the other, or has listed it again too briefly to know its claims. */
   overlooks(other: ShardMember): boolean;
   /** Whether it has declared the other failed, and lists more members than it has seen fail. */
   outnumbers(other: ShardMember): boolean;
@@ -19,6 +19,8 @@ export interface Copy {
   isOpen: boolean;
   /** The number of requests that it has served. */
   count: number;
+  /** The members that began before its first holder, and that this holder did not list. */
+  readonly overlooked: readonly ShardMember[];
   /** The copies that have existed beside it. */
   readonly rivals: Set<Copy>;
   /** The copy on the smaller side that this one took over from. */
@@ -31,6 +33,8 @@ export class ShardAccount {
   readonly #all: Copy[] = [];
   /** The copies that are open, or on their way to the next holder. */
   readonly #live = new Set<Copy>();
+  /** In the order in which they began. */
+  #running: ShardMember[] = [];
   readonly #served = new Set<number>();
   /** State that did not arrive, by the member that closed the shard and has to report it. */
   readonly #losses = new Map<ShardMember, string>();
@@ -40,9 +44,13 @@ export class ShardAccount {
     this.#violate = violate;
   }
 
+  onStart(member: ShardMember): void {
+    this.#running.push(member);
+  }
+
   onOpen(name: string, member: ShardMember, handedOver?: Pick<Copy, "id" | "count">): Copy {
     const { address } = member;
-    const copy = this.#all[handedOver?.id ?? -1] ?? this.#newCopy(name);
+    const copy = this.#all[handedOver?.id ?? -1] ?? this.#newCopy(name, member);
     if (copy.isOpen) this.#violate(`${name} was handed to ${address} while it was open`, address);
     if (handedOver !== undefined && handedOver.count !== copy.count) {
       const share = `${handedOver.count} of ${copy.count} requests`;
@@ -90,6 +98,7 @@ export class ShardAccount {
 
   onEnd(member: ShardMember): void {
     this.#losses.delete(member);
+    this.#running = this.#running.filter((other) => other !== member);
     // A piece of a closed copy may still be on its way.
     for (const copy of this.#live) if (keeperOf(copy) === member) this.onClosed(copy, false);
   }
@@ -99,9 +108,17 @@ export class ShardAccount {
     return [...this.#live].filter((copy) => copy.name === name && copy.isOpen).map(keeperOf);
   }
 
-  #newCopy(name: string): Copy {
-    const id = this.#all.length;
-    const copy = { id, name, keepers: [], isOpen: false, count: 0, rivals: new Set<Copy>() };
+  #newCopy(name: string, member: ShardMember): Copy {
+    const earlier = this.#running.slice(0, this.#running.indexOf(member));
+    const copy: Copy = {
+      id: this.#all.length,
+      name,
+      keepers: [],
+      isOpen: false,
+      count: 0,
+      overlooked: earlier.filter((other) => member.overlooks(other)),
+      rivals: new Set(),
+    };
     this.#all.push(copy);
     return copy;
   }
@@ -112,7 +129,8 @@ export class ShardAccount {
       other.keepers.some((two) => one !== two && (one.overlooks(two) || two.overlooks(one))),
     );
     const subject = `${copy.name} opened at ${member.address}`;
-    if (isApart || copy.rivals.size > 0 || other.rivals.size > 0) {
+    const wasOverlooked = copy.keepers.some((one) => other.overlooked.includes(one));
+    if (isApart || wasOverlooked || copy.rivals.size > 0 || other.rivals.size > 0) {
       copy.rivals.add(other);
       other.rivals.add(copy);
     } else if (other.isOpen)

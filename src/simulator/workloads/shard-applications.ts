@@ -18,7 +18,7 @@ const NAMES = [...Array.from({ length: COUNT }, (_, shard) => `shard ${shard}`),
 const REQUESTS = 60;
 const STANDBY_SHARE = 0.25;
 const MOST_WORK_MS = 600;
-/** A member that has just been listed may have claims that are still on their way. */
+/** A member that has just been listed again may have claims that are still on their way. */
 const ACQUAINTED_MS = 2_000;
 const SETTLED_WITHIN_MS = 60_000;
 const LOOK_MS = 500;
@@ -26,7 +26,7 @@ const LOOK_MS = 500;
 interface Application extends ShardMember {
   readonly shards: Shards<Copy>;
   readonly isCandidate: boolean;
-  /** By address: when each member was last added to its list. */
+  /** By address: when each member returned after a failure. */
   readonly metAtMs: Map<string, number>;
   readonly failed: Set<string>;
 }
@@ -82,6 +82,7 @@ export class ShardApplications implements StepObserver {
     });
     const member: Application = { ...this.#viewOf(sim), shards, isCandidate };
     this.#applications.set(sim, member);
+    account.onStart(member);
     if (!isCandidate) return;
     if (this.#context.random() < STANDBY_SHARE) {
       this.#standbys.add(peer);
@@ -113,7 +114,8 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    if (type === "member-joined") application?.metAtMs.set(member.address, this.#context.sim.nowMs);
+    if (type === "member-joined" && application?.failed.has(member.address) === true)
+      application.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
   /** A hand-over needs promises, which do not settle while the checks of membership run. */

@@ -467,13 +467,7 @@ catches("state", "keeps the first entry of a key", "shards", () =>
     sound({ ...delta, entries: delta.entries.filter(({ key }) => !entries.has(key)) }, ...rest),
   ),
 );
-catches(
-  "shards",
-  "opens unconfirmed",
-  "shards under faults",
-  stub(ShardCandidate, "nextRound", 0),
-  "was open",
-);
+catches("shards", "opens unconfirmed", "shards", stub(ShardCandidate, "nextRound", 0), "was open");
 catches(
   "shards",
   "keeps the stale copy",
