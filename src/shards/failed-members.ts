@@ -18,6 +18,7 @@ interface Failure {
 export class FailedMembers {
   readonly #context: FeatureContext;
   readonly #onGraceEnded: () => void;
+  /** Oldest first. */
   readonly #failures = new Map<string, Failure>();
 
   constructor(context: FeatureContext, onGraceEnded: () => void) {
@@ -26,8 +27,10 @@ export class FailedMembers {
   }
 
   onDead(address: string, status: "failed" | "left", now: number): void {
+    this.#failures.delete(address);
     for (const [other, { atMs }] of this.#failures) {
-      if (other === address || now - atMs > INCIDENT_MS) this.#failures.delete(other);
+      if (now - atMs <= INCIDENT_MS) break;
+      this.#failures.delete(other);
     }
     if (status === "failed") this.#failures.set(address, { atMs: now, port: "untried" });
   }
