@@ -63,9 +63,13 @@ export class NativeFields {
     for (let next = this.#start; next < this.#end; ) {
       reader.position = next;
       const found = reader.number();
-      if (found !== tag) reader.skip(found);
-      next = found === tag ? reader.size() + reader.position : reader.position;
-      if (found === tag && !visit(reader, next)) return;
+      if (found === tag) {
+        next = reader.size() + reader.position;
+        if (!visit(reader, next)) return;
+      } else {
+        reader.skip(found);
+        next = reader.position;
+      }
     }
   }
 
