@@ -15,7 +15,7 @@ export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/record.j
 export { REJECTION_REASONS, type RejectionReason } from "./base/core/rejection.js";
 export type { Logger } from "./base/logger.js";
 export type { MessageHeaders } from "./base/values/headers.js";
-export type { Codec } from "./base/values/payload-encoding.js";
+export { type Codec, json } from "./base/values/payload-encoding.js";
 export type {
   SchemaInput,
   SchemaIssue,

@@ -10,7 +10,7 @@ import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, outputOf, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
-import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
+import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { IncomingRequests, ServedRequest } from "./core/incoming-requests.js";
@@ -248,7 +248,7 @@ export class Handlers {
       if (headers !== undefined) context.headers = decodeHeaders(headers);
       if (refusal === undefined && schema !== undefined) {
         // A synchronous schema must not let a later request overtake this one.
-        const checked = schema["~standard"].validate(sentValue(payload, codec));
+        const checked = validate(schema, sentValue(payload, codec));
         task = outputOf("then" in checked ? await checked : checked);
         // The owners may have changed meanwhile.
         refusal = guard(ownership);
@@ -279,7 +279,7 @@ export class Handlers {
     codec: AnyFormat["codec"],
   ): Promise<Payload | undefined> {
     const { maxPayloadBytes } = this.#context.limits;
-    const checked = await schema["~standard"].validate(result);
+    const checked = await validate(schema, result);
     if (checked.issues !== undefined) {
       const message = `the answer does not match its schema: ${issuesText(checked.issues)}`;
       throw new GossipError("INVALID_VALUE", message);

@@ -3,7 +3,12 @@
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { type Codec, checkCodec } from "../base/values/payload-encoding.js";
-import type { SchemaInput, SchemaOutput, StandardSchema } from "../base/values/standard-schema.js";
+import {
+  checkSchema,
+  type SchemaInput,
+  type SchemaOutput,
+  type StandardSchema,
+} from "../base/values/standard-schema.js";
 import { MAX_REQUEST_NAME_LENGTH } from "./core/message.js";
 
 /** The type of a handler's task: its schema's output, or else what its codec decodes, or else bytes. */
@@ -126,10 +131,4 @@ export function definitionOf(request: string | AnyDefinition, options: AnyFormat
   checkCodec(codec);
   checkCodec(answerCodec, "answerCodec");
   return { name, schema, answer, codec, answerCodec };
-}
-
-function checkSchema(schema: StandardSchema | undefined, option: string): void {
-  if (schema === undefined || typeof schema?.["~standard"]?.validate === "function") return;
-  const message = `${option} must be a Standard Schema, such as one of valibot, zod or arktype`;
-  throw new GossipError("INVALID_OPTION", message);
 }

@@ -5,7 +5,7 @@ import { knownOptions } from "../base/call-options.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
 import { checkCodec } from "../base/values/payload-encoding.js";
-import type { StandardSchema } from "../base/values/standard-schema.js";
+import { checkSchema, type StandardSchema } from "../base/values/standard-schema.js";
 import { checkName, type ReceivedValue, type ValueOptions } from "../base/values/value-options.js";
 import { noConfirmation, WAIT_OPTIONS, type WaitOptions, Waits } from "../base/waits.js";
 import type { MemberMap } from "../membership/member-map.js";
@@ -130,6 +130,7 @@ export class PeerTopics implements Feature {
     options: PatternOptions<Schema, Value>,
   ): Subscription<ReceivedValue<Schema, Value>> {
     knownOptions("subscribe", options, ["schema", "codec", "from", "signal"], this.#context.logger);
+    checkSchema(options.schema);
     checkCodec(options.codec);
     checkName(pattern, "a pattern");
     const fault = patternFault(pattern);

@@ -9,6 +9,7 @@ import {
   issuesText,
   type SchemaResult,
   type StandardSchema,
+  validate,
 } from "../base/values/standard-schema.js";
 import type { WaitOptions } from "../base/waits.js";
 import type { Cursor } from "./core/cursor-trail.js";
@@ -141,7 +142,7 @@ export class TopicSubscription implements Subscription<unknown> {
     if (schema === undefined && codec === undefined) return accepted(event, data);
     const value = sentValue({ encoding, data }, codec);
     if (schema === undefined) return accepted(event, value);
-    const result = schema["~standard"].validate(value);
+    const result = validate(schema, value);
     if (!("then" in result)) return validated(event, result);
     return Promise.resolve(result)
       .then((outcome) => validated(event, outcome))

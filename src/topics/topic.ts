@@ -13,7 +13,12 @@ import {
   checkCodec,
   sentValue,
 } from "../base/values/payload-encoding.js";
-import { issuesText, type StandardSchema } from "../base/values/standard-schema.js";
+import {
+  checkSchema,
+  issuesText,
+  type StandardSchema,
+  validate,
+} from "../base/values/standard-schema.js";
 import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
@@ -93,6 +98,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     const { logger } = parts;
     const { schema, codec, retain } = knownOptions("topic", options, TOPIC_OPTIONS, logger);
     checkName(name, "the name of a topic");
+    checkSchema(schema);
     checkCodec(codec);
     this.#parts = parts;
     this.name = name;
@@ -169,9 +175,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
     const headers = encodeHeaders(options.headers);
     if (this.#schema === undefined && this.#codec === undefined) {
       if (!isUint8Array(value)) {
-        throw invalidValue(
-          "a topic without a schema or codec takes a Uint8Array: give the topic a schema",
-        );
+        throw invalidValue("this topic takes a Uint8Array: give it a schema, or codec: json()");
       }
       if (value.length <= maxPayloadBytes) return { encoding: "bytes", payload: value, headers };
     }
@@ -183,7 +187,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
 }
 
 function checkValue(value: unknown, schema: StandardSchema): void {
-  const result = schema["~standard"].validate(value);
+  const result = validate(schema, value);
   if ("then" in result) {
     void kept(result);
     throw invalidValue(

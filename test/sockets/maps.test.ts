@@ -4,6 +4,7 @@ import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import * as v from "valibot";
 import { expect, test } from "vitest";
+import { json } from "../../src/index.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { errorCodeOf, errorOf, startCluster, startPeer } from "../support/peers.js";
@@ -80,6 +81,17 @@ test("a value of a newer schema is kept, passed on and reported", async () => {
   const next = flags(await startPeer({ seeds: [older.address] }), { schema: v.number() });
   await next.ready();
   expect(next.get("k")).toBe(2);
+});
+
+test("json() carries typed values that a schema reads too, and a schema that throws is named", async () => {
+  const peer = await startPeer();
+  const typed = peer.map("flags", { codec: json<string>() });
+  typed.set("k", "on");
+  expect([typed.get("k"), flags(peer).get("k")]).toEqual(["on", "on"]);
+  const schema = v.pipe(v.string(), v.transform(JSON.parse));
+  expect(() => flags(peer, { schema }).set("k", "{")).toThrow("the schema threw");
+  expect(() => peer.topic("t", { schema }).publish("{")).toThrow(code("INVALID_VALUE"));
+  expect(() => peer.topic("t", { schema: {} })).toThrow("must be a Standard Schema");
 });
 
 test("one name with two lifetimes is an error in one peer, and a warning between two", async () => {

@@ -6,7 +6,7 @@ import { GossipError } from "../core/errors.js";
 import { NO_PAYLOAD, type Payload } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
 import { type JsonUse, jsonOf } from "./json-loss.js";
-import { issuesText, type StandardSchema } from "./standard-schema.js";
+import { issuesText, type StandardSchema, validate } from "./standard-schema.js";
 
 /** Replaces JSON on a topic or a request. Both ends need the same codec. */
 export interface Codec<Value = unknown> {
@@ -17,6 +17,16 @@ export interface Codec<Value = unknown> {
 }
 
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+const JSON_CODEC: Codec = Object.freeze({
+  encode: (value: unknown) => Buffer.from(jsonOf(value)),
+  decode: (bytes: Uint8Array) => JSON.parse(FROM_UTF8.decode(bytes)),
+});
+
+/** A codec that sends values as JSON and gives them a type. Unlike a schema, it checks nothing. */
+export function json<Value = unknown>(): Codec<Value> {
+  return JSON_CODEC as Codec<Value>;
+}
 
 /** @throws GossipError INVALID_OPTION unless the option is a codec or undefined. */
 export function checkCodec(codec: Codec | undefined, option = "codec"): void {
@@ -54,7 +64,8 @@ export function borrowedPayloadOf(
   use?: JsonUse,
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
-  const bytes = codec === undefined ? value : encoded(value, codec);
+  // JSON is marked as such, so that members with a schema, and operators, can read it.
+  const bytes = codec === undefined ? value : codec !== JSON_CODEC && encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
     : jsonPayloadOf(jsonOf(value, use));
@@ -76,7 +87,7 @@ export async function checkedValue(
   schema: StandardSchema,
   codec?: Codec,
 ): Promise<unknown> {
-  return outputOf(await schema["~standard"].validate(sentValue(payload, codec)));
+  return outputOf(await validate(schema, sentValue(payload, codec)));
 }
 
 /** @throws GossipError INVALID_VALUE with the schema's issues. */
@@ -87,8 +98,8 @@ export function outputOf(
   throw new GossipError("INVALID_VALUE", issuesText(result.issues));
 }
 
-function jsonPayloadOf(json: string): BorrowedPayload {
-  return { encoding: "json", data: Buffer.from(json), json };
+function jsonPayloadOf(text: string): BorrowedPayload {
+  return { encoding: "json", data: Buffer.from(text), json: text };
 }
 
 function encoded(value: unknown, codec: Codec): Uint8Array {

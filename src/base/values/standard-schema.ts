@@ -1,5 +1,8 @@
 // What valibot, zod, arktype and others have in common: https://standardschema.dev. Only what is used here.
 
+import { GossipError } from "../core/errors.js";
+import { thrownText } from "../core/thrown.js";
+
 /** A schema of any library that follows Standard Schema. */
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly "~standard": {
@@ -31,6 +34,31 @@ export type SchemaInput<Schema extends StandardSchema> = NonNullable<
 export type SchemaOutput<Schema extends StandardSchema> = NonNullable<
   Schema["~standard"]["types"]
 >["output"];
+
+/** @throws GossipError INVALID_OPTION unless the option is a schema or undefined. */
+export function checkSchema(schema: StandardSchema | undefined, option = "schema"): void {
+  if (schema === undefined || typeof schema?.["~standard"]?.validate === "function") return;
+  const message = `${option} must be a Standard Schema, such as one of zod or valibot. For JSON without checks, pass codec: json()`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
+/** Runs a schema. If the schema throws or rejects, so does this, with INVALID_VALUE. */
+export function validate(
+  schema: StandardSchema,
+  value: unknown,
+): SchemaResult<unknown> | Promise<SchemaResult<unknown>> {
+  try {
+    const result = schema["~standard"].validate(value);
+    return "then" in result ? Promise.resolve(result).catch(onSchemaThrew) : result;
+  } catch (error) {
+    return onSchemaThrew(error);
+  }
+}
+
+function onSchemaThrew(cause: unknown): never {
+  const message = `the schema threw instead of reporting an issue: ${thrownText(cause)}`;
+  throw new GossipError("INVALID_VALUE", message, { cause });
+}
 
 /** A readable description of a value's issues. */
 export function issuesText(issues: readonly SchemaIssue[]): string {

@@ -10,7 +10,7 @@ import { ENCODINGS, MAX_KEY_BYTES } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
 import type { KindLogger, Logger } from "../logger.js";
 import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
-import { issuesText, type StandardSchema } from "./standard-schema.js";
+import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";
 
 /** Selects keys. */
@@ -57,10 +57,7 @@ export class StateValues<Value> {
     { schema, codec }: { schema?: StandardSchema | undefined; codec?: Codec | undefined },
   ) {
     checkCodec(codec);
-    if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
-      const message = "schema must be a Standard Schema, such as one of zod or valibot";
-      throw new GossipError("INVALID_OPTION", message);
-    }
+    checkSchema(schema);
     this.#context = context;
     this.#what = what;
     this.#schema = schema;
@@ -75,7 +72,7 @@ export class StateValues<Value> {
   encode(value: unknown): Uint8Array {
     if (value === undefined) throw invalid(`${this.#what} cannot hold undefined: delete the key`);
     if (this.#isBytes && !isUint8Array(value)) {
-      throw invalid(`${this.#what} has no schema, so it takes a Uint8Array: give it a schema`);
+      throw invalid(`${this.#what} takes a Uint8Array: give it a schema, or codec: json()`);
     }
     const { maxPayloadBytes, logger } = this.#context;
     const use = { subject: this.#what, schema: this.#schema, logger };
@@ -107,7 +104,7 @@ export class StateValues<Value> {
   #read(payload: Payload): unknown {
     if (this.#isBytes) return payload.data;
     const value = sentValue(payload, this.#codec);
-    const result = this.#schema?.["~standard"].validate(value) ?? { value };
+    const result = this.#schema === undefined ? { value } : validate(this.#schema, value);
     if ("then" in result) {
       void kept(result);
       throw invalid(`the schema of ${this.#what} must be synchronous`);
