@@ -18,7 +18,10 @@ export interface Codec<Value = unknown> {
 
 const FROM_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/** Marks the codec, also for another copy of this package. */
+const IS_JSON = Symbol.for("gossip.json");
 const JSON_CODEC: Codec = Object.freeze({
+  [IS_JSON]: true,
   encode: (value: unknown) => Buffer.from(jsonOf(value)),
   decode: (bytes: Uint8Array) => JSON.parse(FROM_UTF8.decode(bytes)),
 });
@@ -65,7 +68,7 @@ export function borrowedPayloadOf(
 ): BorrowedPayload {
   if (value === undefined) return NO_PAYLOAD;
   // JSON is marked as such, so that members with a schema, and operators, can read it.
-  const bytes = codec === undefined ? value : codec !== JSON_CODEC && encoded(value, codec);
+  const bytes = codec === undefined ? value : !(IS_JSON in codec) && encoded(value, codec);
   const payload: BorrowedPayload = isUint8Array(bytes)
     ? { encoding: "bytes", data: bytes }
     : jsonPayloadOf(jsonOf(value, use));
