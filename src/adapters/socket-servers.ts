@@ -186,7 +186,7 @@ export class SocketServers {
         else if (owner !== peer.address) this.#greet();
       }),
     ];
-    if (registry.entries(TABLE).size > 0) this.#greet();
+    if (registry.keyCount(TABLE) > 0) this.#greet();
     this.#open = new AbortController();
     const { signal } = this.#open;
     signal.addEventListener("abort", () => {

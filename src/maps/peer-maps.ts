@@ -2,13 +2,14 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
+import { PrefixObservers } from "../base/core/prefix-index.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { AskMembers } from "../requests/ask-members.js";
 import type { Requests } from "../requests/requests.js";
-import { type MapId, textOf } from "./core/map-frames.js";
+import type { MapId } from "./core/map-frames.js";
 import type { MapsListener } from "./core/maps.js";
 import { Maps } from "./core/maps.js";
 import { mapCodec } from "./map-codec.js";
@@ -43,7 +44,6 @@ export class PeerMaps implements Feature {
   readonly #context: MapsContext;
   readonly #parts: MapParts;
   readonly #watchers = new Set<{ close(): void }>();
-  readonly #observers = new Map<string, Set<(key: string, exists: boolean) => void>>();
   /** By name: the lifetime that the application gave, and the one that was seen last. */
   readonly #openedLifetimes = new Map<string, number>();
   readonly #seenLifetimes = new Map<string, number>();
@@ -63,7 +63,7 @@ export class PeerMaps implements Feature {
       waits: new MapWaits({ ...context, maps }),
       isClosed: () => this.#isLeaving || this.#isStopped,
       watchers: () => (this.#isStopped ? undefined : this.#watchers),
-      observe: (id, onChange) => this.#observe(id, onChange),
+      observers: new PrefixObservers(),
     };
     file?.keep(maps.store, environment);
   }
@@ -146,10 +146,9 @@ export class PeerMaps implements Feature {
     return {
       onChanged: (table, key) => {
         file?.onChange();
-        const observers = this.#observers.get(table.text);
-        if (observers === undefined) return;
-        const exists = table.entries.get(key)?.value !== undefined;
-        for (const observer of observers) observer(key, exists);
+        this.#parts.observers.forEach(table.text, key, (observer) =>
+          observer(key, table.entries.get(key)?.value !== undefined),
+        );
       },
       onProgress: () => this.#parts.waits.onProgress(),
       onCreated: (id) => this.#checkLifetime(id),
@@ -166,14 +165,5 @@ export class PeerMaps implements Feature {
     if (seen === lifetimeMs) return;
     const message = `the map "${name}" exists with expireAfterMs ${seen || undefined} and with ${lifetimeMs || undefined}. These are two maps that share no keys: give all members the same`;
     this.#context.logger.warn({ map: name }, message, "a map with two lifetimes");
-  }
-
-  #observe(id: MapId, onChange: (key: string, exists: boolean) => void): () => void {
-    const text = textOf(id);
-    const observers = this.#observers.get(text) ?? new Set();
-    this.#observers.set(text, observers.add(onChange));
-    return () => {
-      if (observers.delete(onChange) && observers.size === 0) this.#observers.delete(text);
-    };
   }
 }

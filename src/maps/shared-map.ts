@@ -4,6 +4,7 @@ import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
+import type { PrefixObservers } from "../base/core/prefix-index.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import {
@@ -22,7 +23,7 @@ import {
 } from "../base/values/value-options.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
-import type { MapId } from "./core/map-frames.js";
+import { type MapId, textOf } from "./core/map-frames.js";
 import type { Maps } from "./core/maps.js";
 import type { MapWaits } from "./map-waits.js";
 
@@ -61,8 +62,8 @@ export interface MapParts extends FeatureContext {
   isClosed(): boolean;
   /** The open watchers; undefined once the peer has stopped. */
   watchers(): Set<{ close(): void }> | undefined;
-  /** Reports each changed key of a map. Returns a function that ends that. */
-  observe(id: MapId, onChange: (key: string, exists: boolean) => void): () => void;
+  /** Told of each changed key, by the text of the map's id. */
+  readonly observers: PrefixObservers<(key: string, exists: boolean) => void>;
 }
 
 /** A map that every member holds whole, as {@link Peer.map} returns it. The last writer wins. It need not be closed. */
@@ -137,11 +138,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   /** The keys, sorted. It decodes no values. */
   keys(filter: KeyFilter = {}): string[] {
     const prefix = prefixOf("keys", filter, this.#parts.logger);
-    const keys: string[] = [];
-    for (const { key, value } of this.#table?.entries.values() ?? []) {
-      if (value !== undefined && key.startsWith(prefix)) keys.push(key);
-    }
-    return keys.sort();
+    return this.#table?.keys.withPrefix(prefix) ?? [];
   }
 
   /** The keys and their values, sorted by key. Invalid values are reported and left out. */
@@ -161,9 +158,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       open: this.#parts.watchers(),
       observe: (onChange) => {
         for (const key of this.keys({ prefix })) onChange(key, true);
-        return this.#parts.observe(this.#id, (key, exists) => {
-          if (key.startsWith(prefix)) onChange(key, exists);
-        });
+        return this.#parts.observers.add(textOf(this.#id), prefix, onChange);
       },
       eventOf: (key): MapEvent<ReceivedValue<Schema, Value>> => {
         // Without a check for expiry, which would change the watcher's queue while it is read.

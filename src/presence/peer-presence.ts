@@ -58,7 +58,7 @@ export class PeerPresence implements Feature {
     const { core } = this.#parts.registry;
     const tables = [...core.tables()].filter((table) => table.startsWith(PRESENCE_PREFIX));
     return tables.sort().map((table) => {
-      const [name, { size }] = [table.slice(PRESENCE_PREFIX.length), core.entries(table)];
+      const [name, size] = [table.slice(PRESENCE_PREFIX.length), core.keyCount(table)];
       return { kind: "presence", name, size, expireAfterMs: undefined, tombstones: 0, bytes: 0 };
     });
   }

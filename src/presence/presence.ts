@@ -17,6 +17,7 @@ import {
 import { WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
+import type { RegistryObserver } from "../registry/core/registry-index.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 
 /** Precedes the name of a presence set in the registry. */
@@ -70,7 +71,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** The number of keys that at least one member has set. */
   get size(): number {
-    return this.#registry.entries(this.#table).size;
+    return this.#registry.keyCount(this.#table);
   }
 
   /**
@@ -101,7 +102,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[] {
     const entries: PresenceEntry<ReceivedValue<Schema, Value>>[] = [];
     for (const [member, stored] of this.#registry.ownersOf(this.#table, key)) {
-      const decoded = this.#values.decode(key, stored);
+      const decoded = this.#values.decode(key, Buffer.from(stored, "latin1"));
       if (decoded.type === "set") entries.push({ member, value: decoded.value });
     }
     return entries.sort((a, b) => (a.member < b.member ? -1 : 1));
@@ -114,9 +115,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** The keys, sorted. It decodes no values. */
   keys(filter: KeyFilter = {}): string[] {
-    const prefix = prefixOf("keys", filter, this.#parts.logger);
-    const keys = [...this.#registry.entries(this.#table).keys()];
-    return keys.filter((key) => key.startsWith(prefix)).sort();
+    return this.#registry.keys(this.#table, prefixOf("keys", filter, this.#parts.logger));
   }
 
   /** Each key with the result of {@link Presence.get}, sorted by key. */
@@ -136,20 +135,20 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
       open: this.#parts.watchers(),
       observe: (onChange) => {
         // An address has no space.
-        const report = (key: string, member: string, stored: Uint8Array | undefined): void => {
-          if (key.startsWith(prefix)) onChange(`${member} ${key}`, stored !== undefined);
-        };
-        for (const [key, owners] of this.#registry.entries(this.#table)) {
-          for (const [member, stored] of owners) report(key, member, stored);
+        const report: RegistryObserver = (key, member, value) =>
+          onChange(`${member} ${key}`, value !== undefined);
+        for (const key of this.keys({ prefix })) {
+          for (const [member] of this.#registry.ownersOf(this.#table, key))
+            onChange(`${member} ${key}`, true);
         }
-        return this.#registry.observe(this.#table, report);
+        return this.#registry.observe(this.#table, report, prefix);
       },
       eventOf: (id): PresenceEvent<ReceivedValue<Schema, Value>> => {
         const space = id.indexOf(" ");
         const [member, key] = [id.slice(0, space), id.slice(space + 1)];
         const stored = this.#registry.ownersOf(this.#table, key).get(member);
         if (stored === undefined) return { type: "delete", key, member };
-        return { ...this.#values.decode(key, stored), key, member };
+        return { ...this.#values.decode(key, Buffer.from(stored, "latin1")), key, member };
       },
     });
   }

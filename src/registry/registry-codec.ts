@@ -42,9 +42,6 @@ const REGISTRY = {
 const HEAD = { owner: 0x0a, generation: 0x10, seq: 0x18 } as const;
 const CHANGE = { table: 0x0a, key: 0x12, value: 0x1a } as const;
 
-/** Shared by all entries without a value, such as subscriptions. */
-const EMPTY = new Uint8Array(0);
-
 export function registryCodec(limits: RecordLimits): FrameCodec<RegistryFrame> {
   return {
     tags: sharedTag(KINDS, REGISTRY_TAG),
@@ -80,7 +77,7 @@ function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
     if (table !== lastTable) writer.presentText(CHANGE.table, table);
     lastTable = table;
     writer.text(CHANGE.key, key);
-    if (value !== undefined) writer.bytes(CHANGE.value, value);
+    if (value !== undefined) writer.bytes(CHANGE.value, Buffer.from(value, "latin1"));
     writer.close(start);
   }
 }
@@ -148,9 +145,7 @@ function readChange(reader: ByteReader, fields: NativeFields, lastTable: string)
   const key = fields.text(CHANGE.key);
   const end = fields.begin(CHANGE.value);
   if (end === undefined) return { table, key, value: undefined };
-  return {
-    table,
-    key,
-    value: end === reader.position ? EMPTY : reader.copy(end - reader.position),
-  };
+  const { buffer, byteOffset } = reader.bytes;
+  const bytes = Buffer.from(buffer, byteOffset + reader.position, end - reader.position);
+  return { table, key, value: bytes.toString("latin1") };
 }

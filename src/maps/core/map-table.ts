@@ -4,6 +4,7 @@
 // entry is beyond its writer's head. A delta omits replaced writes, so it must be applied whole or not at all.
 
 import { GossipError } from "../../base/core/errors.js";
+import { SortedKeys } from "../../base/core/prefix-index.js";
 import {
   type MapDelta,
   type MapEntry,
@@ -45,6 +46,8 @@ export class MapTable {
   readonly text: string;
   /** Tombstones included. */
   readonly entries = new Map<string, MapEntry>();
+  /** The keys that have a value. */
+  readonly keys = new SortedKeys();
   /** The writer of this peer's own writes. */
   readonly ownWriter: number;
   byteLength = 0;
@@ -140,6 +143,7 @@ export class MapTable {
       if (atMs > wallMs) this.expiresAtMs = Math.min(this.expiresAtMs, atMs);
       else {
         this.entries.delete(entry.key);
+        if (entry.value !== undefined) this.keys.delete(entry.key);
         this.#count(entry, -1);
         this.#listener.onChanged(entry.key);
       }
@@ -172,6 +176,8 @@ export class MapTable {
 
   #put(entry: MapEntry, held: MapEntry | undefined): void {
     if (held !== undefined) this.#count(held, -1);
+    if (held?.value === undefined && entry.value !== undefined) this.keys.add(entry.key);
+    if (held?.value !== undefined && entry.value === undefined) this.keys.delete(entry.key);
     this.entries.set(entry.key, entry);
     this.#count(entry, 1);
     this.expiresAtMs = Math.min(this.expiresAtMs, this.#expiryOf(entry));

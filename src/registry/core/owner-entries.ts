@@ -24,7 +24,7 @@ export interface Delta {
 export class OwnerEntries {
   head: Head;
   byteLength = 0;
-  readonly #tables = new Map<string, Map<string, Uint8Array>>();
+  readonly #tables = new Map<string, Map<string, string>>();
   #log: Batch[] = [];
   #logBytes = 0;
   #maxLogBytes = MAX_LOG_BYTES;
@@ -43,8 +43,8 @@ export class OwnerEntries {
   /** Returns false if the entry was like that already. */
   write(change: Change): boolean {
     const { table, key, value } = change;
-    const entries = this.#tables.get(table) ?? new Map<string, Uint8Array>();
-    if (isSame(entries.get(key), value)) return false;
+    const entries = this.#tables.get(table) ?? new Map<string, string>();
+    if (entries.get(key) === value) return false;
     this.byteLength += this.growthBy(change);
     if (value === undefined) entries.delete(key);
     else entries.set(key, value);
@@ -104,9 +104,4 @@ export function latestOf(changes: readonly Change[]): readonly Change[] {
     latest.set(id, change);
   }
   return [...latest.values()];
-}
-
-function isSame(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }

@@ -11,7 +11,8 @@ export interface Head {
 export interface Change {
   readonly table: string;
   readonly key: string;
-  readonly value: Uint8Array | undefined;
+  /** Bytes, one in each character: a typed array costs 200 bytes more. */
+  readonly value: string | undefined;
 }
 
 /** One page of the changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
@@ -68,6 +69,23 @@ const ENTRY_OVERHEAD_BYTES = 64;
 /** The size that an entry counts as. */
 export function sizeOf({ table, key, value }: Change): number {
   return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
+}
+
+/** A value as it is stored. */
+export function storedOf(bytes: Uint8Array): string {
+  const parts: string[] = [];
+  // A call takes only so many arguments.
+  for (let at = 0; at < bytes.length; at += 4_096) {
+    parts.push(Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 4_096)));
+  }
+  return parts.join("");
+}
+
+/** The bytes of a stored value. */
+export function bytesOf(stored: string): Uint8Array {
+  const bytes = new Uint8Array(stored.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = stored.charCodeAt(at);
+  return bytes;
 }
 
 /** Splits heads into lists that each fit a frame. */

@@ -1,9 +1,10 @@
 // The entries of all members by table and key, and the observers of their changes.
 
-import type { Change } from "./registry-frames.js";
+import { PrefixObservers, SortedKeys } from "../../base/core/prefix-index.js";
+import { bytesOf, type Change } from "./registry-frames.js";
 
-/** The value that each member has set for one key, by the member's address. */
-export type Owners = ReadonlyMap<string, Uint8Array>;
+/** The stored value that each member has set for one key, by the member's address. */
+export type Owners = ReadonlyMap<string, string>;
 
 /** Called after an entry was set, or deleted if `value` is undefined. */
 export type RegistryObserver = (
@@ -13,53 +14,80 @@ export type RegistryObserver = (
   now: number,
 ) => void;
 
-const NOTHING = new Map<never, never>();
+const NOBODY: Owners = new Map();
+
+interface Table {
+  /** Most keys have one owner, and a Map would double their memory. */
+  readonly entries: Map<
+    string,
+    { readonly owner: string; readonly value: string } | Map<string, string>
+  >;
+  readonly keys: SortedKeys;
+}
 
 /** What readers of the registry see. */
 export class RegistryIndex {
-  readonly #tables = new Map<string, Map<string, Map<string, Uint8Array>>>();
-  readonly #observers = new Map<string, Set<RegistryObserver>>();
+  readonly #tables = new Map<string, Table>();
+  readonly #observers = new PrefixObservers<RegistryObserver>();
 
   /** The names of the tables that have entries. */
   tables(): Iterable<string> {
     return this.#tables.keys();
   }
 
-  /** All keys of a table. The map is live: copy it to keep it. */
-  entries(table: string): ReadonlyMap<string, Owners> {
-    return this.#tables.get(table) ?? NOTHING;
+  keyCount(table: string): number {
+    return this.#tables.get(table)?.entries.size ?? 0;
   }
 
-  /** The members that have set a key, this one included. The map is live: copy it to keep it. */
+  /** Sorted. */
+  keys(table: string, prefix = ""): string[] {
+    return this.#tables.get(table)?.keys.withPrefix(prefix) ?? [];
+  }
+
+  /** The members that have set a key, this one included. The map is valid until the next change. */
   ownersOf(table: string, key: string): Owners {
-    return this.#tables.get(table)?.get(key) ?? NOTHING;
+    const held = this.#tables.get(table)?.entries.get(key) ?? NOBODY;
+    return "owner" in held ? new Map<string, string>().set(held.owner, held.value) : held;
   }
 
   /** Reports each later change of a table, our own included. Returns a function that ends that. */
-  observe(table: string, observer: RegistryObserver): () => void {
-    const observers = this.#observers.get(table) ?? new Set();
-    this.#observers.set(table, observers.add(observer));
-    return () => {
-      if (observers.delete(observer) && observers.size === 0) this.#observers.delete(table);
-    };
+  observe(table: string, observer: RegistryObserver, prefix = ""): () => void {
+    return this.#observers.add(table, prefix, observer);
   }
 
   /** Applies all changes before it calls an observer, so that none sees a state that the owner never had. */
   apply(owner: string, changes: readonly Change[], now: number): void {
-    for (const change of changes) this.#write(owner, change);
     for (const { table, key, value } of changes) {
-      for (const observer of this.#observers.get(table) ?? []) observer(key, owner, value, now);
+      if (value === undefined) this.#delete(table, key, owner);
+      else this.#set(table, key, owner, value);
+    }
+    for (const { table, key, value } of changes) {
+      let bytes: Uint8Array | undefined;
+      this.#observers.forEach(table, key, (observer) => {
+        if (value !== undefined) bytes ??= bytesOf(value);
+        observer(key, owner, bytes, now);
+      });
     }
   }
 
-  #write(owner: string, { table, key, value }: Change): void {
-    const keys = this.#tables.get(table) ?? new Map<string, Map<string, Uint8Array>>();
-    const owners = keys.get(key) ?? new Map<string, Uint8Array>();
-    if (value === undefined) owners.delete(owner);
-    else owners.set(owner, value);
-    if (owners.size === 0) keys.delete(key);
-    else keys.set(key, owners);
-    if (keys.size === 0) this.#tables.delete(table);
-    else this.#tables.set(table, keys);
+  #set(name: string, key: string, owner: string, value: string): void {
+    const table: Table = this.#tables.get(name) ?? { entries: new Map(), keys: new SortedKeys() };
+    const held = table.entries.get(key);
+    this.#tables.set(name, table);
+    if (held === undefined) table.keys.add(key);
+    if (held !== undefined && !("owner" in held)) held.set(owner, value);
+    else if (held === undefined || held.owner === owner) table.entries.set(key, { owner, value });
+    else table.entries.set(key, new Map([[held.owner, held.value]]).set(owner, value));
+  }
+
+  #delete(name: string, key: string, owner: string): void {
+    const table = this.#tables.get(name);
+    const held = table?.entries.get(key);
+    if (table === undefined || held === undefined) return;
+    const isLast = "owner" in held ? held.owner === owner : held.delete(owner) && held.size === 0;
+    if (!isLast) return;
+    table.entries.delete(key);
+    table.keys.delete(key);
+    if (table.entries.size === 0) this.#tables.delete(name);
   }
 }

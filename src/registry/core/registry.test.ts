@@ -10,9 +10,12 @@ const registryFrames = (net) => net.frames.filter(({ type }) => type.startsWith(
 
 /** The table "t" as one member sees it. */
 function stateOf(net, index) {
-  return [...registryOf(net, index).entries("t")]
-    .flatMap(([key, owners]) =>
-      [...owners].map(([owner, value]) => `${key} ${owner} ${value.length} ${value[0]}`),
+  return registryOf(net, index)
+    .keys("t")
+    .flatMap((key) =>
+      [...registryOf(net, index).ownersOf("t", key)].map(
+        ([owner, value]) => `${key} ${owner} ${value.length} ${value[0]}`,
+      ),
     )
     .sort();
 }
@@ -47,7 +50,7 @@ describe.each([
     expect(net.frames.filter(({ type }) => type === "registry-changes")).toHaveLength(
       3 * (size - 1),
     );
-    expect(registryOf(net, -1).entries("t").size).toBe(0);
+    expect(registryOf(net, -1).keyCount("t")).toBe(0);
   });
 
   it("at least one of two rival writers sees the other when its write is confirmed", () => {
@@ -66,7 +69,7 @@ it("a snapshot of many pages is applied atomically, while its owner keeps writin
   const net = new MessagesNet(3, "line");
   const [owner, reader] = [registryOf(net, 0), registryOf(net, 2)];
   const sizes = new Set();
-  reader.observe("t", () => sizes.add(reader.entries("t").size));
+  reader.observe("t", () => sizes.add(reader.keyCount("t")));
   net.cut(1, 2);
   for (let key = 0; key < 10_000; key += 1) owner.set("t", `key-${key}`, ONE, net.now);
   net.run(500);
@@ -111,7 +114,7 @@ it("the entries of a member's earlier boot are dropped", () => {
   net.restart(0);
   registryOf(net, 0).set("t", "new", ONE, net.now);
   net.run(500);
-  expect([...registryOf(net, 2).entries("t").keys()]).toEqual(["new"]);
+  expect(registryOf(net, 2).keys("t")).toEqual(["new"]);
 });
 
 it("a confirmation names a silent member, and waits until it is declared failed", () => {
@@ -137,7 +140,7 @@ it("an entry over the limits is refused, and the others are kept", () => {
   expect(() => {
     for (let key = 0; key < 200; key += 1) peer.set("t", `${key}`, value, now);
   }).toThrow(full);
-  expect(peer.entries("t").size).toBe(134);
+  expect(peer.keyCount("t")).toBe(134);
   peer.delete("t", "0", now);
   peer.set("t", "k", value, now);
 });
@@ -149,7 +152,7 @@ it("a member that announces a million entries is rejected, without affecting oth
     const changes = Array.from({ length: 1_000 }, (_, key) => ({
       table: "t",
       key: `${page}.${key}`,
-      value: ONE,
+      value: "1",
     }));
     const head = { owner, generation, seq: page + 1 };
     net.deliver(0, 1, {
@@ -162,10 +165,10 @@ it("a member that announces a million entries is rejected, without affecting oth
     });
   }
   expect(net.nodes[1].rejected).toEqual(["too-many-records"]);
-  expect(registryOf(net, 1).entries("t").size).toBeLessThan(500_000);
+  expect(registryOf(net, 1).keyCount("t")).toBeLessThan(500_000);
   registryOf(net, 2).set("other", "k", ONE, net.now);
   net.run(2);
-  expect(registryOf(net, 1).entries("other").size).toBe(1);
+  expect(registryOf(net, 1).keyCount("other")).toBe(1);
 });
 
 it("entries that another member forged in the owner's name are replaced", () => {
@@ -174,11 +177,11 @@ it("entries that another member forged in the owner's name are replaced", () => 
   net.run(500);
   for (const seq of [2 ** 53 - 1, 2 ** 40]) {
     const head = { owner: net.nodes[0].address, generation: net.nodes[0].generation, seq };
-    const changes = [{ table: "t", key: "forged", value: ONE }];
+    const changes = [{ table: "t", key: "forged", value: "1" }];
     const frame = { type: "registry-changes", head, from: 0, offset: 0, changes, hasMore: false };
     net.deliver(2, 1, frame);
     net.run(1_000);
-    expect([...registryOf(net, 1).entries("t").keys()]).toEqual(["k"]);
+    expect(registryOf(net, 1).keys("t")).toEqual(["k"]);
   }
   expect(net.nodes[1].rejected).toEqual(["sequence-out-of-range"]);
 });

@@ -23,6 +23,7 @@ import {
   MAX_OWNER_BYTES,
   type RegistryFrame,
   sizeOf,
+  storedOf,
 } from "./registry-frames.js";
 import { RegistryIndex } from "./registry-index.js";
 import type { RegistryLink } from "./registry-links.js";
@@ -91,7 +92,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
 
   /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
   set(table: string, key: string, value: Uint8Array, now: number): void {
-    const change = { table, key, value };
+    const change = { table, key, value: storedOf(value) };
     if (sizeOf(change) > MAX_ENTRY_BYTES) {
       const message = `An entry of ${sizeOf(change)} bytes is above the limit of ${MAX_ENTRY_BYTES}. Use a shorter key or value.`;
       throw new GossipError("REGISTRY_FULL", message);

@@ -1,0 +1,86 @@
+// Finds keys by a prefix, and observers by a key, at a cost that follows the number of matches.
+
+/** A longer run is halved, so that an insert moves few keys. */
+const MAX_RUN_KEYS = 256;
+
+/** A set of keys in the order of `Array.prototype.sort`. */
+export class SortedKeys {
+  /** Consecutive parts of the order. None is empty. */
+  readonly #runs: string[][] = [];
+
+  /** The key must be absent. */
+  add(key: string): void {
+    const at = this.#runIndexOf(key);
+    const run = this.#runs[at];
+    if (run === undefined) return void this.#runs.push([key]);
+    run.splice(indexIn(run, key), 0, key);
+    if (run.length <= MAX_RUN_KEYS) return;
+    this.#runs.splice(at, 1, run.slice(0, MAX_RUN_KEYS / 2), run.slice(MAX_RUN_KEYS / 2));
+  }
+
+  /** The key must be present. */
+  delete(key: string): void {
+    const at = this.#runIndexOf(key);
+    const run = this.#runs[at] ?? [];
+    run.splice(indexIn(run, key), 1);
+    if (run.length === 0) this.#runs.splice(at, 1);
+  }
+
+  withPrefix(prefix: string): string[] {
+    const keys: string[] = [];
+    let at = this.#runIndexOf(prefix);
+    for (let run = this.#runs[at]; run !== undefined; run = this.#runs[++at]) {
+      for (const key of run.slice(indexIn(run, prefix))) {
+        if (!key.startsWith(prefix)) return keys;
+        keys.push(key);
+      }
+    }
+    return keys;
+  }
+
+  #runIndexOf(key: string): number {
+    return countWhile(this.#runs.length - 1, (at) => (this.#runs[at + 1]?.[0] ?? "") <= key);
+  }
+}
+
+function indexIn(run: readonly string[], key: string): number {
+  return countWhile(run.length, (at) => (run[at] ?? "") < key);
+}
+
+/** A binary search for the first index below `length` that fails the test. */
+function countWhile(length: number, test: (index: number) => boolean): number {
+  let low = 0;
+  for (let high = length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (test(middle)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The observers of tables, each for the keys with one prefix. */
+export class PrefixObservers<Observer> {
+  /** By table, length of the prefix, and prefix. */
+  readonly #tables = new Map<string, Map<number, Map<string, Set<Observer>>>>();
+
+  /** Returns a function that removes the observer. */
+  add(table: string, prefix: string, observer: Observer): () => void {
+    const lengths = this.#tables.get(table) ?? new Map<number, Map<string, Set<Observer>>>();
+    const prefixes = lengths.get(prefix.length) ?? new Map<string, Set<Observer>>();
+    const observers = prefixes.get(prefix) ?? new Set();
+    prefixes.set(prefix, observers.add(observer));
+    this.#tables.set(table, lengths.set(prefix.length, prefixes));
+    return () => {
+      if (!observers.delete(observer)) return;
+      if (observers.size === 0) prefixes.delete(prefix);
+      if (prefixes.size === 0) lengths.delete(prefix.length);
+      if (lengths.size === 0) this.#tables.delete(table);
+    };
+  }
+
+  forEach(table: string, key: string, call: (observer: Observer) => void): void {
+    for (const [length, prefixes] of this.#tables.get(table) ?? []) {
+      prefixes.get(key.slice(0, length))?.forEach(call);
+    }
+  }
+}
