@@ -230,7 +230,9 @@ test("health points to packet size when a path drops large packets, and the list
   const random = forkRandom(1, "payload");
   const payload = Uint8Array.from({ length: 3_000 }, () => 256 * random());
   sim.peer(0).peer.topic("news").publish(payload);
-  const isWarned = () => others.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
+  // Either end of a stalled link may notice it.
+  const isWarned = () =>
+    sim.peers.some(({ peer }) => /packet size/.test(`${peer.health().warnings}`));
   expect(sim.runUntil(isWarned, { withinMs: 45_000 })).toBeDefined();
   sim.heal();
   expectWhole(sim, 15_000);

@@ -121,37 +121,65 @@ test.each(SEEDS)(
   },
 );
 
+/** These peers hear nothing from the other half, which has the other parity. */
+function cutOff(sim: Simulator, peers: readonly SimPeer[]): void {
+  for (const peer of peers) {
+    const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
+    sim.cut(otherHalf, [peer]);
+  }
+}
+
+/** Each peer runs and stalls in turns, each of at most `turnMs`. */
+function takeTurns(sim: Simulator, turnMs: number): void {
+  const random = forkRandom(sim.seed, "turns");
+  const takeTurn = (peer: SimPeer) => {
+    sim.pause(peer);
+    sim.after(turnMs * random(), () => {
+      sim.resume(peer);
+      sim.after(turnMs * random(), () => takeTurn(peer));
+    });
+  };
+  sim.peers.forEach(takeTurn);
+}
+
+/** Heals host by host. The lists must be whole in time, and no half may have removed one of its own. */
+function expectCleanHeal(sim: Simulator, lists: ListWatch, withinMs: number): void {
+  for (const { index } of sim.peers) {
+    sim.heal();
+    cutOff(sim, sim.peers.slice(index + 1));
+    sim.runFor(200);
+  }
+  expectWhole(sim, withinMs);
+  sim.runFor(8_000);
+  for (const parity of [0, 1]) {
+    expect(lists.removalsAmong(sim.peers.filter(({ index }) => index % 2 === parity))).toBe(0);
+  }
+}
+
 test.each([2, 3, 7, 12, 14, 15])(
   "no half removes its own members when a split heals host by host on a busy machine (seed %i)",
   (seed) => {
     const sim = cluster(seed, 8);
     const lists = new ListWatch(sim);
-    const cutOff = (peers: readonly SimPeer[]) => {
-      for (const peer of peers) {
-        const otherHalf = sim.peers.filter(({ index }) => index % 2 !== peer.index % 2);
-        sim.cut(otherHalf, [peer]);
-      }
-    };
-    cutOff(sim.peers);
+    cutOff(sim, sim.peers);
     sim.runFor(30_000);
-    const random = forkRandom(seed, "turns");
-    const takeTurn = (peer: SimPeer) => {
-      sim.pause(peer);
-      sim.after(1_200 * random(), () => {
-        sim.resume(peer);
-        sim.after(1_200 * random(), () => takeTurn(peer));
-      });
-    };
-    sim.peers.forEach(takeTurn);
-    for (const { index } of sim.peers) {
-      sim.heal();
-      cutOff(sim.peers.slice(index + 1));
-      sim.runFor(200);
-    }
+    takeTurns(sim, 1_200);
+    expectCleanHeal(sim, lists, 5_000);
+  },
+);
+
+test.each([5, 22, 23, 24, 25])(
+  "a split that heals right after its declarations is not taken for a bad line (seed %i)",
+  (seed) => {
+    const network = { latency: { oneWayMs: 40, jitterMs: 30 } };
+    const sim = new Simulator({ seed, peers: 6, network, seedsOf: () => [0, 1] });
     expectWhole(sim, 5_000);
-    sim.runFor(8_000);
-    const halfOf = (name: string) => Number(name.slice("peer-".length)) % 2;
-    expect(lists.removals.filter(({ by, of }) => halfOf(by) === halfOf(of))).toEqual([]);
+    sim.runFor(500);
+    const lists = new ListWatch(sim);
+    takeTurns(sim, 250);
+    cutOff(sim, sim.peers);
+    sim.runUntil(() => sim.peers.every(({ listSize }) => listSize === 3), { withinMs: 30_000 });
+    expectCleanHeal(sim, lists, 3_000);
   },
 );
 

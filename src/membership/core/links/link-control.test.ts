@@ -1,7 +1,7 @@
 // When a second link is opened, and what happens when a link ends.
 
 import { expect, test } from "vitest";
-import { GENERATION } from "../../../../test/support/lone-node.js";
+import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import {
   ALICE,
   BOB,
@@ -16,6 +16,17 @@ test("a second link is opened only after the first missed an answer", () => {
   expect(parts.control.openBeside(ALICE, 0)).toBeUndefined();
   link.missed = 1;
   expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
+});
+
+test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {
+  const parts = loneParts();
+  linkedMember(parts, BOB);
+  const [sound, stalled] = [parts.links.addInbound(-1, 0), parts.links.addInbound(-2, 0)];
+  for (const link of [sound, stalled]) parts.links.setReady(link, BOB, GENERATION);
+  stalled.missed = 1;
+  parts.table.merge(forged(BOB, { status: "failed" }));
+  parts.dispatcher.drain(0);
+  expect(parts.links.allTo(BOB)).toEqual([sound]);
 });
 
 test("closing a link without pending probes repeats no probe", () => {

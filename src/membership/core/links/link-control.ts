@@ -248,8 +248,9 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Tells a member that is no longer listed, and then stops using its link: if the member comes back, a fresh link
-   * will not wait behind this one's backlog. A member that leaves closes its own links.
+   * Tells a member that is no longer listed, and closes the links that we opened or that have stalled. If the member
+   * comes back, nothing waits behind their backlog, and the outdated declarations in it never arrive. A member that
+   * leaves closes its own links.
    */
   #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;
@@ -257,6 +258,8 @@ export class LinkControl implements Module {
     const link = links.to(address);
     if (link === undefined) return;
     this.sendRecord(link, after, table.get(address)?.isDoubted);
-    if (link.isOutbound) this.close(link, after.status);
+    for (const each of links.allTo(address)) {
+      if (each.isOutbound || each.missed > 0) this.close(each, after.status);
+    }
   }
 }

@@ -136,8 +136,7 @@ export class LinkTable {
 
   /** The ready links to boots at this address that are older than `generation`. */
   readyBefore(address: string, generation: number): LinkState[] {
-    const links = this.#byAddress.get(address) ?? [];
-    return links.filter((link) => link.isReady && link.generation < generation);
+    return this.allTo(address).filter((link) => link.isReady && link.generation < generation);
   }
 
   delete(id: number): LinkState | undefined {
@@ -146,6 +145,11 @@ export class LinkTable {
     this.#links.delete(id);
     this.#unindex(link);
     return link;
+  }
+
+  /** All links to a member, ready or still opening. */
+  allTo(address: string): LinkState[] {
+    return [...(this.#byAddress.get(address) ?? [])];
   }
 
   /** The best link to a member, ready or still opening; undefined if there is none. */

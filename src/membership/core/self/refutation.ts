@@ -175,13 +175,17 @@ export class Refutation implements Module {
     return silent >= this.#few && 2 * silent > balances.size;
   }
 
-  /** True when most acks came and went. A peer that was cut off or stalled misses all of them, and then none. */
+  /**
+   * True when most acks came and went. A peer that was cut off or stalled misses all of them, and then none. In a split,
+   * the acks of its own side alternate with the misses of the other.
+   */
   #isOnBadLine(now: number): boolean {
     const recent = this.#recentOutcomes(now);
     const returns = recent.filter(
       ({ isTimely }, index) => isTimely && recent[index - 1]?.isTimely === false,
     );
-    return returns.length >= FEW_RETURNS && this.#isInTrouble(now) && !this.#isSplit(now);
+    if (returns.length < FEW_RETURNS) return false;
+    return this.#isInTrouble(now) && this.#isOwnNetworkAtFault(now);
   }
 
   #recentOutcomes(now: number): readonly Outcome[] {
