@@ -14,7 +14,11 @@ beforeAll(async () => {
 
 afterAll(() => browser.close());
 
-const FAST = ["--ping-period", "200ms"];
+/**
+ * A crash shows at once by its closed port. A starved agent must not be suspected: its update could arrive as a
+ * join, and the extra events would push others out of the timeline's rendered rows.
+ */
+const TIMING = ["--ping-period", "200ms", "--probe-timeout", "10s"];
 
 /** An agent that joins through `seed`, if one is given. */
 function start(name: string, seed?: TestAgent): Promise<TestAgent> {
@@ -22,7 +26,7 @@ function start(name: string, seed?: TestAgent): Promise<TestAgent> {
     "--name",
     name,
     ...(seed === undefined ? [] : ["--seed", seed.address]),
-    ...FAST,
+    ...TIMING,
   ]);
 }
 
