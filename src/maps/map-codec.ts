@@ -29,15 +29,25 @@ const MAP = {
   entries: 0x2a,
   from: 0x30,
   hasMore: 0x38,
+  clockMs: 0x40,
 } as const;
 const HEAD = { writer: 0x08, seq: 0x10, keptMs: 0x18 } as const;
-const ENTRY = { key: 0x0a, value: 0x12, ms: 0x18, counter: 0x20, writer: 0x28, seq: 0x30 } as const;
+const ENTRY = {
+  key: 0x0a,
+  value: 0x12,
+  ms: 0x18,
+  counter: 0x20,
+  writer: 0x28,
+  seq: 0x30,
+  ageMs: 0x38,
+} as const;
 
 export function mapCodec(): FrameCodec<MapFrame> {
   return { tags: sharedTag(KINDS, MAP_TAG), write: writeMapFrame, read: readMapFrame };
 }
 
 export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
+  const { clockMs, unsureBeforeMs = Number.NEGATIVE_INFINITY } = frame;
   writer.number(MAP.kind, KINDS.indexOf(frame.type));
   writer.text(MAP.name, frame.id.name);
   writer.number(MAP.lifetimeMs, frame.id.lifetimeMs);
@@ -58,13 +68,23 @@ export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
     if (entry.writer !== lastWriter) writer.number(ENTRY.writer, entry.writer);
     lastWriter = entry.writer;
     writer.number(ENTRY.seq, entry.seq);
+    const { writtenAtMs } = entry;
+    if (clockMs !== undefined && writtenAtMs !== undefined && writtenAtMs >= unsureBeforeMs) {
+      writer.number(ENTRY.ageMs, present(clockMs - writtenAtMs));
+    }
     writer.close(part);
   }
   writer.number(MAP.from, frame.from ?? 0);
   writer.flag(MAP.hasMore, frame.hasMore === true);
+  if (clockMs !== undefined) writer.number(MAP.clockMs, present(clockMs));
 }
 
-/** Reads a frame that ends at `end`. Throws if it is malformed. */
+/** A whole number above 0, which would stand for none. */
+function present(durationMs: number): number {
+  return Math.min(Math.max(1, Math.round(durationMs)), Number.MAX_SAFE_INTEGER);
+}
+
+/** Reads a frame that ends at `end`. Its `writtenAtMs` count from the moment of sending. Throws if it is malformed. */
 export function readMapFrame(reader: ByteReader, end: number): MapFrame {
   const start = reader.position;
   const fields = new NativeFields(reader, end);
@@ -75,8 +95,9 @@ export function readMapFrame(reader: ByteReader, end: number): MapFrame {
   reader.position = start;
   const { heads, entries } = readLists(reader, end);
   if (type === "map-push" && heads.length !== 1) throw new Error("A push needs one head.");
-  const from = fields.safeInteger(MAP.from);
-  return { type, id, heads, entries, from, hasMore: fields.flag(MAP.hasMore) };
+  const [from, clockMs] = [fields.safeInteger(MAP.from), fields.safeInteger(MAP.clockMs)];
+  const frame = { type, id, heads, entries, from, hasMore: fields.flag(MAP.hasMore) };
+  return clockMs === 0 ? frame : { ...frame, clockMs };
 }
 
 function readLists(reader: ByteReader, end: number): Pick<MapFrame, "heads" | "entries"> {
@@ -110,6 +131,7 @@ function readEntry(reader: ByteReader, buffer: Buffer, lastWriter: number): MapE
   let counter = 0;
   let writer = lastWriter;
   let seq = 0;
+  let ageMs = 0;
   while (reader.position < end) {
     const tag = reader.number();
     if (tag === ENTRY.key) key = reader.text(reader.size());
@@ -118,11 +140,15 @@ function readEntry(reader: ByteReader, buffer: Buffer, lastWriter: number): MapE
     else if (tag === ENTRY.counter) counter = safe(reader.number(), 0);
     else if (tag === ENTRY.writer) writer = reader.number();
     else if (tag === ENTRY.seq) seq = reader.number();
+    else if (tag === ENTRY.ageMs) ageMs = safe(reader.number(), 0);
     else reader.skip(tag);
   }
   reader.expectEnd(end);
   if (key === "" || key.length > MAX_KEY_BYTES) throw new Error("A key of a map is invalid.");
-  return { key, value, ms, counter, writer: safe(writer, 1), seq: safe(seq, 1) };
+  safe(writer, 1);
+  safe(seq, 1);
+  if (ageMs === 0) return { key, value, ms, counter, writer, seq };
+  return { key, value, ms, counter, writer, seq, writtenAtMs: -ageMs };
 }
 
 function readValue(reader: ByteReader, buffer: Buffer): string {

@@ -76,6 +76,8 @@ export class MapFile {
   keep(store: MapStore, clock: Clock): void {
     const refused = this.#loaded.filter((map) => store.apply(map, clock.now()) === undefined);
     if (refused.length > 0) this.#leaveAlone("holds more than limits.maxMapBytes allows");
+    // The time of day has decided what is left of them.
+    for (const table of store.expiring()) table.unsureBeforeMs = clock.now();
     this.#loaded = [];
     this.#kept = { store, clock };
   }

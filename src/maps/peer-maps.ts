@@ -2,6 +2,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
+import { GENERATION_EPOCH_MS, MAX_CLOCK_ERROR_MS } from "../base/core/own-record.js";
 import { PrefixObservers } from "../base/core/prefix-index.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { StateStats } from "../base/values/state-stats.js";
@@ -55,7 +56,13 @@ export class PeerMaps implements Feature {
   constructor(context: MapsContext) {
     const { mesh, environment, file } = context;
     this.#context = context;
-    const maps = new Maps(mesh.context, this.#listener());
+    // Membership follows only large corrections of the machine's clock, but knows when that clock is far off.
+    const wallMs = (now: number): number => {
+      const systemMs = environment.wallClockMs() - GENERATION_EPOCH_MS;
+      const agreedMs = mesh.context.membership.wallMs(now);
+      return Math.abs(systemMs - agreedMs) > MAX_CLOCK_ERROR_MS ? agreedMs : systemMs;
+    };
+    const maps = new Maps(mesh.context, this.#listener(), wallMs);
     mesh.add(maps, mapCodec);
     this.#parts = {
       ...context,

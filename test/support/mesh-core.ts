@@ -33,7 +33,7 @@ export class WholeCore extends MeshCore {
       onReply: (id, reply) => ({ type: "reply", id, reply }),
     });
     this.topics = new Topics({ ...context, registry, join, aloneAtMs: 0, onRoom: ignore }, now);
-    this.maps = new Maps(context, this.mapListener);
+    this.maps = new Maps(context, this.mapListener, context.membership.wallMs);
     for (const service of [registry, this.requests, this.topics, this.maps]) this.add(service);
   }
 

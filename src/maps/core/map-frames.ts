@@ -20,6 +20,8 @@ export interface MapEntry {
   readonly writer: number;
   /** The number of this write among its writer's, from 1. */
   readonly seq: number;
+  /** In a map with a lifetime: when it was written, on its holder's monotonic clock. If unknown, the stamp counts. */
+  writtenAtMs?: number;
 }
 
 /** States that each of a writer's writes up to `seq` is held, has been replaced by one that is held, or has expired. */
@@ -43,6 +45,10 @@ export interface MapFrame extends MapDelta {
   /** In a push: the writer's head before these entries. */
   readonly from?: number;
   readonly hasMore?: boolean;
+  /** In a map with a lifetime: the sender's monotonic clock. Without it, no entry has an age. */
+  readonly clockMs?: number;
+  /** Not sent. Entries that were written before this time go without their ages. */
+  readonly unsureBeforeMs?: number | undefined;
 }
 
 /** A page ends with the entry that reaches this size, by {@link sizeOf}. */

@@ -30,7 +30,7 @@ const MARKER: MapId = { name: "gossip/marker", lifetimeMs: 0 };
 /** What a link needs from its peer. */
 export interface MapLinkContext {
   readonly store: MapStore;
-  send(frame: MapFrame): void;
+  send(frame: MapFrame, now: number): void;
   onRefused(id: MapId): void;
   onProgress(): void;
 }
@@ -43,7 +43,11 @@ interface Offer {
   wasDropped?: boolean;
 }
 
-interface Fetch extends MapDelta {
+/** A fetch, and as much of its answer as has arrived. */
+export interface Fetch extends MapDelta {
+  /** Whether an unsure table has asked for everything. */
+  readonly isWhole: boolean;
+  readonly askedAtMs: number;
   readonly offer: Offer;
   readonly askedBytes: number;
   readonly heads: MapHead[];
@@ -54,6 +58,9 @@ interface Fetch extends MapDelta {
 /** One link in use. */
 export class MapLink extends ReplicaLink<Fetch> {
   pausedUntilMs = Number.NEGATIVE_INFINITY;
+  /** The process at the other end, and whether it has told its clock on this link. */
+  readonly process: number;
+  hasClock = false;
   readonly #context: MapLinkContext;
   /** The heads that the other end has announced, by map. */
   readonly #offers = new Map<string, Offer>();
@@ -72,6 +79,7 @@ export class MapLink extends ReplicaLink<Fetch> {
 
   constructor(link: ReadyLink, context: MapLinkContext) {
     super(link);
+    this.process = link.process;
     this.#context = context;
   }
 
@@ -101,8 +109,14 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.#offeredBytes += HEAD_BYTES * (offer.seqs.size - countBefore) + (known ? 0 : TABLE_BYTES);
     this.#offers.set(textOf(id), offer);
     const table = this.#context.store.get(id);
-    if (heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0)))
-      this.#unchecked.add(offer);
+    const isAhead = heads.some(({ writer, seq }) => seq > (table?.seqOf(writer) ?? 0));
+    if (isAhead || table?.unsureBeforeMs !== undefined) this.#unchecked.add(offer);
+  }
+
+  /** The table has become unsure. */
+  recheck({ text }: MapTable): void {
+    const offer = this.#offers.get(text);
+    if (offer !== undefined) this.#unchecked.add(offer);
   }
 
   /** Fetches the maps of which the other end has more, unless `isBusy` says that a link does already. */
@@ -116,22 +130,32 @@ export class MapLink extends ReplicaLink<Fetch> {
       this.#unchecked.delete(offer);
       const table = this.#context.store.get(id);
       const isAhead = [...seqs].some(([writer, seq]) => seq > (table?.seqOf(writer) ?? 0));
-      if (!isAhead && offer !== this.#marker) {
+      const isWhole = table?.unsureBeforeMs !== undefined;
+      if (!isAhead && !isWhole && offer !== this.#marker) {
         if (this.#owed?.delete(offer)) this.#context.onProgress();
         continue;
       }
       // Leaving out a head is safe: its entries are sent again.
-      const heads = table?.heads(now).slice(0, MAX_HEADS) ?? [];
+      const heads = table?.heads(now).slice(0, isWhole ? 0 : MAX_HEADS) ?? [];
       const askedBytes = bytesOf({ heads, entries: [] });
       this.#askedBytes += askedBytes;
-      this.#lastFetch = { id, offer, askedBytes, heads: [], entries: [], byteLength: 0 };
+      this.#lastFetch = {
+        id,
+        offer,
+        isWhole,
+        askedAtMs: now,
+        askedBytes,
+        heads: [],
+        entries: [],
+        byteLength: 0,
+      };
       this.addFetch(text, this.#lastFetch, now);
-      this.#context.send({ type: "map-fetch", id, heads, entries: [] });
+      this.#context.send({ type: "map-fetch", id, heads, entries: [] }, now);
     }
   }
 
   /** Returns the whole delta with its last page. */
-  onPage(page: MapFrame, now: number): MapDelta | undefined {
+  onPage(page: MapFrame, now: number): Fetch | undefined {
     const { id, heads, entries } = page;
     const fetch = this.fetches.get(textOf(id));
     if (fetch === undefined) return undefined;
@@ -147,7 +171,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     fetch.byteLength += bytesOf(page);
     const isTooLarge = fetch.byteLength > this.#context.store.maxBytes;
     if (page.hasMore === true && !isTooLarge)
-      return void this.#context.send({ type: "map-next", id, heads: [], entries: [] });
+      return void this.#context.send({ type: "map-next", id, heads: [], entries: [] }, now);
     this.#endFetch(fetch);
     if (isTooLarge) return void this.refuse(id, now);
     if (fetch.offer === this.#marker) {
@@ -175,7 +199,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     this.window.begin((now) => {
       this.#unansweredBytes -= bytesOf(fetch);
       const delta = store.get(id)?.since(heads, now) ?? { id, heads: [], entries: [] };
-      return this.#sendPage(pagesOf(delta));
+      return this.#sendPage(pagesOf(delta), now);
     });
   }
 
@@ -209,11 +233,11 @@ export class MapLink extends ReplicaLink<Fetch> {
     if (this.fetches.size === 0) this.#lastFetch = undefined;
   }
 
-  #sendPage(pages: Iterator<MapFrame, undefined>): number {
+  #sendPage(pages: Iterator<MapFrame, undefined>, now: number): number {
     const page = pages.next().value;
     if (page === undefined) return 0;
-    if (page.hasMore === true) this.window.proceed(() => this.#sendPage(pages));
-    this.#context.send(page);
+    if (page.hasMore === true) this.window.proceed((at) => this.#sendPage(pages, at));
+    this.#context.send(page, now);
     return bytesOf(page);
   }
 
@@ -222,7 +246,7 @@ export class MapLink extends ReplicaLink<Fetch> {
     const delta = { id: table.id, heads, entries: [] };
     this.#unannounced.delete(table);
     for (const page of heads.length === 0 ? [] : pagesOf(delta)) {
-      this.#context.send({ ...page, type: "map-heads", hasMore: false });
+      this.#context.send({ ...page, type: "map-heads", hasMore: false }, now);
     }
     return bytesOf(delta);
   }

@@ -37,7 +37,7 @@ export class MapStore {
   readonly #listener: StoreListener;
   readonly #context: MapStoreContext;
   #tablesMade = 0;
-  /** The time of day of the next expiry in any table. */
+  /** The time of the next expiry in any table. */
   #expiresAtMs = Number.POSITIVE_INFINITY;
 
   constructor(context: MapStoreContext, listener: StoreListener) {
@@ -92,16 +92,24 @@ export class MapStore {
 
   /** Drops the entries that have expired, and returns the time of the next expiry. */
   expire(now: number): number {
-    if (this.#expiresAtMs === Number.POSITIVE_INFINITY) return this.#expiresAtMs;
-    const wallMs = this.#wallMs(now);
-    if (wallMs >= this.#expiresAtMs) {
+    if (now >= this.#expiresAtMs) {
       this.#expiresAtMs = Number.POSITIVE_INFINITY;
       for (const table of this.tables.values()) {
-        table.expire(wallMs);
+        table.expire(this.#wallMs(now), now);
         this.#expiresAtMs = Math.min(this.#expiresAtMs, table.expiresAtMs);
       }
     }
-    return now + this.#expiresAtMs - wallMs;
+    return this.#expiresAtMs;
+  }
+
+  /** The tables with a lifetime. */
+  expiring(): MapTable[] {
+    return [...this.tables.values()].filter(({ id }) => id.lifetimeMs > 0);
+  }
+
+  onSlept(forMs: number, beforeMs: number): void {
+    for (const table of this.expiring()) table.onSlept(forMs, beforeMs);
+    this.#expiresAtMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Forgets the heads and tables that nobody needs. */

@@ -2,6 +2,7 @@
 //
 // Invariant: every write up to a writer's head is held, replaced by an entry that is held, or expired, and no
 // entry is beyond its writer's head. A delta omits replaced writes, so it must be applied whole or not at all.
+// While a table is unsure of what has expired, it fetches as if it had no heads.
 
 import { GossipError } from "../../base/core/errors.js";
 import { SortedKeys } from "../../base/core/prefix-index.js";
@@ -16,6 +17,8 @@ import {
 
 /** A head outlives its writer's last entry by up to this time, so that the writer can still ask who has it. */
 const HEAD_KEPT_MS = 300_000;
+/** Others may hold an expired entry this much longer. */
+const STAMP_KEPT_MS = 60_000;
 /** The sizes that a table and a head count as. */
 export const TABLE_BYTES = 1_024;
 export const HEAD_BYTES = 128;
@@ -27,9 +30,9 @@ interface WriterState {
   keptUntilMs: number;
 }
 
-/** Whether `a` replaces `b`. A total order, so all members keep the same entry in any order of arrival. */
-function isNewer(a: MapEntry, b: MapEntry): boolean {
-  return (a.ms - b.ms || a.counter - b.counter || a.writer - b.writer || a.seq - b.seq) > 0;
+/** Above 0 if `a` replaces `b`. A total order, so all members keep the same entry in any order of arrival. */
+function compare(a: MapEntry, b: MapEntry): number {
+  return a.ms - b.ms || a.counter - b.counter || a.writer - b.writer || a.seq - b.seq;
 }
 
 /** What a table reports to its owner. */
@@ -52,8 +55,12 @@ export class MapTable {
   readonly ownWriter: number;
   byteLength = 0;
   tombstones = 0;
-  /** The time of day of the next expiry. */
+  /** The time of the next expiry. */
   expiresAtMs = Number.POSITIVE_INFINITY;
+  /** Entries from before this time may have wrong ages, or be missing, until a neighbour has sent the whole map. */
+  unsureBeforeMs: number | undefined;
+  /** Expired entries whose stamps are still ahead of our clock. The next write must be stamped above them. */
+  readonly #expired = new Map<string, MapEntry>();
   readonly #writers = new Map<number, WriterState>();
   readonly #listener: TableListener;
 
@@ -101,7 +108,7 @@ export class MapTable {
     for (const entry of entries) {
       const held = this.entries.get(entry.key);
       if (held === undefined) bytes += sizeOf(entry);
-      else if (isNewer(entry, held)) bytes += sizeOf(entry) - sizeOf(held);
+      else if (compare(entry, held) > 0) bytes += sizeOf(entry) - sizeOf(held);
     }
     return bytes;
   }
@@ -109,8 +116,9 @@ export class MapTable {
   /** Stamps a write above the entry that it replaces, so that it wins whatever the clocks say. */
   write(key: string, value: string | undefined, wallMs: number, now: number): MapEntry {
     const held = this.entries.get(key);
-    const ms = Math.max(wallMs, held?.ms ?? 0);
-    const counter = held?.ms === ms ? held.counter + 1 : 0;
+    const seen = held ?? this.#expired.get(key);
+    const ms = Math.max(wallMs, seen?.ms ?? 0);
+    const counter = seen?.ms === ms ? seen.counter + 1 : 0;
     if (!Number.isSafeInteger(counter)) {
       throw new GossipError(
         "INVALID_VALUE",
@@ -118,7 +126,11 @@ export class MapTable {
       );
     }
     const writer = this.ownWriter;
-    const entry = { key, value, ms, counter, writer, seq: this.seqOf(writer) + 1 };
+    const seq = this.seqOf(writer) + 1;
+    const entry =
+      this.id.lifetimeMs === 0
+        ? { key, value, ms, counter, writer, seq }
+        : { key, value, ms, counter, writer, seq, writtenAtMs: now };
     this.#advance(writer, entry.seq, now + HEAD_KEPT_MS);
     this.#put(entry, held);
     return entry;
@@ -128,20 +140,34 @@ export class MapTable {
     for (const { writer, seq, keptMs } of heads) {
       this.#advance(writer, seq, now + Math.min(keptMs, HEAD_KEPT_MS));
     }
-    for (const entry of entries) {
-      const held = this.entries.get(entry.key);
-      if (entry.seq > this.seqOf(entry.writer) || (held && !isNewer(entry, held))) continue;
-      if (this.#expiryOf(entry) > wallMs) this.#put(entry, held);
+    for (const told of entries) {
+      const held = this.entries.get(told.key);
+      const order = held === undefined ? 1 : compare(told, held);
+      if (told.seq > this.seqOf(told.writer) || order < 0) continue;
+      const isAged = this.id.lifetimeMs === 0 || told.writtenAtMs !== undefined;
+      const entry = isAged ? told : dated(told, now - Math.max(0, wallMs - told.ms));
+      if (order > 0 && this.#expiryOf(entry) > now) this.#put(entry, held);
+      else if (order === 0 && held !== undefined && told.writtenAtMs !== undefined) {
+        this.#setWrittenAt(held, told.writtenAtMs);
+      }
     }
   }
 
-  expire(wallMs: number): void {
-    if (wallMs < this.expiresAtMs) return;
+  onSlept(forMs: number, beforeMs: number): void {
+    for (const entry of this.entries.values()) {
+      const { writtenAtMs = beforeMs } = entry;
+      if (writtenAtMs < beforeMs) this.#setWrittenAt(entry, writtenAtMs - forMs);
+    }
+  }
+
+  expire(wallMs: number, now: number): void {
+    if (now < this.expiresAtMs) return;
     this.expiresAtMs = Number.POSITIVE_INFINITY;
     for (const entry of this.entries.values()) {
       const atMs = this.#expiryOf(entry);
-      if (atMs > wallMs) this.expiresAtMs = Math.min(this.expiresAtMs, atMs);
+      if (atMs > now) this.expiresAtMs = Math.min(this.expiresAtMs, atMs);
       else {
+        if (entry.ms >= wallMs) this.#expired.set(entry.key, { ...entry, value: undefined });
         this.entries.delete(entry.key);
         if (entry.value !== undefined) this.keys.delete(entry.key);
         this.#count(entry, -1);
@@ -152,13 +178,16 @@ export class MapTable {
 
   /** Forgets the heads that nobody needs, so that they do not grow with each restart. Returns true if none is left. */
   prune(now: number): boolean {
+    for (const [key, entry] of this.#expired) {
+      if (this.#expiryOf(entry) + STAMP_KEPT_MS < now) this.#expired.delete(key);
+    }
     for (const [writer, state] of this.#writers) {
       // Our own numbers must not begin again while this table writes under the same id.
       if (isNeeded(state, now) || writer === this.ownWriter) continue;
       this.#writers.delete(writer);
       this.#listener.onGrown(-HEAD_BYTES);
     }
-    if (this.heads(now).length > 0) return false;
+    if (this.heads(now).length + this.#expired.size > 0) return false;
     this.#listener.onGrown(-HEAD_BYTES * this.#writers.size);
     return true;
   }
@@ -184,6 +213,11 @@ export class MapTable {
     this.#listener.onChanged(entry.key);
   }
 
+  #setWrittenAt(entry: MapEntry, atMs: number): void {
+    entry.writtenAtMs = atMs;
+    this.expiresAtMs = Math.min(this.expiresAtMs, this.#expiryOf(entry));
+  }
+
   #count(entry: MapEntry, sign: 1 | -1): void {
     const state = this.#writers.get(entry.writer);
     if (state !== undefined) state.entryCount += sign;
@@ -193,12 +227,17 @@ export class MapTable {
   }
 
   /** Rounded up by at most 1 % of the lifetime or a second, so that one scan expires many keys. */
-  #expiryOf({ ms }: MapEntry): number {
+  #expiryOf({ writtenAtMs = 0 }: MapEntry): number {
     const { lifetimeMs } = this.id;
     if (lifetimeMs === 0) return Number.POSITIVE_INFINITY;
     const stepMs = Math.min(1_000, Math.ceil(lifetimeMs / 100));
-    return Math.ceil((ms + lifetimeMs) / stepMs) * stepMs;
+    return Math.ceil((writtenAtMs + lifetimeMs) / stepMs) * stepMs;
   }
+}
+
+/** The fields are written out, because a spread object takes more memory. */
+function dated({ key, value, ms, counter, writer, seq }: MapEntry, writtenAtMs: number): MapEntry {
+  return { key, value, ms, counter, writer, seq, writtenAtMs };
 }
 
 function isNeeded({ entryCount, keptUntilMs }: WriterState, now: number): boolean {

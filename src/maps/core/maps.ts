@@ -13,17 +13,18 @@ import type {
   ServiceFrames,
 } from "../../mesh/core/service.js";
 import {
-  type MapDelta,
   type MapEntry,
   type MapFrame,
   type MapId,
   PAGE_BYTES,
   sizeOf,
+  textOf,
 } from "./map-frames.js";
-import { MapLink } from "./map-link.js";
+import { type Fetch, MapLink } from "./map-link.js";
 import type { StoreListener } from "./map-store.js";
 import { MapStore } from "./map-store.js";
 import type { MapTable } from "./map-table.js";
+import { CLOCK_SLACK_MS, SleepWatch } from "./sleep-watch.js";
 
 /** The delay before heads are announced that the neighbours have probably been pushed already. */
 const LAZY_ANNOUNCE_MS = 100;
@@ -42,6 +43,8 @@ export class Maps implements Service<MapFrame> {
   readonly store: MapStore;
   readonly #context: ServiceContext;
   readonly #listener: MapsListener;
+  readonly #wallMs: (now: number) => number;
+  readonly #sleep: SleepWatch;
   readonly #members: CapableMembers;
   readonly #links: ReplicaLinks<MapLink>;
   /** This turn's writes. Beyond one page they are only announced, and each neighbour fetches at its own pace. */
@@ -55,13 +58,20 @@ export class Maps implements Service<MapFrame> {
 
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
-    "map-push": this.#handler((link, frame, now) => this.#onPush(link, frame, now)),
+    "map-push": this.#handler((link, frame, now, lateMs) => {
+      // A fetch, unlike a push, shows whether a frame was late or the sender's clock stood still.
+      const isLate = this.#date(frame, lateMs, now) > CLOCK_SLACK_MS;
+      if (isLate) link.onOffer(frame.id, frame.heads);
+      else this.#onPush(link, frame, now);
+    }),
     "map-fetch": this.#handler((link, frame) => link.onFetch(frame)),
     "map-next": this.#handler((link, _, now) => {
       this.#pagesTaken += 1;
       link.onPageTaken(now);
     }),
-    "map-page": this.#handler((link, frame, now) => {
+    "map-page": this.#handler((link, frame, now, lateMs) => {
+      const askedAtMs = link.fetches.get(textOf(frame.id))?.askedAtMs ?? now;
+      this.#date(frame, Math.min(lateMs, now - askedAtMs), now);
       const delta = link.onPage(frame, now);
       if (delta !== undefined) this.#onFetched(link, delta, now);
     }),
@@ -69,8 +79,10 @@ export class Maps implements Service<MapFrame> {
 
   readonly facts: ServiceFacts;
 
-  constructor(context: ServiceContext, listener: MapsListener) {
-    const { limits, process, membership } = context;
+  /** `wallMs` gives the time of day for stamps, in milliseconds since 2024. */
+  constructor(context: ServiceContext, listener: MapsListener, wallMs: (now: number) => number) {
+    const { limits, process } = context;
+    this.#wallMs = wallMs;
     this.#context = context;
     this.#listener = listener;
     this.#members = new CapableMembers(context, this.capability);
@@ -79,9 +91,26 @@ export class Maps implements Service<MapFrame> {
       open: (link, now) => this.#open(link, now),
       onChange,
     });
-    this.facts = { ...this.#links.facts, "member-blocked": onChange, "member-dead": onChange };
+    this.facts = {
+      ...this.#links.facts,
+      "member-blocked": onChange,
+      "member-dead": onChange,
+      "clock-stepped": ({ byMs }, now) => {
+        if (this.store.expiring().length > 0) this.#sleep.onJump(byMs, now);
+      },
+    };
     const { maxMapBytes } = limits;
-    this.store = new MapStore({ maxMapBytes, process, wallMs: membership.wallMs }, listener);
+    this.store = new MapStore({ maxMapBytes, process, wallMs }, listener);
+    const onDoubt = (beforeMs: number | undefined): void => {
+      for (const table of this.store.expiring()) {
+        table.unsureBeforeMs = beforeMs;
+        this.#recheck(table);
+      }
+    };
+    this.#sleep = new SleepWatch(
+      { onDoubt, onSlept: (forMs, beforeMs) => this.store.onSlept(forMs, beforeMs) },
+      limits.maxMembers,
+    );
   }
 
   /** The generation of each other live member that has maps. */
@@ -143,7 +172,7 @@ export class Maps implements Service<MapFrame> {
   }
 
   nextAtMs(): number {
-    return Math.min(this.#nextAtMs, this.#links.nextAtMs());
+    return Math.min(this.#nextAtMs, this.#links.nextAtMs(), this.#sleep.nextAtMs);
   }
 
   onTimeout(): void {
@@ -153,6 +182,7 @@ export class Maps implements Service<MapFrame> {
   /** A peer that neither holds nor awaits maps does not even read the member list. */
   update(now: number): void {
     this.#nextAtMs = NEVER;
+    this.#sleep.update(now);
     if (this.store.tables.size === 0 && this.#links.used.size === 0 && !this.#isAwaited) return;
     this.#followMembers(now);
     this.#pushWrites(now);
@@ -175,14 +205,45 @@ export class Maps implements Service<MapFrame> {
   }
 
   /** Every frame puts its link to use. */
-  #handler(handle: (link: MapLink, frame: MapFrame, now: number) => void) {
+  #handler(handle: (link: MapLink, frame: MapFrame, now: number, lateMs: number) => void) {
     return ({ linkId }: ReadyLink, frame: MapFrame, now: number): void => {
       const link = this.#links.use(linkId, now);
       if (link === undefined) return;
       this.#members.update(now);
-      handle(link, frame, now);
+      const { clockMs } = frame;
+      const lateMs =
+        clockMs === undefined ? 0 : this.#sleep.onClock(link.process, clockMs, !link.hasClock, now);
+      link.hasClock ||= clockMs !== undefined;
+      handle(link, frame, now, lateMs);
       this.#listener.onProgress();
     };
+  }
+
+  /**
+   * Moves the times of a frame's entries to our clock. They grow older by up to `lateMs`, as far as their stamps
+   * agree. Returns the most that was added.
+   */
+  #date({ entries }: MapFrame, lateMs: number, now: number): number {
+    const wallMs = this.#wallMs(now);
+    let mostMs = 0;
+    for (const entry of entries) {
+      if (entry.writtenAtMs === undefined) continue;
+      const addedMs = Math.max(0, Math.min(lateMs, wallMs - entry.ms + entry.writtenAtMs));
+      entry.writtenAtMs += now - addedMs;
+      mostMs = Math.max(mostMs, addedMs);
+    }
+    return mostMs;
+  }
+
+  #send(linkId: number, frame: MapFrame, now: number): void {
+    if (frame.id.lifetimeMs === 0) return this.#context.send(linkId, frame);
+    const { unsureBeforeMs } = this.store.get(frame.id) ?? {};
+    this.#context.send(linkId, { ...frame, clockMs: now, unsureBeforeMs });
+  }
+
+  #recheck(table: MapTable): void {
+    if (table.unsureBeforeMs === undefined) return;
+    for (const link of this.#links.used.values()) link.recheck(table);
   }
 
   #followMembers(now: number): void {
@@ -193,7 +254,7 @@ export class Maps implements Service<MapFrame> {
   #open(ready: ReadyLink, now: number): MapLink {
     const link = new MapLink(ready, {
       store: this.store,
-      send: (frame) => this.#context.send(ready.linkId, frame),
+      send: (frame, at) => this.#send(ready.linkId, frame, at),
       onRefused: ({ name }) => this.#context.reject("maps-full", name),
       onProgress: () => this.#listener.onProgress(),
     });
@@ -208,7 +269,7 @@ export class Maps implements Service<MapFrame> {
       const heads = table.heads(now, [table.ownWriter]);
       const push: MapFrame = { type: "map-push", id: table.id, heads, entries, from };
       const isWhole = this.#unsentBytes <= PAGE_BYTES;
-      this.#spread(table, push, () => isWhole, now);
+      this.#spread(table, push, () => isWhole, 0, now);
     }
     this.#unsent.clear();
     this.#unsentBytes = 0;
@@ -225,28 +286,39 @@ export class Maps implements Service<MapFrame> {
     if (table === undefined) return;
     const { generations, neighbours } = this.#members;
     const isMesh = generations.size <= neighbours.size;
-    this.#spread(table, push, (link) => !isMesh && link !== source, now + LAZY_ANNOUNCE_MS);
+    this.#spread(table, push, (link) => !isMesh && link !== source, LAZY_ANNOUNCE_MS, now);
   }
 
-  #onFetched(source: MapLink, delta: MapDelta, now: number): void {
+  #onFetched(source: MapLink, delta: Fetch, now: number): void {
     if (delta.heads.length === 0) return;
     const table = this.store.apply(delta, now);
     if (table === undefined) return source.refuse(delta.id, now);
-    this.#spread(table, { ...delta, type: "map-heads" }, () => false, now);
+    if (delta.isWhole) table.unsureBeforeMs = undefined;
+    // Our time of day has dropped an entry, which another neighbour may hold with its age.
+    else if (
+      delta.entries.some(
+        ({ key, writtenAtMs }) => writtenAtMs === undefined && !table.entries.has(key),
+      )
+    ) {
+      table.unsureBeforeMs ??= Number.NEGATIVE_INFINITY;
+    }
+    this.#recheck(table);
+    this.#spread(table, { ...delta, type: "map-heads" }, () => false, 0, now);
   }
 
-  /** Sends a frame on the chosen links that have room. The other links are told its heads by `atMs`. */
+  /** Sends a frame on the chosen links that have room. The other links are told its heads within `delayMs`. */
   #spread(
     table: MapTable,
     frame: MapFrame,
     isChosen: (link: MapLink) => boolean,
-    atMs: number,
+    delayMs: number,
+    now: number,
   ): void {
     for (const [linkId, link] of this.#links.used) {
-      if (isChosen(link) && this.#context.hasRoom(linkId)) this.#context.send(linkId, frame);
+      if (isChosen(link) && this.#context.hasRoom(linkId)) this.#send(linkId, frame, now);
       else {
         link.announceLater(table, frame.heads);
-        this.#announceAtMs = Math.min(this.#announceAtMs, atMs);
+        this.#announceAtMs = Math.min(this.#announceAtMs, now + delayMs);
       }
     }
   }

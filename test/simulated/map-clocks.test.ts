@@ -1,0 +1,81 @@
+// Maps with a lifetime, on machines whose clocks are wrong or stand still.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { HOUR_MS } from "./support/durations.js";
+
+const sessions = ({ peer }) => peer.map("sessions", { expireAfterMs: 60_000 });
+const set = (process, key, byte = 1) => sessions(process).set(key, Uint8Array.of(byte));
+const keysIn = (sim) => sim.running.map((process) => sessions(process).keys().join());
+
+function cluster(peers) {
+  const sim = new Simulator({ seed: 1, peers, start: "converged" });
+  sim.runFor(1_000);
+  set(sim.peer(0), "old");
+  sim.runFor(1_000);
+  return sim;
+}
+
+test.each([
+  ["one clock of three", 3, 1, 24 * HOUR_MS],
+  ["one clock of three, back", 3, 1, -HOUR_MS],
+  ["all clocks", 3, 3, HOUR_MS],
+  ["the clock of a lone peer", 1, 1, HOUR_MS],
+])("keys keep their lifetime when %s jumps", (_, peers, jumping, byMs) => {
+  const sim = cluster(peers);
+  for (const process of sim.peers.slice(0, jumping)) sim.jumpClock(process, byMs);
+  sim.runFor(20_000);
+  set(sim.peer(0), "new");
+  if (peers > 1) sim.restart(sim.peer(1));
+  sim.runFor(37_000);
+  expect(keysIn(sim)).toEqual(Array(peers).fill("new,old"));
+  sim.runFor(4_000);
+  expect(keysIn(sim)).toEqual(Array(peers).fill("new"));
+});
+
+test("a member that took a jump for a sleep while it was cut off gets the keys back", () => {
+  const sim = cluster(3);
+  sim.partition([sim.peer(0)], sim.peers.slice(1));
+  sim.jumpClock(sim.peer(0), HOUR_MS);
+  sim.runFor(15_000);
+  expect(keysIn(sim)).toEqual(["", "old", "old"]);
+  sim.heal();
+  sim.runFor(30_000);
+  expect(keysIn(sim)).toEqual(["old", "old", "old"]);
+});
+
+test.each([
+  ["goes on", 0],
+  ["stands still too", -400_000],
+])("a machine that slept revives no key and loses no write, if its time of day %s", (_, byMs) => {
+  const sim = cluster(3);
+  sim.sleep(sim.peer(0));
+  sim.runFor(400_000);
+  sim.jumpClock(sim.peer(0), byMs);
+  sim.wake(sim.peer(0));
+  set(sim.peer(0), "new");
+  sim.runFor(30_000);
+  expect(keysIn(sim)).toEqual(["new", "new", "new"]);
+});
+
+test("a write that waited for a paused member expires there on time", () => {
+  const sim = cluster(2);
+  sim.pause(sim.peer(1));
+  set(sim.peer(0), "new");
+  sim.runFor(20_000);
+  sim.resume(sim.peer(1));
+  sim.runFor(42_000);
+  expect(keysIn(sim)).toEqual(["", ""]);
+});
+
+test("a write replaces a stamp from the future that has expired only at its writer", () => {
+  const sim = cluster(2);
+  sim.jumpClock(sim.peer(0), HOUR_MS);
+  set(sim.peer(0), "k");
+  sim.jumpClock(sim.peer(0), -HOUR_MS);
+  sim.driftClock(sim.peer(1), 0.99);
+  while (sessions(sim.peer(0)).has("k")) sim.runFor(100);
+  set(sim.peer(0), "k", 2);
+  sim.runFor(5_000);
+  expect(sessions(sim.peer(1)).get("k")).toEqual(Uint8Array.of(2));
+});
