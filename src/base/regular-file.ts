@@ -85,6 +85,20 @@ export async function replaceRegularFile(
   }
 }
 
+/** Appends to a file, which it creates if needed, and flushes it. It follows no link, and waits for no pipe. */
+export async function appendRegularFile(
+  path: string,
+  content: Iterable<Uint8Array>,
+  mode: number,
+): Promise<void> {
+  await checkReplaceable(path);
+  const { O_WRONLY, O_CREAT, O_APPEND, O_NOFOLLOW, O_NONBLOCK } = constants;
+  await written(
+    await open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, mode),
+    content,
+  );
+}
+
 async function written(file: FileHandle, content: string | Iterable<Uint8Array>): Promise<boolean> {
   try {
     await writeFile(file, content);

@@ -1,8 +1,13 @@
-// The format of the map file. Every later release must open it: see test/released/maps-1.bin.
+// The formats of the map file and its journal. Every later release must open them: see test/released/maps-1.bin.
 //
 //   "GOSSIPMAPS", the version as four bytes (lowest first), protobuf fields, the SHA-256 of all that precedes it
 //
 // Field 1 is the cluster's name. Field 5 repeats: a page of a map, as `SharedMap` in proto/gossip/v1/gossip.proto.
+//
+//   "GOSSIPJRNL", the version as four bytes, the SHA-256 that ends the map file which it continues, records
+//
+// A record is a map file of the changes since the one before. It is written in chunks, each after its length as
+// four bytes, and ends with an empty chunk.
 
 import { createHash } from "node:crypto";
 import { thrownText } from "../base/core/thrown.js";
@@ -15,12 +20,27 @@ const MAGIC = Buffer.from("GOSSIPMAPS");
 const VERSION = 1;
 const HEADER_BYTES = MAGIC.length + 4;
 const CHECKSUM_BYTES = 32;
+const JOURNAL_HEADER = Buffer.from("GOSSIPJRNL\x01\0\0\0");
 const CLUSTER_TAG = 0x0a;
 
 /** The maps of a file, or why it cannot be used, in words that follow the file's name. */
 export type MapReading =
-  | { readonly type: "maps"; readonly maps: readonly MapDelta[] }
-  | { readonly type: "unfit"; readonly fault: string };
+  | {
+      readonly type: "maps";
+      readonly maps: readonly MapDelta[];
+      readonly checksum: Uint8Array;
+      readonly byteLength: number;
+    }
+  | { readonly type: "unfit"; readonly fault: string; readonly isForeign?: true };
+
+/** The records of a journal, up to the first that cannot be used. */
+export interface JournalReading {
+  readonly maps: readonly MapDelta[];
+  /** The checksum of the map file that it continues. */
+  readonly follows?: Buffer;
+  /** A last record that a crash has cut short is no fault. */
+  readonly fault?: string;
+}
 
 /** Encodes one page at a time, so that the event loop runs between the writes. */
 export function* writeMaps(maps: readonly MapDelta[], cluster: string): Generator<Uint8Array> {
@@ -62,11 +82,60 @@ export function readMaps(file: Buffer, cluster: string): MapReading {
   }
   try {
     const { owner, maps } = readFields(new ByteReader(body.subarray(HEADER_BYTES)));
-    if (owner === cluster) return { type: "maps", maps };
-    return { type: "unfit", fault: `belongs to the cluster "${owner}", not to "${cluster}"` };
+    if (owner === cluster)
+      return {
+        type: "maps",
+        maps,
+        checksum: Uint8Array.from(file.subarray(body.length)),
+        byteLength: file.length,
+      };
+    return {
+      type: "unfit",
+      fault: `belongs to the cluster "${owner}", not to "${cluster}"`,
+      isForeign: true,
+    };
   } catch (error) {
     return { type: "unfit", fault: `is damaged: ${thrownText(error)}` };
   }
+}
+
+/** The first record of a journal needs the checksum of the map file. */
+export function* writeRecord(
+  maps: readonly MapDelta[],
+  cluster: string,
+  follows: Uint8Array | undefined,
+): Generator<Uint8Array> {
+  if (follows !== undefined) yield Buffer.concat([JOURNAL_HEADER, follows]);
+  for (const chunk of writeMaps(maps, cluster)) {
+    const framed = Buffer.concat([new Uint8Array(4), chunk]);
+    framed.writeUInt32LE(chunk.length);
+    if (chunk.length > 0) yield framed;
+  }
+  yield new Uint8Array(4);
+}
+
+export function readJournal(file: Buffer, cluster: string): JournalReading {
+  const maps: MapDelta[] = [];
+  const start = JOURNAL_HEADER.length + CHECKSUM_BYTES;
+  if (file.length < start) return { maps };
+  if (!JOURNAL_HEADER.equals(file.subarray(0, JOURNAL_HEADER.length))) {
+    return { maps, fault: "is not a journal of format 1" };
+  }
+  const follows = file.subarray(JOURNAL_HEADER.length, start);
+  const chunks: Buffer[] = [];
+  for (let at = start; at + 4 <= file.length; ) {
+    const end = at + 4 + file.readUInt32LE(at);
+    if (end > at + 4) chunks.push(file.subarray(at + 4, end));
+    else {
+      // Later records would claim the changes of a damaged one.
+      const record = readMaps(Buffer.concat(chunks.splice(0)), cluster);
+      if (record.type === "unfit")
+        return { maps, follows, fault: `ends with a record that ${record.fault}` };
+      for (const map of record.maps) maps.push(map);
+    }
+    at = end;
+  }
+  return { maps, follows };
 }
 
 function readFields(reader: ByteReader): { owner: string; maps: MapDelta[] } {

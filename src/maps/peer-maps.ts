@@ -152,7 +152,7 @@ export class PeerMaps implements Feature {
     const { file, logger } = this.#context;
     return {
       onChanged: (table, key) => {
-        file?.onChange();
+        file?.onChange(table);
         this.#parts.observers.forEach(table.text, key, (observer) =>
           observer(key, table.entries.get(key)?.value !== undefined),
         );

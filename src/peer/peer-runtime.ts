@@ -399,7 +399,7 @@ export class PeerRuntime {
 
   async #stop(): Promise<void> {
     const { options, network, keeper, cordonFile, mapFile } = this.setup;
-    const snapshotKept = keeper?.close(Promise.all([cordonFile?.settled(), mapFile?.close()]));
+    const snapshotKept = keeper?.close(cordonFile?.settled(), mapFile?.close());
     this.mesh.stop();
     for (const part of this.#parts) part.stop?.();
     this.engine.stop();
@@ -408,7 +408,6 @@ export class PeerRuntime {
     this.linkRequests.stop();
     await network.close();
     await snapshotKept;
-    mapFile?.giveUp();
     this.events.close();
     options.logger.info({ address: this.engine.address }, "stopped");
     options.logger.tellRepeats?.();

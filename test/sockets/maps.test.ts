@@ -208,3 +208,42 @@ test.each([
   const aside = readdirSync(dataDir).find((name) => name.startsWith("maps.bin.aside-"));
   expect(readFileSync(join(dataDir, aside))).toEqual(bytes);
 });
+
+test("a start under a wrong cluster name leaves the maps to the next start", async () => {
+  const dataDir = testFolder();
+  for (const cluster of ["right", "wrong"]) {
+    const peer = await startPeer({ dataDir, cluster });
+    flags(peer).set(cluster, "1");
+    await peer.stop();
+  }
+  expect(flags(await startPeer({ dataDir, cluster: "right" })).keys()).toEqual(["right"]);
+});
+
+test("a journal is read up to a torn or damaged record, and a stop folds it into the map file", async () => {
+  const dataDir = testFolder();
+  copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
+  const map = flags(await startPeer({ dataDir, cluster: "sample" }));
+  const journal = () => readFileSync(join(dataDir, "maps.journal"));
+  for (const key of ["new-1", "new-2"]) {
+    map.set(key, "1");
+    await eventually(() =>
+      expect(journal().toString("latin1")).toMatch(RegExp(`${key}.{36,}\\0{4}$`, "s")),
+    );
+  }
+  expect(readFileSync(join(dataDir, "maps.bin"))).toEqual(readFileSync(SAMPLE));
+  for (const [bytes, keys, mapFileFaults] of [
+    [journal(), ["new-1", "new-2"], 0],
+    [journal().subarray(0, -20), ["new-1"], 0],
+    [journal().fill(9, journal().indexOf("new-2"), journal().indexOf("new-2") + 1), ["new-1"], 1],
+    [journal().fill(2, 10, 11), [], 1],
+  ]) {
+    const options = { dataDir: testFolder(), cluster: "sample" };
+    copyFileSync(SAMPLE, join(options.dataDir, "maps.bin"));
+    writeFileSync(join(options.dataDir, "maps.journal"), bytes);
+    const crashed = await startPeer(options);
+    expect(crashed.stats()).toMatchObject({ mapFileFaults });
+    await crashed.stop();
+    expect(readdirSync(options.dataDir)).not.toContain("maps.journal");
+    expect(flags(await startPeer(options)).keys()).toEqual(["checkout", "größe", ...keys]);
+  }
+});

@@ -129,8 +129,11 @@ export class SnapshotKeeper {
     else this.#setTimer(SAVE_DELAY_MS, true);
   }
 
-  /** Writes a last time, within `LAST_WRITE_MS`, and releases the directory once `others` have written too. */
-  async close(others?: Promise<unknown>): Promise<void> {
+  /**
+   * Writes a last time, within `LAST_WRITE_MS`, and releases the directory once `others` have written too. A `longSave`
+   * has a deadline of its own.
+   */
+  async close(others?: Promise<unknown>, longSave?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
     this.#wakeUp.cancel();
     let stopWaiting = (): void => {};
@@ -143,6 +146,7 @@ export class SnapshotKeeper {
     });
     await Promise.race([Promise.all([this.#writeLast(this.#take?.()), others]), tooLate]);
     stopWaiting();
+    await longSave;
     await this.#dir.close();
   }
 
