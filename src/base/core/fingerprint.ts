@@ -51,8 +51,6 @@ export class RecordSum {
 
 /** Records are immutable, and one is summed in many lists. */
 const HASHES = new WeakMap<PeerRecord, Uint32Array>();
-/** The initial value of each lane of a hash. */
-const LANE_SEEDS = [0x811c_9dc5, 0x9e37_79b9, 0x85eb_ca6b, 0xc2b2_ae35] as const;
 
 function hashOf(record: PeerRecord): Uint32Array {
   let hash = HASHES.get(record);
@@ -67,15 +65,9 @@ function hashOf(record: PeerRecord): Uint32Array {
 
 /** The hash of a text by each of the lanes' seeds, all in one pass: a record may be 64 KiB long. */
 export function hashLanes(text: string): readonly [number, number, number, number] {
-  let [a, b, c, d]: readonly [number, number, number, number] = LANE_SEEDS;
-  for (let index = 0; index < text.length; index += 1) {
-    const unit = text.charCodeAt(index);
-    a = mixed(a, unit);
-    b = mixed(b, unit);
-    c = mixed(c, unit);
-    d = mixed(d, unit);
-  }
-  return [ended(a), ended(b), ended(c), ended(d)];
+  const hash = new LaneHash();
+  hash.add(text);
+  return hash.lanes;
 }
 
 /** The code units of the digits of hexadecimal. */
@@ -83,37 +75,32 @@ const HEX_CODES = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0))
 
 /** Like {@link hashLanes}, for text that arrives in pieces and is never concatenated. */
 export class LaneHash {
-  #lanes: readonly [number, number, number, number] = LANE_SEEDS;
+  #a = 0x811c_9dc5 | 0;
+  #b = 0x9e37_79b9 | 0;
+  #c = 0x85eb_ca6b | 0;
+  #d = 0xc2b2_ae35 | 0;
 
   get lanes(): readonly [number, number, number, number] {
-    const [a, b, c, d] = this.#lanes;
-    return [ended(a), ended(b), ended(c), ended(d)];
+    return [ended(this.#a), ended(this.#b), ended(this.#c), ended(this.#d)];
   }
 
   add(text: string): void {
-    let [a, b, c, d] = this.#lanes;
-    for (let index = 0; index < text.length; index += 1) {
-      const unit = text.charCodeAt(index);
-      a = mixed(a, unit);
-      b = mixed(b, unit);
-      c = mixed(c, unit);
-      d = mixed(d, unit);
-    }
-    this.#lanes = [a, b, c, d];
+    for (let index = 0; index < text.length; index += 1) this.#addUnit(text.charCodeAt(index));
   }
 
   /** Hashes bytes as their hexadecimal text, two digits each. */
   addHex(bytes: Uint8Array): void {
-    let [a, b, c, d] = this.#lanes;
     for (const byte of bytes) {
-      const high = HEX_CODES[byte >> 4] ?? 0;
-      const low = HEX_CODES[byte & 15] ?? 0;
-      a = mixed(mixed(a, high), low);
-      b = mixed(mixed(b, high), low);
-      c = mixed(mixed(c, high), low);
-      d = mixed(mixed(d, high), low);
+      this.#addUnit(HEX_CODES[byte >> 4] ?? 0);
+      this.#addUnit(HEX_CODES[byte & 15] ?? 0);
     }
-    this.#lanes = [a, b, c, d];
+  }
+
+  #addUnit(unit: number): void {
+    this.#a = mixed(this.#a, unit);
+    this.#b = mixed(this.#b, unit);
+    this.#c = mixed(this.#c, unit);
+    this.#d = mixed(this.#d, unit);
   }
 }
 

@@ -24,6 +24,9 @@ interface FrameRoute {
 export class MeshCore {
   readonly context: ServiceContext;
   readonly #services: AnyService[] = [];
+  /** Bound once, because they run after every input, and a look-up on so many classes is slow. */
+  readonly #updates: ((now: number) => void)[] = [];
+  readonly #deadlines: (() => number)[] = [];
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();
   readonly #blocked = new Set<string>();
@@ -52,6 +55,8 @@ export class MeshCore {
   /** Services are called in the order in which they were added. */
   add<Frame extends Message>(service: Service<Frame>): void {
     this.#services.push(service);
+    if (service.update !== undefined) this.#updates.push(service.update.bind(service));
+    if (service.nextAtMs !== undefined) this.#deadlines.push(service.nextAtMs.bind(service));
     for (const [type, handle] of Object.entries<FrameRoute["handle"]>(service.frames ?? {})) {
       this.#routes.set(type, { service, handle });
     }
@@ -103,13 +108,13 @@ export class MeshCore {
   /** When {@link onTimeout} has something to do; undefined for never. */
   nextTimeoutMs(): number | undefined {
     let atMs = Number.POSITIVE_INFINITY;
-    for (const service of this.#services) atMs = Math.min(atMs, service.nextAtMs?.() ?? atMs);
+    for (const nextAtMs of this.#deadlines) atMs = Math.min(atMs, nextAtMs());
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
   /** Updates the services, and returns their effects since the last step, in order. */
   step(now: number): readonly MeshEffect[] {
-    for (const service of this.#services) service.update?.(now);
+    for (const update of this.#updates) update(now);
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return effects;

@@ -55,6 +55,10 @@ export class MembershipTable {
   readonly #unreachable = new Set<string>();
   #liveCount = 0;
   #neighbours: Set<string> | undefined;
+  /** The neighbours on each ring, kept so that a new member costs one comparison with them. */
+  #between:
+    | { readonly neighbours: ReadonlySet<string>; readonly search: NeighbourSearch }
+    | undefined;
   /** Whether a neighbour is known only from third-party records. */
   #isNeighbourUnproven = false;
   /** Counts changes to the sets of listed and suspected members, so it changes whenever {@link neighbours} may have. */
@@ -429,12 +433,11 @@ export class MembershipTable {
     if (this.#liveCount <= FULL_MESH_MEMBERS + 1) return true;
     const own = this.get(this.#own);
     if (own === undefined) return false;
-    const search = new NeighbourSearch(own);
-    for (const address of neighbours) {
-      const neighbour = this.get(address);
-      if (neighbour !== undefined) search.offer(neighbour);
+    if (this.#between?.neighbours !== neighbours) {
+      this.#between = { neighbours, search: new NeighbourSearch(own) };
+      for (const address of neighbours) this.#between.search.offer(this.get(address) ?? own);
     }
-    return search.offer(entry);
+    return this.#between.search.offer(entry);
   }
 
   /** Returns an entry that may be modified: a shared entry of the base is copied first. */
