@@ -2,17 +2,22 @@
 // the official client is far larger than this whole library.
 
 import { readFile } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions, request } from "node:https";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
-import { clearTimeout, setTimeout } from "../base/platform-timers.js";
+import { clearTimeout, monotonicMs, pause, setTimeout } from "../base/platform-timers.js";
 
 const SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 const DEFAULT_TIMEOUT_MS = 10_000;
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_QUOTED_CHARACTERS = 500;
+const TOO_MANY_REQUESTS = 429;
+/** A longer `Retry-After` is taken for a mistake. */
+const MAX_RETRY_AFTER_S = 300;
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 /** How to reach the Kubernetes API. Inside a pod the defaults are right. */
@@ -48,12 +53,16 @@ export interface KubernetesCall {
   readonly timeoutMs?: number;
 }
 
+type Answer = { readonly status: number; readonly text: string };
+
 /** A client that authenticates as the pod's service account. Its idle connections keep no process alive. */
 export class KubernetesClient {
   readonly #server: URL;
   readonly #directory: string;
   readonly #namespace: string | undefined;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
+  /** The server has asked for no calls before this time. */
+  #quiet = { untilMs: 0, status: 0 };
 
   /** @throws GossipError INVALID_OPTION, also outside a pod without `server` */
   constructor({ server, namespace, serviceAccountDir = SERVICE_ACCOUNT_DIR }: KubernetesOptions) {
@@ -82,13 +91,14 @@ export class KubernetesClient {
       this.#namespace ?? this.#read("namespace"),
     ]);
     const prefix = this.#server.pathname.replace(/\/$/, "");
-    const { status, text } = await this.#exchange(call, {
+    const { status, text } = await this.#exchangePolitely(call, {
       method: call.method ?? "GET",
       path: `${prefix}/${call.api}/namespaces/${encodeURIComponent(namespace)}/${call.resource}`,
       ca,
       headers: {
         authorization: `Bearer ${token}`,
         accept: call.accept ?? "application/json",
+        "accept-encoding": "gzip",
         ...(call.body !== undefined && { "content-type": "application/json" }),
       },
     });
@@ -115,23 +125,47 @@ export class KubernetesClient {
     }
   }
 
+  /** Waits as long as the server has asked, and repeats a call that it has refused as one too many. */
+  async #exchangePolitely(call: KubernetesCall, options: RequestOptions): Promise<Answer> {
+    const endMs = monotonicMs() + (call.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    while (this.#quiet.untilMs < endMs) {
+      const waitMs = this.#quiet.untilMs - monotonicMs();
+      if (waitMs > 0) await pause(waitMs, call.signal);
+      const answer = await this.#exchange(call, options, endMs);
+      if (answer.status !== TOO_MANY_REQUESTS) return answer;
+    }
+    return { status: this.#quiet.status, text: "it is overloaded, and has asked for a pause" };
+  }
+
+  #slowDown(status: number, retryAfter: string | undefined): void {
+    if (status !== TOO_MANY_REQUESTS && (status < 500 || retryAfter === undefined)) return;
+    const seconds = Math.min(Math.max(Number(retryAfter) || 0, 1), MAX_RETRY_AFTER_S);
+    // The jitter keeps pods that were refused together from returning together.
+    const untilMs = monotonicMs() + 1_000 * seconds * (1 + Math.random() / 4);
+    if (untilMs > this.#quiet.untilMs) this.#quiet = { untilMs, status };
+  }
+
   async #exchange(
     { body, signal, timeoutMs = DEFAULT_TIMEOUT_MS }: KubernetesCall,
     options: RequestOptions,
-  ): Promise<{ status: number; text: string }> {
+    endMs: number,
+  ): Promise<Answer> {
     signal?.throwIfAborted();
     const api = `the Kubernetes API at ${this.#server.host}`;
     let timer: NodeJS.Timeout | undefined;
     try {
-      return await new Promise((resolve, reject) => {
+      const [response, bytes] = await new Promise<[IncomingMessage, Buffer]>((resolve, reject) => {
         const outgoing = request(this.#server, { ...options, agent: this.#agent, signal });
         const fail = (error: Error): void => {
           reject(error);
           outgoing.destroy();
         };
-        timer = setTimeout(() => {
-          fail(new GossipError("CALL_TIMEOUT", `${api} did not answer within ${timeoutMs} ms`));
-        }, timeoutMs);
+        timer = setTimeout(
+          () => {
+            fail(new GossipError("CALL_TIMEOUT", `${api} did not answer within ${timeoutMs} ms`));
+          },
+          Math.max(0, endMs - monotonicMs()),
+        );
         outgoing.on("error", fail).on("response", (response) => {
           const chunks: Buffer[] = [];
           let bytes = 0;
@@ -143,12 +177,15 @@ export class KubernetesClient {
                 new GossipError("CALL_FAILED", `${api} sent more than ${MAX_RESPONSE_BYTES} bytes`),
               );
           });
-          response.on("end", () =>
-            resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }),
-          );
+          response.on("end", () => resolve([response, Buffer.concat(chunks)]));
         });
         outgoing.end(body === undefined ? undefined : JSON.stringify(body));
       });
+      const { statusCode: status = 0, headers } = response;
+      this.#slowDown(status, headers["retry-after"]);
+      const isZipped = headers["content-encoding"] === "gzip";
+      const plain = isZipped ? gunzipSync(bytes, { maxOutputLength: MAX_RESPONSE_BYTES }) : bytes;
+      return { status, text: plain.toString() };
     } catch (cause) {
       signal?.throwIfAborted();
       if (cause instanceof GossipError) throw cause;

@@ -36,8 +36,27 @@ test("pods that are not ready count, and those that ended or have no address do 
   await eventually(async () => {
     expect([...(await source(signal))].sort()).toEqual(["127.0.0.2:7000", "[::1]:7000"]);
   });
+  const podIPs = [{ ip: "::2" }, { ip: "127.0.0.5" }];
+  await addPod("listed", "dual", { podIP: "::2", podIPs }, "dual");
+  const dual = kubernetesPods({ ...options, selector: "app=dual" });
+  await eventually(async () => expect(await dual(signal, "[::9]:1")).toEqual(["[::2]"]));
+  expect(await dual(signal, "127.0.0.9:1")).toEqual(["127.0.0.5"]);
   const mistyped = kubernetesPods({ ...options, selector: "app=shpo" });
   await expect(mistyped(signal)).rejects.toThrow("check the selector");
+});
+
+test("a poll waits as long as the server asks, and moves less than 1 kB for each pod", async () => {
+  const options = await server.namespace("polite", rules);
+  for (let n = 1; n <= 20; n += 1) await addPod("polite", `p${n}`, { podIP: `127.0.0.${n}` });
+  const [callsAtMs, sizes]: number[][] = [[], []];
+  const url = await server.proxy((response, bytes) => {
+    if (callsAtMs.push(performance.now()) === 1) response.writeHead(429, { "retry-after": "2" });
+    sizes.push(bytes);
+  });
+  const source = kubernetesPods({ ...options, server: url, selector: "app=shop" });
+  await eventually(async () => expect(await source(signal)).toHaveLength(20));
+  expect(callsAtMs[1] - callsAtMs[0]).toBeGreaterThan(1_900);
+  expect(sizes.at(-1)).toBeLessThan(20_000);
 });
 
 test("a cold start of 20 forms one cluster, which survives a failing API server", async () => {

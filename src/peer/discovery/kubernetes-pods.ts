@@ -1,6 +1,6 @@
 // The seed source that lists pods through the Kubernetes API.
 
-import { isIPv6 } from "node:net";
+import { isIP, isIPv6 } from "node:net";
 import { knownOptions } from "../../base/call-options.js";
 import { parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
@@ -24,6 +24,20 @@ interface Pod {
   };
 }
 
+/** A list of pods, or the table that `kubectl get pods -o wide` prints. */
+interface PodList {
+  readonly metadata?: { readonly continue?: string };
+  readonly items?: readonly Pod[];
+  readonly columnDefinitions?: readonly { readonly name: string }[];
+  readonly rows?: readonly { readonly cells: readonly unknown[] }[];
+}
+
+/** A row has about 150 bytes, and a whole pod several kilobytes. */
+const TABLE = "application/json;as=Table;g=meta.k8s.io;v=v1, application/json";
+const PAGE_PODS = 100;
+/** A pod that has ended still shows its address, which another pod may have by now. */
+const NOT_ENDED = "status.phase!=Succeeded,status.phase!=Failed";
+
 /**
  * A seed source that returns the pods that match a selector. Pods that are not ready count, so that a cold start
  * forms one cluster. The pod's service account needs a Role that allows `list` on `pods`.
@@ -45,14 +59,11 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     client ??= new (await import("../../transport/kubernetes-client.js")).KubernetesClient(
       connection,
     );
-    const list = await client.call<{ readonly items?: readonly Pod[] }>({
-      api: "api/v1",
-      // Version 0 lets the API server answer from its cache, without asking etcd.
-      resource: `pods?resourceVersion=0&labelSelector=${encodeURIComponent(selector)}`,
-      permission: '"list" on pods',
-      signal,
-    });
-    const hosts = (list?.items ?? []).flatMap((pod) => hostOf(pod, own));
+    const family = { ipv4: 4, ipv6: 6, name: undefined }[
+      parseAddress(own ?? "")?.hostType ?? "name"
+    ];
+    const ips = await listIps(client, selector, family, signal);
+    const hosts = ips.map((ip) => (isIPv6(ip) ? `[${ip}]` : ip));
     if (hosts.length > 0)
       return hosts.map((host) => (port === undefined ? host : `${host}:${port}`));
     // An empty answer would make each pod a cluster of its own.
@@ -61,12 +72,53 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   });
 }
 
-function hostOf({ metadata, status: { phase, podIP, podIPs = [] } = {} }: Pod, own = ""): string[] {
-  // A pod that has ended still shows its address, which another pod may have by now.
+/** The peer of a dual-stack pod may listen in one family only: presumably in `family`, which is ours. */
+async function listIps(
+  client: KubernetesClient,
+  labelSelector: string,
+  family: number | undefined,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const list = async (
+    query: Record<string, string>,
+    accept = "application/json",
+  ): Promise<PodList> => {
+    const resource = `pods?${new URLSearchParams({ labelSelector, fieldSelector: NOT_ENDED, ...query })}`;
+    const permission = '"list" on pods';
+    return (
+      (await client.call<PodList>({ api: "api/v1", resource, accept, permission, signal })) ?? {}
+    );
+  };
+  // Version 0 lets the API server answer from its cache, without asking etcd.
+  const table = await list({ resourceVersion: "0", includeObject: "None" }, TABLE);
+  if (table.items !== undefined) return table.items.flatMap((pod) => ipOf(pod, family));
+  const first = firstIpsOf(table);
+  if (first?.every((ip) => isIP(ip) === (family ?? isIP(ip)))) return first;
+  // Only the whole pod has its second address. Pages bound the memory.
+  const ips: string[] = [];
+  let next = "";
+  do {
+    const { items = [], metadata } = await list({ limit: String(PAGE_PODS), continue: next });
+    ips.push(...items.flatMap((pod) => ipOf(pod, family)));
+    next = metadata?.continue ?? "";
+  } while (next !== "");
+  return ips;
+}
+
+/** Undefined if a column is missing: Kubernetes does not promise them. */
+function firstIpsOf({ columnDefinitions = [], rows }: PodList): string[] | undefined {
+  const names = columnDefinitions.map(({ name }) => name);
+  const [ipAt, statusAt] = [names.indexOf("IP"), names.indexOf("Status")];
+  if (ipAt < 0 || statusAt < 0) return undefined;
+  const staying = (rows ?? []).filter(({ cells }) => cells[statusAt] !== "Terminating");
+  return staying.map(({ cells }) => String(cells[ipAt])).filter((ip) => isIP(ip) !== 0);
+}
+
+function ipOf(
+  { metadata, status: { phase, podIP, podIPs = [] } = {} }: Pod,
+  family: number | undefined,
+): string[] {
   const hasEnded = phase === "Succeeded" || phase === "Failed";
   if (!podIP || hasEnded || metadata?.deletionTimestamp !== undefined) return [];
-  // The peer of a dual-stack pod may listen in one family only: presumably the same as ours.
-  const family = parseAddress(own)?.hostType;
-  const ip = podIPs.find(({ ip }) => (isIPv6(ip) ? "ipv6" : "ipv4") === family)?.ip ?? podIP;
-  return [isIPv6(ip) ? `[${ip}]` : ip];
+  return [podIPs.find(({ ip }) => isIP(ip) === family)?.ip ?? podIP];
 }

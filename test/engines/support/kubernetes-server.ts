@@ -2,10 +2,12 @@
 
 import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Agent, request } from "undici";
+import { onTestFinished } from "vitest";
 import { type Child, start } from "../../support/child.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
@@ -126,6 +128,22 @@ export class KubernetesServer {
     } finally {
       await dispatcher.destroy();
     }
+  }
+
+  /** Passes GET calls on until the test ends, and shows each answer to `onAnswer` first. Returns its URL. */
+  async proxy(onAnswer: (response, bytes: number) => void): Promise<string> {
+    const [cert, key] = [this.#certificate(), readFileSync(join(this.#folder, "apiserver.key"))];
+    const dispatcher = new Agent({ connect: { ca: cert } });
+    const [port] = await freePorts(1);
+    const proxy = createServer({ cert, key }, async ({ url, headers }, response) => {
+      const answer = await request(this.url + url, { dispatcher, headers });
+      const body = await answer.body.bytes();
+      response.setHeader("content-encoding", answer.headers["content-encoding"] ?? "identity");
+      onAnswer(response, body.length);
+      response.end(body);
+    }).listen(port, "127.0.0.1");
+    onTestFinished(() => proxy.close().closeAllConnections());
+    return `https://127.0.0.1:${port}`;
   }
 
   /** Makes a namespace whose service account `default` has these rules. Returns the options of a client. */
