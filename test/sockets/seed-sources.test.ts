@@ -88,6 +88,22 @@ test("a source requires a cluster name, keys or TLS", async () => {
   await expect(startPeer({ seeds: [() => []] })).rejects.toThrow("requires cluster, keys or tls");
 });
 
+test("dnsSrv asks its servers for the targets, and keeps a name that the peer finds too", async () => {
+  const records = { "shop.test": ["a.test:1", "b.test:1", "c.test:1"], "none.test": [":0"] };
+  const ips = (name, family) => (family === 4 && name !== "c.test" ? ["127.0.0.1"] : []);
+  const servers = [await startDnsServer(ips, records)];
+  const seeds = ["shop.test", "none.test"].map((name) => dnsSrv(name, { servers }));
+  const peer = await startPeer({
+    cluster,
+    seeds,
+    lookup: async (name) => (name === "b.test" ? ["127.0.0.1"] : []),
+  });
+  await eventually(() => {
+    expect(stateOf(peer)?.addresses.join()).toMatch(/^127.0.0.1:1,b.test\.?:1,c.test\.?:1$/);
+    expect(peer.seeds()[1]?.source?.error).toContain("no such service");
+  });
+});
+
 test("dnsSrv joins through the targets of the records, and names a missing record", async () => {
   const other = await startPeer({ cluster });
   const records = { "_gossip._tcp.shop.test": [other.address.replace("127.0.0.1", "localhost")] };

@@ -66,7 +66,10 @@ function recordOf(address: string): Buffer {
 
 function srvRecordOf(address: string): Buffer {
   const [target = "", port] = address.split(":");
-  const name = target.split(".").flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const name = target
+    .split(".")
+    .filter(Boolean)
+    .flatMap((label) => [label.length, ...Buffer.from(label)]);
   const data = [0, 0, 0, 0, Number(port) >> 8, Number(port) & 0xff, ...name, 0];
   return Buffer.from([0xc0, 12, 0, 33, 0, 1, 0, 0, 0, 60, 0, data.length, ...data]);
 }

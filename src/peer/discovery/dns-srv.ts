@@ -4,19 +4,23 @@ import type { SrvRecord } from "node:dns";
 import { knownOptions } from "../../base/call-options.js";
 import { formatAddress, parseAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
+import { pause } from "../../base/platform-timers.js";
 import { NameFiles } from "../../transport/dns/hosts-and-resolv-conf.js";
-import { DnsQueries } from "../../transport/dns/name-resolver.js";
-import { namedSource, type SeedSource } from "./seed-source.js";
+import { DnsQueries, NameResolver } from "../../transport/dns/name-resolver.js";
+import { namedSource, type PeerLookup, type SeedSource } from "./seed-source.js";
+
+/** How long the look-ups of all targets may take, of the 10 s of a poll. */
+const TARGETS_TIMEOUT_MS = 2_000;
 
 /** Options of {@link dnsSrv}. */
 export interface DnsSrvOptions {
-  /** The name servers to ask for the records, as `ip` or `ip:port`. Default: those of the system. */
+  /** The name servers to ask for the records and, before the system's, for their targets, as `ip` or `ip:port`. Default: those of the system. */
   readonly servers?: readonly string[] | undefined;
 }
 
 /**
  * A seed source that returns the targets of a name's SRV records, with their ports. It uses the system's search
- * list, and ignores priorities and weights.
+ * list for the name but not for the targets, and ignores priorities and weights.
  *
  * @throws {@link GossipError} INVALID_OPTION.
  */
@@ -26,7 +30,7 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
     throw new GossipError("INVALID_OPTION", "dnsSrv needs a DNS name, like _gossip._tcp.shop");
   }
   const files = new NameFiles();
-  return namedSource(`srv://${name}`, async (signal) => {
+  return namedSource(`srv://${name}`, async (signal, _own, lookup?: PeerLookup) => {
     const queries = new DnsQueries(servers);
     signal.addEventListener("abort", () => queries.cancel(), { once: true });
     let fault = "ENOTFOUND";
@@ -42,11 +46,53 @@ export function dnsSrv(name: string, options: DnsSrvOptions = {}): SeedSource {
           },
         );
       });
-      // The target "." says that the service is not offered.
+      if (records.length === 0) continue;
       const offered = records.filter((record) => record.name !== "" && record.name !== ".");
-      if (offered.length > 0) return offered.map((each) => formatAddress(each.name, each.port));
+      if (offered.length === 0) {
+        const message = `the SRV record for ${name} has the target ".", so there is no such service: check the name`;
+        throw new GossipError("LOOKUP_FAILED", message);
+      }
+      // A final dot keeps the search list away.
+      const targets = offered.map(({ name: host, port }) => {
+        const isSearched = files.candidatesOf(host).some((each) => each !== host);
+        return { host: isSearched && parseAddress(`${host}.:1`) ? `${host}.` : host, port };
+      });
+      if (servers !== undefined) return await resolvedAt(servers, targets, signal, lookup);
+      return targets.map(({ host, port }) => formatAddress(host, port));
     }
     const message = `DNS gave no SRV record for ${name} (${fault}): check the name and the name server`;
     throw new GossipError("LOOKUP_FAILED", message);
   });
+}
+
+/** A target stays a name if the servers do not know it, or if the peer finds the same address: a certificate may need the name. */
+async function resolvedAt(
+  servers: readonly string[],
+  targets: readonly { readonly host: string; readonly port: number }[],
+  signal: AbortSignal,
+  lookup: PeerLookup | undefined,
+): Promise<string[]> {
+  const resolver = new NameResolver({
+    files: { addressesOf: () => [], candidatesOf: (host) => [host] },
+    newQueries: () => new DnsQueries(servers),
+  });
+  const over = new AbortController();
+  const late = pause(TARGETS_TIMEOUT_MS, over.signal).then(() => []);
+  const inTime = (
+    ask: (onEnd: (ips: readonly string[]) => void) => void,
+  ): Promise<readonly string[]> => Promise.race([new Promise<readonly string[]>(ask), late]);
+  const end = (): void => {
+    over.abort();
+    resolver.close();
+  };
+  signal.addEventListener("abort", end, { once: true });
+  const addresses = targets.map(async ({ host, port }) => {
+    const ips = await inTime((onEnd) =>
+      resolver.lookup(host, (answer) => onEnd(answer.type === "found" ? answer.addresses : [])),
+    );
+    const known = lookup && ips.length > 0 ? await inTime((onEnd) => lookup(host, onEnd)) : [];
+    const isName = ips.length === 0 || ips.some((ip) => known.includes(ip));
+    return (isName ? [host] : ips).map((each) => formatAddress(each, port));
+  });
+  return (await Promise.all(addresses).finally(end)).flat();
 }

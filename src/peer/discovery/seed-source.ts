@@ -15,6 +15,9 @@ export type SeedSource = (
   own?: string,
 ) => Promise<readonly string[]> | readonly string[];
 
+/** How a peer looks names up. This package's own sources get it as a third argument. @internal */
+export type PeerLookup = Environment["lookup"];
+
 /** The latest result of a {@link SeedSource}. */
 export interface SourceState {
   /** Its latest answer, which stays in use while the source fails. */
@@ -48,7 +51,7 @@ export async function askSource(
   source: SeedSource,
   port: number,
   { timeoutMs, polling, own }: { timeoutMs: number; polling: AbortController; own?: string },
-  { setTimer }: Pick<Environment, "setTimer">,
+  { setTimer, lookup }: Pick<Environment, "setTimer"> & { readonly lookup?: PeerLookup },
 ): Promise<SourceAnswer> {
   const cancel = setTimer(
     () => polling.abort(new Error(`it did not answer within ${timeoutMs} ms`)),
@@ -60,7 +63,10 @@ export async function askSource(
   });
   try {
     return checkedAnswer(
-      await Promise.race([aborted, (async () => await source(signal, own))()]),
+      await Promise.race([
+        aborted,
+        (async () => await Reflect.apply(source, undefined, [signal, own, lookup]))(),
+      ]),
       port,
     );
   } catch (error) {

@@ -12,7 +12,11 @@ type OnEnd = (addresses: readonly string[], code: string | undefined) => void;
 /** The sources of a resolver that asks the lookup of the application. @internal */
 export function sourcesOf(lookup: Lookup): NameSources {
   return {
-    files: { addressesOf: () => [], candidatesOf: (name) => [name] },
+    // The application may know a full name only without its final dot.
+    files: {
+      addressesOf: () => [],
+      candidatesOf: (name) => [...new Set([name, name.replace(/\.$/, "")])],
+    },
     newQueries: () => {
       let isOver = false;
       const ask = async (name: string, onEnd: OnEnd): Promise<void> => {

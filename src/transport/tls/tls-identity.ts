@@ -51,7 +51,7 @@ export class TlsIdentity {
     const [bare = ""] = host.split("%");
     if (isIP(bare) !== 0) return certificate.checkIP(bare) !== undefined;
     const options = { subject: "never", partialWildcards: false } as const;
-    return certificate.checkHost(host, options) !== undefined;
+    return certificate.checkHost(host.replace(/\.$/, ""), options) !== undefined;
   }
 
   /** Why the holder may not act as the peer at this address; undefined if it may. */
