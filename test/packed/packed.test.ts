@@ -99,6 +99,17 @@ test.concurrent.each(["20.19", "22", "newest"])(
   },
 );
 
+test.concurrent.each([
+  ["Bun", "@oven", "bin/bun", ["pair.js"]],
+  ["Deno", "@deno", "deno", ["run", "-A", "pair.js"]],
+])("%s runs a cluster of two, and names why keys fail", async (name, scope, file, argv) => {
+  const builds = join(FULL, "node_modules", scope);
+  const program = join(builds, readdirSync(builds)[0], file);
+  expect(await run(program, BARE, ...argv)).toBe("joined\n");
+  const key = Buffer.alloc(32).toString("base64");
+  expect(await run(program, BARE, ...argv, key)).toContain(`${name} has no TLS pre-shared keys`);
+});
+
 describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   function check(project: string, file: string, resolution: string, globals: readonly string[]) {
     const compilerOptions = {

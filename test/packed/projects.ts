@@ -13,6 +13,8 @@ const OWN_TOOLS = [
   "@rollup/plugin-commonjs@29.1.2",
   "@rollup/plugin-node-resolve@16.1.0",
   "@vercel/ncc@0.45.0",
+  "bun@1.5.0",
+  "deno@2.9.6",
   "jest@30.5.2",
   "pnpm@10.34.10",
   "typescript-newest@npm:typescript@7.1.2",
@@ -69,7 +71,8 @@ export function node(cwd: string, ...argv: readonly string[]): Promise<string> {
 /** The same with another Node. */
 export function run(program: string, cwd: string, ...argv: readonly string[]): Promise<string> {
   // NODE_PATH and the variables of the outer vitest would lead back to the repository.
-  const options = { cwd, env: { PATH: process.env["PATH"] }, timeout: RUN_TIMEOUT_MS };
+  const env = { PATH: process.env["PATH"], DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" };
+  const options = { cwd, env, timeout: RUN_TIMEOUT_MS };
   return new Promise((resolve, reject) => {
     execFile(program, argv, options, (error, stdout) => {
       if (error === null) resolve(stdout);

@@ -7,7 +7,7 @@ import { thrownText } from "../../base/core/thrown.js";
 import type { KindLogger } from "../../base/logger.js";
 import { readGiven } from "../../base/read-given.js";
 import { itemsOf, savedText } from "../../base/typed-text.js";
-import { TransportKeys } from "../../transport/tls/transport-keys.js";
+import { RUNTIME_FAULT, TransportKeys } from "../../transport/tls/transport-keys.js";
 import { HandshakeLog } from "./handshake-log.js";
 import { readSecretFile } from "./secrets.js";
 
@@ -53,7 +53,7 @@ async function readKeys(path: string): Promise<Uint8Array[]> {
   // The group may read it, as Kubernetes' fsGroup needs. Windows has no such modes.
   if ((mode & 0o006) !== 0 && process.platform !== "win32") {
     throw invalid(
-      `keysFile ${path} is open to other users: run chmod 600 on it, or mount the secret with mode 0440`,
+      `keysFile ${path} is open to other users: run chmod 600 on it, or mount the secret with mode 0440 and an fsGroup`,
     );
   }
   return checkedKeys(itemsOf(savedText(reading.bytes).replace(/#.*/g, "")), `keysFile ${path}`);
@@ -77,6 +77,7 @@ export class PeerKeys {
 
   /** Takes checked keys, or the path of their file. */
   static async open(keys: readonly Uint8Array[] | string, logger: KindLogger): Promise<PeerKeys> {
+    if (RUNTIME_FAULT !== undefined) process.emitWarning(RUNTIME_FAULT, "GossipWarning");
     if (typeof keys !== "string") return new PeerKeys(keys, undefined, logger);
     return new PeerKeys(await readKeys(keys), keys, logger);
   }

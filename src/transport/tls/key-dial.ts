@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
 import { TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
-import { MORE_KEYS, type SharedKey, type TransportKeys } from "./transport-keys.js";
+import { MORE_KEYS, RUNTIME_FAULT, type SharedKey, type TransportKeys } from "./transport-keys.js";
 
 /** The key to offer, and whether another is left to try. */
 export interface KeyOffer {
@@ -25,12 +25,16 @@ export function secureByKey(
   onFailure: (error: Error) => void,
 ): TLSSocket {
   const offer = { psk: key.bytes, identity: isLast ? key.id : key.id + MORE_KEYS };
+  let isOffered = false;
   const secure = connect({
     socket,
     secureContext: keys.context,
     rejectUnauthorized: true,
     ALPNProtocols: ["h2"],
-    pskCallback: () => offer,
+    pskCallback: () => {
+      isOffered = true;
+      return offer;
+    },
   });
   keys.track(secure, key);
   let isSecured = false;
@@ -40,6 +44,7 @@ export function secureByKey(
   });
   secure.on("error", (error: NodeJS.ErrnoException) => {
     if (isSecured) return;
+    if (RUNTIME_FAULT && !isOffered) return onFailure(new Error(RUNTIME_FAULT, { cause: error }));
     // We aborted the handshake, or the connection was never established.
     if (error.name === "AbortError" || socket.bytesWritten === 0) return onFailure(error);
     const { cause, reason } = decisionOf(error);

@@ -16,6 +16,12 @@ export const KEYS_CONTEXT = {
   secureOptions: constants.SSL_OP_NO_TICKET,
 } as const;
 
+const RUNTIME = (["Bun", "Deno"] as const).find((name) => name.toLowerCase() in process.versions);
+/** Why shared keys cannot work on this runtime; undefined on Node.js. */
+export const RUNTIME_FAULT: string | undefined =
+  RUNTIME &&
+  `${RUNTIME} has no TLS pre-shared keys, which the option keys needs: use the option tls, or Node.js`;
+
 /** Ends the identity of an offer if the caller has another key to try, so that its refusal is not reported. */
 export const MORE_KEYS = "+";
 
