@@ -2,19 +2,24 @@
 
 import { constants } from "node:os";
 import { knownOptions } from "../base/call-options.js";
-import { nextTurn, pause } from "../base/platform-timers.js";
+import { GossipError } from "../base/core/errors.js";
+import { monotonicMs, nextTick, nextTurn, pause } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { checkDuration, checkOption } from "./option-checks.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
 
 /** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
+/** With `timeoutMs`, the part of the hand-over's time that running handlers may use. */
+const HANDLERS_SHARE = 0.75;
+/** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
+const ECHO_MS = 500;
 
 /** Options of {@link shutDownOnSignal}. */
 export interface ShutdownOptions {
   /** Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for `onShutdown`. */
   readonly servers?: readonly ClosableServer[] | undefined;
-  /** The signals that start the shutdown. Default SIGTERM. */
+  /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
    * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000.
@@ -33,6 +38,8 @@ export interface ShutdownOptions {
 
 /** The shutdowns of all peers of this process: the last one ends it. */
 const underWay = new Set<Promise<void>>();
+/** The default listeners for SIGINT, of all peers. */
+const interruptListeners = new WeakSet<object>();
 
 /**
  * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
@@ -47,21 +54,47 @@ export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () 
   const { signals = ["SIGTERM"], servers = [] } = options;
   const closers = servers.map((server) => new ServerCloser(peer, server));
   let hasBegun = false;
+  let echoUntilMs = 0;
   // The listener stays. Process 1 ignores a signal without one, and libraries such as signal-exit
   // end the process when theirs is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
+    if (monotonicMs() < echoUntilMs) return;
     if (hasBegun) endBy(signal);
     hasBegun = true;
+    if (underWay.size === 0) process.on("uncaughtException", ignoreEndedWait);
     const ending = shutDown(peer, closers, options).finally(() => {
       underWay.delete(ending);
       if (underWay.size === 0) endBy(signal);
     });
     underWay.add(ending);
   };
+  const onInterrupt = (): void => {
+    if (process.listeners("SIGINT").some((listener) => !interruptListeners.has(listener))) {
+      // It runs first and withdraws, so that the other listeners find themselves alone.
+      process.removeListener("SIGINT", onInterrupt);
+      return;
+    }
+    const isFirst = !hasBegun;
+    onSignal("SIGINT");
+    if (isFirst) echoUntilMs = monotonicMs() + ECHO_MS;
+  };
+  interruptListeners.add(onInterrupt);
   for (const signal of new Set(signals)) process.on(signal, onSignal);
+  if (options.signals === undefined) process.prependListener("SIGINT", onInterrupt);
   return () => {
+    process.removeListener("SIGINT", onInterrupt);
     for (const signal of signals) process.removeListener(signal, onSignal);
   };
+}
+
+/** A shutdown ends waits such as `await peer.ready()`. Their errors would end the process before it has saved its data. */
+function ignoreEndedWait(error: unknown): void {
+  if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
+  if (process.listenerCount("uncaughtException") > 1) return;
+  process.removeListener("uncaughtException", ignoreEndedWait);
+  nextTick(() => {
+    throw error;
+  });
 }
 
 function checkOptions(options: ShutdownOptions): void {
@@ -102,11 +135,16 @@ async function shutDown(
   const { now } = peer.environment;
   const startMs = now();
   /** Resolves with false if the work has not ended. */
-  const inTime = async (work: Promise<unknown>, deadlineMs: number): Promise<boolean> => {
+  const inTime = async (
+    work: Promise<unknown>,
+    deadlineMs: number,
+    share = 1,
+  ): Promise<boolean> => {
     const ended = work.then(() => true);
     if (timeoutMs === Infinity) return await ended;
     const over = new AbortController();
-    const late = pause(timeoutMs ?? Math.max(0, startMs + deadlineMs - now()), over.signal);
+    const leftMs = timeoutMs === undefined ? startMs + deadlineMs - now() : timeoutMs * share;
+    const late = pause(Math.max(0, leftMs), over.signal);
     return await Promise.race([ended, late.then(() => false)]).finally(() => over.abort());
   };
   await inTime(Promise.all(closers.map((closer) => closer.drain())), DEADLINES_MS.requests);
@@ -116,8 +154,8 @@ async function shutDown(
   // Before `onShutdown`, which may close the database that `close` writes to.
   const handedOver = peer.handOver();
   // Shards take requests until they move, so a handler may have started since.
-  if (!(await inTime(handedOver, DEADLINES_MS.requests))) shards.abandonHandlers();
-  await inTime(handedOver, DEADLINES_MS.handOver);
+  if (!(await inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE))) shards.abandonHandlers();
+  await inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
   await inTime(
     peer.callOut("onShutdown", async () => await onShutdown?.()),
     DEADLINES_MS.onShutdown,

@@ -98,6 +98,22 @@ test("of two peers in one process each has its time to end", async () => {
   expect((await child.ended).stdout).toBe("1\n300\n");
 });
 
+test.each([
+  ["nobody", "", "down\n"],
+  ["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""],
+])("SIGINT during ready() ends the process quietly when %s listens", async (_, own, stdout) => {
+  const program = `
+    import { Peer } from "gossip";
+    import { shutDownOnSignal } from "gossip/http";
+    const peer = await Peer.start({ address: "127.0.0.1:0", seeds: ["127.0.0.1:1"] });
+    ${own};
+    shutDownOnSignal(peer, { noticeMs: 1, onShutdown: () => console.log("down") });
+    process.kill(process.pid, "SIGINT");
+    await peer.ready();`;
+  await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
+  expect(await child.ended).toMatchObject({ signal: "SIGINT", stdout, stderr: "" });
+});
+
 const STAYING = `
   import { createServer } from "node:http";
   import { Peer } from "gossip";
