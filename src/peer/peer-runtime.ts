@@ -405,6 +405,7 @@ export class PeerRuntime {
     this.engine.stop();
     this.#onLeaveEnded();
     this.seeds.stop();
+    this.setup.workerPorts?.release();
     this.linkRequests.stop();
     await network.close();
     await snapshotKept;

@@ -2,12 +2,12 @@
 
 import { once } from "node:events";
 import { Callbacks, kept } from "../base/callbacks.js";
+import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
-import type { Environment } from "../transport/host/environment.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -19,6 +19,7 @@ import {
   resolveOptions,
 } from "./options/options.js";
 import { findOwnAddress } from "./options/own-address.js";
+import { mayMove, WorkerPorts, workerDirs } from "./siblings.js";
 import { CordonFile } from "./storage/cordon-file.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
@@ -61,34 +62,63 @@ export async function startListening<Started extends StartablePeer>(
   }
 }
 
+/** Rejects as a start would for the options and the files that they name. It takes no port and no data directory. */
+export async function checkStart(given: PeerOptions): Promise<void> {
+  const options = await withOwnAddress(resolveOptions(given));
+  const network = await InThreadNetwork.open(options);
+  const port =
+    parseAddress(options.address)?.port ?? parseAddress(options.advertiseAddress ?? "")?.port;
+  try {
+    if (port !== undefined) network.tls?.beAt(advertisedAddress(options, port));
+  } finally {
+    await network.close();
+  }
+}
+
+async function withOwnAddress(options: ResolvedOptions): Promise<ResolvedOptions> {
+  const isUnknown = options.advertiseAddress === undefined && isUnspecified(options.address);
+  return isUnknown ? { ...options, advertiseAddress: await findOwnAddress(options) } : options;
+}
+
 async function begin<Started extends StartablePeer>(
   resolved: ResolvedOptions,
   callbacks: Callbacks,
   newPeer: (setup: PeerSetup) => Started,
 ): Promise<Started> {
-  const isUnknown = resolved.advertiseAddress === undefined && isUnspecified(resolved.address);
-  const options = isUnknown
-    ? { ...resolved, advertiseAddress: await findOwnAddress(resolved) }
-    : resolved;
-  const { logger, signal, dataDir } = options;
+  let options = await withOwnAddress(resolved);
+  const { logger, signal } = options;
+  const isMovable = await mayMove(options);
+  const ports = isMovable ? WorkerPorts.of(options) : undefined;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
     : InThreadNetwork.open(options));
   const { environment } = network;
-  const keeper = keeperOf(options, environment);
-  const cordonFile = dataDir === undefined ? undefined : new CordonFile(dataDir, logger);
-  const mapFile = dataDir === undefined ? undefined : new MapFile(dataDir, options);
-  const whenFree = retrying(options, environment);
+  const retry = { options, environment, endAtMs: environment.now() + (options.listenRetryMs ?? 0) };
+  let { keeper, cordonFile, mapFile, beginning }: Partial<PeerSetup> = {};
   let port: number;
-  let beginning: PeerSetup["beginning"];
   try {
-    beginning = await whenFree("DATA_DIR_IN_USE", async () => await keeper?.open());
+    if (options.dataDir !== undefined) {
+      const dirs = isMovable ? await workerDirs(options.dataDir) : [options.dataDir];
+      await firstFree(retry, "DATA_DIR_IN_USE", dirs, async (dataDir) => {
+        keeper = new SnapshotKeeper({ dataDir, options, environment });
+        beginning = await keeper.open();
+        options = { ...options, dataDir };
+        cordonFile = new CordonFile(dataDir, logger);
+        mapFile = new MapFile(dataDir, options);
+      });
+    }
     await cordonFile?.read();
     await mapFile?.read();
-    port = await whenFree("ADDRESS_IN_USE", () => network.listen());
+    const addresses = ports?.addresses ?? [options.address];
+    port = await firstFree(retry, "ADDRESS_IN_USE", addresses, (address) =>
+      network.listen(address),
+    );
+    const siblings = (await ports?.occupy(port)) ?? [];
+    options = { ...options, seedSources: [...options.seedSources, ...siblings] };
     if (beginning !== undefined) await keeper?.begin(advertisedAddress(options, port), beginning);
     signal?.throwIfAborted();
   } catch (error) {
+    ports?.release();
     await keeper?.close();
     await network.close();
     throw error;
@@ -98,6 +128,7 @@ async function begin<Started extends StartablePeer>(
     environment,
     network,
     port,
+    workerPorts: ports,
     beginning,
     keeper,
     cordonFile,
@@ -115,26 +146,30 @@ async function begin<Started extends StartablePeer>(
   return peer;
 }
 
-/** Retries, for `listenRetryMs`, taking a resource that an exiting process may still hold. */
-function retrying(
-  { listenRetryMs, signal, logger }: ResolvedOptions,
-  environment: Environment,
-): <T>(code: GossipErrorCode, take: () => Promise<T>) => Promise<T> {
-  const endAtMs = environment.now() + listenRetryMs;
-  return async (code, take) => {
-    for (let tries = 0; ; tries += 1) {
-      try {
-        return await take();
-      } catch (error) {
-        const isTaken = error instanceof GossipError && error.code === code;
-        if (!isTaken || environment.now() >= endAtMs) throw error;
-        if (tries === 0)
-          logger.info({ code }, `waiting up to ${listenRetryMs} ms: ${error.message}`);
-      }
-      await new Promise<void>((resolve) => void environment.setTimer(resolve, RETRY_PAUSE_MS));
-      signal?.throwIfAborted();
+/** Takes the first free place. It retries until `endAtMs`, because an exiting process may still hold one. */
+async function firstFree<T>(
+  {
+    options,
+    environment,
+    endAtMs,
+  }: Pick<PeerSetup, "options" | "environment"> & { endAtMs: number },
+  code: GossipErrorCode,
+  places: readonly string[],
+  take: (place: string) => Promise<T>,
+): Promise<T> {
+  const { listenRetryMs, signal, logger } = options;
+  for (let tries = 0; ; tries += 1) {
+    try {
+      return await take(places[tries % places.length] ?? "");
+    } catch (error) {
+      if (!(error instanceof GossipError && error.code === code)) throw error;
+      if (tries + 1 < places.length) continue;
+      if (environment.now() >= endAtMs) throw error;
+      if (tries === 0) logger.info({ code }, `waiting up to ${listenRetryMs} ms: ${error.message}`);
     }
-  };
+    await new Promise<void>((resolve) => void environment.setTimer(resolve, RETRY_PAUSE_MS));
+    signal?.throwIfAborted();
+  }
 }
 
 /** Waits for the join, and stops the peer if the wait is cancelled. */
@@ -155,9 +190,4 @@ function guarded(options: ResolvedOptions, callbacks: Callbacks): ResolvedOption
     logger: collapsed(callbacks.logger(logger), monotonicMs),
     allow: allow === undefined ? undefined : callbacks.rule(allow),
   };
-}
-
-function keeperOf(options: ResolvedOptions, environment: Environment): SnapshotKeeper | undefined {
-  const { dataDir } = options;
-  return dataDir === undefined ? undefined : new SnapshotKeeper({ dataDir, options, environment });
 }

@@ -88,8 +88,8 @@ export class InThreadNetwork implements PeerNetwork {
   }
 
   /** Resolves with the port. */
-  async listen(): Promise<number> {
-    const port = await this.environment.transport.listen(this.#listenOptions());
+  async listen(address: string): Promise<number> {
+    const port = await this.environment.transport.listen(this.#listenOptions(address));
     this.tls?.beAt(advertisedAddress(this.#options, port));
     if (this.keys) this.keys.handshakes.address = advertisedAddress(this.#options, port);
     return port;
@@ -148,8 +148,8 @@ export class InThreadNetwork implements PeerNetwork {
     await this.environment.transport.close();
   }
 
-  #listenOptions(): ListenOptions {
-    const { address, limits, isSeedDialectOff, failureDetection } = this.#options;
+  #listenOptions(address: string): ListenOptions {
+    const { limits, isSeedDialectOff, failureDetection } = this.#options;
     const onLink = this.barrier.onLink((link) => {
       if (this.#engine === undefined) link.refuse("this peer is still starting");
       return this.#engine?.links?.onLink(link) ?? DEAF;

@@ -23,6 +23,8 @@ export interface PeerSetup {
   readonly options: ResolvedOptions;
   readonly environment: Environment;
   readonly port: number;
+  /** The ports of a worker of node:cluster or PM2. */
+  readonly workerPorts?: { release(): void } | undefined;
   readonly network: PeerNetwork;
   /** The state that an earlier boot saved. By default it is derived from the clock. */
   readonly beginning?: Beginning | undefined;

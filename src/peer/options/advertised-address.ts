@@ -8,5 +8,6 @@ import type { ResolvedOptions } from "./options.js";
 export function advertisedAddress(options: ResolvedOptions, port: number): string {
   const parts = parseListenAddress(options.advertiseAddress ?? options.address);
   if (parts === undefined) throw new GossipError("INVALID_ADDRESS", "no address to advertise");
-  return formatAddress(parts.host, parts.port === 0 ? port : parts.port);
+  const isExplicit = options.advertiseAddress !== undefined && parts.port !== 0;
+  return formatAddress(parts.host, isExplicit ? parts.port : port);
 }

@@ -26,7 +26,7 @@ test("only the address has to be given", () => {
     minMembers: 1,
     ownsKeys: "always",
     waitForSeeds: false,
-    listenRetryMs: 0,
+    listenRetryMs: undefined,
     limits: DEFAULT_LIMITS,
     logger: SILENT_LOGGER,
   });

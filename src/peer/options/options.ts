@@ -39,7 +39,7 @@ export type FailureDetection = "immediate" | "suspicion";
 export interface PeerOptions extends DeprecatedOptions {
   /**
    * The `host:port` to listen on. Required. The host is a name, an IPv4 address, or an IPv6 address
-   * in brackets. Port 0 picks a free port.
+   * in brackets. Port 0 picks a free port. A worker of `node:cluster` or PM2 whose port is taken uses the next free one.
    */
   readonly address: string;
   /**
@@ -141,7 +141,7 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly leaveTimeoutMs?: number | undefined;
   /**
    * A directory for a snapshot of the known members, which a restarted peer dials besides its
-   * seeds. Default none. Each peer needs its own; the absolute path has at most 90 bytes. Read and
+   * seeds. Default none. Each peer needs its own, and workers take folders under it; the absolute path has at most 90 bytes. Read and
    * write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;
@@ -176,7 +176,7 @@ export interface PeerOptions extends DeprecatedOptions {
   /**
    * How long `start` retries while another process holds the port or the data directory. Default 0.
    * From 0 to 600,000. Set it if your process manager starts the new process before the old one has
-   * ended.
+   * ended. With any value, a worker of `node:cluster` or PM2 does not move to another port or folder.
    */
   readonly listenRetryMs?: number | undefined;
   /**
@@ -222,7 +222,7 @@ export interface ResolvedOptions {
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;
   readonly waitForSeeds: boolean;
-  readonly listenRetryMs: number;
+  readonly listenRetryMs: number | undefined;
   readonly signal: AbortSignal | undefined;
   readonly lookup: Lookup | undefined;
   readonly limits: ResolvedLimits;
@@ -269,7 +269,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     ownerId: options.ownerId,
     ownsKeys: options.ownsKeys ?? "always",
     waitForSeeds: options.waitForSeeds ?? false,
-    listenRetryMs: options.listenRetryMs ?? 0,
+    listenRetryMs: options.listenRetryMs,
     signal: options.signal,
     lookup: options.lookup,
     limits,

@@ -8,7 +8,7 @@ import { thrownCode } from "../../base/core/thrown.js";
 import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js";
 import { type DataDirLock, lockDataDir } from "./data-dir-lock.js";
 
-const SNAPSHOT_NAME = "snapshot.json";
+export const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
 /** Maximum number of unusable files kept for inspection. The oldest is replaced. */
 export const MAX_KEPT_ASIDE = 5;

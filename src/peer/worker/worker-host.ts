@@ -66,8 +66,8 @@ export class WorkerHost {
     this.#network = await InThreadNetwork.open(this.#options);
   }
 
-  listen(): Promise<number> {
-    return this.#network.listen();
+  listen(address: string): Promise<number> {
+    return this.#network.listen(address);
   }
 
   figures() {

@@ -109,8 +109,8 @@ export class WorkerNetwork implements PeerNetwork {
     }
   }
 
-  listen(): Promise<number> {
-    return this.#channel.ask("listen");
+  listen(address: string): Promise<number> {
+    return this.#channel.ask("listen", address);
   }
 
   suggest(source: string, addresses: readonly string[]): void {

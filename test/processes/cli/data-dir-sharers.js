@@ -30,7 +30,7 @@ const WAYS = {
 
 async function outcome() {
   try {
-    await Peer.start({ address: "127.0.0.1:0", dataDir });
+    await Peer.start({ address: "127.0.0.1:0", dataDir, listenRetryMs: 0 });
     return "started";
   } catch (error) {
     return error.code;

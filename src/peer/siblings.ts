@@ -1,0 +1,110 @@
+// Workers of node:cluster and PM2 share one environment, and so one port and one data directory. A worker that finds
+// them taken moves to the next free ones, and dials its siblings.
+
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { readdir, readFile, stat } from "node:fs/promises";
+import { createServer, type Server } from "node:net";
+import { join } from "node:path";
+import { formatAddress, parseAddress, parseListenAddress } from "../base/core/address.js";
+import { namedSource, type SeedSource } from "./discovery/seed-source.js";
+import { advertisedAddress } from "./options/advertised-address.js";
+import type { ResolvedOptions } from "./options/options.js";
+import { SNAPSHOT_NAME } from "./storage/data-dir.js";
+
+const MAX_WORKERS = 256;
+const OFFSETS = Array.from({ length: MAX_WORKERS }, (_, offset) => offset);
+
+/** Whether this is a worker whose options leave it free to move. */
+export async function mayMove({
+  listenRetryMs,
+  advertiseAddress,
+}: ResolvedOptions): Promise<boolean> {
+  const advertisedPort = parseAddress(advertiseAddress ?? "")?.port;
+  if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
+  if (process.env["pm_id"] !== undefined) return true;
+  return process.send !== undefined && (await import("node:cluster")).default.isWorker;
+}
+
+/**
+ * The data directory and the workers' folders under it, the latest used first. A reload leaves one more folder than
+ * there are workers, and that one is out of date.
+ */
+export async function workerDirs(dataDir: string): Promise<string[]> {
+  const dirs = OFFSETS.map((offset) => (offset === 0 ? dataDir : join(dataDir, `w${offset}`)));
+  const names = await readdir(dataDir).catch(() => []);
+  const existing = new Set([dataDir, ...names.map((name) => join(dataDir, name))]);
+  const savedAtMs = new Map<string, number>();
+  for (const dir of dirs.filter((each) => existing.has(each))) {
+    const { mtimeMs } = await stat(join(dir, SNAPSHOT_NAME)).catch(() => ({ mtimeMs: 0 }));
+    savedAtMs.set(dir, mtimeMs);
+  }
+  return dirs.sort((a, b) => (savedAtMs.get(b) ?? 0) - (savedAtMs.get(a) ?? 0));
+}
+
+/**
+ * The ports that the workers of one machine share. A worker that has moved holds an abstract socket, which Linux lists
+ * until its process ends. So a worker that later gets the first port can tell its siblings from unrelated peers.
+ */
+export class WorkerPorts {
+  readonly addresses: readonly string[];
+  readonly #options: ResolvedOptions;
+  readonly #first: number;
+  readonly #prefix: string;
+  #marker: Server | undefined;
+
+  /** Undefined on a random port, and without a name, keys or TLS, where siblings could be of another cluster. */
+  static of(options: ResolvedOptions): WorkerPorts | undefined {
+    const { address, cluster, keys, tls } = options;
+    const isGuarded = cluster !== "" || (keys ?? tls) !== undefined;
+    return isGuarded && parseAddress(address) ? new WorkerPorts(options) : undefined;
+  }
+
+  private constructor(options: ResolvedOptions) {
+    const { address, cluster } = options;
+    const { host = "", port = 0 } = parseListenAddress(address) ?? {};
+    const ports = OFFSETS.map((offset) => port + offset).filter((each) => each <= 65_535);
+    this.addresses = ports.map((each) => formatAddress(host, each));
+    this.#options = options;
+    this.#first = port;
+    const hash = createHash("sha256").update(`${address} ${cluster}`).digest("hex");
+    this.#prefix = `gossip-worker-${hash.slice(0, 16)}-`;
+  }
+
+  /** Announces the port that this worker got. Returns the source of its siblings, if it has any. */
+  async occupy(port: number): Promise<SeedSource[]> {
+    if (port === this.#first) {
+      if ((await this.#marked()).length === 0) return [];
+    } else if (process.platform === "linux") {
+      this.#marker = createServer((socket) => socket.destroy()).on("error", () => {});
+      this.#marker.listen({ path: `\0${this.#prefix}${port}`, exclusive: true }).unref();
+      // Without the marker, siblings wait until this worker dials them.
+      await once(this.#marker, "listening").catch(() => {});
+    }
+    const name = `workers://${advertisedAddress(this.#options, this.#first)}`;
+    return [namedSource(name, () => this.#siblings(port))];
+  }
+
+  release(): void {
+    this.#marker?.close();
+  }
+
+  async #siblings(port: number): Promise<string[]> {
+    const upToOwn = OFFSETS.slice(0, port - this.#first + 1).map((offset) => this.#first + offset);
+    const here = [...upToOwn, ...(await this.#marked())];
+    // The first port of a seed's machine is vacant once its worker has been scaled away.
+    const seeds = port === this.#first ? [] : this.#options.seeds.map(parseAddress);
+    return [
+      ...here.map((each) => advertisedAddress(this.#options, each)),
+      ...seeds.flatMap((seed) =>
+        seed?.port === this.#first ? formatAddress(seed.host, port) : [],
+      ),
+    ];
+  }
+
+  async #marked(): Promise<number[]> {
+    const sockets = await readFile("/proc/net/unix", "latin1").catch(() => "");
+    const matches = sockets.matchAll(new RegExp(`@${this.#prefix}(\\d+)`, "g"));
+    return Array.from(matches, ([, port]) => Number(port));
+  }
+}

@@ -1,0 +1,43 @@
+// Workers of node:cluster and PM2, which share one port and one data directory.
+
+import { expect, onTestFinished, test, vi } from "vitest";
+import { testFolder } from "../support/folder.js";
+import { freePorts } from "../support/hosts.js";
+import { startPeer } from "../support/peers.js";
+
+async function workerOptions() {
+  vi.stubEnv("pm_id", "0");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const [port] = await freePorts(4);
+  return { address: `127.0.0.1:${port}`, cluster: "shop" };
+}
+
+test.each(["main", "worker"])(
+  "each reload finds the old worker and its data (%s)",
+  async (detector) => {
+    const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
+    let old = await startPeer(options);
+    expect(old.seeds()).toEqual([]);
+    for (const release of [1, 2, 3]) {
+      const next = await startPeer(options);
+      await next.ready();
+      expect(next.members().size).toBe(2);
+      await next.map("config").set("release", Uint8Array.of(release));
+      await old.leave();
+      old = next;
+    }
+    await old.leave();
+    const config = (await startPeer(options)).map("config");
+    await config.ready();
+    expect(config.get("release")?.[0]).toBe(3);
+  },
+);
+
+test.each([{ cluster: "" }, { listenRetryMs: 0 }, { advertiseAddress: "127.0.0.1:1" }])(
+  "a worker with %j does not move",
+  async (more) => {
+    const options = { ...(await workerOptions()), ...more };
+    await startPeer(options);
+    await expect(startPeer(options)).rejects.toMatchObject({ code: "ADDRESS_IN_USE" });
+  },
+);
