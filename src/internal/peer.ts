@@ -96,6 +96,7 @@ export {
   type Variables,
   variableOf,
 } from "../peer/settings/setting-types.js";
+export { checkStart } from "../peer/start.js";
 export { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
 export type { RequestContext, RequestHandler } from "../requests/handlers.js";
 export type { QuestionReply } from "../requests/requests.js";

@@ -78,6 +78,19 @@ describe("the settings of an agent", () => {
     });
   });
 
+  test.each([
+    ["--keys-file", "missing"],
+    ["--admin-token-file", "missing"],
+    ["--admin", "0.0.0.0:0"],
+    ["--tls-ca=missing", "--tls-cert=missing", "--tls-key=missing"],
+    ["--handle", "gossip/seen=cat"],
+  ])("are refused by --check as by the start: %s", async (...flags) => {
+    const argv = ["agent", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", ...flags];
+    const [{ code, stderr }, checked] = [await gossip(argv), await gossip([...argv, "--check"])];
+    expect(code).toBeGreaterThan(0);
+    expect(checked).toMatchObject({ code, stderr });
+  });
+
   test("can be JSON, and are shown as a table", async () => {
     const config = configFile("settings.json", '{\n  "pingPeriod": "2s"\n}');
     const { code, stdout, stderr } = await gossip(["agent", "--config", config, "--check"]);

@@ -17,7 +17,9 @@ describe("docs/CLI.md", () => {
     const folder = mkdtempSync(join(tmpdir(), "gossip-docs-"));
     const path = join(folder, "gossip.yaml");
     writeFileSync(path, yaml);
-    const ended = await gossip(["agent", "--config", path, "--check"]);
+    const ended = await gossip(["agent", "--config", path, "--check"], {
+      env: { GOSSIP_ADVERTISE: "10.0.0.1" },
+    });
     rmSync(folder, { recursive: true });
     expect(ended).toMatchObject({ code: 0, stderr: "" });
     expect(ended.stdout).toMatch(/^metadata +zone=eu-1 port=8080 /m);

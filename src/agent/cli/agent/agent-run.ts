@@ -3,6 +3,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  checkStart,
   collapsed,
   GossipError,
   monotonicMs,
@@ -55,6 +56,24 @@ export async function runAgent(
   } else await runOrLeave({ peer: started, settings, logger }, { config, signals, hangups });
   await output.flush(FLUSH_MS);
   exit(EXIT_OK, signals);
+}
+
+/** Throws what a start would throw for the settings and their files. It can run beside a running agent. */
+export async function checkAgent(settings: FullSettings): Promise<void> {
+  if (settings.admin !== "none") resolveAdminOptions(await adminOptionsOf(settings));
+  const options = peerOptionsOf(settings);
+  await checkStart(options);
+  const [handlers, listeners] = [Object.keys(settings.handlers), Object.keys(settings.listeners)];
+  if (handlers.length + listeners.length === 0) return;
+  // Only a running peer applies all rules for their names and number.
+  const { limits, failureDetection } = options;
+  const peer = await Peer.start({ address: "127.0.0.1:0", limits, failureDetection });
+  try {
+    for (const name of handlers) peer.handle(name, {}, () => {});
+    for (const key of listeners) peer.topic(topicOf(key) ?? key).subscribe();
+  } finally {
+    await peer.stop();
+  }
 }
 
 async function startPeer({ settings, logger }: Omit<Started, "peer">): Promise<Peer> {

@@ -44,7 +44,10 @@ export function agentCommand(): Command {
     new Command("agent").description("run one peer until SIGINT or SIGTERM, and log its steps"),
   )
     .option("--config <file>", "a file of settings, YAML or JSON (env: GOSSIP_CONFIG)")
-    .option("--check", "print each setting with its source, and exit")
+    .option(
+      "--check",
+      "print each setting with its source, check the files that they name, and exit",
+    )
     .option("--json", "print JSON with --check; otherwise log it")
     .action((flags: AgentFlags, self: Command) => agent(flags, flagTextsOf(self)));
   return teach(command, {
@@ -73,9 +76,9 @@ async function agent(flags: AgentFlags, texts: FlagTexts): Promise<void> {
     const { settingsJson, settingsTable } = await import("./settings-table.js");
     const shown = await withKeptInfo(given);
     console.log(flags.json === true ? settingsJson(shown) : settingsTable(shown));
-    return;
   }
   // Loaded lazily, so that client commands start without loading the peer.
-  const { runAgent } = await import("./agent-run.js");
+  const { checkAgent, runAgent } = await import("./agent-run.js");
+  if (flags.check === true) return await checkAgent(given.settings);
   await runAgent(given, config === undefined ? undefined : { path: config, gather });
 }
