@@ -56,7 +56,9 @@ data:
     seeds:
       - gossip:7946
       - k8s://app.kubernetes.io/name=gossip
-    # Read by Prometheus and by people; whoever reaches a pod could act otherwise.
+    # With shared keys, from the Secret gossip-keys:
+    # keysFile: /etc/gossip-keys/keys
+    # Read by the kubelet, by Prometheus and by people; whoever reaches a pod could act otherwise.
     admin: 0.0.0.0:7980
     readOnly: true
     logFormat: json
@@ -88,6 +90,8 @@ spec:
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
+        # The files of a Secret belong to root. This group may read them.
+        fsGroup: 1000
         seccompProfile:
           type: RuntimeDefault
       containers:
@@ -113,11 +117,10 @@ spec:
               containerPort: 7946
             - name: admin
               containerPort: 7980
-          # Ready once it is part of the cluster, by gRPC's health check on the port of the peer.
-          # With shared keys or certificates, the kubelet cannot reach that port: use 7980.
+          # Ready once it is part of the cluster, by gRPC's health check. Shared keys would keep the kubelet from 7946.
           readinessProbe:
             grpc:
-              port: 7946
+              port: 7980
             periodSeconds: 2
           # Alive as long as it listens: one that is alone need not be restarted.
           livenessProbe:
@@ -139,7 +142,16 @@ spec:
             - name: config
               mountPath: /etc/gossip
               readOnly: true
+            - name: keys
+              mountPath: /etc/gossip-keys
+              readOnly: true
       volumes:
         - name: config
           configMap:
             name: gossip
+        - name: keys
+          secret:
+            secretName: gossip-keys
+            optional: true
+            # 0440: the agent refuses a key file that all users can read.
+            defaultMode: 288

@@ -1,7 +1,7 @@
 // The files of deploy/ against the code: paths, ports, flags, settings, and times.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,6 +11,7 @@ import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
 import { EXIT_USAGE } from "../../src/agent/cli/common/exit-codes.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { type CommandSetup, gossip } from "../support/command.js";
+import { read } from "../support/markdown.js";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
@@ -23,15 +24,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function read(path: string): string {
-  return readFileSync(join(ROOT, path), "utf8");
-}
-
-const packageJson = JSON.parse(read("package.json")) as {
-  version: string;
-  bin: { gossip: string };
-  engines: { node: string };
-};
+const packageJson = JSON.parse(read("package.json"));
 
 /** The settings that an agent takes from these arguments, or its failure. */
 async function settingsOf(
@@ -135,10 +128,11 @@ describe("deploy/Containerfile", () => {
     expect(argumentsOf("RUN")).toContain("npm run build && npm prune --omit=dev --ignore-scripts");
   });
 
-  test("exposes the default ports", async () => {
-    const { listen, admin } = await settingsOf(["agent"]);
-    const ports = [listen, admin].map((setting) => String(setting?.value).split(":")[1]);
-    expect(argumentsOf("EXPOSE")).toEqual([ports.join(" ")]);
+  test("listens on all interfaces at the exposed port", () => {
+    const run = argumentsOf("RUN").join("\n");
+    const [, settings = "", path] = /echo "(.*)" > (\S+)/.exec(run) ?? [];
+    expect(argumentsOf("ENV")).toContain(`GOSSIP_CONFIG=${path}`);
+    expect(settings).toBe(`listen: 0.0.0.0:${argumentsOf("EXPOSE")}`);
   });
 
   test("copies files that are there, and all that the build needs is let through", () => {
@@ -165,47 +159,13 @@ describe("deploy/Containerfile", () => {
   });
 });
 
-interface Manifest {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-  readonly data?: Readonly<Record<string, string>>;
-  readonly spec?: Readonly<Record<string, unknown>>;
-}
-
 describe("deploy/kubernetes.yaml", () => {
   const documents = parseAllDocuments(read("deploy/kubernetes.yaml"));
-  const manifests = documents.map((document) => document.toJS() as Manifest);
-  const find = (kind: string): Manifest => {
-    const found = manifests.find((manifest) => manifest.kind === kind);
-    if (found === undefined) throw new Error(`there is no ${kind}`);
-    return found;
-  };
-  const deployment = find("Deployment").spec as {
-    readonly replicas: number;
-    readonly selector: { readonly matchLabels: object };
-    readonly template: {
-      readonly metadata: {
-        readonly labels: object;
-        readonly annotations: Readonly<Record<string, string>>;
-      };
-      readonly spec: {
-        readonly terminationGracePeriodSeconds: number;
-        readonly volumes: readonly { name: string; configMap: { name: string } }[];
-        readonly containers: readonly {
-          readonly image: string;
-          readonly args: readonly string[];
-          readonly env: readonly { name: string; value?: string }[];
-          readonly ports: readonly { name: string; containerPort: number }[];
-          readonly readinessProbe: { readonly grpc: { readonly port: number } };
-          readonly livenessProbe: { readonly tcpSocket: { readonly port: string } };
-          readonly volumeMounts: readonly { name: string; mountPath: string }[];
-        }[];
-      };
-    };
-  };
+  const manifests = documents.map((document) => document.toJS());
+  const find = (kind: string) => manifests.find((manifest) => manifest.kind === kind);
+  const deployment = find("Deployment").spec;
   const { template } = deployment;
   const [container] = template.spec.containers;
-  if (container === undefined) throw new Error("there is no container");
   const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
 
   test("is YAML without faults", () => {
@@ -248,7 +208,7 @@ describe("deploy/kubernetes.yaml", () => {
   });
 
   test("asks the right ports, and leaves the time to leave", () => {
-    expect(container.readinessProbe.grpc.port).toBe(ports["peer"]);
+    expect(container.readinessProbe.grpc.port).toBe(ports["admin"]);
     expect(ports[container.livenessProbe.tcpSocket.port]).toBe(ports["peer"]);
     expect(template.metadata.annotations["prometheus.io/port"]).toBe(String(ports["admin"]));
     expect(template.spec.terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS);
