@@ -57,7 +57,7 @@ async function isHidden(build: BuiltRevision, subject: string, word: string): Pr
   }
   if (kind !== "variable") return false;
   const { code, stdout, stderr } = await gossip(build, ["agent", "--check"], { [word]: "1" }).ended;
-  return (code === 0 ? stdout : stderr).includes(word);
+  return (code === 0 ? stdout : stdout + stderr).includes(word);
 }
 
 async function valueNames(build: BuiltRevision): Promise<Names> {
