@@ -12,6 +12,7 @@ import type { MemberMap } from "../membership/member-map.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { ReadFrom } from "./core/local-subscribers.js";
+import type { SubscriberQueue } from "./core/subscriber-queue.js";
 import { patternFault, type Selector, selectorOf } from "./core/topic-patterns.js";
 import { TopicPositions } from "./core/topic-positions.js";
 import { FOUND_WITHIN_MS, HEAD_KEPT_MS } from "./core/topic-timing.js";
@@ -72,10 +73,15 @@ export class PeerTopics implements Feature {
       this.#parts.publisher.release();
       this.#parts.publisher.close();
       this.#commit();
-      if (queue.length === 0) return onDone();
+      const handOver = (): void => mesh.run((now) => this.core.positions.handOver(now));
+      if (queue.length === 0) {
+        handOver();
+        return onDone();
+      }
       const end = (): void => {
         cancelFlush();
         this.#cancelLeave();
+        handOver();
         mesh.run(() => mesh.context.later(onDone));
       };
       const cancelFlush = queue.flush("neighbours", end);
@@ -193,7 +199,7 @@ export class PeerTopics implements Feature {
     const subscription = new TopicSubscription({
       schema,
       codec,
-      ready: (options) => this.#ready(options),
+      ready: (options, reader) => this.#ready(options, reader),
       open: (onItem) => mesh.run((now) => this.core.subscribe(selector, start, onItem, now)),
       onRead: (item) => this.#counters.onRead(item),
       onEnd: (reader) => {
@@ -216,11 +222,12 @@ export class PeerTopics implements Feature {
     });
   }
 
-  async #ready(options: WaitOptions): Promise<Confirmation> {
-    const { registry, join, logger } = this.#context;
+  async #ready(options: WaitOptions, reader: SubscriberQueue | undefined): Promise<Confirmation> {
+    const { registry, join, logger, environment } = this.#context;
     knownOptions("ready", options, WAIT_OPTIONS, logger);
     // A peer that is still joining does not yet list the members that must confirm.
     await registry.confirmed(options, { isJoined: () => !join.isLearning });
+    if (reader !== undefined) reader.readyAtMs = Math.min(reader.readyAtMs, environment.now());
     return this.#confirmation();
   }
 

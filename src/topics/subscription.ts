@@ -45,7 +45,7 @@ export interface SubscriptionParts {
   open(onItem: () => void): SubscriberQueue;
   onRead(item: ReaderItem): void;
   onEnd(reader: SubscriberQueue): void;
-  ready(options: WaitOptions): Promise<Confirmation>;
+  ready(options: WaitOptions, reader: SubscriberQueue | undefined): Promise<Confirmation>;
 }
 
 type Result = IteratorResult<TopicEvent<unknown>, undefined>;
@@ -72,7 +72,7 @@ export class TopicSubscription implements Subscription<unknown> {
   }
 
   ready(options: WaitOptions = {}): Promise<Confirmation> {
-    return this.#parts.ready(options);
+    return this.#parts.ready(options, this.#reader);
   }
 
   /** Ends the subscription. Queued events can still be read. */

@@ -85,8 +85,13 @@ class TopicFrameReader {
         };
       case "topic-prune":
         return { type, logs: logs((id) => id) };
-      case "topic-direct":
-        return { type, runs: logs(readDirectRun), queries: readQueries(fields) };
+      case "topic-direct": {
+        const { queries, isFarewell, unconfirmed } = tags.TOPIC_DIRECT;
+        const farewell = fields.flag(isFarewell)
+          ? { unconfirmed: readTexts(fields, unconfirmed) }
+          : undefined;
+        return { type, runs: logs(readDirectRun), queries: readTexts(fields, queries), farewell };
+      }
       case "topic-check":
         return { type, id: fields.safeInteger(tags.TOPIC_CHECK.id), heads: logs(readHead) };
       case "topic-confirm":
@@ -112,8 +117,9 @@ class TopicFrameReader {
       }
       const fields = new NativeFields(reader, end);
       const topic = fields.text(tags.LOG_ID.topic);
-      const origin = hasOrigin ? fields.text(tags.LOG_ID.origin) : "";
-      const fault = topicFault(topic) ?? (hasOrigin ? this.#originFault(origin) : undefined);
+      const origin = fields.text(tags.LOG_ID.origin);
+      const fault =
+        topicFault(topic) ?? (hasOrigin || origin !== "" ? this.#originFault(origin) : undefined);
       const log =
         fault ??
         read({ topic, origin, generation: fields.safeInteger(tags.LOG_ID.generation) }, fields);
@@ -178,7 +184,7 @@ function readRun(
 }
 
 function readDirectRun(
-  { topic, generation }: LogId,
+  { topic, origin, generation }: LogId,
   fields: NativeFields,
 ): DirectRun | RejectionReason {
   const first = fields.safeInteger(tags.DIRECT_RUN.first);
@@ -192,16 +198,15 @@ function readDirectRun(
     missed,
     lostAgeMs: ageOf(fields, tags.DIRECT_RUN.lostAgeMs),
     batch: batches.at(-1),
+    bornAgeMs: ageOf(fields, tags.DIRECT_RUN.bornAgeMs) || undefined,
+    origin: batches.length === 0 && origin !== "" ? origin : undefined,
   };
 }
 
-function readQueries(fields: NativeFields): string[] {
-  const queries: string[] = [];
-  fields.each(
-    tags.TOPIC_DIRECT.queries,
-    (reader, end) => queries.push(reader.text(end - reader.position)) < MAX_LOGS,
-  );
-  return queries;
+function readTexts(fields: NativeFields, tag: number): string[] {
+  const texts: string[] = [];
+  fields.each(tag, (reader, end) => texts.push(reader.text(end - reader.position)) < MAX_LOGS);
+  return texts;
 }
 
 /** The entries are views of the frame: the core copies those that are new. */

@@ -37,8 +37,19 @@ export const TOPICS_HASH = { hash: 0x08 } as const;
 export const TOPIC_REQUEST = { wanted: 0x0a } as const;
 export const WANTED_LOG = { from: 0x20 } as const;
 export const TOPIC_PRUNE = { logs: 0x0a } as const;
-export const TOPIC_DIRECT = { runs: 0x0a, queries: 0x12 } as const;
-/** The topic and the generation as in a log's id. */
-export const DIRECT_RUN = { first: 0x20, missed: 0x28, lostAgeMs: 0x30, batch: 0x6a } as const;
+export const TOPIC_DIRECT = {
+  runs: 0x0a,
+  queries: 0x12,
+  isFarewell: 0x18,
+  unconfirmed: 0x22,
+} as const;
+/** The topic, origin and generation as in a log's id. */
+export const DIRECT_RUN = {
+  first: 0x20,
+  missed: 0x28,
+  lostAgeMs: 0x30,
+  bornAgeMs: 0x38,
+  batch: 0x6a,
+} as const;
 export const TOPIC_CHECK = { heads: 0x0a, id: 0x10 } as const;
 export const TOPIC_CONFIRM = { id: 0x08 } as const;

@@ -40,6 +40,9 @@ export function writeTopicFrame(writer: ByteWriter, frame: TopicFrame): void {
     case "topic-direct":
       for (const run of frame.runs) writeDirectRun(writer, run);
       for (const topic of frame.queries) writer.text(tags.TOPIC_DIRECT.queries, topic);
+      writer.flag(tags.TOPIC_DIRECT.isFarewell, frame.farewell !== undefined);
+      for (const address of frame.farewell?.unconfirmed ?? [])
+        writer.text(tags.TOPIC_DIRECT.unconfirmed, address);
       break;
     case "topic-check":
       for (const head of frame.heads) writeHead(writer, tags.TOPIC_CHECK.heads, head);
@@ -81,10 +84,12 @@ function writeRun(writer: ByteWriter, run: TopicRun): void {
 function writeDirectRun(writer: ByteWriter, run: DirectRun): void {
   const start = writer.open(tags.TOPIC_DIRECT.runs);
   writer.text(tags.LOG_ID.topic, run.topic);
+  writer.text(tags.LOG_ID.origin, run.origin ?? "");
   writer.number(tags.LOG_ID.generation, run.generation);
   writer.number(tags.DIRECT_RUN.first, run.first);
   writer.number(tags.DIRECT_RUN.missed, run.missed);
   writer.number(tags.DIRECT_RUN.lostAgeMs, Math.floor(run.lostAgeMs));
+  writer.number(tags.DIRECT_RUN.bornAgeMs, Math.floor(run.bornAgeMs ?? 0));
   if (run.batch !== undefined) writeBatch(writer, tags.DIRECT_RUN.batch, run.batch);
   writer.close(start);
 }

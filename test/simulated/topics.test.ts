@@ -54,3 +54,41 @@ test("a burst far beyond the retention arrives complete, even if it takes many s
   await sim.runForAsync(40_000);
   expect(seen).toEqual({ messages: 3_000, missed: 0 });
 });
+
+/** The values and gaps that a process gets from now on. */
+function read({ peer }, pattern) {
+  const [events, got] = [peer.subscribe(pattern), []];
+  void (async () => {
+    await events.ready();
+    for await (const { value, missed } of events) got.push(value?.[0] ?? `gap of ${missed}`);
+  })();
+  return got;
+}
+
+test.each([
+  ["started", true, false],
+  ["left", false, true],
+  ["started and left", true, true],
+])(
+  "a paused subscriber gets a gap from a publisher that %s meanwhile",
+  async (_, starts, leaves) => {
+    const sim = new Simulator({ seed: 1, peers: 4, start: "converged" });
+    const [healthy, publisher, paused] = sim.peers;
+    const got = [read(paused, "room.a"), read(paused, "room.*"), read(healthy, "room.*")];
+    await sim.runForAsync(2_000);
+    sim.pause(paused);
+    await sim.runForAsync(15_000);
+    if (starts) sim.restart(publisher);
+    await sim.runForAsync(6_000);
+    for (const value of [1, 2])
+      publisher.peer.topic("room.a", { retain: false }).publish(Uint8Array.of(value));
+    await sim.runForAsync(15_000);
+    if (leaves) sim.leave(publisher);
+    await sim.runForAsync(5_000);
+    sim.resume(paused);
+    sim.restart(sim.peer(3));
+    got.push(read(sim.peer(3), "room.*"));
+    await sim.runForAsync(20_000);
+    expect(got).toEqual([["gap of 2"], ["gap of 2"], [1, 2], []]);
+  },
+);

@@ -13,6 +13,8 @@ export const CAPABILITIES = {
   shards: 64,
   /** Tunnels through other members, as their end and as a relay. */
   tunnels: 128,
+  /** The positions of a publisher that has left, from other members. */
+  topicFarewells: 1_024,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

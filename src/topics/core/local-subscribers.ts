@@ -65,6 +65,7 @@ export class LocalSubscribers {
       {
         sinceMs: from === "now" ? now : Number.NEGATIVE_INFINITY,
         isOfConcern,
+        knownFromMs: () => Math.max(now, this.#context.joinedAtMs()) + JOIN_MS,
         positions,
         latestGeneration,
       },

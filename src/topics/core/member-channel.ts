@@ -3,6 +3,7 @@
 
 import type { HeldLog } from "./log-table.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
+import type { DirectLog } from "./own-logs.js";
 import { type DirectRun, inFrames, type LogId } from "./topic-frames.js";
 import { headOf, RUN_HEAD_BYTES } from "./topic-runs.js";
 import { PUSH_BYTES, RUN_BYTES } from "./topic-timing.js";
@@ -15,6 +16,9 @@ interface Missed {
   readonly next: number;
   readonly count: number;
   readonly publishedAtMs: number;
+  readonly bornAtMs?: number;
+  /** Set if the log is another publisher's. */
+  readonly origin?: string;
 }
 
 /** What a channel carries beside checks. */
@@ -178,6 +182,7 @@ export class MemberChannel {
     if (item.type === "batch") this.#context.reject("undelivered", this.address, count);
     if (before === undefined && this.#missed.size >= MAX_MISSED_LOGS) return;
     this.#missed.set(log, {
+      ...(item.type === "missed" && item),
       type: "missed",
       log,
       next,
@@ -187,11 +192,26 @@ export class MemberChannel {
   }
 }
 
-function runOf(item: Exclude<DirectItem, { type: "query" }>, now: number): DirectRun {
+/** A log's position, from which a subscriber counts what it has missed. */
+export function positionOf({ id, head, activeAtMs, bornAtMs }: DirectLog): Missed {
+  return { type: "missed", log: id, next: head + 1, count: 0, publishedAtMs: activeAtMs, bornAtMs };
+}
+
+export function runOf(item: Exclude<DirectItem, { type: "query" }>, now: number): DirectRun {
   const { topic, generation } = item.log;
   if (item.type === "missed") {
     const lostAgeMs = Math.max(0, now - item.publishedAtMs);
-    return { topic, generation, first: item.next, missed: item.count, lostAgeMs, batch: undefined };
+    const { next: first, count: missed, origin, bornAtMs = now } = item;
+    return {
+      topic,
+      generation,
+      first,
+      missed,
+      lostAgeMs,
+      batch: undefined,
+      bornAgeMs: now - bornAtMs,
+      origin,
+    };
   }
   const batch = { entries: item.batch, ageMs: Math.max(0, now - item.batch.publishedAtMs) };
   return { topic, generation, first: item.batch.first, missed: 0, lostAgeMs: 0, batch };

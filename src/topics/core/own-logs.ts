@@ -12,6 +12,7 @@ export interface DirectLog {
   readonly id: LogId;
   head: number;
   activeAtMs: number;
+  readonly bornAtMs: number;
 }
 
 /** The share of `limits.maxRetainedBytes` that bounds the heads of logs without retention. */
@@ -50,6 +51,10 @@ export class OwnLogs {
     return this.#direct.get(topic);
   }
 
+  directTopics(): Iterable<string> {
+    return this.#direct.keys();
+  }
+
   retained(topic: string, now: number): HeldLog {
     this.followRecord();
     const origin = this.#context.membership.address;
@@ -78,7 +83,7 @@ export class OwnLogs {
         generation: this.#generation,
         isDirect: true,
       } as const;
-      log = { id, head: 0, activeAtMs: now };
+      log = { id, head: 0, activeAtMs: now, bornAtMs: now };
       this.#direct.set(topic, log);
       this.size += 1;
     }

@@ -18,6 +18,9 @@ interface Absence {
   untilMs: number;
 }
 
+/** Called for each subscription of a member that is new here, or back. */
+type OnArrived = (address: string, selector: Selector, now: number) => void;
+
 /** Announces this peer's subscriptions, and looks up those of the others. */
 export class RemoteSubscribers {
   readonly #context: TopicsContext;
@@ -27,8 +30,12 @@ export class RemoteSubscribers {
   /** The generation in which each member last subscribed. */
   readonly #generations = new Map<string, number>();
   #absentCount = 0;
+  /** The member whose subscriptions have last turned up. They all arrive in one step. */
+  #arrival: { readonly owner: string; readonly atMs: number } | undefined;
+  readonly #onArrived: OnArrived;
 
-  constructor(context: TopicsContext) {
+  constructor(context: TopicsContext, onArrived: OnArrived) {
+    this.#onArrived = onArrived;
     this.#context = context;
     for (const isPattern of [false, true]) {
       context.registry.observe(isPattern ? PATTERNS : NAMES, (name, owner, value, now) => {
@@ -81,6 +88,7 @@ export class RemoteSubscribers {
       for (const selector of absence.selectors) this.#absent.delete(selector, address);
       this.#absentCount -= absence.selectors.length;
       this.#absences.delete(address);
+      if (this.#context.membership.statusOf(address) !== "live") this.#generations.delete(address);
     }
   }
 
@@ -88,6 +96,9 @@ export class RemoteSubscribers {
     if (selector.isPattern && isSet) this.#patterns.add(selector, owner);
     else if (selector.isPattern) this.#patterns.delete(selector, owner);
     if (isSet) {
+      const isNew =
+        this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
+      if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
       setLatest(
         this.#generations,
         owner,
@@ -95,6 +106,8 @@ export class RemoteSubscribers {
         this.#context.limits.maxMembers,
       );
       this.#absent.delete(selector, owner);
+      if (this.#arrival?.owner === owner && this.#arrival.atMs === now)
+        this.#onArrived(owner, selector, now);
       return;
     }
     if (this.#absentCount >= MAX_ABSENT || this.#context.membership.statusOf(owner) !== "failed")

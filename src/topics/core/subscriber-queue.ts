@@ -56,6 +56,8 @@ export interface ReaderStart {
   readonly sinceMs: number;
   /** Whether to report lost messages of a log in which the reader has no position. */
   isOfConcern(lost: LostMessages): boolean;
+  /** From when on all publishers should know of the subscription, if nobody has confirmed that. */
+  knownFromMs(): number;
   readonly positions: TopicPositions<QueuedPosition>;
   /** The highest credible generation of a publisher. */
   latestGeneration(origin: string, now: number): number;
@@ -86,6 +88,8 @@ export class SubscriberQueue {
   readonly positions: TopicPositions<QueuedPosition>;
   /** The messages and gaps that wait. */
   length = 0;
+  /** When all live members had confirmed the subscription. */
+  readyAtMs = Number.POSITIVE_INFINITY;
   readonly #start: ReaderStart;
   readonly #limits: ReaderLimits;
   readonly #onItem: () => void;
@@ -122,8 +126,10 @@ export class SubscriberQueue {
   }
 
   onUpdate(log: LogId, update: LogUpdate, now: number): void {
-    if (isLost(update)) this.#onLost(log, update, now);
-    else this.#onBatch(log, update, now);
+    if (!isLost(update)) this.#onBatch(log, update, now);
+    else if (update.count > 0 || this.positions.of(log) !== undefined)
+      this.#onLost(log, update, now);
+    else this.#onUnreadLog(log, update, now);
   }
 
   /** Reports that a log may have messages beyond a position, and that nobody can count them. */
@@ -188,7 +194,16 @@ export class SubscriberQueue {
     else this.#read.moveTo(log, end);
   }
 
-  #onLost(log: LogId, lost: LostMessages, now: number): void {
+  /** The position of a log that gave this reader nothing. All that was published while it listened is missed. */
+  #onUnreadLog(log: LogId, position: LostMessages, now: number): void {
+    const { first, publishedAtMs = now, bornAtMs } = position;
+    const sinceMs = Math.min(this.readyAtMs, this.#start.knownFromMs());
+    if (publishedAtMs < sinceMs) return;
+    const isExact = bornAtMs !== undefined && bornAtMs >= sinceMs;
+    this.#onLost(log, { first: 1, count: first - 1, publishedAtMs, bornAtMs }, now, isExact);
+  }
+
+  #onLost(log: LogId, lost: LostMessages, now: number, isExact = true): void {
     const known = this.positions.of(log);
     const next = lost.first + lost.count;
     const missed = next - (known?.next ?? lost.first);
@@ -202,7 +217,7 @@ export class SubscriberQueue {
     const wasRead = (lost.publishedAtMs ?? now) <= readUpToMs;
     if (known === undefined && (wasRead || !this.#start.isOfConcern(lost)))
       return this.#read.moveTo(log, next);
-    const countUnknown = (lost.bornAtMs ?? now) <= readUpToMs;
+    const countUnknown = !isExact || (lost.bornAtMs ?? now) <= readUpToMs;
     const reason = isLate ? "publisher-restarted" : "not-retained";
     this.#addGap({
       type: "gap",

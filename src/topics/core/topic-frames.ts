@@ -101,6 +101,9 @@ export interface DirectRun {
   readonly missed: number;
   readonly lostAgeMs: number;
   readonly batch: SentBatch | undefined;
+  /** Of a position: the age of the log's first message, and its publisher if that may be another than the sender. */
+  readonly bornAgeMs?: number | undefined;
+  readonly origin?: string | undefined;
 }
 
 /** Messages without retention, and the topics for which the sender wants the receiver's position as a publisher. */
@@ -108,6 +111,8 @@ interface TopicDirect {
   readonly type: "topic-direct";
   readonly runs: readonly DirectRun[];
   readonly queries: readonly string[];
+  /** The sender leaves, and these members have not confirmed its messages. */
+  readonly farewell?: { readonly unconfirmed: readonly string[] } | undefined;
 }
 
 /** Asks for a confirmation once the receiver has all that came before on this link, and has reached these heads. */

@@ -9,6 +9,7 @@ import {
   LATE_TIMER_MS,
   LOSS_DELAY_MS,
   MAX_UNANSWERED,
+  RELINK_MS,
 } from "./topic-timing.js";
 
 /** Passes over the incomplete logs are this far apart for each of them, so that they take little of our time. */
@@ -33,6 +34,8 @@ interface Repair {
   /** Since when messages are known to be missing. */
   sinceMs: number;
   askAtMs: number;
+  /** Nothing is given up before this time. */
+  keptUntilMs: number;
   /** The neighbour that was asked, and when it was asked or last gave something. */
   asked: { readonly link: TopicLink; atMs: number } | undefined;
 }
@@ -70,6 +73,7 @@ export class TopicRepair {
     const repair = this.#repairs.get(held) ?? {
       sinceMs: now,
       askAtMs: now + delayMs,
+      keptUntilMs: now,
       asked: undefined,
     };
     this.#repairs.set(held, repair);
@@ -107,7 +111,9 @@ export class TopicRepair {
 
   onLinkClosed(link: TopicLink, now: number): void {
     this.#wanted.delete(link);
-    for (const repair of this.#repairs.values()) {
+    for (const [held, repair] of this.#repairs) {
+      // Its claim has gone with it, and comes back on the next link.
+      if (link.logs.has(held)) repair.keptUntilMs = now + RELINK_MS;
       if (repair.asked?.link !== link) continue;
       repair.asked = undefined;
       repair.askAtMs = now;
@@ -168,6 +174,7 @@ export class TopicRepair {
       repair.asked = { link: giver.link, atMs: now };
       repair.askAtMs = now + ANSWER_TIMEOUT_MS;
     } else if (credible.length === 0 && log.firstEarly === undefined) this.forget(held);
+    else if (now < repair.keptUntilMs) repair.askAtMs = repair.keptUntilMs;
     else if (!log.isFresh && now < repair.sinceMs + LOSS_DELAY_MS) {
       repair.askAtMs = repair.sinceMs + LOSS_DELAY_MS;
     } else {

@@ -23,6 +23,8 @@ export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
 export const MAX_UNANSWERED = 3;
 /** The time that other neighbours have to offer a message that one lacks, before it counts as lost. */
 export const LOSS_DELAY_MS = 250;
+/** The time that a neighbour has to offer its messages again after its link has ended. */
+export const RELINK_MS = 2_000;
 /** A link that carried a publisher's messages for this long without a prune belongs to its tree. */
 export const SETTLED_MS = 250;
 /** Messages up to this size go to all neighbours at once while they are few. */

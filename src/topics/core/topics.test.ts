@@ -123,6 +123,20 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
   });
 
+  it("keeps a newcomer's hole open while the link that offered its messages is replaced", () => {
+    const net = new MessagesNet(1);
+    for (const text of texts("a", 5)) net.publish(0, text);
+    const reader = net.subscribe(net.add(), "retained");
+    net.link(0, 1);
+    net.publish(0, "a6");
+    net.run(1);
+    net.cut(0, 1);
+    net.run(400);
+    net.link(0, 1);
+    net.run(1_000);
+    expect(heardBy(reader)).toEqual(texts("a", 6));
+  });
+
   it("reports a publisher's restart to subscribers", () => {
     const net = new MessagesNet(4, "overlay", { seed: 6 });
     const reader = net.subscribe(3);

@@ -5,9 +5,11 @@ import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
 import { DeliveryChecks } from "./delivery-checks.js";
+import { DirectPositions } from "./direct-positions.js";
 import { HybridClock } from "./hybrid-clock.js";
 import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
+import { positionOf } from "./member-channel.js";
 import { BatchWriter, batchOf, copyOf, type MessageContent } from "./message-batch.js";
 import { type DirectLog, OwnLogs } from "./own-logs.js";
 import type { PartsContext } from "./parts-context.js";
@@ -41,6 +43,7 @@ export class Topics implements Service<TopicFrame> {
   readonly capability = CAPABILITIES.topics;
   readonly table: LogTable;
   readonly queue: PublishQueue;
+  readonly positions: DirectPositions;
   readonly #context: TopicsContext;
   readonly #own: OwnLogs;
   readonly #remote: RemoteSubscribers;
@@ -69,8 +72,12 @@ export class Topics implements Service<TopicFrame> {
     "topics-hash": this.#toOverlay,
     "topic-request": this.#toOverlay,
     "topic-prune": this.#toOverlay,
-    "topic-direct": this.#handler(({ address }, { runs, queries }, now) => {
-      for (const run of runs) this.#onDirect(address, run, now);
+    "topic-direct": this.#handler(({ address }, { runs, queries, farewell }, now) => {
+      for (const run of runs) {
+        const origin = run.origin ?? address;
+        this.#onDirect(origin, run, now);
+        if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
+      }
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) =>
@@ -116,7 +123,9 @@ export class Topics implements Service<TopicFrame> {
       onDropped: (held) => this.#onDropped(held),
     });
     this.#own = new OwnLogs(context, this.table);
-    this.#remote = new RemoteSubscribers(context);
+    this.#remote = new RemoteSubscribers(context, (address, selector, at) =>
+      this.positions.tell(address, selector, at),
+    );
     const shared: PartsContext = {
       ...context,
       table: this.table,
@@ -128,6 +137,7 @@ export class Topics implements Service<TopicFrame> {
     };
     this.#local = new LocalSubscribers({ ...shared, query: (log, at) => this.#query(log, at) });
     this.queue = new PublishQueue({ ...shared, hasSent: (heads) => this.#spread.hasSent(heads) });
+    this.positions = new DirectPositions(shared, this.#own, this.queue);
     const spreadContext: SpreadContext = {
       ...shared,
       unjoinedLogs: this.queue.unjoinedLogs,
@@ -212,6 +222,7 @@ export class Topics implements Service<TopicFrame> {
     if (now < this.#sweepAtMs) return;
     this.#sweepAtMs = Number.POSITIVE_INFINITY;
     this.#remote.sweep(now);
+    this.positions.sweep(now);
     const hasPositions = this.#local.sweep(now);
     this.#own.sweep((topic) => this.#remote.isNamed(topic), now);
     if (this.#own.hasDirect || hasPositions) this.#scheduleSweep(now);
@@ -226,7 +237,7 @@ export class Topics implements Service<TopicFrame> {
     this.#checks.update(now);
     this.#local.update(now);
     this.queue.update(now);
-    if (this.#remote.hasAbsent) this.#scheduleSweep(now);
+    if (this.#remote.hasAbsent || this.positions.size > 0) this.#scheduleSweep(now);
   }
 
   /** Frames find the messages of this turn in their logs. */
@@ -278,7 +289,7 @@ export class Topics implements Service<TopicFrame> {
 
   #onDirect(
     origin: string,
-    { topic, generation, first, missed, lostAgeMs, batch }: DirectRun,
+    { topic, generation, first, missed, lostAgeMs, bornAgeMs, batch }: DirectRun,
     now: number,
   ): void {
     if (generation > this.#latestGeneration(origin, now))
@@ -290,7 +301,7 @@ export class Topics implements Service<TopicFrame> {
             first: first - missed,
             count: missed,
             publishedAtMs: now - lostAgeMs,
-            bornAtMs: undefined,
+            bornAtMs: bornAgeMs === undefined ? undefined : now - bornAgeMs,
           }
         : copyOf(batchOf(batch.entries, first, now - batch.ageMs, now));
     this.#deliver(id, [update], now);
@@ -310,12 +321,7 @@ export class Topics implements Service<TopicFrame> {
     const { id: log, head, activeAtMs: publishedAtMs } = own;
     if (address === log.origin) {
       this.#deliver(log, [{ first: head + 1, count: 0, publishedAtMs, bornAtMs: undefined }], now);
-    } else
-      this.queue.addFor(
-        address,
-        { type: "missed", log, next: head + 1, count: 0, publishedAtMs },
-        now,
-      );
+    } else this.queue.addFor(address, positionOf(own), now);
   }
 
   /** A subscriber would take a reopened log for a restart. Older releases do not say what they subscribe to. */
