@@ -20,6 +20,7 @@ const TURN_BYTES = 110_000;
 
 /** A call of `send` that waits. */
 interface WaitingSend {
+  readonly isDirect: boolean;
   publish(now: number): void;
   fail(error: unknown): void;
 }
@@ -38,7 +39,8 @@ export class Publisher {
   readonly #topics: Topics;
   /** Only if the application has set a limit. */
   readonly #rate: RateLimit | undefined;
-  readonly #waiting = new Set<WaitingSend>();
+  /** By topic, in the order in which the topics get their turns. */
+  readonly #waiting = new Map<string, Set<WaitingSend>>();
   /** The current turn of the event loop; undefined until it has a message. */
   #turn: Turn | undefined;
   #cancelWake: (() => void) | undefined;
@@ -59,8 +61,8 @@ export class Publisher {
     const { limits } = this.#context;
     const now = this.#admit(topic);
     // An update frees the messages that no member has to confirm.
-    if (this.#isFull(content)) this.#topics.update(now);
-    if (this.#isFull(content)) {
+    if (this.#isFull(topic, content, retention === undefined)) this.#topics.update(now);
+    if (this.#isFull(topic, content, retention === undefined)) {
       throw tooMany(
         `the publish queue is full (limits.maxPublishQueueBytes): use await topic.send(), which waits`,
       );
@@ -89,7 +91,10 @@ export class Publisher {
     }
     signal?.throwIfAborted();
     const now = this.#admit(topic);
-    const mayGo = this.#waiting.size === 0 && !this.#topics.queue.isPressed;
+    const isDirect = retention === undefined;
+    // All topics share the rate.
+    const isFirst = this.#rate === undefined ? !this.#waiting.has(topic) : this.#waiting.size === 0;
+    const mayGo = isFirst && !this.#isPressed(topic, isDirect);
     if (mayGo && this.#rate?.take(now) !== false) {
       const id = this.#add(topic, content, retention, now);
       const { startedAtMs, bytes, ended } = this.#turnAt(now);
@@ -97,12 +102,12 @@ export class Publisher {
       return isOver ? resolvedAfter(ended, id) : Promise.resolve(id);
     }
     const copy = { ...content, payload: new Uint8Array(content.payload) };
-    return this.#wait((at) => this.#add(topic, copy, retention, at), options);
+    return this.#wait(topic, isDirect, (at) => this.#add(topic, copy, retention, at), options);
   }
 
   /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
   release(): void {
-    for (const waiting of this.#waiting) this.#context.mesh.run(waiting.publish);
+    for (const waiting of this.#allWaiting) this.#context.mesh.run(waiting.publish);
   }
 
   onRoom(): void {
@@ -113,7 +118,7 @@ export class Publisher {
   close(): void {
     this.#isClosed = true;
     this.#cancelWake?.();
-    for (const waiting of this.#waiting) waiting.fail(stopped());
+    for (const waiting of this.#allWaiting) waiting.fail(stopped());
   }
 
   /** Returns the time. */
@@ -126,10 +131,20 @@ export class Publisher {
     });
   }
 
-  #isFull({ payload }: MessageContent): boolean {
-    const { byteLength } = this.#topics.queue;
+  get #allWaiting(): WaitingSend[] {
+    return [...this.#waiting.values()].flatMap((line) => [...line]);
+  }
+
+  #isFull(topic: string, { payload }: MessageContent, isDirect: boolean): boolean {
+    const maxBytes = Math.max(0, this.#context.limits.maxPublishQueueBytes - payload.length);
+    return this.#topics.queue.isAbove(maxBytes, topic, isDirect);
+  }
+
+  #isPressed(topic: string, isDirect: boolean): boolean {
+    const { queue } = this.#topics;
     return (
-      byteLength > 0 && byteLength + payload.length > this.#context.limits.maxPublishQueueBytes
+      queue.isPressed &&
+      queue.isAbove(this.#context.limits.maxPublishQueueBytes / 2, topic, isDirect)
     );
   }
 
@@ -160,14 +175,21 @@ export class Publisher {
     return this.#turn;
   }
 
-  #wait(publish: (now: number) => string, { signal, timeoutMs }: WaitOptions): Promise<string> {
+  #wait(
+    topic: string,
+    isDirect: boolean,
+    publish: (now: number) => string,
+    { signal, timeoutMs }: WaitOptions,
+  ): Promise<string> {
     return new Promise((resolve, reject) => {
+      const line = this.#waiting.get(topic) ?? new Set();
       const end = (): void => {
-        this.#waiting.delete(waiting);
+        if (line.delete(waiting) && line.size === 0) this.#waiting.delete(topic);
         stopListening();
         cancelTimer?.();
       };
       const waiting: WaitingSend = {
+        isDirect,
         publish: (now) => {
           end();
           resolve(publish(now));
@@ -181,7 +203,7 @@ export class Publisher {
         waiting.fail(tooMany(`the publish queue had no room within ${timeoutMs} ms`));
       const isTimed = timeoutMs !== undefined && timeoutMs <= MAX_TIMER_MS;
       const stopListening = onAbort(signal, () => waiting.fail(signal?.reason));
-      this.#waiting.add(waiting);
+      this.#waiting.set(topic, line.add(waiting));
       this.#wakeIn(0);
       const cancelTimer = isTimed
         ? this.#context.environment.setTimer(onTimeout, timeoutMs)
@@ -194,10 +216,14 @@ export class Publisher {
     this.#cancelWake = this.#context.environment.setTimer(() => {
       this.#cancelWake = undefined;
       const now = this.#context.environment.now();
-      for (const waiting of this.#waiting) {
-        if (this.#topics.queue.isPressed) return;
-        if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
-        this.#context.mesh.run(waiting.publish);
+      for (const [topic, line] of [...this.#waiting]) {
+        for (const waiting of line) {
+          if (this.#isPressed(topic, waiting.isDirect)) break;
+          if (this.#rate?.take(now) === false) return this.#wakeIn(this.#rate.nextAtMs(now) - now);
+          this.#context.mesh.run(waiting.publish);
+          // A topic that was served goes behind the others.
+          if (this.#waiting.delete(topic)) this.#waiting.set(topic, line);
+        }
       }
     }, delayMs);
   }

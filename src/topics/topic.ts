@@ -127,7 +127,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
 
   /**
    * Publishes like {@link Topic.publish}, but waits while the publish queue is full. Resolves with the id once the
-   * message is queued; {@link Peer.flush} waits for its delivery. Calls keep their order.
+   * message is queued; {@link Peer.flush} waits for its delivery. Calls on one topic keep their order.
    *
    * @throws {@link GossipError} As `publish`, but TOO_MANY_MESSAGES only after `timeoutMs`. Whatever the signal was
    * aborted with.

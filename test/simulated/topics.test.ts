@@ -92,3 +92,28 @@ test.each([
     expect(got).toEqual([["gap of 2"], ["gap of 2"], [1, 2], []]);
   },
 );
+
+test("a subscriber that takes nothing holds up only its busy topic", async () => {
+  const options = { limits: { maxPublishQueueBytes: 1_048_576 } };
+  const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
+  const [publisher, healthy, slow] = sim.peers;
+  const [chat] = [
+    read(healthy, "chat"),
+    read(healthy, "bulk"),
+    read(slow, "chat"),
+    read(slow, "feed"),
+  ];
+  await sim.runForAsync(6_000);
+  sim.pause(slow);
+  const sent = { feed: 0, bulk: 0, chat: 0 };
+  const send = async (name, bytes) => {
+    await publisher.peer.topic(name, { retain: false }).send(new Uint8Array(bytes));
+    sent[name] += 1;
+  };
+  for (let count = 0; count < 40; count += 1)
+    for (const name of ["feed", "bulk"]) void send(name, 50_000);
+  await sim.runForAsync(200);
+  void send("chat", 1);
+  await sim.runForAsync(200);
+  expect([sent, chat]).toEqual([{ feed: 11, bulk: 40, chat: 1 }, [0]]);
+});

@@ -187,7 +187,7 @@ export interface Limits {
    */
   readonly maxPublishedPerSecond: number;
   /**
-   * Memory of published messages that are not confirmed yet. Default 32 MiB. `send` waits from
+   * Memory of published messages that one receiver has not confirmed yet. Default 32 MiB. `send` waits from
    * half of it on, and `publish` throws `TOO_MANY_MESSAGES` beyond it.
    */
   readonly maxPublishQueueBytes: number;

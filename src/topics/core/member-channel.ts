@@ -48,6 +48,9 @@ export class MemberChannel {
   isLagging = false;
   /** The bytes that it still queues for a failed member, which does not count against the publish queue. */
   roomBytes = Number.POSITIVE_INFINITY;
+  /** The memory of the unconfirmed batches: of all, and by topic. */
+  byteLength = 0;
+  readonly topicBytes = new Map<string, number>();
   readonly #context: TopicsContext;
   #generation: number;
   #items: (DirectItem | Check)[] = [];
@@ -75,8 +78,9 @@ export class MemberChannel {
   add(item: DirectItem): void {
     this.roomBytes -= item.type === "batch" ? heldBytesOf(item.batch) : 0;
     if (this.roomBytes < 0 && !this.isLagging) this.lag();
-    if (this.isLagging) this.#miss(item);
-    else this.#items.push(item);
+    if (this.isLagging) return this.#miss(item);
+    this.#items.push(item);
+    this.#count(item, 1);
   }
 
   addCheck(id: number, logs: readonly HeldLog[]): void {
@@ -98,6 +102,7 @@ export class MemberChannel {
     this.#items = [];
     this.#sent = 0;
     for (const item of items) {
+      this.#count(item, -1);
       if (item.type !== "check") this.#miss(item);
       else for (const held of item.logs) this.#uncheckedLogs.add(held);
     }
@@ -109,7 +114,7 @@ export class MemberChannel {
   onConfirm(id: number, now: number): boolean {
     const index = this.#items.findIndex((item) => item.type === "check" && item.id === id);
     if (index === -1 || index >= this.#sent) return false;
-    this.#items = this.#items.slice(index + 1);
+    for (const item of this.#items.splice(0, index + 1)) this.#count(item, -1);
     this.#sent -= index + 1;
     this.heardAtMs = now;
     if (!this.isLagging) this.confirmedId = id;
@@ -171,6 +176,16 @@ export class MemberChannel {
     }
     this.#context.send(linkId, { type: "topic-direct", runs, queries });
     return bytes;
+  }
+
+  #count(item: DirectItem | Check, sign: 1 | -1): void {
+    if (item.type !== "batch") return;
+    const { topic } = item.log;
+    const bytes = sign * heldBytesOf(item.batch);
+    const ofTopic = (this.topicBytes.get(topic) ?? 0) + bytes;
+    this.byteLength += bytes;
+    if (ofTopic === 0) this.topicBytes.delete(topic);
+    else this.topicBytes.set(topic, ofTopic);
   }
 
   #miss(item: DirectItem): void {

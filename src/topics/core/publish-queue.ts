@@ -1,11 +1,12 @@
 // The messages that this peer has published and others have not confirmed. In each round the publisher sends a
 // check to members, and their confirmations free the queue. `flush`, `send` and `leave` all wait for rounds.
+// Back-pressure goes by what the receivers of a message owe, so a slow member holds up only the topics that it reads.
 
 import { ONCE_SUPPLIED } from "../../mesh/core/confirmation.js";
 import type { HeldLog } from "./log-table.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
 import { MemberChannels } from "./member-channels.js";
-import type { Batch } from "./message-batch.js";
+import { type Batch, heldBytesOf } from "./message-batch.js";
 import type { PartsContext } from "./parts-context.js";
 import type { LogId } from "./topic-frames.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
@@ -23,6 +24,7 @@ export interface PublishQueueContext extends PartsContext {
 /** Running totals of all that was published. */
 interface Totals {
   readonly bytes: number;
+  readonly retainedBytes: number;
   readonly messages: number;
 }
 
@@ -42,6 +44,9 @@ interface Flush {
 
 /** A round begins at the latest with this share of the queue, so that confirmations arrive before it is full. */
 const ROUND_SHARE = 1 / 16;
+/** A topic below the first share of a member's queue is quiet, and may pass the busy ones by the second. */
+const QUIET_SHARE = 1 / 128;
+const OVERTAKING_SHARE = 1 / 16;
 
 /** The publish queue of one peer. */
 export class PublishQueue {
@@ -49,9 +54,11 @@ export class PublishQueue {
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
   readonly #context: PublishQueueContext;
-  readonly #published = { bytes: 0, messages: 0 };
-  #inRounds: Totals = { bytes: 0, messages: 0 };
+  readonly #published = { bytes: 0, retainedBytes: 0, messages: 0 };
+  #inRounds: Totals = { bytes: 0, retainedBytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
+  /** The messages that are neither in a retained log nor in channels yet. */
+  #unroutedBytes = 0;
   #lastId = 0;
   readonly #rounds: Round[] = [];
   readonly #flushes = new Set<Flush>();
@@ -64,7 +71,7 @@ export class PublishQueue {
   readonly #unflushedLogs = new Set<HeldLog>();
   #roundAtMs = Number.POSITIVE_INFINITY;
   /** Messages without retention that wait until this peer knows the subscribers. */
-  #held: { readonly log: LogId; readonly batch: Batch }[] = [];
+  readonly #held: { readonly log: LogId; readonly batch: Batch }[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
   /** When messages began to wait for the join, and when that wait next needs a decision. */
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
@@ -83,7 +90,7 @@ export class PublishQueue {
     return this.#published.messages - this.#confirmed.messages;
   }
 
-  /** Whether `send` waits. The other half of the queue is left for `publish`, which cannot wait. */
+  /** Whether `send` may have to wait. The other half of the queue is left for `publish`, which cannot wait. */
   get isPressed(): boolean {
     return this.byteLength >= this.#context.limits.maxPublishQueueBytes / 2;
   }
@@ -94,15 +101,34 @@ export class PublishQueue {
     return Math.min(this.channels.nextAtMs, this.#hold?.dueAtMs ?? this.#roundAtMs, stallAtMs);
   }
 
+  /** Whether a receiver of a topic's next message has more than `maxBytes` to confirm. */
+  isAbove(maxBytes: number, topic: string, isDirect: boolean): boolean {
+    if (this.byteLength <= maxBytes) return false;
+    const roomBytes = maxBytes - this.#unroutedBytes;
+    if (!isDirect || roomBytes < 0)
+      return this.#published.retainedBytes - this.#confirmed.retainedBytes > roomBytes;
+    const { remote, limits } = this.#context;
+    return [...remote.of(topic)].some((address) => {
+      const channel = this.channels.get(address);
+      if (channel === undefined || !this.channels.linked.has(channel)) return false;
+      const isQuiet =
+        (channel.topicBytes.get(topic) ?? 0) < QUIET_SHARE * limits.maxPublishQueueBytes;
+      return channel.byteLength > roomBytes + (isQuiet ? OVERTAKING_SHARE * maxBytes : 0);
+    });
+  }
+
   /** Counts a message that is about to be added. */
   reserve(bytes: number): void {
+    this.#unroutedBytes += bytes;
     this.#published.bytes += bytes;
     this.#published.messages += 1;
   }
 
-  /** Pins the messages of a retained log from `first` on. */
-  addRetained(held: HeldLog, first: number, now: number): void {
-    held.log.pinnedFrom ??= first;
+  /** Pins the messages of a retained log from this batch on. */
+  addRetained(held: HeldLog, batch: Batch, now: number): void {
+    held.log.pinnedFrom ??= batch.first;
+    this.#published.retainedBytes += heldBytesOf(batch);
+    this.#onRouted(batch);
     this.#changedLogs.add(held);
     this.#unflushedLogs.add(held);
     if (this.#context.isJoining(now)) this.unjoinedLogs.add(held);
@@ -172,7 +198,15 @@ export class PublishQueue {
     this.#roundAtMs = Math.min(this.#roundAtMs, now + CONFIRM_DELAY_MS);
   }
 
+  #onRouted(batch: Batch): void {
+    const { limits, onRoom } = this.#context;
+    // Fewer bytes hold up only topics whose receivers are about to confirm.
+    if (this.#unroutedBytes >= ROUND_SHARE * limits.maxPublishQueueBytes) onRoom();
+    this.#unroutedBytes -= heldBytesOf(batch);
+  }
+
   #route(log: LogId, batch: Batch, now: number): void {
+    this.#onRouted(batch);
     for (const address of this.#context.remote.of(log.topic)) {
       this.addFor(address, { type: "batch", log, batch }, now);
     }
@@ -230,7 +264,7 @@ export class PublishQueue {
     this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;
     this.#context.reject("undelivered", "this peer has not joined", count);
-    this.#held = [];
+    for (const { batch } of this.#held.splice(0)) this.#onRouted(batch);
     this.#newRound(false, now);
   }
 
@@ -273,12 +307,17 @@ export class PublishQueue {
         log.pinnedFrom = log.head > head && log.pinnedFrom !== undefined ? head + 1 : undefined;
         this.unjoinedLogs.delete(held);
       }
-      this.#confirmed = { bytes: round.bytes, messages: round.messages };
+      this.#confirmed = {
+        bytes: round.bytes,
+        retainedBytes: round.retainedBytes,
+        messages: round.messages,
+      };
       this.#context.onRoom();
     }
   }
 
   #onChannelChanged(channel: MemberChannel): void {
+    this.#context.onRoom();
     const confirmedId = this.channels.linked.has(channel) ? channel.confirmedId : Infinity;
     for (const { id, waiting } of this.#rounds)
       if (channel.isLagging || id <= confirmedId) waiting.delete(channel);

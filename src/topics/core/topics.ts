@@ -267,7 +267,7 @@ export class Topics implements Service<TopicFrame> {
       const { byteLength } = target.log;
       this.#overlay.activate(now);
       target.log.add(batch);
-      this.queue.addRetained(target, first, now);
+      this.queue.addRetained(target, batch, now);
       this.table.onChanged(target, byteLength, now);
       this.#spread.spread(target, first - 1, now);
     } else {
