@@ -225,6 +225,13 @@ export class PeerRuntime {
       others: () => this.members.others,
       leadsToOthers: () => !this.#hasSeeds || this.seeds.leadToOthers,
       isListComplete: () => this.engine.isListComplete,
+      oldestAgeMs: (now) => {
+        const { liveMembers, wallMs } = this.mesh.context.membership;
+        let ageMs = 0;
+        for (const { generation } of liveMembers().values())
+          ageMs = Math.max(ageMs, wallMs(now) - generation);
+        return ageMs;
+      },
       seedFaults: () => this.seeds.faults,
     };
     const byPort = options.address.endsWith(":0") ? undefined : "fixed-port";

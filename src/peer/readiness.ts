@@ -213,8 +213,8 @@ export class Readiness {
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
     const { join, whyNotJoined } = this.#context;
-    if (whyNotJoined() !== undefined || !(join.stage === "listening" || join.hasJoined()))
-      return false;
+    const hasPlace = join.stage === "listening" || join.stage === "agreed" || join.hasJoined();
+    if (whyNotJoined() !== undefined || !hasPlace) return false;
     const turnAtMs = this.#turnTime();
     if (this.#context.environment.now() < turnAtMs) {
       this.#nextLook.set(turnAtMs);

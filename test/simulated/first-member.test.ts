@@ -50,6 +50,22 @@ describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (
   });
 });
 
+test("a seed and another member that restart together wait for the one that kept running", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3 });
+  const opens = { empty: 0 };
+  for (const peer of sim.peers) host(peer, opens);
+  await sim.runForAsync(5_000);
+  const pair = [sim.peer(0), sim.peer(2)];
+  for (const { peer } of pair) await settle(sim, peer.leave());
+  await sim.runForAsync(3_100);
+  opens.empty = 0;
+  for (const peer of pair) sim.restart(peer);
+  for (const peer of pair) host(peer, opens);
+  await sim.runForAsync(5_000);
+  expect(opens.empty).toBe(0);
+  expect(sim.peer(0).peer.stats().shardsOpen).toBeGreaterThan(0);
+});
+
 test("a seed that has gone is redialled every second for five minutes, and then less often", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   sim.runFor(5_000);

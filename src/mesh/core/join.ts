@@ -18,6 +18,8 @@ export interface JoinFacts {
   /** Whether a seed may lead to another peer. */
   leadsToOthers(): boolean;
   isListComplete(): boolean;
+  /** For how long the oldest other member has run. */
+  oldestAgeMs(now: number): number;
   /** The errors of the seeds that did not answer; empty if all did. */
   seedFaults(): string;
 }
@@ -41,6 +43,8 @@ export class Join implements Service {
   readonly #observers: (() => void)[] = [];
   /** Infinity once the peer has stopped listening. */
   #listensUntilMs: number;
+  /** When a call with a short timeout needs the precaution to end. */
+  #neededAtMs = Infinity;
   #reported: JoinStage | undefined;
   #hasAgreed = false;
   #hasJoined = false;
@@ -86,13 +90,18 @@ export class Join implements Service {
       case "met":
         return "its member list to match another member's";
       default:
-        return undefined;
+        return this.hasJoined()
+          ? undefined
+          : "older members to find its cluster, which has just begun";
     }
   }
 
-  /** Whether the peer has agreed or is alone. A peer that has acted on that keeps it when newcomers arrive. */
+  /**
+   * Whether the peer is alone, or has agreed and listens no more. A peer that has acted on that keeps it when
+   * newcomers arrive.
+   */
   hasJoined(): boolean {
-    this.#hasJoined ||= this.stage === "agreed" || this.stage === "alone";
+    this.#hasJoined ||= this.stage === "alone" || (this.stage === "agreed" && !this.#isCautious);
     return this.#hasJoined;
   }
 
@@ -106,29 +115,41 @@ export class Join implements Service {
    * the call fail: it takes at most half of the time.
    */
   fitInto(timeoutMs: number | undefined): void {
-    if (this.#foundBy !== "fixed-port" || this.#listensUntilMs === Infinity) return;
-    if (timeoutMs === undefined || !(timeoutMs >= 0)) return;
+    if (this.#listensUntilMs === Infinity || timeoutMs === undefined || !(timeoutMs >= 0)) return;
     this.#context.run((now) => {
-      if (this.stage === "listening" || this.stage === "met")
-        this.#listensUntilMs = Math.min(this.#listensUntilMs, now + Math.floor(timeoutMs / 2));
+      this.#neededAtMs = Math.min(this.#neededAtMs, now + Math.floor(timeoutMs / 2));
       this.update(now);
     });
   }
 
   update(now: number): void {
-    if (this.#reported === "agreed") return;
+    if (this.#reported === "agreed" && !this.#isCautious) return;
+    if (this.stage === "agreed") this.#listenAfterAgreeing(now);
+    if (this.#isCautious && !this.isSeeking)
+      this.#listensUntilMs = Math.min(this.#listensUntilMs, this.#neededAtMs);
     const isOver = now >= this.#listensUntilMs;
-    if (isOver || this.stage === "agreed") this.#listensUntilMs = Infinity;
+    if (isOver) this.#listensUntilMs = Infinity;
     const { stage } = this;
     // A newcomer that arrives meanwhile does not prolong the precaution.
-    const isFirst = isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
-    this.#hasJoined ||= isFirst;
-    if (stage === this.#reported && !isFirst) return;
+    this.#hasJoined ||=
+      isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;
+    if (stage === this.#reported && !isOver) return;
     this.#reported = stage;
     for (const onChange of this.#observers) this.#context.later(onChange);
   }
 
   nextAtMs(): number {
     return this.#listensUntilMs;
+  }
+
+  get #isCautious(): boolean {
+    return this.#listensUntilMs !== Infinity && (this.#foundBy === "fixed-port" || this.#hasAgreed);
+  }
+
+  /** Members that have all just begun may be a restarted seed and its newcomers, which the others have yet to find. */
+  #listenAfterAgreeing(now: number): void {
+    if (this.#listensUntilMs === Infinity) return;
+    const leftMs = LISTEN_MS["fixed-port"] - this.#facts.oldestAgeMs(now);
+    this.#listensUntilMs = Math.min(this.#listensUntilMs, now + leftMs);
   }
 }
