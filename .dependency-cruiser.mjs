@@ -7,7 +7,7 @@ import { readdirSync } from "node:fs";
  * the folder's own files, and "*" for every subfolder that is not named: a new feature starts there.
  */
 const ORDER = {
-  src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards *
+  src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
     peer adapters simulator metrics internal . agent`,
   "src/base": "core protobuf . values",
   "src/transport": ". tls dns connections grpc services host",

@@ -152,6 +152,15 @@ export type {
   SingletonFunction,
   SingletonOptions,
 } from "./shards/singleton.js";
+export type { StoreStats } from "./store/peer-stores.js";
+export type {
+  LifetimeOptions,
+  Store,
+  StoreEntry,
+  StoreOptions,
+  StoreSetOptions,
+} from "./store/store.js";
+export type { StoreShare } from "./store/store-member.js";
 export type { GapReason } from "./topics/core/subscriber-queue.js";
 export type { Retention } from "./topics/core/topic-frames.js";
 export type { PatternOptions } from "./topics/peer-topics.js";

@@ -62,7 +62,7 @@ export function writeMapFrame(writer: ByteWriter, frame: MapFrame): void {
   for (const entry of frame.entries) {
     const part = writer.open(MAP.entries);
     writer.text(ENTRY.key, entry.key);
-    if (entry.value !== undefined) writer.bytes(ENTRY.value, Buffer.from(entry.value, "latin1"));
+    if (entry.value !== undefined) writer.latin1(ENTRY.value, entry.value);
     writer.number(ENTRY.ms, entry.ms);
     writer.number(ENTRY.counter, entry.counter);
     if (entry.writer !== lastWriter) writer.number(ENTRY.writer, entry.writer);
@@ -103,7 +103,6 @@ export function readMapFrame(reader: ByteReader, end: number): MapFrame {
 function readLists(reader: ByteReader, end: number): Pick<MapFrame, "heads" | "entries"> {
   const heads: MapHead[] = [];
   const entries: MapEntry[] = [];
-  const buffer = Buffer.from(reader.bytes.buffer, reader.bytes.byteOffset, reader.bytes.length);
   let bytes = 0;
   while (reader.position < end) {
     const tag = reader.number();
@@ -114,7 +113,7 @@ function readLists(reader: ByteReader, end: number): Pick<MapFrame, "heads" | "e
       heads.push({ writer, seq, keptMs: head.uint32(HEAD.keptMs) });
     } else if (tag === MAP.entries) {
       if (bytes >= PAGE_BYTES) throw new Error("A page of a map is too large.");
-      const entry = readEntry(reader, buffer, entries.at(-1)?.writer ?? 0);
+      const entry = readEntry(reader, entries.at(-1)?.writer ?? 0);
       bytes += sizeOf(entry);
       entries.push(entry);
     } else reader.skip(tag);
@@ -123,7 +122,7 @@ function readLists(reader: ByteReader, end: number): Pick<MapFrame, "heads" | "e
 }
 
 /** Avoids `NativeFields`, which allocates three arrays: a newcomer reads every entry of every map. */
-function readEntry(reader: ByteReader, buffer: Buffer, lastWriter: number): MapEntry {
+function readEntry(reader: ByteReader, lastWriter: number): MapEntry {
   const end = reader.size() + reader.position;
   let key = "";
   let value: string | undefined;
@@ -135,7 +134,7 @@ function readEntry(reader: ByteReader, buffer: Buffer, lastWriter: number): MapE
   while (reader.position < end) {
     const tag = reader.number();
     if (tag === ENTRY.key) key = reader.text(reader.size());
-    else if (tag === ENTRY.value) value = readValue(reader, buffer);
+    else if (tag === ENTRY.value) value = readValue(reader);
     else if (tag === ENTRY.ms) ms = safe(reader.number(), 0);
     else if (tag === ENTRY.counter) counter = safe(reader.number(), 0);
     else if (tag === ENTRY.writer) writer = reader.number();
@@ -151,12 +150,11 @@ function readEntry(reader: ByteReader, buffer: Buffer, lastWriter: number): MapE
   return { key, value, ms, counter, writer, seq, writtenAtMs: -ageMs };
 }
 
-function readValue(reader: ByteReader, buffer: Buffer): string {
+function readValue(reader: ByteReader): string {
   const size = reader.size();
   // The first byte names the encoding.
   if (size > 1 + MAX_PAYLOAD_BYTES) throw new Error("A value of a map is too long.");
-  reader.position += size;
-  return buffer.toString("latin1", reader.position - size, reader.position);
+  return reader.latin1(size);
 }
 
 function safe(value: number, least: number): number {

@@ -1,7 +1,6 @@
 // The formats of the map file and its journal. Every later release must open them: see test/released/maps-1.bin.
 //
-//   "GOSSIPMAPS", the version as four bytes (lowest first), protobuf fields, the SHA-256 of all that precedes it
-//
+// The map file is a sealed file named "GOSSIPMAPS", whose content is protobuf.
 // Field 1 is the cluster's name. Field 5 repeats: a page of a map, as `SharedMap` in proto/gossip/v1/gossip.proto.
 //
 //   "GOSSIPJRNL", the version as four bytes, the SHA-256 that ends the map file which it continues, records
@@ -9,17 +8,15 @@
 // A record is a map file of the changes since the one before. It is written in chunks, each after its length as
 // four bytes, and ends with an empty chunk.
 
-import { createHash } from "node:crypto";
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
+import type { FileFormat } from "../base/sealed-file.js";
+import { CHECKSUM_BYTES, sealed, unsealed } from "../base/sealed-file.js";
 import { type MapDelta, type MapFrame, pagesOf } from "./core/map-frames.js";
 import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 
-const MAGIC = Buffer.from("GOSSIPMAPS");
-const VERSION = 1;
-const HEADER_BYTES = MAGIC.length + 4;
-const CHECKSUM_BYTES = 32;
+const FORMAT: FileFormat = { magic: "GOSSIPMAPS", version: 1, noun: "a map file" };
 const JOURNAL_HEADER = Buffer.from("GOSSIPJRNL\x01\0\0\0");
 const CLUSTER_TAG = 0x0a;
 
@@ -43,17 +40,17 @@ export interface JournalReading {
 }
 
 /** Encodes one page at a time, so that the event loop runs between the writes. */
-export function* writeMaps(maps: readonly MapDelta[], cluster: string): Generator<Uint8Array> {
-  const hash = createHash("sha256");
+export function writeMaps(maps: readonly MapDelta[], cluster: string): Generator<Uint8Array> {
+  return sealed(FORMAT, chunksOf(maps, cluster));
+}
+
+function* chunksOf(maps: readonly MapDelta[], cluster: string): Generator<Uint8Array> {
   const writer = new ByteWriter();
   const take = (): Uint8Array => {
     const bytes = writer.kept();
     writer.rewind(0);
-    hash.update(bytes);
     return bytes;
   };
-  writer.fields(MAGIC);
-  writer.fixed32(VERSION);
   writer.text(CLUSTER_TAG, cluster);
   for (const map of maps) {
     for (const page of pagesOf(map)) {
@@ -64,29 +61,19 @@ export function* writeMaps(maps: readonly MapDelta[], cluster: string): Generato
     }
   }
   yield take();
-  yield hash.digest();
 }
 
 /** Reads a whole file, or nothing of it. */
 export function readMaps(file: Buffer, cluster: string): MapReading {
-  const body = file.subarray(0, -CHECKSUM_BYTES);
-  if (body.length < HEADER_BYTES || !MAGIC.equals(body.subarray(0, MAGIC.length))) {
-    return { type: "unfit", fault: "is not a map file" };
-  }
-  const version = body.readUInt32LE(MAGIC.length);
-  if (version !== VERSION) {
-    return { type: "unfit", fault: `has format ${version}, and this release reads ${VERSION}` };
-  }
-  if (!createHash("sha256").update(body).digest().equals(file.subarray(body.length))) {
-    return { type: "unfit", fault: "is damaged: its checksum does not match" };
-  }
+  const content = unsealed(FORMAT, file);
+  if (typeof content === "string") return { type: "unfit", fault: content };
   try {
-    const { owner, maps } = readFields(new ByteReader(body.subarray(HEADER_BYTES)));
+    const { owner, maps } = readFields(new ByteReader(content));
     if (owner === cluster)
       return {
         type: "maps",
         maps,
-        checksum: Uint8Array.from(file.subarray(body.length)),
+        checksum: Uint8Array.from(file.subarray(-CHECKSUM_BYTES)),
         byteLength: file.length,
       };
     return {

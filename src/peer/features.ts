@@ -12,6 +12,8 @@ import type { HandlersContext } from "../requests/handlers.js";
 import { Requests } from "../requests/requests.js";
 import type { GroupsContext } from "../shards/shard-groups.js";
 import { ShardGroups } from "../shards/shard-groups.js";
+import { PeerStores } from "../store/peer-stores.js";
+import type { StoresContext } from "../store/store-member.js";
 import type { PeerTopicsContext } from "../topics/peer-topics.js";
 import { PeerTopics } from "../topics/peer-topics.js";
 
@@ -21,7 +23,8 @@ export interface FeatureHost
     Pick<HandlersContext, "refusalOf">,
     Pick<AnyRequestsContext, "members" | "waitFor">,
     Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
-    Pick<GroupsContext, "stallMs" | "standing"> {
+    Pick<GroupsContext, "stallMs" | "standing">,
+    Pick<StoresContext, "storeFiles" | "zoneOf"> {
   readonly mapFile: MapFile | undefined;
   readonly values: ValuesContext;
 }
@@ -31,14 +34,19 @@ export function newFeatures(host: FeatureHost) {
   const requests = new Requests({ ...host, registry });
   const askMembers = new AskMembers({ ...host, requests });
   const context = { ...host, registry, requests, askMembers };
+  const topics = new PeerTopics(context);
+  const maps = new PeerMaps({ ...context, file: host.mapFile });
+  const presence = new PeerPresence(context);
+  const shards = new ShardGroups(context);
   return {
     registry,
     requests,
     askMembers,
-    topics: new PeerTopics(context),
-    maps: new PeerMaps({ ...context, file: host.mapFile }),
-    presence: new PeerPresence(context),
-    shards: new ShardGroups(context),
+    topics,
+    maps,
+    presence,
+    shards,
+    stores: new PeerStores({ ...context, shards }),
   } satisfies Record<string, Feature>;
 }
 

@@ -255,6 +255,8 @@ export class PeerRuntime {
       environment,
       callbacks,
       mapFile,
+      storeFiles: this.setup.storeFiles,
+      zoneOf: (member) => this.members.live().get(member)?.info.metadata?.["zone"]?.toString(),
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
@@ -405,10 +407,12 @@ export class PeerRuntime {
   }
 
   async #stop(): Promise<void> {
-    const { options, network, keeper, cordonFile, mapFile } = this.setup;
-    const snapshotKept = keeper?.close(cordonFile?.settled(), mapFile?.close());
+    const { options, network, keeper, cordonFile, mapFile, storeFiles } = this.setup;
+    const mapsSaved = mapFile?.close();
     this.mesh.stop();
     for (const part of this.#parts) part.stop?.();
+    const saved = Promise.all([mapsSaved, storeFiles?.settled()]);
+    const snapshotKept = keeper?.close(cordonFile?.settled(), saved);
     this.engine.stop();
     this.#onLeaveEnded();
     this.seeds.stop();

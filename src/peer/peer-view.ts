@@ -14,6 +14,7 @@ import { type MemberFilter, withWhere } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { KeyMove, OwnerOptions, OwnersOptions } from "../routing/ownership.js";
 import type { ShardStats } from "../shards/shard-stats.js";
+import type { StoreStats } from "../store/peer-stores.js";
 import type { TopicStats } from "../topics/topic-stats.js";
 import {
   type ExplainedStep,
@@ -165,7 +166,8 @@ export class PeerView {
   /** Whether this peer is part of a cluster, and how far it trusts its own timers. */
   health(): PeerHealth {
     const health = healthOf(this.#watched);
-    const warnings = [...(health.warnings ?? []), ...this.#runtime.features.shards.warnings];
+    const { shards, stores } = this.#runtime.features;
+    const warnings = [...(health.warnings ?? []), ...shards.warnings, ...stores.warnings];
     return warnings.length === 0 ? health : { ...health, warnings };
   }
 
@@ -202,6 +204,11 @@ export class PeerView {
   /** The holder of each shard and singleton of the cluster, and their moves; sorted by kind and name. */
   shardStats(): readonly ShardStats[] {
     return this.#watched.features.shards.stats();
+  }
+
+  /** The stores of the cluster, sorted by name, with this member's part in each. */
+  storeStats(): readonly StoreStats[] {
+    return this.#watched.features.stores.stats();
   }
 
   /** The maps and presence sets of the cluster, sorted by kind and name. */

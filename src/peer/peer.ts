@@ -42,6 +42,7 @@ import {
   type SingletonOptions,
   startSingleton,
 } from "../shards/singleton.js";
+import type { Store, StoreOptions } from "../store/store.js";
 import type { PatternOptions } from "../topics/peer-topics.js";
 import type { Confirmation, Subscription } from "../topics/subscription.js";
 import type { Topic, TopicOptions } from "../topics/topic.js";
@@ -436,6 +437,24 @@ export class Peer extends PeerView implements AsyncDisposable {
     const flush = async (): Promise<Confirmation> =>
       await this.#runtime.usable.topics.flush(options);
     return kept(flush());
+  }
+
+  /**
+   * A key-value store for sessions, counters and caches. Each member that opens it holds a part, and an acknowledged
+   * write is at two members, so it survives a crash.
+   *
+   * ```ts
+   * const sessions = peer.store("sessions", { ttlMs: 86_400_000 });
+   * await sessions.set(id, { user: "ada" });
+   * ```
+   *
+   * @throws {@link GossipError} INVALID_OPTION; STOPPED.
+   */
+  store<Schema extends StandardSchema | undefined = undefined, Value = unknown>(
+    name: string,
+    options: StoreOptions<Schema, Value> = {},
+  ): Store<Schema, Value> {
+    return this.#asking.usable.stores.open(name, options);
   }
 
   /**

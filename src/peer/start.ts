@@ -8,6 +8,7 @@ import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
+import { StoreFiles } from "../store/store-files.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -133,6 +134,10 @@ async function begin<Started extends StartablePeer>(
     keeper,
     cordonFile,
     mapFile,
+    storeFiles:
+      options.dataDir === undefined
+        ? undefined
+        : new StoreFiles(options.dataDir, options.cluster, environment),
     callbacks,
   });
   if (

@@ -14,6 +14,7 @@ import { checkTimeout, type Requests } from "../requests/requests.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
 import type { GroupId, GroupKind } from "./core/shard-entries.js";
+import { isStore } from "./core/shard-entries.js";
 import { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
 import type { ShardLifecycle } from "./open-shards.js";
@@ -89,7 +90,7 @@ export class ShardGroups implements Feature, Service {
   readonly leave: LeaveSteps = {
     handOver: (onDone) => {
       this.#isLeaving = true;
-      if (this.#hosts.size === 0 && this.#requestCount === 0) onDone();
+      if ([...this.#hosts.keys()].every(isStore) && this.#requestCount === 0) onDone();
       else void this.#handOver().then(onDone);
     },
   };
@@ -116,9 +117,13 @@ export class ShardGroups implements Feature, Service {
     return this.#stopped.signal;
   }
 
+  get isLeaving(): boolean {
+    return this.#isLeaving;
+  }
+
   get figures(): ShardFigures {
     let shardsOpen = 0;
-    for (const host of this.#hosts.values()) shardsOpen += host.shards.size;
+    for (const [group, host] of this.#hosts) shardsOpen += isStore(group) ? 0 : host.shards.size;
     return { shardsOpen, shardMoves: this.directory.moves, shardFaults: this.#faults };
   }
 
@@ -134,7 +139,9 @@ export class ShardGroups implements Feature, Service {
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([group, view]) => {
         const count = this.directory.countOf(group);
-        return count === undefined ? [] : statsOf(group, view, count, wallOffsetMs);
+        return count === undefined || isStore(group)
+          ? []
+          : statsOf(group, view, count, wallOffsetMs);
       });
   }
 
@@ -169,7 +176,7 @@ export class ShardGroups implements Feature, Service {
       );
     }
     if (!this.#hasHosted) this.#begin();
-    const report = (error: GossipError): void => this.#report(error, onError);
+    const report = (error: GossipError): void => this.report(error, onError);
     const host = new ShardHost(
       { ...this.context, directory: this.directory, failed: this.#failed },
       { ...lifecycle, group, count, timeoutMs, report },
@@ -225,8 +232,18 @@ export class ShardGroups implements Feature, Service {
     for (const host of this.#hosts.values()) host.shards.abandonHandlers(reason);
   }
 
+  /** Stores go on, because the application may need them until it has ended. */
   async endAll(): Promise<void> {
-    await Promise.all([...this.#hosts].map(([group, host]) => this.end(group, host)));
+    const hosts = [...this.#hosts].filter(([group]) => !isStore(group));
+    await Promise.all(hosts.map(([group, host]) => this.end(group, host)));
+  }
+
+  report(error: GossipError, onError: HoldingOptions["onError"]): void {
+    const { callbacks, logger } = this.context;
+    this.#faults += 1;
+    logger.error({ code: error.code }, error.message, error.code);
+    if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
+    else if (logger === SILENT_LOGGER) process.emitWarning(error);
   }
 
   update(now: number): void {
@@ -264,14 +281,6 @@ export class ShardGroups implements Feature, Service {
     this.context.requests.handlers.add(NEED_REQUEST, { schema: NEED_SCHEMA }, (need: Need) =>
       this.#hosts.get(need.group as GroupId)?.onNeeded(need.shard, need.withinMs),
     );
-  }
-
-  #report(error: GossipError, onError: HoldingOptions["onError"]): void {
-    const { callbacks, logger } = this.context;
-    this.#faults += 1;
-    logger.error({ code: error.code }, error.message, error.code);
-    if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
-    else if (logger === SILENT_LOGGER) process.emitWarning(error);
   }
 }
 

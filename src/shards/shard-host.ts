@@ -61,6 +61,8 @@ export class ShardHost<State = unknown> {
   readonly #hasState: boolean;
   #countFault: string | undefined;
   #isStepDue = false;
+  #isRetired = false;
+  #checkedAtMs: number | undefined;
   /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
   #steppedAt = { now: 0, wallMs: 0 };
   #ending: Promise<void> | undefined;
@@ -123,11 +125,22 @@ export class ShardHost<State = unknown> {
     return this.#claims.isOutvoted ? this.#countFault : undefined;
   }
 
-  /** Undefined if a handler may start. Otherwise it resolves once a stall is checked, or a conflict is settled. */
+  /** Whether work must wait until a stall is checked, or a conflict is settled. */
+  isPaused(shard: number, now = this.#context.environment.now()): boolean {
+    if (now !== this.#checkedAtMs && this.#noteStall(now)) this.wake();
+    this.#checkedAtMs = now;
+    return this.#claims.isPaused(shard);
+  }
+
+  /** Undefined if a handler may start at once. */
   whenUnpaused(shard: number): Promise<void> | undefined {
-    if (this.#noteStall(this.#context.environment.now())) this.wake();
-    const isFree = (): boolean => !this.#claims.isPaused(shard);
-    return isFree() ? undefined : this.#until(isFree);
+    return this.isPaused(shard) ? this.#until(() => !this.#claims.isPaused(shard)) : undefined;
+  }
+
+  /** Takes no more shards, but keeps those that no other member takes. Resolves once the others have gone. */
+  retire(): Promise<void> {
+    this.#isRetired = true;
+    return this.handedOver();
   }
 
   /** A request waits for a shard that is open nowhere, and times out after `withinMs`. */
@@ -266,7 +279,7 @@ export class ShardHost<State = unknown> {
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
     const isBroken = now < this.#aside.untilMs;
-    this.#claims.update({ ...standing(), isBroken }, now);
+    this.#claims.update({ ...standing(), ...(this.#isRetired && { weight: 0 }), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
     this.nextAtMs = Math.min(

@@ -15,6 +15,7 @@ import {
 import { drawShape, type RunShape } from "./run-shape.js";
 import { Applications, type ApplicationsContext } from "./workloads/applications.js";
 import { ShardApplications } from "./workloads/shard-applications.js";
+import { StoreApplications } from "./workloads/store-applications.js";
 import { startConverged } from "./world/converged-start.js";
 import { type Costs, MEASURED_COSTS } from "./world/costs.js";
 import { addressOf } from "./world/host.js";
@@ -36,7 +37,7 @@ export interface RandomRunOptions {
   readonly faults?: readonly number[] | undefined;
   /** The time, in milliseconds, from which on no fault begins. Default: when the run's faults end. */
   readonly faultsForMs?: number | undefined;
-  /** Whether its applications have shards and a singleton. Default: in small runs. */
+  /** Whether its applications have shards, a singleton and a store. Default: in small runs. */
   readonly hasShards?: boolean | undefined;
   /** The CPU time and bytes of each operation. Default: as measured. */
   readonly costs?: Costs | undefined;
@@ -146,6 +147,7 @@ class RandomWorld {
   readonly stage: Stage;
   readonly #applications: Applications | undefined;
   readonly #shards: ShardApplications | undefined;
+  readonly #stores: StoreApplications | undefined;
   readonly #seed: number;
   readonly #shape: RunShape;
   readonly #untilMs: number;
@@ -186,6 +188,8 @@ class RandomWorld {
     if (!hasShards) return;
     this.#shards = new ShardApplications(this.#applicationsContext("shards"));
     this.sim.observe(this.#shards);
+    this.#stores = new StoreApplications(this.#applicationsContext("store"));
+    this.sim.observe(this.#stores);
   }
 
   /** As if they had run for long, all at once, or one after the other in any order. */
@@ -225,6 +229,7 @@ class RandomWorld {
     if (checkers.checkAgreement(withinMs) === undefined) return;
     checkers.checkAtRest();
     await this.#applications?.checkAtRest();
+    await this.#stores?.checkAndStop();
     await this.#shards?.checkAndStop();
     playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
   }

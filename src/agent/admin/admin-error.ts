@@ -26,6 +26,7 @@ const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   INVALID_VALUE: Code.InvalidArgument,
   TOO_MANY_MESSAGES: Code.ResourceExhausted,
   REGISTRY_FULL: Code.ResourceExhausted,
+  STORE_FULL: Code.ResourceExhausted,
   MAP_FULL: Code.ResourceExhausted,
   SHARD_FAILED: Code.Internal,
   STATE_LOST: Code.DataLoss,

@@ -38,7 +38,7 @@ export const GOSSIP_ERROR_CODES = [
   "CALL_UNSUPPORTED",
   /** The other side ended the call with another error. See its log. */
   "CALL_FAILED",
-  /** A request got no answer. `reason` says whether the handler may have run. */
+  /** A request, or a call to a store, got no answer. `reason` says whether the handler may have run. */
   "REQUEST_FAILED",
   /** The member does not own the key, or nobody does. Nothing ran. Use `requestOwner`. */
   "NOT_OWNER",
@@ -50,11 +50,13 @@ export const GOSSIP_ERROR_CODES = [
   "REGISTRY_FULL",
   /** A map exceeds `limits.maxMapBytes`, or all maps together exceed eight times that (at least 256 MiB). Raise the limit. */
   "MAP_FULL",
+  /** A store has no room for the write. Raise `maxBytes`, give keys a lifetime, or set `whenFull`. */
+  "STORE_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
   /** A shard's `open` or `close`, or a singleton's function, threw or took too long. */
   "SHARD_FAILED",
-  /** The state of a shard reached no next holder. The message names the shards and the cause. */
+  /** The state of a shard, or a part of a store, reached no next holder. The message names the shards and the cause. */
   "STATE_LOST",
   /** A singleton's lease cannot be read or written, or was lost. The singleton keeps trying. */
   "LEASE_FAILED",

@@ -43,6 +43,10 @@ export class LinkedQueue<Value> {
     this.size -= 1;
   }
 
+  *[Symbol.iterator](): Generator<Value> {
+    for (let node = this.#first; node !== undefined; node = node.next) yield node.value;
+  }
+
   findLast(isWanted: (value: Value) => boolean): Value | undefined {
     let node = this.#last;
     while (node !== undefined && !isWanted(node.value)) node = node.previous;

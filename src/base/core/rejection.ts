@@ -83,7 +83,7 @@ export const REJECTION_REASONS = [
   "too-many-publishers",
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
-  /** A message's number is invalid, or was relayed and is more than 2^32 ahead. */
+  /** A message's number is invalid, or was relayed and is more than 2^32 ahead. Or a store's stamp or shard is. */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
   "topic-malformed",
@@ -93,6 +93,8 @@ export const REJECTION_REASONS = [
   "undelivered",
   /** Maps of other members exceed sixteen times `maxMapBytes`. The peer asks again after a minute. */
   "maps-full",
+  /** A member sends a store more calls than its window allows, or does not read the answers. */
+  "store-overloaded",
 ] as const;
 
 /** One of {@link REJECTION_REASONS}. */

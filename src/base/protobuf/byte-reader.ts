@@ -14,6 +14,7 @@ export class ByteReader {
   position = 0;
   readonly bytes: Uint8Array;
   readonly #length: number;
+  #text: Buffer | undefined;
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes;
@@ -84,6 +85,13 @@ export class ByteReader {
     this.#advance(size);
     const short = size <= MAX_SHORT_TEXT ? this.#shortAscii(start, size) : undefined;
     return short ?? UTF8.decode(this.bytes.subarray(start, start + size));
+  }
+
+  /** `size` bytes as Latin-1 text, which takes less memory than an array. */
+  latin1(size: number): string {
+    this.#text ??= Buffer.from(this.bytes.buffer, this.bytes.byteOffset, this.#length);
+    this.#advance(size);
+    return this.#text.toString("latin1", this.position - size, this.position);
   }
 
   /** A view of `size` bytes, for short-term use. */

@@ -18,6 +18,8 @@ const UTF8 = new TextEncoder();
 /** One message at a time: {@link reset}, write, and take the bytes. */
 export class ByteWriter {
   #buffer = new Uint8Array(FIRST_BYTES);
+  /** The same memory, as Node writes text into it. */
+  #text: Buffer | undefined;
   #position = 0;
 
   /** Bytes written so far. */
@@ -92,6 +94,15 @@ export class ByteWriter {
     this.#varint(value.length);
     this.#buffer.set(value, this.#position);
     this.#position += value.length;
+  }
+
+  /** A field of bytes that are kept as Latin-1 text. */
+  latin1(tag: number, value: string): void {
+    this.#reserve(MAX_HEAD_BYTES + value.length);
+    this.#varint(tag);
+    this.#varint(value.length);
+    if (this.#text?.buffer !== this.#buffer.buffer) this.#text = Buffer.from(this.#buffer.buffer);
+    this.#position += this.#text.write(value, this.#position, "latin1");
   }
 
   /** Appends fields that are already encoded, with their tags. */

@@ -31,7 +31,7 @@ export class ValuesContext {
   readonly maxPayloadBytes: number;
   readonly logger: KindLogger;
 
-  constructor({ limits, logger }: { limits: Limits; logger: KindLogger }) {
+  constructor({ limits, logger }: { limits: Pick<Limits, "maxPayloadBytes">; logger: KindLogger }) {
     this.maxPayloadBytes = limits.maxPayloadBytes;
     this.logger = logger;
   }

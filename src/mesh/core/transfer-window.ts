@@ -16,8 +16,12 @@ export class TransferWindow<Input = void> {
     this.#maxBytes = maxBytes;
   }
 
+  get waiting(): number {
+    return this.#first.size + this.#further.size;
+  }
+
   get hasWaiting(): boolean {
-    return this.#first.size + this.#further.size > 0;
+    return this.waiting > 0;
   }
 
   /** Queues the first piece of a transfer. */

@@ -1,7 +1,7 @@
 // One member's candidacy for one group: its admission, its confirmations, and the member that each shard should be at.
 
 import type { Registry } from "../../registry/core/registry.js";
-import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
+import { OwnerSet } from "../../routing/core/owner-set.js";
 import type { ShardDirectory } from "./shard-directory.js";
 import {
   CANDIDATES_TABLE,
@@ -9,6 +9,7 @@ import {
   encodeCandidacy,
   type GroupId,
   isHeld,
+  shardHashOf,
 } from "./shard-entries.js";
 import { compareCopies } from "./shard-rank.js";
 
@@ -178,7 +179,7 @@ export class ShardCandidate {
   }
 
   #hashOf(shard: number): number {
-    return keyHashOf(`${this.#context.group}/${shard}`);
+    return shardHashOf(this.#context.group, shard);
   }
 
   #ownerSet(addresses: readonly string[], weightOf: (candidacy: Candidacy) => number): OwnerSet {

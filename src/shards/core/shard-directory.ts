@@ -11,6 +11,7 @@ import {
   decodeClaim,
   type GroupId,
   isGroupId,
+  isStore,
   readClaimKey,
 } from "./shard-entries.js";
 import { compareCopies } from "./shard-rank.js";
@@ -63,7 +64,7 @@ export class ShardDirectory {
     registry.observe(CLAIMS_TABLE, (key, owner, value, now) => {
       const { group, shard = 0 } = readClaimKey(key) ?? {};
       if (group === undefined) return;
-      this.#setClaim(this.#viewOf(group), shard, owner, value && decodeClaim(value), now);
+      this.#setClaim(group, shard, owner, value && decodeClaim(value), now);
       this.#dropIfEmpty(group);
       onChange(group, shard);
     });
@@ -120,12 +121,13 @@ export class ShardDirectory {
   }
 
   #setClaim(
-    view: GroupView,
+    group: GroupId,
     shard: number,
     owner: string,
     claim: Claim | undefined,
     now: number,
   ): void {
+    const view = this.#viewOf(group);
     const claims = view.claims.get(shard) ?? new Map<string, Claim>();
     claims.delete(owner);
     if (claim !== undefined) claims.set(owner, claim);
@@ -134,7 +136,7 @@ export class ShardDirectory {
     if (claim?.state !== "open") return;
     const from = view.lastCopies.get(shard)?.address ?? owner;
     view.lastCopies.set(shard, { address: owner, origin: claim.origin });
-    if (from === owner) return;
+    if (from === owner || isStore(group)) return;
     view.moves += 1;
     this.#moves += 1;
     view.recentMoves.push({ shard, from, to: owner, atMs: now });

@@ -1,5 +1,8 @@
 // The two registry tables behind shards and singletons, and the encoding of their entries.
 
+import { decodeFields, encodeFields } from "../../base/core/json-fields.js";
+import { keyHashOf } from "../../routing/core/owner-set.js";
+
 /** One entry for each group that a member is a candidate for. The key is the group. */
 export const CANDIDATES_TABLE = "shard-candidates";
 /** One entry for each shard that a member wants or holds. The key is the shard's number, a space and the group. */
@@ -8,8 +11,8 @@ export const CLAIMS_TABLE = "shard-claims";
 export const MAX_SHARD_COUNT = 65_536;
 const MAX_FAULT_LENGTH = 200;
 
-/** A singleton is a group of one shard that stays with its holder. */
-export type GroupKind = "shards" | "singleton";
+/** A singleton is a group of one shard that stays with its holder. A store moves its state itself. */
+export type GroupKind = "shards" | "singleton" | "store";
 /** The kind and the name of a group. */
 export type GroupId = `${GroupKind}/${string}`;
 
@@ -84,7 +87,16 @@ export function readClaimKey(key: string): { group: GroupId; shard: number } | u
 }
 
 export function isGroupId(text: string): text is GroupId {
-  return text.startsWith("shards/") || text.startsWith("singleton/");
+  return text.startsWith("shards/") || text.startsWith("singleton/") || isStore(text);
+}
+
+export function isStore(group: string): boolean {
+  return group.startsWith("store/");
+}
+
+/** Decides the order of the candidates for a shard. */
+export function shardHashOf(group: GroupId, shard: number): number {
+  return keyHashOf(`${group}/${shard}`);
 }
 
 /** New fields are appended, and no state is added: release 0.2.0 discards a claim with an unknown state. */
@@ -95,12 +107,12 @@ export function encodeClaim({ state, id, fault, origin, isLost, merged = [] }: C
     Number(isLost === true),
     ...merged,
   ];
-  return encode([state, id, fault?.slice(0, MAX_FAULT_LENGTH) ?? 0, ...(rank ?? [])]);
+  return encodeFields([state, id, fault?.slice(0, MAX_FAULT_LENGTH) ?? 0, ...(rank ?? [])]);
 }
 
 /** Undefined for a malformed entry. */
 export function decodeClaim(bytes: Uint8Array): Claim | undefined {
-  const [word, id, fault, atMs, isMajority, isLost, ...merged] = decode(bytes);
+  const [word, id, fault, atMs, isMajority, isLost, ...merged] = decodeFields(bytes);
   const state = CLAIM_STATES.find((each) => each === word);
   if (state === undefined || typeof id !== "number") return undefined;
   return {
@@ -115,12 +127,13 @@ export function decodeClaim(bytes: Uint8Array): Claim | undefined {
 
 export function encodeCandidacy(candidacy: Candidacy): Uint8Array {
   const { count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging } = candidacy;
-  return encode([count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging]);
+  return encodeFields([count, weight, isAdmitted, isStalled, id, reserveWeight, isMerging]);
 }
 
 /** Undefined for a malformed entry. */
 export function decodeCandidacy(bytes: Uint8Array): Candidacy | undefined {
-  const [count, weight, isAdmitted, isStalled, id, reserveWeight = 0, isMerging] = decode(bytes);
+  const [count, weight, isAdmitted, isStalled, id, reserveWeight = 0, isMerging] =
+    decodeFields(bytes);
   if (typeof count !== "number" || !isShardCount(count)) return undefined;
   if (!isWeight(weight) || !isWeight(reserveWeight)) return undefined;
   return {
@@ -140,22 +153,4 @@ function isWeight(value: unknown): value is number {
 
 export function isShardCount(count: number): boolean {
   return Number.isInteger(count) && count >= 1 && count <= MAX_SHARD_COUNT;
-}
-
-/** JSON with all but ASCII escaped, because the core has no TextEncoder. */
-function encode(fields: readonly unknown[]): Uint8Array {
-  const text = JSON.stringify(fields).replace(
-    /[\u0080-\uffff]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
-}
-
-function decode(bytes: Uint8Array): readonly unknown[] {
-  try {
-    const fields: unknown = JSON.parse(String.fromCharCode(...bytes));
-    return Array.isArray(fields) ? fields : [];
-  } catch {
-    return [];
-  }
 }

@@ -13,7 +13,7 @@ import type { Message as Message$1 } from "@bufbuild/protobuf";
  * Describes the file gossip/v1/gossip.proto.
  */
 export const file_gossip_v1_gossip: GenFile = /*@__PURE__*/
-  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCL+BAoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIqCgpzaGFyZWRfbWFwGAUgASgLMhQuZ29zc2lwLnYxLlNoYXJlZE1hcEgAEjIKDnRvcGljX21lc3NhZ2VzGAggASgLMhguZ29zc2lwLnYxLlRvcGljTWVzc2FnZXNIABIsCgt0b3BpY19oZWFkcxgJIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0hlYWRzSAASLAoLdG9waWNzX2hhc2gYCiABKAsyFS5nb3NzaXAudjEuVG9waWNzSGFzaEgAEjAKDXRvcGljX3JlcXVlc3QYCyABKAsyFy5nb3NzaXAudjEuVG9waWNSZXF1ZXN0SAASLAoLdG9waWNfcHJ1bmUYDCABKAsyFS5nb3NzaXAudjEuVG9waWNQcnVuZUgAEi4KDHRvcGljX2RpcmVjdBgNIAEoCzIWLmdvc3NpcC52MS5Ub3BpY0RpcmVjdEgAEiwKC3RvcGljX2NoZWNrGA4gASgLMhUuZ29zc2lwLnYxLlRvcGljQ2hlY2tIABIwCg10b3BpY19jb25maXJtGA8gASgLMhcuZ29zc2lwLnYxLlRvcGljQ29uZmlybUgAEiMKBnR1bm5lbBgHIAEoCzIRLmdvc3NpcC52MS5UdW5uZWxIAEIGCgRraW5kIt8BCgZUdW5uZWwSJAoEa2luZBgBIAEoDjIWLmdvc3NpcC52MS5UdW5uZWwuS2luZBIKCgJpZBgCIAEoBBINCgVyb3V0ZRgDIAMoCRILCgNzZXEYBCABKAQSDAoEZGF0YRgFIAEoDCJ5CgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX09GRkVSEAESDwoLS0lORF9BQ0NFUFQQAhINCglLSU5EX09QRU4QAxINCglLSU5EX0RBVEEQBBIMCghLSU5EX0FDSxAFEg4KCktJTkRfQ0xPU0UQBiIyCg1Ub3BpY01lc3NhZ2VzEiEKBHJ1bnMYASADKAsyEy5nb3NzaXAudjEuVG9waWNSdW4irgIKCFRvcGljUnVuEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEg0KBWZpcnN0GAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQSGQoRcmV0YWluZWRfbWVzc2FnZXMYCCABKAQSFgoOcmV0YWluZWRfYnl0ZXMYCSABKAQSEwoLcmV0YWluZWRfbXMYCiABKAQSDQoFc3BhcmUYCyABKAgSKQoIbWVzc2FnZXMYDCADKAsyFy5nb3NzaXAudjEuVG9waWNNZXNzYWdlEiYKB2JhdGNoZXMYDSADKAsyFS5nb3NzaXAudjEuVG9waWNCYXRjaCJOCgpUb3BpY0JhdGNoEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBIQCghzdHJpcHBlZBgDIAEoCBIPCgdlbnRyaWVzGAQgASgMImwKC1RvcGljRGlyZWN0EiIKBHJ1bnMYASADKAsyFC5nb3NzaXAudjEuRGlyZWN0UnVuEg8KB3F1ZXJpZXMYAiADKAkSEwoLaXNfZmFyZXdlbGwYAyABKAgSEwoLdW5jb25maXJtZWQYBCADKAkirQEKCURpcmVjdFJ1bhINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIOCgZtaXNzZWQYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQSJAoFYmF0Y2gYDSABKAsyFS5nb3NzaXAudjEuVG9waWNCYXRjaCI9CgpUb3BpY0NoZWNrEiMKBWhlYWRzGAEgAygLMhQuZ29zc2lwLnYxLlRvcGljSGVhZBIKCgJpZBgCIAEoBCIaCgxUb3BpY0NvbmZpcm0SCgoCaWQYASABKAQiagoMVG9waWNNZXNzYWdlEg0KBWNsb2NrGAEgASgEEg4KBmFnZV9tcxgCIAEoBBItCghlbmNvZGluZxgDIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYBCABKAwiUQoKVG9waWNIZWFkcxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSDgoGdXJnZW50GAIgASgIEg4KBmFza2luZxgDIAEoCCKEAQoJVG9waWNIZWFkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGhlYWQYBCABKAQSDAoEYmFzZRgFIAEoBBITCgtsb3N0X2FnZV9tcxgGIAEoBBITCgtib3JuX2FnZV9tcxgHIAEoBCIaCgpUb3BpY3NIYXNoEgwKBGhhc2gYASABKA0iNAoMVG9waWNSZXF1ZXN0EiQKBndhbnRlZBgBIAMoCzIULmdvc3NpcC52MS5XYW50ZWRMb2ciTAoJV2FudGVkTG9nEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEgwKBGZyb20YBCABKAQiLAoKVG9waWNQcnVuZRIeCgRsb2dzGAEgAygLMhAuZ29zc2lwLnYxLkxvZ0lkIjoKBUxvZ0lkEg0KBXRvcGljGAEgASgJEg4KBm9yaWdpbhgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEIuMDCghSZWdpc3RyeRImCgRraW5kGAEgASgOMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LktpbmQSJwoFaGVhZHMYAiADKAsyGC5nb3NzaXAudjEuUmVnaXN0cnkuSGVhZBIrCgdjaGFuZ2VzGAMgAygLMhouZ29zc2lwLnYxLlJlZ2lzdHJ5LkNoYW5nZRIMCgRmcm9tGAQgASgEEg4KBm9mZnNldBgFIAEoDRIQCghoYXNfbW9yZRgGIAEoCBINCgVhc2tlchgHIAEoCRINCgVyb3VuZBgIIAEoBBIPCgdyZWxheWVkGAkgASgIGjYKBEhlYWQSDQoFb3duZXIYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBILCgNzZXEYAyABKAQaUQoGQ2hhbmdlEhIKBXRhYmxlGAEgASgJSACIAQESCwoDa2V5GAIgASgJEhIKBXZhbHVlGAMgASgMSAGIAQFCCAoGX3RhYmxlQggKBl92YWx1ZSJvCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0hFQURTEAESDgoKS0lORF9GRVRDSBACEhAKDEtJTkRfQ0hBTkdFUxADEhAKDEtJTkRfQ09ORklSTRAEEg0KCUtJTkRfQUNLUxAFIv8DCglTaGFyZWRNYXASJwoEa2luZBgBIAEoDjIZLmdvc3NpcC52MS5TaGFyZWRNYXAuS2luZBIMCgRuYW1lGAIgASgJEhMKC2xpZmV0aW1lX21zGAMgASgEEigKBWhlYWRzGAQgAygLMhkuZ29zc2lwLnYxLlNoYXJlZE1hcC5IZWFkEisKB2VudHJpZXMYBSADKAsyGi5nb3NzaXAudjEuU2hhcmVkTWFwLkVudHJ5EgwKBGZyb20YBiABKAQSEAoIaGFzX21vcmUYByABKAgSEAoIY2xvY2tfbXMYCCABKAQaNAoESGVhZBIOCgZ3cml0ZXIYASABKAQSCwoDc2VxGAIgASgEEg8KB2tlcHRfbXMYAyABKA0afAoFRW50cnkSCwoDa2V5GAEgASgJEhIKBXZhbHVlGAIgASgMSACIAQESCgoCbXMYAyABKAQSDwoHY291bnRlchgEIAEoBBIOCgZ3cml0ZXIYBSABKAQSCwoDc2VxGAYgASgEEg4KBmFnZV9tcxgHIAEoBEIICgZfdmFsdWUiaQoES2luZBIUChBLSU5EX1VOU1BFQ0lGSUVEEAASDgoKS0lORF9IRUFEUxABEg0KCUtJTkRfUFVTSBACEg4KCktJTkRfRkVUQ0gQAxINCglLSU5EX1BBR0UQBBINCglLSU5EX05FWFQQBSKOAgoHUmVxdWVzdBIPCgdwcm9jZXNzGAEgASgEEgoKAmlkGAIgASgEEg0KBWFza2VyGAMgASgJEgwKBG5hbWUYBCABKAkSIwoHcGF5bG9hZBgFIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEhIKCnRpbWVvdXRfbXMYBiABKA0SDQoFZW5kZWQYByADKAQSHQoFcm91dGUYCCADKAsyDi5nb3NzaXAudjEuSG9wEg0KBWVwb2NoGAkgASgJEhAKCGtleV9oYXNoGAogASgNEg0KBXdoZXJlGAsgASgJEhQKDGlzX2FueV9lcG9jaBgMIAEoCBILCgNrZXkYDSABKAkSDwoHaGVhZGVycxgOIAEoDCJOCgNIb3ASDwoHYWRkcmVzcxgBIAEoCRINCgViZWxvdxgCIAEoDRITCgtyZWxheXNfb25seRgDIAEoCBISCgpnZW5lcmF0aW9uGAQgASgEIpMBCgdQYXlsb2FkEi0KCGVuY29kaW5nGAEgASgOMhsuZ29zc2lwLnYxLlBheWxvYWQuRW5jb2RpbmcSDAoEZGF0YRgCIAEoDCJLCghFbmNvZGluZxIYChRFTkNPRElOR19VTlNQRUNJRklFRBAAEhIKDkVOQ09ESU5HX0JZVEVTEAESEQoNRU5DT0RJTkdfSlNPThACIkoKB0Fuc3dlcnMSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBBIiCgdhbnN3ZXJzGAMgAygLMhEuZ29zc2lwLnYxLkFuc3dlciK1AgoGQW5zd2VyEg8KB2FkZHJlc3MYASABKAkSKgoHb3V0Y29tZRgCIAEoDjIZLmdvc3NpcC52MS5BbnN3ZXIuT3V0Y29tZRIjCgdwYXlsb2FkGAMgASgLMhIuZ29zc2lwLnYxLlBheWxvYWQSDAoEY29kZRgEIAEoCRIOCgZyZWFzb24YBSABKAkiqgEKB091dGNvbWUSFwoTT1VUQ09NRV9VTlNQRUNJRklFRBAAEhQKEE9VVENPTUVfQU5TV0VSRUQQARIWChJPVVRDT01FX05PX0hBTkRMRVIQAhITCg9PVVRDT01FX1JFRlVTRUQQAxIaChZPVVRDT01FX0hBTkRMRVJfRkFJTEVEEAQSEAoMT1VUQ09NRV9MT1NUEAUSFQoRT1VUQ09NRV9SRVNUQVJURUQQBiIlCgZDYW5jZWwSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBCLWAQoFSGVsbG8SDwoHY2x1c3RlchgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSEwoLbWluX3ZlcnNpb24YBCABKA0SEwoLbWF4X3ZlcnNpb24YBSABKA0SEQoJb3JpZ2luYWxzGAYgAygJEg0KBWNsb2NrGAcgASgEEg8KB3Byb2Nlc3MYCCABKAQSEwoLY2x1c3Rlcl9pZHMYCSADKAQSDwoHbWVyZ2luZxgKIAEoCBIUCgxjYXBhYmlsaXRpZXMYCyABKA0iKwoLRmluZ2VycHJpbnQSDQoFbGFuZXMYASABKAwSDQoFY291bnQYAiABKA0iQQoFUHJvYmUSCwoDc2VxGAEgASgNEisKC2ZpbmdlcnByaW50GAIgASgLMhYuZ29zc2lwLnYxLkZpbmdlcnByaW50Iv0BCgtQcm9iZUFuc3dlchILCgNzZXEYASABKA0SNQoKY29tcGFyaXNvbhgCIAEoDjIhLmdvc3NpcC52MS5Qcm9iZUFuc3dlci5Db21wYXJpc29uEg8KB3N5bWJvbHMYAyABKAwSEQoJYWRkcmVzc2VzGAQgAygJEhIKCnR1cm5faW5fbXMYBSABKA0icgoKQ29tcGFyaXNvbhIaChZDT01QQVJJU09OX1VOU1BFQ0lGSUVEEAASGAoUQ09NUEFSSVNPTl9ESUZGRVJFTlQQARIZChVDT01QQVJJU09OX1dIT0xFX0xJU1QQAhITCg9DT01QQVJJU09OX0JVU1kQAyI6Cg5TeW1ib2xzUmVxdWVzdBILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRINCgVjb3VudBgDIAEoDSI1CgdTeW1ib2xzEgsKA3NlcRgBIAEoDRIMCgRmcm9tGAIgASgNEg8KB3N5bWJvbHMYAyABKAwiOgoOUmVjb3Jkc1JlcXVlc3QSCwoDc2VxGAEgASgNEg4KBmhhc2hlcxgCIAEoDBILCgNhbGwYAyABKAgiYAoHUmVjb3JkcxILCgNzZXEYASABKA0SKAoHcmVjb3JkcxgCIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSEAoIZGVmbGF0ZWQYAyABKAwSDAoEbGFzdBgEIAEoCCJnCgZSdW1vcnMSKAoHcmVjb3JkcxgBIAMoCzIXLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQSDQoFZmlyc3QYAiABKAgSEwoLdW5jb25maXJtZWQYAyABKAgSDwoHYWdlc191cxgEIAMoDSLbAgoMTWVtYmVyUmVjb3JkEg8KB2FkZHJlc3MYASABKAkSEgoKZ2VuZXJhdGlvbhgCIAEoBBITCgtpbmNhcm5hdGlvbhgDIAEoDRIPCgd2ZXJzaW9uGAQgASgNEi4KBnN0YXR1cxgFIAEoDjIeLmdvc3NpcC52MS5NZW1iZXJSZWNvcmQuU3RhdHVzEgwKBG5hbWUYBiABKAkSKgoIbWV0YWRhdGEYByADKAsyGC5nb3NzaXAudjEuTWV0YWRhdGFFbnRyeRISCgpleHBpcmVzX2F0GAggASgNEhUKDXNpbmNlX3ZlcnNpb24YCSABKA0iawoGU3RhdHVzEhYKElNUQVRVU19VTlNQRUNJRklFRBAAEg8KC1NUQVRVU19MSVZFEAESDwoLU1RBVFVTX0xFRlQQAhIRCg1TVEFUVVNfRkFJTEVEEAMSFAoQU1RBVFVTX0ZPUkdPVFRFThAEImkKDU1ldGFkYXRhRW50cnkSCwoDa2V5GAEgASgJEg4KBHRleHQYAiABKAlIABIOCgRkYXRhGAMgASgMSAASEQoHZGVsZXRlZBgEIAEoCEgAEg8KB3ZlcnNpb24YBSABKA1CBwoFdmFsdWUiWAoNSW5kaXJlY3RQcm9iZRILCgNzZXEYASABKA0SDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhUKDXF1YWxpdHlfY2hlY2sYBCABKA0ivAEKDkluZGlyZWN0UmVzdWx0EgsKA3NlcRgBIAEoDRIwCgZyZXN1bHQYAiABKA4yIC5nb3NzaXAudjEuSW5kaXJlY3RSZXN1bHQuUmVzdWx0EgwKBGxhdGUYAyABKA0iXQoGUmVzdWx0EhYKElJFU1VMVF9VTlNQRUNJRklFRBAAEhQKEFJFU1VMVF9SRUFDSEFCTEUQARIRCg1SRVNVTFRfU0lMRU5UEAISEgoOUkVTVUxUX1JFRlVTRUQQAyIZCgdHb29kYnllEg4KBnJlYXNvbhgBIAEoCSIbCgxMaW5rc1JlcXVlc3QSCwoDc2VxGAEgASgNIiEKDlNpbGVudE9yaWdpbmFsEg8KB2FkZHJlc3MYASABKAkiOgoFTGlua3MSCwoDc2VxGAEgASgNEiQKBWxpbmtzGAIgAygLMhUuZ29zc2lwLnYxLkxpbmtSZXBvcnQi3gEKCkxpbmtSZXBvcnQSDwoHYWRkcmVzcxgBIAEoCRIQCghvdXRib3VuZBgCIAEoCBIRCgluZWlnaGJvdXIYAyABKAgSFQoNcm91bmRfdHJpcF91cxgEIAEoDRIVCg1zaWxlbnRfZm9yX21zGAUgASgNEioKBXByb2JlGAYgASgOMhsuZ29zc2lwLnYxLkxpbmtSZXBvcnQuUHJvYmUiQAoFUHJvYmUSFQoRUFJPQkVfVU5TUEVDSUZJRUQQABIQCgxQUk9CRV9USU1FTFkQARIOCgpQUk9CRV9MQVRFEAIyOAoGR29zc2lwEi4KBExpbmsSEC5nb3NzaXAudjEuRnJhbWUaEC5nb3NzaXAudjEuRnJhbWUoATABYgZwcm90bzM");
+  fileDesc("ChZnb3NzaXAvdjEvZ29zc2lwLnByb3RvEglnb3NzaXAudjEiqQUKBUZyYW1lEiEKBWhlbGxvGAEgASgLMhAuZ29zc2lwLnYxLkhlbGxvSAASIQoFcHJvYmUYAiABKAsyEC5nb3NzaXAudjEuUHJvYmVIABIuCgxwcm9iZV9hbnN3ZXIYAyABKAsyFi5nb3NzaXAudjEuUHJvYmVBbnN3ZXJIABI0Cg9zeW1ib2xzX3JlcXVlc3QYBCABKAsyGS5nb3NzaXAudjEuU3ltYm9sc1JlcXVlc3RIABIlCgdzeW1ib2xzGAUgASgLMhIuZ29zc2lwLnYxLlN5bWJvbHNIABI0Cg9yZWNvcmRzX3JlcXVlc3QYBiABKAsyGS5nb3NzaXAudjEuUmVjb3Jkc1JlcXVlc3RIABIlCgdyZWNvcmRzGAcgASgLMhIuZ29zc2lwLnYxLlJlY29yZHNIABIjCgZydW1vcnMYCCABKAsyES5nb3NzaXAudjEuUnVtb3JzSAASMgoOaW5kaXJlY3RfcHJvYmUYCSABKAsyGC5nb3NzaXAudjEuSW5kaXJlY3RQcm9iZUgAEjQKD2luZGlyZWN0X3Jlc3VsdBgKIAEoCzIZLmdvc3NpcC52MS5JbmRpcmVjdFJlc3VsdEgAEiUKB2dvb2RieWUYCyABKAsyEi5nb3NzaXAudjEuR29vZGJ5ZUgAEjAKDWxpbmtzX3JlcXVlc3QYDCABKAsyFy5nb3NzaXAudjEuTGlua3NSZXF1ZXN0SAASIQoFbGlua3MYDSABKAsyEC5nb3NzaXAudjEuTGlua3NIABI0Cg9zaWxlbnRfb3JpZ2luYWwYDiABKAsyGS5nb3NzaXAudjEuU2lsZW50T3JpZ2luYWxIABInCghtZXNzYWdlcxgUIAEoCzITLmdvc3NpcC52MS5NZXNzYWdlc0gAQgYKBGtpbmQiGAoITWVzc2FnZXMSDAoEZGF0YRgBIAEoDCKhBQoHTWVzc2FnZRIlCgdyZXF1ZXN0GAEgASgLMhIuZ29zc2lwLnYxLlJlcXVlc3RIABIlCgdhbnN3ZXJzGAIgASgLMhIuZ29zc2lwLnYxLkFuc3dlcnNIABIjCgZjYW5jZWwYAyABKAsyES5nb3NzaXAudjEuQ2FuY2VsSAASJwoIcmVnaXN0cnkYBCABKAsyEy5nb3NzaXAudjEuUmVnaXN0cnlIABIqCgpzaGFyZWRfbWFwGAUgASgLMhQuZ29zc2lwLnYxLlNoYXJlZE1hcEgAEjIKDnRvcGljX21lc3NhZ2VzGAggASgLMhguZ29zc2lwLnYxLlRvcGljTWVzc2FnZXNIABIsCgt0b3BpY19oZWFkcxgJIAEoCzIVLmdvc3NpcC52MS5Ub3BpY0hlYWRzSAASLAoLdG9waWNzX2hhc2gYCiABKAsyFS5nb3NzaXAudjEuVG9waWNzSGFzaEgAEjAKDXRvcGljX3JlcXVlc3QYCyABKAsyFy5nb3NzaXAudjEuVG9waWNSZXF1ZXN0SAASLAoLdG9waWNfcHJ1bmUYDCABKAsyFS5nb3NzaXAudjEuVG9waWNQcnVuZUgAEi4KDHRvcGljX2RpcmVjdBgNIAEoCzIWLmdvc3NpcC52MS5Ub3BpY0RpcmVjdEgAEiwKC3RvcGljX2NoZWNrGA4gASgLMhUuZ29zc2lwLnYxLlRvcGljQ2hlY2tIABIwCg10b3BpY19jb25maXJtGA8gASgLMhcuZ29zc2lwLnYxLlRvcGljQ29uZmlybUgAEiMKBnR1bm5lbBgHIAEoCzIRLmdvc3NpcC52MS5UdW5uZWxIABIhCgVzdG9yZRgoIAEoCzIQLmdvc3NpcC52MS5TdG9yZUgAQgYKBGtpbmQirQcKBVN0b3JlEiMKBGtpbmQYASABKA4yFS5nb3NzaXAudjEuU3RvcmUuS2luZBIMCgRuYW1lGAIgASgJEhAKCGNsb2NrX21zGAMgASgEEg0KBXNoYXJkGAQgASgNEg0KBXJvdW5kGAUgASgEEhEKCXJlZmVyZW5jZRgGIAEoBBIQCghpc19maXJzdBgHIAEoCBIPCgdpc19sYXN0GAggASgIEiMKBGZyb20YCSABKAsyFS5nb3NzaXAudjEuU3RvcmUuSXRlbRIpCgdzdW1tYXJ5GAogASgLMhguZ29zc2lwLnYxLlN0b3JlLlN1bW1hcnkSJAoFY2FsbHMYCyADKAsyFS5nb3NzaXAudjEuU3RvcmUuSXRlbRImCgdhbnN3ZXJzGAwgAygLMhUuZ29zc2lwLnYxLlN0b3JlLkl0ZW0SJgoHcmVjb3JkcxgNIAMoCzIVLmdvc3NpcC52MS5TdG9yZS5JdGVtEicKCHJlY2VpcHRzGA4gAygLMhUuZ29zc2lwLnYxLlN0b3JlLkl0ZW0aYwoHU3VtbWFyeRIOCgZkaWdlc3QYASABKAQSFQoNaGlnaGVzdF9zdGFtcBgCIAEoBBITCgtpc19jb21wbGV0ZRgDIAEoCBINCgVzaW5jZRgEIAEoBBINCgVmbG9vchgFIAEoBBrUAQoESXRlbRIMCgRjb2RlGAEgASgNEg0KBXNoYXJkGAIgASgNEgsKA2tleRgDIAEoCRISCgV2YWx1ZRgEIAEoDEgAiAEBEg0KBXN0YW1wGAUgASgEEg8KB3RvdWNoZWQYBiABKAQSDwoHdGltZV9tcxgHIAEoBBIKCgJpZBgIIAEoBBIQCghjbGFpbV9pZBgJIAEoBBISCgp0aW1lb3V0X21zGAogASgNEg4KBmNhbGxlchgLIAEoBBIRCglvbGRlc3RfaWQYDCABKARCCAoGX3ZhbHVlIt8BCgRLaW5kEhQKEEtJTkRfVU5TUEVDSUZJRUQQABIOCgpLSU5EX0NBTExTEAESEAoMS0lORF9BTlNXRVJTEAISDgoKS0lORF9BRE9QVBADEhAKDEtJTkRfU1VNTUFSWRAEEhAKDEtJTkRfUkVGVVNBTBAFEg0KCUtJTkRfUFVMTBAGEg0KCUtJTkRfUEFHRRAHEg0KCUtJTkRfRklMTBAIEg0KCUtJTkRfU0FNRRAJEg8KC0tJTkRfV1JJVEVTEAoSEAoMS0lORF9SRUxFQVNFEAsSDAoIS0lORF9BQ0sQDCLfAQoGVHVubmVsEiQKBGtpbmQYASABKA4yFi5nb3NzaXAudjEuVHVubmVsLktpbmQSCgoCaWQYAiABKAQSDQoFcm91dGUYAyADKAkSCwoDc2VxGAQgASgEEgwKBGRhdGEYBSABKAwieQoES2luZBIUChBLSU5EX1VOU1BFQ0lGSUVEEAASDgoKS0lORF9PRkZFUhABEg8KC0tJTkRfQUNDRVBUEAISDQoJS0lORF9PUEVOEAMSDQoJS0lORF9EQVRBEAQSDAoIS0lORF9BQ0sQBRIOCgpLSU5EX0NMT1NFEAYiMgoNVG9waWNNZXNzYWdlcxIhCgRydW5zGAEgAygLMhMuZ29zc2lwLnYxLlRvcGljUnVuIq4CCghUb3BpY1J1bhINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBINCgVmaXJzdBgEIAEoBBIMCgRiYXNlGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEhMKC2Jvcm5fYWdlX21zGAcgASgEEhkKEXJldGFpbmVkX21lc3NhZ2VzGAggASgEEhYKDnJldGFpbmVkX2J5dGVzGAkgASgEEhMKC3JldGFpbmVkX21zGAogASgEEg0KBXNwYXJlGAsgASgIEikKCG1lc3NhZ2VzGAwgAygLMhcuZ29zc2lwLnYxLlRvcGljTWVzc2FnZRImCgdiYXRjaGVzGA0gAygLMhUuZ29zc2lwLnYxLlRvcGljQmF0Y2giTgoKVG9waWNCYXRjaBINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSEAoIc3RyaXBwZWQYAyABKAgSDwoHZW50cmllcxgEIAEoDCJsCgtUb3BpY0RpcmVjdBIiCgRydW5zGAEgAygLMhQuZ29zc2lwLnYxLkRpcmVjdFJ1bhIPCgdxdWVyaWVzGAIgAygJEhMKC2lzX2ZhcmV3ZWxsGAMgASgIEhMKC3VuY29uZmlybWVkGAQgAygJIq0BCglEaXJlY3RSdW4SDQoFdG9waWMYASABKAkSDgoGb3JpZ2luGAIgASgJEhIKCmdlbmVyYXRpb24YAyABKAQSDQoFZmlyc3QYBCABKAQSDgoGbWlzc2VkGAUgASgEEhMKC2xvc3RfYWdlX21zGAYgASgEEhMKC2Jvcm5fYWdlX21zGAcgASgEEiQKBWJhdGNoGA0gASgLMhUuZ29zc2lwLnYxLlRvcGljQmF0Y2giPQoKVG9waWNDaGVjaxIjCgVoZWFkcxgBIAMoCzIULmdvc3NpcC52MS5Ub3BpY0hlYWQSCgoCaWQYAiABKAQiGgoMVG9waWNDb25maXJtEgoKAmlkGAEgASgEImoKDFRvcGljTWVzc2FnZRINCgVjbG9jaxgBIAEoBBIOCgZhZ2VfbXMYAiABKAQSLQoIZW5jb2RpbmcYAyABKA4yGy5nb3NzaXAudjEuUGF5bG9hZC5FbmNvZGluZxIMCgRkYXRhGAQgASgMIlEKClRvcGljSGVhZHMSIwoFaGVhZHMYASADKAsyFC5nb3NzaXAudjEuVG9waWNIZWFkEg4KBnVyZ2VudBgCIAEoCBIOCgZhc2tpbmcYAyABKAgihAEKCVRvcGljSGVhZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRoZWFkGAQgASgEEgwKBGJhc2UYBSABKAQSEwoLbG9zdF9hZ2VfbXMYBiABKAQSEwoLYm9ybl9hZ2VfbXMYByABKAQiGgoKVG9waWNzSGFzaBIMCgRoYXNoGAEgASgNIjQKDFRvcGljUmVxdWVzdBIkCgZ3YW50ZWQYASADKAsyFC5nb3NzaXAudjEuV2FudGVkTG9nIkwKCVdhbnRlZExvZxINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIMCgRmcm9tGAQgASgEIiwKClRvcGljUHJ1bmUSHgoEbG9ncxgBIAMoCzIQLmdvc3NpcC52MS5Mb2dJZCI6CgVMb2dJZBINCgV0b3BpYxgBIAEoCRIOCgZvcmlnaW4YAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBCLjAwoIUmVnaXN0cnkSJgoEa2luZBgBIAEoDjIYLmdvc3NpcC52MS5SZWdpc3RyeS5LaW5kEicKBWhlYWRzGAIgAygLMhguZ29zc2lwLnYxLlJlZ2lzdHJ5LkhlYWQSKwoHY2hhbmdlcxgDIAMoCzIaLmdvc3NpcC52MS5SZWdpc3RyeS5DaGFuZ2USDAoEZnJvbRgEIAEoBBIOCgZvZmZzZXQYBSABKA0SEAoIaGFzX21vcmUYBiABKAgSDQoFYXNrZXIYByABKAkSDQoFcm91bmQYCCABKAQSDwoHcmVsYXllZBgJIAEoCBo2CgRIZWFkEg0KBW93bmVyGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSCwoDc2VxGAMgASgEGlEKBkNoYW5nZRISCgV0YWJsZRgBIAEoCUgAiAEBEgsKA2tleRgCIAEoCRISCgV2YWx1ZRgDIAEoDEgBiAEBQggKBl90YWJsZUIICgZfdmFsdWUibwoES2luZBIUChBLSU5EX1VOU1BFQ0lGSUVEEAASDgoKS0lORF9IRUFEUxABEg4KCktJTkRfRkVUQ0gQAhIQCgxLSU5EX0NIQU5HRVMQAxIQCgxLSU5EX0NPTkZJUk0QBBINCglLSU5EX0FDS1MQBSL/AwoJU2hhcmVkTWFwEicKBGtpbmQYASABKA4yGS5nb3NzaXAudjEuU2hhcmVkTWFwLktpbmQSDAoEbmFtZRgCIAEoCRITCgtsaWZldGltZV9tcxgDIAEoBBIoCgVoZWFkcxgEIAMoCzIZLmdvc3NpcC52MS5TaGFyZWRNYXAuSGVhZBIrCgdlbnRyaWVzGAUgAygLMhouZ29zc2lwLnYxLlNoYXJlZE1hcC5FbnRyeRIMCgRmcm9tGAYgASgEEhAKCGhhc19tb3JlGAcgASgIEhAKCGNsb2NrX21zGAggASgEGjQKBEhlYWQSDgoGd3JpdGVyGAEgASgEEgsKA3NlcRgCIAEoBBIPCgdrZXB0X21zGAMgASgNGnwKBUVudHJ5EgsKA2tleRgBIAEoCRISCgV2YWx1ZRgCIAEoDEgAiAEBEgoKAm1zGAMgASgEEg8KB2NvdW50ZXIYBCABKAQSDgoGd3JpdGVyGAUgASgEEgsKA3NlcRgGIAEoBBIOCgZhZ2VfbXMYByABKARCCAoGX3ZhbHVlImkKBEtpbmQSFAoQS0lORF9VTlNQRUNJRklFRBAAEg4KCktJTkRfSEVBRFMQARINCglLSU5EX1BVU0gQAhIOCgpLSU5EX0ZFVENIEAMSDQoJS0lORF9QQUdFEAQSDQoJS0lORF9ORVhUEAUijgIKB1JlcXVlc3QSDwoHcHJvY2VzcxgBIAEoBBIKCgJpZBgCIAEoBBINCgVhc2tlchgDIAEoCRIMCgRuYW1lGAQgASgJEiMKB3BheWxvYWQYBSABKAsyEi5nb3NzaXAudjEuUGF5bG9hZBISCgp0aW1lb3V0X21zGAYgASgNEg0KBWVuZGVkGAcgAygEEh0KBXJvdXRlGAggAygLMg4uZ29zc2lwLnYxLkhvcBINCgVlcG9jaBgJIAEoCRIQCghrZXlfaGFzaBgKIAEoDRINCgV3aGVyZRgLIAEoCRIUCgxpc19hbnlfZXBvY2gYDCABKAgSCwoDa2V5GA0gASgJEg8KB2hlYWRlcnMYDiABKAwiTgoDSG9wEg8KB2FkZHJlc3MYASABKAkSDQoFYmVsb3cYAiABKA0SEwoLcmVsYXlzX29ubHkYAyABKAgSEgoKZ2VuZXJhdGlvbhgEIAEoBCKTAQoHUGF5bG9hZBItCghlbmNvZGluZxgBIAEoDjIbLmdvc3NpcC52MS5QYXlsb2FkLkVuY29kaW5nEgwKBGRhdGEYAiABKAwiSwoIRW5jb2RpbmcSGAoURU5DT0RJTkdfVU5TUEVDSUZJRUQQABISCg5FTkNPRElOR19CWVRFUxABEhEKDUVOQ09ESU5HX0pTT04QAiJKCgdBbnN3ZXJzEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQSIgoHYW5zd2VycxgDIAMoCzIRLmdvc3NpcC52MS5BbnN3ZXIitQIKBkFuc3dlchIPCgdhZGRyZXNzGAEgASgJEioKB291dGNvbWUYAiABKA4yGS5nb3NzaXAudjEuQW5zd2VyLk91dGNvbWUSIwoHcGF5bG9hZBgDIAEoCzISLmdvc3NpcC52MS5QYXlsb2FkEgwKBGNvZGUYBCABKAkSDgoGcmVhc29uGAUgASgJIqoBCgdPdXRjb21lEhcKE09VVENPTUVfVU5TUEVDSUZJRUQQABIUChBPVVRDT01FX0FOU1dFUkVEEAESFgoST1VUQ09NRV9OT19IQU5ETEVSEAISEwoPT1VUQ09NRV9SRUZVU0VEEAMSGgoWT1VUQ09NRV9IQU5ETEVSX0ZBSUxFRBAEEhAKDE9VVENPTUVfTE9TVBAFEhUKEU9VVENPTUVfUkVTVEFSVEVEEAYiJQoGQ2FuY2VsEg8KB3Byb2Nlc3MYASABKAQSCgoCaWQYAiABKAQi1gEKBUhlbGxvEg8KB2NsdXN0ZXIYASABKAkSDwoHYWRkcmVzcxgCIAEoCRISCgpnZW5lcmF0aW9uGAMgASgEEhMKC21pbl92ZXJzaW9uGAQgASgNEhMKC21heF92ZXJzaW9uGAUgASgNEhEKCW9yaWdpbmFscxgGIAMoCRINCgVjbG9jaxgHIAEoBBIPCgdwcm9jZXNzGAggASgEEhMKC2NsdXN0ZXJfaWRzGAkgAygEEg8KB21lcmdpbmcYCiABKAgSFAoMY2FwYWJpbGl0aWVzGAsgASgNIisKC0ZpbmdlcnByaW50Eg0KBWxhbmVzGAEgASgMEg0KBWNvdW50GAIgASgNIkEKBVByb2JlEgsKA3NlcRgBIAEoDRIrCgtmaW5nZXJwcmludBgCIAEoCzIWLmdvc3NpcC52MS5GaW5nZXJwcmludCL9AQoLUHJvYmVBbnN3ZXISCwoDc2VxGAEgASgNEjUKCmNvbXBhcmlzb24YAiABKA4yIS5nb3NzaXAudjEuUHJvYmVBbnN3ZXIuQ29tcGFyaXNvbhIPCgdzeW1ib2xzGAMgASgMEhEKCWFkZHJlc3NlcxgEIAMoCRISCgp0dXJuX2luX21zGAUgASgNInIKCkNvbXBhcmlzb24SGgoWQ09NUEFSSVNPTl9VTlNQRUNJRklFRBAAEhgKFENPTVBBUklTT05fRElGRkVSRU5UEAESGQoVQ09NUEFSSVNPTl9XSE9MRV9MSVNUEAISEwoPQ09NUEFSSVNPTl9CVVNZEAMiOgoOU3ltYm9sc1JlcXVlc3QSCwoDc2VxGAEgASgNEgwKBGZyb20YAiABKA0SDQoFY291bnQYAyABKA0iNQoHU3ltYm9scxILCgNzZXEYASABKA0SDAoEZnJvbRgCIAEoDRIPCgdzeW1ib2xzGAMgASgMIjoKDlJlY29yZHNSZXF1ZXN0EgsKA3NlcRgBIAEoDRIOCgZoYXNoZXMYAiABKAwSCwoDYWxsGAMgASgIImAKB1JlY29yZHMSCwoDc2VxGAEgASgNEigKB3JlY29yZHMYAiADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEhAKCGRlZmxhdGVkGAMgASgMEgwKBGxhc3QYBCABKAgiZwoGUnVtb3JzEigKB3JlY29yZHMYASADKAsyFy5nb3NzaXAudjEuTWVtYmVyUmVjb3JkEg0KBWZpcnN0GAIgASgIEhMKC3VuY29uZmlybWVkGAMgASgIEg8KB2FnZXNfdXMYBCADKA0i2wIKDE1lbWJlclJlY29yZBIPCgdhZGRyZXNzGAEgASgJEhIKCmdlbmVyYXRpb24YAiABKAQSEwoLaW5jYXJuYXRpb24YAyABKA0SDwoHdmVyc2lvbhgEIAEoDRIuCgZzdGF0dXMYBSABKA4yHi5nb3NzaXAudjEuTWVtYmVyUmVjb3JkLlN0YXR1cxIMCgRuYW1lGAYgASgJEioKCG1ldGFkYXRhGAcgAygLMhguZ29zc2lwLnYxLk1ldGFkYXRhRW50cnkSEgoKZXhwaXJlc19hdBgIIAEoDRIVCg1zaW5jZV92ZXJzaW9uGAkgASgNImsKBlN0YXR1cxIWChJTVEFUVVNfVU5TUEVDSUZJRUQQABIPCgtTVEFUVVNfTElWRRABEg8KC1NUQVRVU19MRUZUEAISEQoNU1RBVFVTX0ZBSUxFRBADEhQKEFNUQVRVU19GT1JHT1RURU4QBCJpCg1NZXRhZGF0YUVudHJ5EgsKA2tleRgBIAEoCRIOCgR0ZXh0GAIgASgJSAASDgoEZGF0YRgDIAEoDEgAEhEKB2RlbGV0ZWQYBCABKAhIABIPCgd2ZXJzaW9uGAUgASgNQgcKBXZhbHVlIlgKDUluZGlyZWN0UHJvYmUSCwoDc2VxGAEgASgNEg8KB2FkZHJlc3MYAiABKAkSEgoKZ2VuZXJhdGlvbhgDIAEoBBIVCg1xdWFsaXR5X2NoZWNrGAQgASgNIrwBCg5JbmRpcmVjdFJlc3VsdBILCgNzZXEYASABKA0SMAoGcmVzdWx0GAIgASgOMiAuZ29zc2lwLnYxLkluZGlyZWN0UmVzdWx0LlJlc3VsdBIMCgRsYXRlGAMgASgNIl0KBlJlc3VsdBIWChJSRVNVTFRfVU5TUEVDSUZJRUQQABIUChBSRVNVTFRfUkVBQ0hBQkxFEAESEQoNUkVTVUxUX1NJTEVOVBACEhIKDlJFU1VMVF9SRUZVU0VEEAMiGQoHR29vZGJ5ZRIOCgZyZWFzb24YASABKAkiGwoMTGlua3NSZXF1ZXN0EgsKA3NlcRgBIAEoDSIhCg5TaWxlbnRPcmlnaW5hbBIPCgdhZGRyZXNzGAEgASgJIjoKBUxpbmtzEgsKA3NlcRgBIAEoDRIkCgVsaW5rcxgCIAMoCzIVLmdvc3NpcC52MS5MaW5rUmVwb3J0It4BCgpMaW5rUmVwb3J0Eg8KB2FkZHJlc3MYASABKAkSEAoIb3V0Ym91bmQYAiABKAgSEQoJbmVpZ2hib3VyGAMgASgIEhUKDXJvdW5kX3RyaXBfdXMYBCABKA0SFQoNc2lsZW50X2Zvcl9tcxgFIAEoDRIqCgVwcm9iZRgGIAEoDjIbLmdvc3NpcC52MS5MaW5rUmVwb3J0LlByb2JlIkAKBVByb2JlEhUKEVBST0JFX1VOU1BFQ0lGSUVEEAASEAoMUFJPQkVfVElNRUxZEAESDgoKUFJPQkVfTEFURRACMjgKBkdvc3NpcBIuCgRMaW5rEhAuZ29zc2lwLnYxLkZyYW1lGhAuZ29zc2lwLnYxLkZyYW1lKAEwAWIGcHJvdG8z");
 
 /**
  * One message on a link.
@@ -245,6 +245,14 @@ export type Message = Message$1<"gossip.v1.Message"> & {
      */
     value: Tunnel;
     case: "tunnel";
+  } | {
+    /**
+     * Goes only to members that have announced the store in the registry, or have called it.
+     *
+     * @generated from field: gossip.v1.Store store = 40;
+     */
+    value: Store;
+    case: "store";
   } | { case: undefined; value?: undefined };
 };
 
@@ -254,6 +262,301 @@ export type Message = Message$1<"gossip.v1.Message"> & {
  */
 export const MessageSchema: GenMessage<Message> = /*@__PURE__*/
   messageDesc(file_gossip_v1_gossip, 2);
+
+/**
+ * A frame of one store. docs/PROTOCOL.md says what each kind does.
+ *
+ * @generated from message gossip.v1.Store
+ */
+export type Store = Message$1<"gossip.v1.Store"> & {
+  /**
+   * @generated from field: gossip.v1.Store.Kind kind = 1;
+   */
+  kind: Store_Kind;
+
+  /**
+   * @generated from field: string name = 2;
+   */
+  name: string;
+
+  /**
+   * The present time on the clock of the expiries.
+   *
+   * @generated from field: uint64 clock_ms = 3;
+   */
+  clockMs: bigint;
+
+  /**
+   * @generated from field: uint32 shard = 4;
+   */
+  shard: number;
+
+  /**
+   * Names one adoption.
+   *
+   * @generated from field: uint64 round = 5;
+   */
+  round: bigint;
+
+  /**
+   * With KIND_ADOPT the holder's term, and with KIND_SUMMARY the round of the adoption before.
+   *
+   * @generated from field: uint64 reference = 6;
+   */
+  reference: bigint;
+
+  /**
+   * @generated from field: bool is_first = 7;
+   */
+  isFirst: boolean;
+
+  /**
+   * @generated from field: bool is_last = 8;
+   */
+  isLast: boolean;
+
+  /**
+   * @generated from field: gossip.v1.Store.Item from = 9;
+   */
+  from?: Store_Item | undefined;
+
+  /**
+   * @generated from field: gossip.v1.Store.Summary summary = 10;
+   */
+  summary?: Store_Summary | undefined;
+
+  /**
+   * @generated from field: repeated gossip.v1.Store.Item calls = 11;
+   */
+  calls: Store_Item[];
+
+  /**
+   * @generated from field: repeated gossip.v1.Store.Item answers = 12;
+   */
+  answers: Store_Item[];
+
+  /**
+   * @generated from field: repeated gossip.v1.Store.Item records = 13;
+   */
+  records: Store_Item[];
+
+  /**
+   * @generated from field: repeated gossip.v1.Store.Item receipts = 14;
+   */
+  receipts: Store_Item[];
+};
+
+/**
+ * Describes the message gossip.v1.Store.
+ * Use `create(StoreSchema)` to create a new message.
+ */
+export const StoreSchema: GenMessage<Store> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 3);
+
+/**
+ * What a copy of a shard says about itself.
+ *
+ * @generated from message gossip.v1.Store.Summary
+ */
+export type Store_Summary = Message$1<"gossip.v1.Store.Summary"> & {
+  /**
+   * Equal for copies with the same records. 0 equals nothing.
+   *
+   * @generated from field: uint64 digest = 1;
+   */
+  digest: bigint;
+
+  /**
+   * @generated from field: uint64 highest_stamp = 2;
+   */
+  highestStamp: bigint;
+
+  /**
+   * The copy was once whole. A key that it lacks, with a stamp above `since` and at most `floor`, was deleted.
+   *
+   * @generated from field: bool is_complete = 3;
+   */
+  isComplete: boolean;
+
+  /**
+   * @generated from field: uint64 since = 4;
+   */
+  since: bigint;
+
+  /**
+   * @generated from field: uint64 floor = 5;
+   */
+  floor: bigint;
+};
+
+/**
+ * Describes the message gossip.v1.Store.Summary.
+ * Use `create(Store_SummarySchema)` to create a new message.
+ */
+export const Store_SummarySchema: GenMessage<Store_Summary> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 3, 0);
+
+/**
+ * A call, an answer, a record, a caller, or a receipt, which is an answer with its shard and its caller.
+ *
+ * @generated from message gossip.v1.Store.Item
+ */
+export type Store_Item = Message$1<"gossip.v1.Store.Item"> & {
+  /**
+   * Of a call: get, set, increment, touch, delete, clear, keys. Of an answer: absent, done, full, no number.
+   *
+   * @generated from field: uint32 code = 1;
+   */
+  code: number;
+
+  /**
+   * @generated from field: uint32 shard = 2;
+   */
+  shard: number;
+
+  /**
+   * @generated from field: string key = 3;
+   */
+  key: string;
+
+  /**
+   * The first byte names the encoding: 1 for bytes, 2 for JSON. A record without it is a tombstone.
+   *
+   * @generated from field: optional bytes value = 4;
+   */
+  value?: Uint8Array | undefined;
+
+  /**
+   * In microseconds since 2024. Of a call: the version that it expects, plus one.
+   *
+   * @generated from field: uint64 stamp = 5;
+   */
+  stamp: bigint;
+
+  /**
+   * The stamp of the latest touch.
+   *
+   * @generated from field: uint64 touched = 6;
+   */
+  touched: bigint;
+
+  /**
+   * Of a call: the lifetime. Otherwise the expiry. 0 is never for a value, and at once for a tombstone.
+   *
+   * @generated from field: uint64 time_ms = 7;
+   */
+  timeMs: bigint;
+
+  /**
+   * @generated from field: uint64 id = 8;
+   */
+  id: bigint;
+
+  /**
+   * @generated from field: uint64 claim_id = 9;
+   */
+  claimId: bigint;
+
+  /**
+   * @generated from field: uint32 timeout_ms = 10;
+   */
+  timeoutMs: number;
+
+  /**
+   * @generated from field: uint64 caller = 11;
+   */
+  caller: bigint;
+
+  /**
+   * The lowest id for which the caller still waits.
+   *
+   * @generated from field: uint64 oldest_id = 12;
+   */
+  oldestId: bigint;
+};
+
+/**
+ * Describes the message gossip.v1.Store.Item.
+ * Use `create(Store_ItemSchema)` to create a new message.
+ */
+export const Store_ItemSchema: GenMessage<Store_Item> = /*@__PURE__*/
+  messageDesc(file_gossip_v1_gossip, 3, 1);
+
+/**
+ * @generated from enum gossip.v1.Store.Kind
+ */
+export enum Store_Kind {
+  /**
+   * @generated from enum value: KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: KIND_CALLS = 1;
+   */
+  CALLS = 1,
+
+  /**
+   * @generated from enum value: KIND_ANSWERS = 2;
+   */
+  ANSWERS = 2,
+
+  /**
+   * @generated from enum value: KIND_ADOPT = 3;
+   */
+  ADOPT = 3,
+
+  /**
+   * @generated from enum value: KIND_SUMMARY = 4;
+   */
+  SUMMARY = 4,
+
+  /**
+   * @generated from enum value: KIND_REFUSAL = 5;
+   */
+  REFUSAL = 5,
+
+  /**
+   * @generated from enum value: KIND_PULL = 6;
+   */
+  PULL = 6,
+
+  /**
+   * @generated from enum value: KIND_PAGE = 7;
+   */
+  PAGE = 7,
+
+  /**
+   * @generated from enum value: KIND_FILL = 8;
+   */
+  FILL = 8,
+
+  /**
+   * @generated from enum value: KIND_SAME = 9;
+   */
+  SAME = 9,
+
+  /**
+   * @generated from enum value: KIND_WRITES = 10;
+   */
+  WRITES = 10,
+
+  /**
+   * @generated from enum value: KIND_RELEASE = 11;
+   */
+  RELEASE = 11,
+
+  /**
+   * @generated from enum value: KIND_ACK = 12;
+   */
+  ACK = 12,
+}
+
+/**
+ * Describes the enum gossip.v1.Store.Kind.
+ */
+export const Store_KindSchema: GenEnum<Store_Kind> = /*@__PURE__*/
+  enumDesc(file_gossip_v1_gossip, 3, 0);
 
 /**
  * Carries a stream of messages between two members that cannot link, through others that only forward it.
@@ -298,7 +601,7 @@ export type Tunnel = Message$1<"gossip.v1.Tunnel"> & {
  * Use `create(TunnelSchema)` to create a new message.
  */
 export const TunnelSchema: GenMessage<Tunnel> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 3);
+  messageDesc(file_gossip_v1_gossip, 4);
 
 /**
  * @generated from enum gossip.v1.Tunnel.Kind
@@ -352,7 +655,7 @@ export enum Tunnel_Kind {
  * Describes the enum gossip.v1.Tunnel.Kind.
  */
 export const Tunnel_KindSchema: GenEnum<Tunnel_Kind> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 3, 0);
+  enumDesc(file_gossip_v1_gossip, 4, 0);
 
 /**
  * Messages of topics. Those of one publisher on one topic, in one life of it, are a log: numbered from 1 on,
@@ -373,7 +676,7 @@ export type TopicMessages = Message$1<"gossip.v1.TopicMessages"> & {
  * Use `create(TopicMessagesSchema)` to create a new message.
  */
 export const TopicMessagesSchema: GenMessage<TopicMessages> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 4);
+  messageDesc(file_gossip_v1_gossip, 5);
 
 /**
  * Some messages of a log, one after another.
@@ -465,7 +768,7 @@ export type TopicRun = Message$1<"gossip.v1.TopicRun"> & {
  * Use `create(TopicRunSchema)` to create a new message.
  */
 export const TopicRunSchema: GenMessage<TopicRun> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 5);
+  messageDesc(file_gossip_v1_gossip, 6);
 
 /**
  * Consecutive messages, which peers store and relay without decoding them.
@@ -506,7 +809,7 @@ export type TopicBatch = Message$1<"gossip.v1.TopicBatch"> & {
  * Use `create(TopicBatchSchema)` to create a new message.
  */
 export const TopicBatchSchema: GenMessage<TopicBatch> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 6);
+  messageDesc(file_gossip_v1_gossip, 7);
 
 /**
  * Messages without retention, from their publisher to a member with a subscriber.
@@ -545,7 +848,7 @@ export type TopicDirect = Message$1<"gossip.v1.TopicDirect"> & {
  * Use `create(TopicDirectSchema)` to create a new message.
  */
 export const TopicDirectSchema: GenMessage<TopicDirect> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 7);
+  messageDesc(file_gossip_v1_gossip, 8);
 
 /**
  * Its log is separate from a retained one of the same topic, publisher and generation.
@@ -607,7 +910,7 @@ export type DirectRun = Message$1<"gossip.v1.DirectRun"> & {
  * Use `create(DirectRunSchema)` to create a new message.
  */
 export const DirectRunSchema: GenMessage<DirectRun> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 8);
+  messageDesc(file_gossip_v1_gossip, 9);
 
 /**
  * Asks for a TopicConfirm once the receiver has all that came before on this link, and has reached these heads.
@@ -633,7 +936,7 @@ export type TopicCheck = Message$1<"gossip.v1.TopicCheck"> & {
  * Use `create(TopicCheckSchema)` to create a new message.
  */
 export const TopicCheckSchema: GenMessage<TopicCheck> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 9);
+  messageDesc(file_gossip_v1_gossip, 10);
 
 /**
  * @generated from message gossip.v1.TopicConfirm
@@ -650,7 +953,7 @@ export type TopicConfirm = Message$1<"gossip.v1.TopicConfirm"> & {
  * Use `create(TopicConfirmSchema)` to create a new message.
  */
 export const TopicConfirmSchema: GenMessage<TopicConfirm> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 10);
+  messageDesc(file_gossip_v1_gossip, 11);
 
 /**
  * @generated from message gossip.v1.TopicMessage
@@ -688,7 +991,7 @@ export type TopicMessage = Message$1<"gossip.v1.TopicMessage"> & {
  * Use `create(TopicMessageSchema)` to create a new message.
  */
 export const TopicMessageSchema: GenMessage<TopicMessage> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 11);
+  messageDesc(file_gossip_v1_gossip, 12);
 
 /**
  * How far the sender has some logs.
@@ -721,7 +1024,7 @@ export type TopicHeads = Message$1<"gossip.v1.TopicHeads"> & {
  * Use `create(TopicHeadsSchema)` to create a new message.
  */
 export const TopicHeadsSchema: GenMessage<TopicHeads> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 12);
+  messageDesc(file_gossip_v1_gossip, 13);
 
 /**
  * @generated from message gossip.v1.TopicHead
@@ -772,7 +1075,7 @@ export type TopicHead = Message$1<"gossip.v1.TopicHead"> & {
  * Use `create(TopicHeadSchema)` to create a new message.
  */
 export const TopicHeadSchema: GenMessage<TopicHead> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 13);
+  messageDesc(file_gossip_v1_gossip, 14);
 
 /**
  * How far the sender has all logs, as one number, when a link begins: where both have the same, nothing more
@@ -792,7 +1095,7 @@ export type TopicsHash = Message$1<"gossip.v1.TopicsHash"> & {
  * Use `create(TopicsHashSchema)` to create a new message.
  */
 export const TopicsHashSchema: GenMessage<TopicsHash> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 14);
+  messageDesc(file_gossip_v1_gossip, 15);
 
 /**
  * Asks for messages of logs, and for all that follow.
@@ -811,7 +1114,7 @@ export type TopicRequest = Message$1<"gossip.v1.TopicRequest"> & {
  * Use `create(TopicRequestSchema)` to create a new message.
  */
 export const TopicRequestSchema: GenMessage<TopicRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 15);
+  messageDesc(file_gossip_v1_gossip, 16);
 
 /**
  * @generated from message gossip.v1.WantedLog
@@ -845,7 +1148,7 @@ export type WantedLog = Message$1<"gossip.v1.WantedLog"> & {
  * Use `create(WantedLogSchema)` to create a new message.
  */
 export const WantedLogSchema: GenMessage<WantedLog> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 16);
+  messageDesc(file_gossip_v1_gossip, 17);
 
 /**
  * The sender gets the messages of these logs sooner from others: to announce them is enough.
@@ -864,7 +1167,7 @@ export type TopicPrune = Message$1<"gossip.v1.TopicPrune"> & {
  * Use `create(TopicPruneSchema)` to create a new message.
  */
 export const TopicPruneSchema: GenMessage<TopicPrune> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 17);
+  messageDesc(file_gossip_v1_gossip, 18);
 
 /**
  * @generated from message gossip.v1.LogId
@@ -891,7 +1194,7 @@ export type LogId = Message$1<"gossip.v1.LogId"> & {
  * Use `create(LogIdSchema)` to create a new message.
  */
 export const LogIdSchema: GenMessage<LogId> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 18);
+  messageDesc(file_gossip_v1_gossip, 19);
 
 /**
  * Replicates the entries that each member owns. Only sent to peers with capability 4.
@@ -954,7 +1257,7 @@ export type Registry = Message$1<"gossip.v1.Registry"> & {
  * Use `create(RegistrySchema)` to create a new message.
  */
 export const RegistrySchema: GenMessage<Registry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19);
+  messageDesc(file_gossip_v1_gossip, 20);
 
 /**
  * @generated from message gossip.v1.Registry.Head
@@ -983,7 +1286,7 @@ export type Registry_Head = Message$1<"gossip.v1.Registry.Head"> & {
  * Use `create(Registry_HeadSchema)` to create a new message.
  */
 export const Registry_HeadSchema: GenMessage<Registry_Head> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19, 0);
+  messageDesc(file_gossip_v1_gossip, 20, 0);
 
 /**
  * @generated from message gossip.v1.Registry.Change
@@ -1014,7 +1317,7 @@ export type Registry_Change = Message$1<"gossip.v1.Registry.Change"> & {
  * Use `create(Registry_ChangeSchema)` to create a new message.
  */
 export const Registry_ChangeSchema: GenMessage<Registry_Change> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 19, 1);
+  messageDesc(file_gossip_v1_gossip, 20, 1);
 
 /**
  * @generated from enum gossip.v1.Registry.Kind
@@ -1066,7 +1369,7 @@ export enum Registry_Kind {
  * Describes the enum gossip.v1.Registry.Kind.
  */
 export const Registry_KindSchema: GenEnum<Registry_Kind> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 19, 0);
+  enumDesc(file_gossip_v1_gossip, 20, 0);
 
 /**
  * A message about one map: a table of last-writer-wins registers that every member holds whole.
@@ -1124,7 +1427,7 @@ export type SharedMap = Message$1<"gossip.v1.SharedMap"> & {
  * Use `create(SharedMapSchema)` to create a new message.
  */
 export const SharedMapSchema: GenMessage<SharedMap> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20);
+  messageDesc(file_gossip_v1_gossip, 21);
 
 /**
  * Each write of the writer up to `seq` is held, has been replaced by one that is held, or has expired.
@@ -1155,7 +1458,7 @@ export type SharedMap_Head = Message$1<"gossip.v1.SharedMap.Head"> & {
  * Use `create(SharedMap_HeadSchema)` to create a new message.
  */
 export const SharedMap_HeadSchema: GenMessage<SharedMap_Head> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20, 0);
+  messageDesc(file_gossip_v1_gossip, 21, 0);
 
 /**
  * Of two entries of a key, the one with the greater (ms, counter, writer, seq) wins.
@@ -1212,7 +1515,7 @@ export type SharedMap_Entry = Message$1<"gossip.v1.SharedMap.Entry"> & {
  * Use `create(SharedMap_EntrySchema)` to create a new message.
  */
 export const SharedMap_EntrySchema: GenMessage<SharedMap_Entry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 20, 1);
+  messageDesc(file_gossip_v1_gossip, 21, 1);
 
 /**
  * @generated from enum gossip.v1.SharedMap.Kind
@@ -1264,7 +1567,7 @@ export enum SharedMap_Kind {
  * Describes the enum gossip.v1.SharedMap.Kind.
  */
 export const SharedMap_KindSchema: GenEnum<SharedMap_Kind> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 20, 0);
+  enumDesc(file_gossip_v1_gossip, 21, 0);
 
 /**
  * Asks the handlers of that name at members, each of which answers once.
@@ -1371,7 +1674,7 @@ export type Request = Message$1<"gossip.v1.Request"> & {
  * Use `create(RequestSchema)` to create a new message.
  */
 export const RequestSchema: GenMessage<Request> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 21);
+  messageDesc(file_gossip_v1_gossip, 22);
 
 /**
  * @generated from message gossip.v1.Hop
@@ -1410,7 +1713,7 @@ export type Hop = Message$1<"gossip.v1.Hop"> & {
  * Use `create(HopSchema)` to create a new message.
  */
 export const HopSchema: GenMessage<Hop> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 22);
+  messageDesc(file_gossip_v1_gossip, 23);
 
 /**
  * What an application sends, as bytes.
@@ -1434,7 +1737,7 @@ export type Payload = Message$1<"gossip.v1.Payload"> & {
  * Use `create(PayloadSchema)` to create a new message.
  */
 export const PayloadSchema: GenMessage<Payload> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 23);
+  messageDesc(file_gossip_v1_gossip, 24);
 
 /**
  * @generated from enum gossip.v1.Payload.Encoding
@@ -1464,7 +1767,7 @@ export enum Payload_Encoding {
  * Describes the enum gossip.v1.Payload.Encoding.
  */
 export const Payload_EncodingSchema: GenEnum<Payload_Encoding> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 23, 0);
+  enumDesc(file_gossip_v1_gossip, 24, 0);
 
 /**
  * What came of a question at some of those who were asked, on its way back.
@@ -1493,7 +1796,7 @@ export type Answers = Message$1<"gossip.v1.Answers"> & {
  * Use `create(AnswersSchema)` to create a new message.
  */
 export const AnswersSchema: GenMessage<Answers> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 24);
+  messageDesc(file_gossip_v1_gossip, 25);
 
 /**
  * @generated from message gossip.v1.Answer
@@ -1534,7 +1837,7 @@ export type Answer = Message$1<"gossip.v1.Answer"> & {
  * Use `create(AnswerSchema)` to create a new message.
  */
 export const AnswerSchema: GenMessage<Answer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 25);
+  messageDesc(file_gossip_v1_gossip, 26);
 
 /**
  * @generated from enum gossip.v1.Answer.Outcome
@@ -1590,7 +1893,7 @@ export enum Answer_Outcome {
  * Describes the enum gossip.v1.Answer.Outcome.
  */
 export const Answer_OutcomeSchema: GenEnum<Answer_Outcome> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 25, 0);
+  enumDesc(file_gossip_v1_gossip, 26, 0);
 
 /**
  * The asker waits no longer.
@@ -1614,7 +1917,7 @@ export type Cancel = Message$1<"gossip.v1.Cancel"> & {
  * Use `create(CancelSchema)` to create a new message.
  */
 export const CancelSchema: GenMessage<Cancel> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 26);
+  messageDesc(file_gossip_v1_gossip, 27);
 
 /**
  * Who speaks, first thing on a link.
@@ -1706,7 +2009,7 @@ export type Hello = Message$1<"gossip.v1.Hello"> & {
  * Use `create(HelloSchema)` to create a new message.
  */
 export const HelloSchema: GenMessage<Hello> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 27);
+  messageDesc(file_gossip_v1_gossip, 28);
 
 /**
  * A fingerprint of everything a peer knows: the sum of its records' hashes, and their count.
@@ -1732,7 +2035,7 @@ export type Fingerprint = Message$1<"gossip.v1.Fingerprint"> & {
  * Use `create(FingerprintSchema)` to create a new message.
  */
 export const FingerprintSchema: GenMessage<Fingerprint> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 28);
+  messageDesc(file_gossip_v1_gossip, 29);
 
 /**
  * The begin of an exchange, which is also the probe of the other side.
@@ -1758,7 +2061,7 @@ export type Probe = Message$1<"gossip.v1.Probe"> & {
  * Use `create(ProbeSchema)` to create a new message.
  */
 export const ProbeSchema: GenMessage<Probe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 29);
+  messageDesc(file_gossip_v1_gossip, 30);
 
 /**
  * @generated from message gossip.v1.ProbeAnswer
@@ -1799,7 +2102,7 @@ export type ProbeAnswer = Message$1<"gossip.v1.ProbeAnswer"> & {
  * Use `create(ProbeAnswerSchema)` to create a new message.
  */
 export const ProbeAnswerSchema: GenMessage<ProbeAnswer> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 30);
+  messageDesc(file_gossip_v1_gossip, 31);
 
 /**
  * @generated from enum gossip.v1.ProbeAnswer.Comparison
@@ -1838,7 +2141,7 @@ export enum ProbeAnswer_Comparison {
  * Describes the enum gossip.v1.ProbeAnswer.Comparison.
  */
 export const ProbeAnswer_ComparisonSchema: GenEnum<ProbeAnswer_Comparison> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 30, 0);
+  enumDesc(file_gossip_v1_gossip, 31, 0);
 
 /**
  * Asks for more coded symbols, from an index on.
@@ -1867,7 +2170,7 @@ export type SymbolsRequest = Message$1<"gossip.v1.SymbolsRequest"> & {
  * Use `create(SymbolsRequestSchema)` to create a new message.
  */
 export const SymbolsRequestSchema: GenMessage<SymbolsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 31);
+  messageDesc(file_gossip_v1_gossip, 32);
 
 /**
  * @generated from message gossip.v1.Symbols
@@ -1894,7 +2197,7 @@ export type Symbols = Message$1<"gossip.v1.Symbols"> & {
  * Use `create(SymbolsSchema)` to create a new message.
  */
 export const SymbolsSchema: GenMessage<Symbols> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 32);
+  messageDesc(file_gossip_v1_gossip, 33);
 
 /**
  * Asks for the records with these hashes (8 bytes each), or with `all` for the whole list.
@@ -1923,7 +2226,7 @@ export type RecordsRequest = Message$1<"gossip.v1.RecordsRequest"> & {
  * Use `create(RecordsRequestSchema)` to create a new message.
  */
 export const RecordsRequestSchema: GenMessage<RecordsRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 33);
+  messageDesc(file_gossip_v1_gossip, 34);
 
 /**
  * Records that answer a request, or that the other side lacks.
@@ -1961,7 +2264,7 @@ export type Records = Message$1<"gossip.v1.Records"> & {
  * Use `create(RecordsSchema)` to create a new message.
  */
 export const RecordsSchema: GenMessage<Records> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 34);
+  messageDesc(file_gossip_v1_gossip, 35);
 
 /**
  * Changes on their way through the cluster.
@@ -2004,7 +2307,7 @@ export type Rumors = Message$1<"gossip.v1.Rumors"> & {
  * Use `create(RumorsSchema)` to create a new message.
  */
 export const RumorsSchema: GenMessage<Rumors> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 35);
+  messageDesc(file_gossip_v1_gossip, 36);
 
 /**
  * What is known of one peer.
@@ -2071,7 +2374,7 @@ export type MemberRecord = Message$1<"gossip.v1.MemberRecord"> & {
  * Use `create(MemberRecordSchema)` to create a new message.
  */
 export const MemberRecordSchema: GenMessage<MemberRecord> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 36);
+  messageDesc(file_gossip_v1_gossip, 37);
 
 /**
  * @generated from enum gossip.v1.MemberRecord.Status
@@ -2109,7 +2412,7 @@ export enum MemberRecord_Status {
  * Describes the enum gossip.v1.MemberRecord.Status.
  */
 export const MemberRecord_StatusSchema: GenEnum<MemberRecord_Status> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 36, 0);
+  enumDesc(file_gossip_v1_gossip, 37, 0);
 
 /**
  * @generated from message gossip.v1.MetadataEntry
@@ -2158,7 +2461,7 @@ export type MetadataEntry = Message$1<"gossip.v1.MetadataEntry"> & {
  * Use `create(MetadataEntrySchema)` to create a new message.
  */
 export const MetadataEntrySchema: GenMessage<MetadataEntry> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 37);
+  messageDesc(file_gossip_v1_gossip, 38);
 
 /**
  * Asks a watcher what it knows of a member that did not answer the asker.
@@ -2194,7 +2497,7 @@ export type IndirectProbe = Message$1<"gossip.v1.IndirectProbe"> & {
  * Use `create(IndirectProbeSchema)` to create a new message.
  */
 export const IndirectProbeSchema: GenMessage<IndirectProbe> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 38);
+  messageDesc(file_gossip_v1_gossip, 39);
 
 /**
  * What a watcher knows.
@@ -2225,7 +2528,7 @@ export type IndirectResult = Message$1<"gossip.v1.IndirectResult"> & {
  * Use `create(IndirectResultSchema)` to create a new message.
  */
 export const IndirectResultSchema: GenMessage<IndirectResult> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 39);
+  messageDesc(file_gossip_v1_gossip, 40);
 
 /**
  * @generated from enum gossip.v1.IndirectResult.Result
@@ -2262,7 +2565,7 @@ export enum IndirectResult_Result {
  * Describes the enum gossip.v1.IndirectResult.Result.
  */
 export const IndirectResult_ResultSchema: GenEnum<IndirectResult_Result> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 39, 0);
+  enumDesc(file_gossip_v1_gossip, 40, 0);
 
 /**
  * The last frame on a link.
@@ -2281,7 +2584,7 @@ export type Goodbye = Message$1<"gossip.v1.Goodbye"> & {
  * Use `create(GoodbyeSchema)` to create a new message.
  */
 export const GoodbyeSchema: GenMessage<Goodbye> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 40);
+  messageDesc(file_gossip_v1_gossip, 41);
 
 /**
  * Asks the other side for its own links: for a person who looks. A peer that does not know this kind
@@ -2301,7 +2604,7 @@ export type LinksRequest = Message$1<"gossip.v1.LinksRequest"> & {
  * Use `create(LinksRequestSchema)` to create a new message.
  */
 export const LinksRequestSchema: GenMessage<LinksRequest> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 41);
+  messageDesc(file_gossip_v1_gossip, 42);
 
 /**
  * A member that speaks the legacy protocol only did not answer the sender: who is told asks it at once. A
@@ -2321,7 +2624,7 @@ export type SilentOriginal = Message$1<"gossip.v1.SilentOriginal"> & {
  * Use `create(SilentOriginalSchema)` to create a new message.
  */
 export const SilentOriginalSchema: GenMessage<SilentOriginal> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 42);
+  messageDesc(file_gossip_v1_gossip, 43);
 
 /**
  * The links of the peer that sends it; those to its neighbours first where there are too many.
@@ -2345,7 +2648,7 @@ export type Links = Message$1<"gossip.v1.Links"> & {
  * Use `create(LinksSchema)` to create a new message.
  */
 export const LinksSchema: GenMessage<Links> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 43);
+  messageDesc(file_gossip_v1_gossip, 44);
 
 /**
  * One link, as the peer at one end of it tells.
@@ -2401,7 +2704,7 @@ export type LinkReport = Message$1<"gossip.v1.LinkReport"> & {
  * Use `create(LinkReportSchema)` to create a new message.
  */
 export const LinkReportSchema: GenMessage<LinkReport> = /*@__PURE__*/
-  messageDesc(file_gossip_v1_gossip, 44);
+  messageDesc(file_gossip_v1_gossip, 45);
 
 /**
  * @generated from enum gossip.v1.LinkReport.Probe
@@ -2431,7 +2734,7 @@ export enum LinkReport_Probe {
  * Describes the enum gossip.v1.LinkReport.Probe.
  */
 export const LinkReport_ProbeSchema: GenEnum<LinkReport_Probe> = /*@__PURE__*/
-  enumDesc(file_gossip_v1_gossip, 44, 0);
+  enumDesc(file_gossip_v1_gossip, 45, 0);
 
 /**
  * Served by every peer beside the seed contract of gossip.proto, on the same port.

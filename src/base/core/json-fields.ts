@@ -1,0 +1,28 @@
+// A list of fields as JSON with all but ASCII escaped, because a core has no TextEncoder.
+
+export function fieldsText(fields: readonly unknown[]): string {
+  return JSON.stringify(fields).replace(
+    /[\u0080-\uffff]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+/** Malformed text has no fields. */
+export function fieldsIn(text: string): readonly unknown[] {
+  try {
+    const fields: unknown = JSON.parse(text);
+    return Array.isArray(fields) ? fields : [];
+  } catch {
+    return [];
+  }
+}
+
+export function encodeFields(fields: readonly unknown[]): Uint8Array {
+  return Uint8Array.from(fieldsText(fields), (character) => character.charCodeAt(0));
+}
+
+export function decodeFields(bytes: Uint8Array): readonly unknown[] {
+  let text = "";
+  for (const byte of bytes) text += String.fromCharCode(byte);
+  return fieldsIn(text);
+}

@@ -1,0 +1,141 @@
+// What the registry says about one store: who holds it, and who has a copy of which shard.
+
+import { encodeFields, fieldsIn } from "../../base/core/json-fields.js";
+import type { Registry } from "../../registry/core/registry.js";
+import type { Owners } from "../../registry/core/registry-index.js";
+import { OwnerSet } from "../../routing/core/owner-set.js";
+import type { ShardDirectory } from "../../shards/core/shard-directory.js";
+import type { Claim, GroupId } from "../../shards/core/shard-entries.js";
+import { claimKey, shardHashOf } from "../../shards/core/shard-entries.js";
+
+/** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
+export const HOLDERS_TABLE = "store-holders";
+/** One entry for each copy. The key is that of a claim. */
+export const COPIES_TABLE = "store-copies";
+
+/**
+ * - `partial`: the copy has only some of the records;
+ * - `whole`: it once had all;
+ * - `current`: it has all records of its term.
+ */
+const COPY_STATES = ["partial", "whole", "current"] as const;
+
+/** What a member announces about one of its copies. */
+export interface Listing {
+  /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
+  readonly term: number;
+  readonly state: (typeof COPY_STATES)[number];
+}
+
+/** A member that may be a backup. */
+interface Place {
+  readonly address: string;
+  readonly host: string;
+  readonly zone: string | undefined;
+}
+
+/** What a directory reads. */
+export interface DirectorySources {
+  readonly registry: Pick<Registry, "ownersOf">;
+  readonly shards: ShardDirectory;
+  zoneOf(address: string): string | undefined;
+}
+
+export function encodeListing({ term, state }: Listing): Uint8Array {
+  return encodeFields([term, state]);
+}
+
+function decodeListing(text: string): Listing {
+  const [term, state] = fieldsIn(text);
+  return {
+    term: typeof term === "number" ? term : 0,
+    state: COPY_STATES.find((each) => each === state) ?? "partial",
+  };
+}
+
+/** One store, as any member sees it. */
+export class StoreDirectory {
+  readonly name: string;
+  readonly group: GroupId;
+  readonly #sources: DirectorySources;
+  #order: { readonly working: OwnerSet; readonly spare: OwnerSet } | undefined;
+
+  constructor(name: string, sources: DirectorySources) {
+    this.name = name;
+    this.group = `store/${name}`;
+    this.#sources = sources;
+  }
+
+  /** The options of each holder that is not leaving. */
+  get holders(): Owners {
+    return this.#sources.registry.ownersOf(HOLDERS_TABLE, this.name);
+  }
+
+  /** Whether some member would take a shard. */
+  get hasTaker(): boolean {
+    const candidates = this.#sources.shards.candidatesOf(this.group);
+    return [...candidates.values()].some(({ weight }) => weight > 0);
+  }
+
+  holderOf(shard: number): string | undefined {
+    return this.#sources.shards.holderOf(this.group, shard);
+  }
+
+  claimOf(shard: number, address: string): Claim | undefined {
+    return this.#sources.shards.claimsOf(this.group, shard).get(address);
+  }
+
+  copiesOf(shard: number): Map<string, Listing> {
+    const owners = this.#sources.registry.ownersOf(COPIES_TABLE, claimKey(this.group, shard));
+    return new Map(Array.from(owners, ([address, text]) => [address, decodeListing(text)]));
+  }
+
+  /** `unbacked`: the holder has every copy merged, but no other member has all of it. */
+  stateOf(shard: number): "closed" | "unbacked" | "backed" {
+    const copies = this.copiesOf(shard);
+    const own = copies.get(this.holderOf(shard) ?? "");
+    if (own?.state !== "current") return "closed";
+    const all = [...copies.values()];
+    const current = all.filter(({ term, state }) => term === own.term && state === "current");
+    return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
+  }
+
+  /** To be called when a holder or a candidacy has changed. */
+  onHoldersChanged(): void {
+    this.#order = undefined;
+  }
+
+  /**
+   * The members that could be the shard's backup, the best first: in another zone, on another host, and next in the
+   * shard's order, so that it takes over with its own copy. Those that take no work come last.
+   */
+  backupsOf(shard: number, holder: string): string[] {
+    this.#order ??= { working: this.#ownerSet(true), spare: this.#ownerSet(false) };
+    const own = this.#placeOf(holder);
+    const distanceOf = ({ host, zone }: Place): number =>
+      2 * Number(zone !== own.zone) + Number(host !== own.host);
+    return [this.#order.working, this.#order.spare].flatMap((set) =>
+      set
+        .ranked(shardHashOf(this.group, shard))
+        .filter((address) => address !== holder)
+        .map((address) => this.#placeOf(address))
+        .sort((a, b) => distanceOf(b) - distanceOf(a))
+        .map(({ address }) => address),
+    );
+  }
+
+  #placeOf(address: string): Place {
+    const host = address.slice(0, address.lastIndexOf(":"));
+    return { address, host, zone: this.#sources.zoneOf(address) };
+  }
+
+  #ownerSet(isWorking: boolean): OwnerSet {
+    const candidates = this.#sources.shards.candidatesOf(this.group);
+    return new OwnerSet(
+      [...this.holders.keys()].flatMap((address) => {
+        const { id, weight = 0 } = candidates.get(address) ?? {};
+        return weight > 0 === isWorking ? { address, id, weight: weight || 1 } : [];
+      }),
+    );
+  }
+}

@@ -1,0 +1,66 @@
+// Checks the options of a store.
+
+import { GossipError } from "../base/core/errors.js";
+import { MAX_TIMEOUT_MS } from "./core/receipts.js";
+import type { StoreRules } from "./core/store-context.js";
+import { MAX_TTL_MS } from "./core/store-frames.js";
+
+const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
+const DEFAULT_TIMEOUT_MS = 15_000;
+
+/** What the first `peer.store` of a name fixes for this peer. */
+export interface StoreSettings extends StoreRules {
+  readonly timeoutMs: number;
+}
+
+type GivenSettings = { readonly [Name in keyof StoreSettings]?: StoreSettings[Name] | undefined };
+
+/**
+ * The settings that options give. A later call may leave them out, and may have a lifetime of its own.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function settingsOf(
+  given: GivenSettings,
+  earlier: StoreSettings | undefined,
+): StoreSettings {
+  const {
+    maxBytes = DEFAULT_MAX_BYTES,
+    whenFull = "refuse",
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    ttlMs,
+  } = given;
+  if (ttlMs !== undefined) lifetimeOf(ttlMs);
+  if (!Number.isSafeInteger(maxBytes) || maxBytes < 1)
+    throw invalidOption(`maxBytes is ${String(maxBytes)}: give a whole number above 0`);
+  if (whenFull !== "refuse" && whenFull !== "evict")
+    throw invalidOption('whenFull must be "refuse" or "evict"');
+  if (typeof timeoutMs !== "number" || !(timeoutMs >= 1 && timeoutMs <= MAX_TIMEOUT_MS))
+    throw invalidOption(
+      `timeoutMs is ${String(timeoutMs)}: give 1 to ${MAX_TIMEOUT_MS} milliseconds`,
+    );
+  for (const name of ["maxBytes", "whenFull", "timeoutMs"] as const) {
+    if (earlier === undefined || (given[name] ?? earlier[name]) === earlier[name]) continue;
+    throw invalidOption(
+      `the store is open with ${name} ${earlier[name]}: give the same, or use another name`,
+    );
+  }
+  return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs };
+}
+
+/**
+ * A lifetime in whole milliseconds, or 0 for ever.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function lifetimeOf(ttlMs: number): number {
+  if (ttlMs === Infinity) return 0;
+  if (typeof ttlMs === "number" && ttlMs > 0) return Math.min(Math.ceil(ttlMs), MAX_TTL_MS);
+  throw invalidOption(
+    `ttlMs is ${String(ttlMs)}: give a lifetime above 0 milliseconds, or Infinity`,
+  );
+}
+
+export function invalidOption(message: string): GossipError {
+  return new GossipError("INVALID_OPTION", message);
+}

@@ -1,0 +1,73 @@
+// Converts the values of a store to the text that its core keeps, and back.
+
+import { isUint8Array } from "node:util/types";
+import { GossipError } from "../base/core/errors.js";
+import { ENCODINGS } from "../base/core/payload.js";
+import type { KindLogger } from "../base/logger.js";
+import type { JsonUse } from "../base/values/json-loss.js";
+import { jsonOf } from "../base/values/json-loss.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import { StateValues, ValuesContext } from "../base/values/state-values.js";
+import type { ValueOptions } from "../base/values/value-options.js";
+import { JSON_MARK } from "./core/operations.js";
+import { MAX_VALUE_BYTES } from "./core/store-frames.js";
+
+const BYTES_MARK = String.fromCharCode(ENCODINGS.indexOf("bytes"));
+const NOT_ASCII = /[\u0080-\uffff]/;
+
+/** The values of one store. Without a schema or a codec, bytes stay bytes and all else is JSON. */
+export class StoreValues {
+  readonly #use: JsonUse;
+  readonly #checked: StateValues<unknown> | undefined;
+
+  constructor(
+    subject: string,
+    options: ValueOptions<StandardSchema | undefined, unknown>,
+    logger: KindLogger,
+  ) {
+    this.#use = { subject, schema: undefined, logger };
+    if (options.schema === undefined && options.codec === undefined) return;
+    const context = new ValuesContext({ limits: { maxPayloadBytes: Infinity }, logger });
+    this.#checked = new StateValues(context, subject, options);
+  }
+
+  /** @throws GossipError INVALID_VALUE */
+  encode(value: unknown): string {
+    const text = this.#textOf(value);
+    if (text.length <= 1 + MAX_VALUE_BYTES) return text;
+    const message = `the value has ${text.length - 1} bytes, and ${this.#use.subject} takes ${MAX_VALUE_BYTES}: split it, or keep it in a database`;
+    throw new GossipError("INVALID_VALUE", message);
+  }
+
+  /** @throws GossipError INVALID_VALUE */
+  decode(key: string, text: string): unknown {
+    if (this.#checked !== undefined) {
+      const decoded = this.#checked.decode(key, Buffer.from(text, "latin1"));
+      if (decoded.type === "invalid") throw decoded.error;
+      return decoded.value;
+    }
+    const data = text.slice(1);
+    if (text[0] === BYTES_MARK) return new Uint8Array(Buffer.from(data, "latin1"));
+    try {
+      return JSON.parse(NOT_ASCII.test(data) ? Buffer.from(data, "latin1").toString() : data);
+    } catch (cause) {
+      const message = `${this.#use.subject} has a value that is neither bytes nor JSON: delete its key`;
+      throw new GossipError("INVALID_VALUE", message, { cause });
+    }
+  }
+
+  #textOf(value: unknown): string {
+    if (value === undefined) {
+      const message = `${this.#use.subject} cannot hold undefined: delete the key`;
+      throw new GossipError("INVALID_VALUE", message);
+    }
+    if (this.#checked !== undefined) return latin1Of(this.#checked.encode(value));
+    if (isUint8Array(value)) return BYTES_MARK + latin1Of(value);
+    const json = jsonOf(value, this.#use);
+    return JSON_MARK + (NOT_ASCII.test(json) ? latin1Of(Buffer.from(json)) : json);
+  }
+}
+
+function latin1Of({ buffer, byteOffset, length }: Uint8Array): string {
+  return Buffer.from(buffer, byteOffset, length).toString("latin1");
+}

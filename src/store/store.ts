@@ -1,0 +1,258 @@
+// What `peer.store` returns: it checks each call, and turns its answer into a value or an error.
+
+import { knownOptions } from "../base/call-options.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
+import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import type { StandardSchema } from "../base/values/standard-schema.js";
+import type { KeyFilter } from "../base/values/state-values.js";
+import { checkKey } from "../base/values/state-values.js";
+import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
+import { checkName } from "../base/values/value-options.js";
+import type { WaitOptions } from "../base/waits.js";
+import { WAIT_OPTIONS } from "../base/waits.js";
+import { keyHashOf } from "../routing/core/owner-set.js";
+import type { Answer, Operation } from "./core/store-frames.js";
+import type { StoreMember } from "./store-member.js";
+import { invalidOption, lifetimeOf } from "./store-options.js";
+import type { StoreValues } from "./store-values.js";
+
+/** Scans of this many shards run at once. */
+const SCANS_AT_ONCE = 16;
+
+/** Options of {@link Peer.store}. */
+export interface StoreOptions<
+  Schema extends StandardSchema | undefined = undefined,
+  Value = unknown,
+> extends ValueOptions<Schema, Value> {
+  /** The lifetime of a key whose write names none, in milliseconds. Default: for ever. */
+  readonly ttlMs?: number | undefined;
+  /** Bounds the copies at one member. An entry counts with its key, its value and 100 bytes. Default 256 MiB. */
+  readonly maxBytes?: number | undefined;
+  /** A full store refuses writes with STORE_FULL, or drops the least recently used keys. Default `"refuse"`. */
+  readonly whenFull?: "refuse" | "evict" | undefined;
+  /** With `false` this member holds no part of the store, and only calls. */
+  readonly hold?: boolean | undefined;
+  /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Gets each fault: STATE_LOST, STORE_FULL, or INVALID_OPTION if holders have different options. Faults also go to
+   * the peer's logger. With neither, they become process warnings.
+   */
+  readonly onError?: ((error: GossipError) => void) | undefined;
+}
+
+/** The lifetime of a write. */
+export interface LifetimeOptions {
+  /** In milliseconds; `Infinity` is for ever. Default: the store's `ttlMs`. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options of {@link Store.set}. */
+export interface StoreSetOptions extends LifetimeOptions {
+  /** Writes only if the key still has this version. 0 means that it is absent. */
+  readonly ifVersion?: number | undefined;
+}
+
+/** A value with what the store knows about it. */
+export interface StoreEntry<Value> {
+  /** The value. */
+  readonly value: Value;
+  /** Rises with each `set` and `increment` of the key. */
+  readonly version: number;
+  /** When the key expires, in milliseconds since 1970 on this member's clock; undefined for never. */
+  readonly expiresAt: number | undefined;
+}
+
+/**
+ * A key-value store whose parts are spread over the members, each with a backup. See {@link Peer.store}.
+ *
+ * Calls reject with a {@link GossipError}: INVALID_OPTION or INVALID_VALUE for bad input; STORE_FULL; NOT_OWNER if no
+ * member holds the key's shard in time; REQUEST_FAILED after any other timeout; STOPPED. After the last three a write
+ * may have happened.
+ */
+export class Store<Schema extends StandardSchema | undefined = undefined, Value = unknown> {
+  /** The name of the store. */
+  readonly name: string;
+  readonly #member: StoreMember;
+  readonly #values: StoreValues;
+  readonly #ttlMs: number;
+  readonly #hasCodec: boolean;
+
+  /** @internal */
+  constructor(member: StoreMember, values: StoreValues, options: StoreOptions<Schema, Value>) {
+    this.name = member.name;
+    this.#member = member;
+    this.#values = values;
+    this.#ttlMs = lifetimeOf(options.ttlMs ?? member.rules.ttlMs ?? Infinity);
+    this.#hasCodec = options.codec !== undefined;
+  }
+
+  /** The value of a key, or undefined. */
+  get(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
+    return this.#member.call(
+      () => this.#operation("get", key),
+      ({ value }) => this.#decode(key, value),
+    );
+  }
+
+  /** The value of a key with its version and its expiry, or undefined. */
+  entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    return this.#member.call(
+      () => this.#operation("get", key),
+      (answer, now) => {
+        if (answer.value === undefined) return undefined;
+        const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
+        return { value, version: answer.version, expiresAt: this.#member.expiryOf(answer, now) };
+      },
+    );
+  }
+
+  /** Resolves with true once the backup has the value, or with false if `ifVersion` does not match. */
+  set(
+    key: string,
+    value: PublishedValue<Schema, Value>,
+    options: StoreSetOptions = {},
+  ): Promise<boolean> {
+    return this.#member.call(() => {
+      const { ttlMs, ifVersion } = this.#known("set", options, ["ttlMs", "ifVersion"]);
+      if (ifVersion !== undefined && !(Number.isSafeInteger(ifVersion + 1) && ifVersion >= 0))
+        throw invalidOption(`ifVersion is ${ifVersion}: give the version of an entry, or 0`);
+      return this.#operation("set", key, this.#values.encode(value), ttlMs, ifVersion);
+    }, isDone);
+  }
+
+  /** Adds to a number. An absent key counts as 0, and gets the lifetime; a present one keeps its expiry. */
+  increment(
+    key: string,
+    by = 1,
+    options: LifetimeOptions = {},
+  ): Promise<{ readonly value: number; readonly expiresAt: number | undefined }> {
+    return this.#member.call(
+      () => {
+        const { ttlMs } = this.#known("increment", options, ["ttlMs"]);
+        if (this.#hasCodec) throw invalidOption("increment needs a store without a codec");
+        if (Number.isFinite(by)) return this.#operation("increment", key, String(by), ttlMs);
+        throw new GossipError(
+          "INVALID_VALUE",
+          `increment needs a finite number, not ${String(by)}`,
+        );
+      },
+      (answer, now) => {
+        const expiresAt = this.#member.expiryOf(answer, now);
+        if (isDone(answer)) return { value: Number(answer.value?.slice(1)), expiresAt };
+        const message =
+          "increment found a value that is no number, or the sum is too large: delete the key, or use another";
+        throw new GossipError("INVALID_VALUE", message);
+      },
+    );
+  }
+
+  /** Gives a key a new lifetime. Resolves with false if the key is absent: it never brings one back. */
+  touch(key: string, ttlMs?: number): Promise<boolean> {
+    return this.#member.call(() => this.#operation("touch", key, undefined, ttlMs), isDone);
+  }
+
+  /** Resolves with true if the key was there. */
+  delete(key: string): Promise<boolean> {
+    return this.#member.call(() => this.#operation("delete", key), isDone);
+  }
+
+  /** Deletes all keys, or those with a prefix, one shard after the other. */
+  clear(options: KeyFilter = {}): Promise<void> {
+    const clear = async (): Promise<void> => {
+      const prefix = this.#prefixOf("clear", options);
+      for (const shards of this.#shardGroups())
+        await Promise.all(shards.map((shard) => this.#scan("clear", shard, prefix)));
+    };
+    return kept(clear());
+  }
+
+  /** The keys, in no order. One that is there all the time is listed once. */
+  async *keys(options: KeyFilter = {}): AsyncGenerator<string, void, undefined> {
+    const prefix = this.#prefixOf("keys", options);
+    for (const shards of this.#shardGroups()) {
+      const firstPages = await Promise.all(
+        shards.map((shard) => this.#scan("keys", shard, prefix)),
+      );
+      for (let [index, page] of firstPages.entries()) {
+        for (;;) {
+          const keys = fieldsIn(page.value ?? "").map(String);
+          yield* keys;
+          if (isDone(page) || keys.length === 0) break;
+          page = await this.#scan("keys", shards[index] ?? 0, prefix, fieldsText(keys.slice(-1)));
+        }
+      }
+    }
+  }
+
+  /**
+   * Resolves once every shard is open, with a backup if two holders exist. Calls need not wait for it.
+   *
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   */
+  ready(options: WaitOptions = {}): Promise<void> {
+    return kept(this.#member.ready(this.#known("ready", options, WAIT_OPTIONS)));
+  }
+
+  #operation(
+    name: Operation["name"],
+    key: string,
+    value?: string,
+    ttlMs?: number,
+    ifVersion?: number,
+  ): Operation {
+    checkKey(key);
+    const shard = keyHashOf(key) % this.#member.shardCount;
+    return {
+      name,
+      shard,
+      key,
+      value,
+      ttlMs: ttlMs === undefined ? this.#ttlMs : lifetimeOf(ttlMs),
+      ifVersion,
+    };
+  }
+
+  #scan(name: "keys" | "clear", shard: number, key: string, value?: string): Promise<Answer> {
+    const operation = { name, shard, key, value, ttlMs: 0, ifVersion: undefined };
+    return this.#member.call(
+      () => operation,
+      (answer) => answer,
+    );
+  }
+
+  *#shardGroups(): Generator<number[]> {
+    const all = Array.from({ length: this.#member.shardCount }, (_, shard) => shard);
+    while (all.length > 0) yield all.splice(0, SCANS_AT_ONCE);
+  }
+
+  #prefixOf(call: string, options: KeyFilter): string {
+    const { prefix = "" } = this.#known(call, options, ["prefix"]);
+    if (prefix !== "") checkName(prefix, "a prefix", MAX_KEY_BYTES);
+    return prefix;
+  }
+
+  #known<Options extends object>(
+    call: string,
+    options: Options,
+    names: readonly string[],
+  ): Options {
+    if (typeof options === "object" && options !== null)
+      return knownOptions(`store.${call}`, options, names, this.#member.logger);
+    throw invalidOption(
+      `the options of store.${call} must be an object with ${names.join(" or ")}`,
+    );
+  }
+
+  #decode(key: string, text: string | undefined): ReceivedValue<Schema, Value> | undefined {
+    return text === undefined
+      ? undefined
+      : (this.#values.decode(key, text) as ReceivedValue<Schema, Value>);
+  }
+}
+
+function isDone({ outcome }: Answer): boolean {
+  return outcome === "done";
+}
