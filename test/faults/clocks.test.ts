@@ -5,7 +5,7 @@ import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { expect } from "vitest";
-import { EventType, type Member } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import type { Member } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";
@@ -31,8 +31,7 @@ for (const hours of [12, -12]) {
 }
 
 async function jump(cluster: FaultCluster, hours: number): Promise<void> {
-  const victim = cluster.host(6);
-  const others = cluster.hosts.slice(0, -1);
+  const { victim, others } = cluster.roles;
   cluster.sightings.begin("the clock of h6 jumps");
   await setClock(cluster.folder, victim, hours);
   await cluster.update();
@@ -41,25 +40,16 @@ async function jump(cluster: FaultCluster, hours: number): Promise<void> {
   await cluster.lasted(FAULT_MS);
   cluster.expectRemovedOnly([]);
   cluster.sightings.begin("h6 killed, and started again by that clock");
-  await startAgain(cluster, victim, others);
+  await cluster.restartVictim();
+  await cluster.agreed();
   if (hours > 0) expect(await hoursAtStart(cluster, victim)).toBe(hours);
   cluster.sightings.begin("its clock set right, h6 killed and started again");
   await setClock(cluster.folder, victim, 0);
-  await startAgain(cluster, victim, others);
+  await cluster.restartVictim();
+  await cluster.agreed();
   await cluster.update();
   await cluster.agreed();
   cluster.expectRemovedOnly([victim], others);
-}
-
-async function startAgain(
-  cluster: FaultCluster,
-  victim: Host,
-  others: readonly Host[],
-): Promise<void> {
-  await cluster.kill(victim);
-  await cluster.seen(EventType.FAILED, victim, others);
-  await cluster.startAgent(victim);
-  await cluster.agreed();
 }
 
 function withClock(host: Host, folder: string): Readonly<Record<string, string>> {

@@ -4,7 +4,6 @@
 import { appendFile, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Network } from "./support/network.js";
@@ -22,8 +21,7 @@ faultTest(
     flags: (host, folder) => ["--data-dir", join(folder, `${host.name}-data`)],
   },
   async (cluster) => {
-    const victim = cluster.host(6);
-    const others = cluster.hosts.slice(0, -1);
+    const { victim, others } = cluster.roles;
     const kept = cluster.saidBy(victim);
     const infoFile = join(diskOf(cluster.folder), "info.json");
     await cluster.until(async () =>
@@ -36,9 +34,7 @@ faultTest(
     await cluster.until(async () => expect(await cluster.agent(victim).log()).toContain(CANNOT));
     cluster.expectRemovedOnly([]);
     cluster.sightings.begin("h6 killed, and started again with its disk full");
-    await cluster.kill(victim);
-    await cluster.seen(EventType.FAILED, victim, others);
-    await cluster.startAgent(victim);
+    await cluster.restartVictim();
     // An agent starts with the info that its disk held last.
     cluster.notes(victim, kept);
     await cluster.agreed();

@@ -64,8 +64,7 @@ async function losing(
   title: string,
   fault: { begin(victim: Host): Promise<void>; end(victim: Host): Promise<void> },
 ): Promise<void> {
-  const victim = cluster.host(6);
-  const others = cluster.hosts.slice(0, -1);
+  const { victim, others } = cluster.roles;
   cluster.sightings.begin(title);
   await fault.begin(victim);
   await cluster.update();

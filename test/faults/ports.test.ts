@@ -17,8 +17,7 @@ const PORT = 7_946;
 const FAULT_MS = 20_000;
 
 faultTest("all ports of h6 taken, and its links reset", {}, async (cluster) => {
-  const victim = cluster.host(6);
-  const others = cluster.hosts.slice(0, -1);
+  const { victim, others } = cluster.roles;
   // Links open one a second, so the lists agree before all links exist.
   await cluster.until(async () => expect((await linksOf(victim)).length).toBeGreaterThanOrEqual(5));
   cluster.sightings.begin("all ports of h6 are taken");

@@ -5,8 +5,7 @@ import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 
 faultTest("kill -9 of h6, started again", {}, async (cluster) => {
-  const victim = cluster.host(6);
-  const others = cluster.hosts.slice(0, -1);
+  const { victim, others } = cluster.roles;
   cluster.sightings.begin("h6 killed");
   await cluster.kill(victim);
   await cluster.seen(EventType.FAILED, victim, others);
@@ -23,8 +22,7 @@ for (const seconds of [10, 60]) {
 }
 
 async function stopFor(cluster: FaultCluster, seconds: number): Promise<void> {
-  const victim = cluster.host(6);
-  const others = cluster.hosts.slice(0, -1);
+  const { victim, others } = cluster.roles;
   cluster.sightings.begin("h6 stopped");
   cluster.agent(victim).signal("SIGSTOP");
   await cluster.update(others);

@@ -41,7 +41,7 @@ const SOLE_REPLICA = `
   console.log("found the other");`;
 
 faultTest("the path to h4 drops packets above 1,400 bytes", { hosts: 4 }, async (cluster) => {
-  const [others, victim] = [cluster.hosts.slice(0, -1), cluster.host(4)];
+  const { victim, others } = cluster.roles;
   cluster.sightings.begin("large packets dropped");
   await cluster.network.filter(victim, "in", "ip length > 1400 drop");
   const value = { kind: { case: "data", value: randomBytes(3_000) } } as const;
@@ -77,7 +77,7 @@ faultTest(`a split among ${PODS} dead pods`, { hosts: 4 }, async (cluster) => {
 });
 
 faultTest("h5 stalls four times, then h4 and h5 have long turns", { hosts: 5 }, async (cluster) => {
-  const [others, victim] = [cluster.hosts.slice(0, -1), cluster.host(5)];
+  const { victim, others } = cluster.roles;
   for (let round = 0; round < 4; round += 1) {
     cluster.sightings.begin("h5 stopped");
     cluster.agent(victim).signal("SIGSTOP");

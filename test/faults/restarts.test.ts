@@ -14,8 +14,7 @@ faultTest(
   `${BOOTS} boots of a peer at the address of h6`,
   { hosts: HOSTS, agents: HOSTS - 1 },
   async (cluster) => {
-    const restarted = cluster.host(HOSTS);
-    const others = cluster.hosts.slice(0, -1);
+    const { victim: restarted, others } = cluster.roles;
     cluster.sightings.begin(`${BOOTS} boots`);
     const seed = `${cluster.host(1).ip}:7946`;
     const argv = [`${restarted.ip}:7946`, seed, BOOTS, HOSTS, restarted.name].map(String);

@@ -6,8 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, vi } from "vitest";
-import type { EventType, Member } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
-import { MemberStatus } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import {
+  EventType,
+  type Member,
+  MemberStatus,
+} from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { FaultAgent } from "./fault-agent.js";
 import { type Host, Network } from "./network.js";
 import { NETWORK_PREFIX } from "./prerequisites.js";
@@ -100,6 +103,11 @@ export class FaultCluster {
     return this.network.hosts;
   }
 
+  /** The last host, on which most faults fall, and all others. */
+  get roles(): { readonly victim: Host; readonly others: readonly Host[] } {
+    return { victim: this.host(this.hosts.length), others: this.hosts.slice(0, -1) };
+  }
+
   /** The host of that number, from 1 on. */
   host(number: number): Host {
     const host = this.hosts[number - 1];
@@ -145,6 +153,14 @@ export class FaultCluster {
     this.#running.delete(host);
     this.#said.delete(host);
     await agent[Symbol.asyncDispose]();
+  }
+
+  /** Kills the last host's agent, waits until all others have seen that, and starts it again. */
+  async restartVictim(): Promise<void> {
+    const { victim, others } = this.roles;
+    await this.kill(victim);
+    await this.seen(EventType.FAILED, victim, others);
+    await this.startAgent(victim);
   }
 
   /** What that host says of itself. */
