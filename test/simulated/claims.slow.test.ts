@@ -1,9 +1,8 @@
 // Which reports about members a peer accepts. All other members are scripted.
 
-import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
 import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, effectsOf, lists, nth, type Scene } from "./support/scene.js";
+import { alone, effectsOf, lists, nth, type Scene, tell, twoOf } from "./support/scene.js";
 
 /** A failure report takes effect after two probe timeouts. */
 const GRACE_MS = 1_000;
@@ -230,20 +229,6 @@ alone(
     stage.atMost("members", subject.listSize, 41 + 8);
   },
 );
-
-function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
-  link.tells([record]);
-  stage.pass(HEARD_MS);
-}
-
-/** Two neighbours of the subject among `count` members, after `afterMs`. */
-function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
-  const links = forger.members(subject, count);
-  stage.pass(afterMs);
-  const watchers = subject.peer.watchersOf(subject.address);
-  const near = links.filter(({ address }) => watchers.includes(address));
-  return [nth(near, 0), nth(near, 1)] as const;
-}
 
 alone("dials a candidate at once when it refutes a report", (scene) => {
   const { stage, subject } = scene;

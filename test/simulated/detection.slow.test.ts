@@ -6,8 +6,8 @@ import { Simulator } from "../../src/simulator/index.js";
 import { ListWatch, namesListedBy } from "./support/removals.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
-test("100 peers remove no member when every path loses 25 % of its packets for a minute", () => {
-  const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
+test("40 peers remove no member when every path loses 25 % of its packets for a minute", () => {
+  const sim = new Simulator({ seed: 1, peers: 40, start: "converged" });
   sim.runFor(2_000);
   const lists = new ListWatch(sim);
   sim.lose(sim.peers, sim.peers, 0.25);

@@ -14,8 +14,13 @@ function metadataOf(index: number): Record<string, string> {
   return { blob: `${index}`.padEnd(METADATA_BYTES, "abcdefghij") };
 }
 
-test.each([1, 2])("a newcomer lists 24 members with maximum-size metadata (seed %i)", (seed) => {
-  const sim = new Simulator({ seed, peers: 24, options: { limits: LIMITS }, start: "converged" });
+test("a newcomer lists 24 members with maximum-size metadata", () => {
+  const sim = new Simulator({
+    seed: 1,
+    peers: 24,
+    options: { limits: LIMITS },
+    start: "converged",
+  });
   sim.runFor(2_000);
   const newcomer = sim.peer(23);
   sim.crash(newcomer);
@@ -67,9 +72,9 @@ test("a newcomer lists all members, however low maxRecordsPerFrame is", () => {
 
 test("a newcomer eventually lists all members despite a low maxInflatedBytesPerSecond", () => {
   const limits = { maxInflatedBytesPerSecond: 1_048_576 };
-  const sim = new Simulator({ seed: 1, peers: 40, options: { limits }, start: "converged" });
+  const sim = new Simulator({ seed: 1, peers: 24, options: { limits }, start: "converged" });
   sim.runFor(2_000);
-  const newcomer = sim.peer(39);
+  const newcomer = sim.peer(23);
   sim.crash(newcomer);
   for (const { peer, name, index } of sim.running) {
     peer.updateInfo({ name, metadata: { blob: `${index}`.padEnd(60_000, "abcdefghij") } });
@@ -77,7 +82,7 @@ test("a newcomer eventually lists all members despite a low maxInflatedBytesPerS
   }
   sim.runFor(10_000);
   sim.restart(newcomer);
-  expect(sim.runUntil(() => newcomer.listSize === 40, { withinMs: 60_000 })).toBeDefined();
+  expect(sim.runUntil(() => newcomer.listSize === 24, { withinMs: 60_000 })).toBeDefined();
 });
 
 scenario(

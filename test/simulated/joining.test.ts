@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { expectWhole } from "./support/cluster.js";
 import { namesListedBy } from "./support/removals.js";
 
 test.each([3, 10, 50])(
@@ -86,11 +87,6 @@ test("a former seed address that another cluster has taken over does not merge t
   expect(namesListedBy(sim.peer(1))).toEqual(["peer-1", "peer-2"]);
   expect(namesListedBy(sim.peer(3))).toEqual(["peer-3", "peer-4", "taker"]);
 });
-
-function expectWhole(sim: Simulator, withinMs: number): void {
-  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
-  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
-}
 
 test("a sole replica whose seed name resolves to itself joins within 10 s, and keeps looking", () => {
   const sim = new Simulator({ seed: 1, peers: 2, seedsOf: () => [] });

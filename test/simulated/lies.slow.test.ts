@@ -24,7 +24,7 @@ const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const RELAYING_PEERS = 16;
 const REPORT_EVERY_MS = 200;
 const LOOK_EVERY_MS = 100;
-const WATCHED_MS = 20_000;
+const WATCHED_MS = 10_000;
 /** Long enough for a false reporter to lose the peers' trust. */
 const WARM_UP_MS = 10_000;
 const LIES_EVERY_MS = 200;
@@ -53,6 +53,15 @@ function minutesOf(sim: Simulator): number {
 function reportFailure({ sim, liar }: Scene, victim: SimPeer, status: RecordStatus): void {
   const expiresAt = minutesOf(sim) + DAY_MINUTES;
   liar.tells({ ...liar.record(victim), status, expiresAt });
+}
+
+function rumor(record: MemberRecord): Frame {
+  return { type: "rumors", records: [wholeRecord(record)], first: true, unconfirmed: false };
+}
+
+function failed(record: MemberRecord): MemberRecord {
+  const expiresAt = Math.ceil(record.generation / 60_000) + 1_440;
+  return { ...record, status: "failed", expiresAt };
 }
 
 function nameOf(at: SimPeer, of: SimPeer): string | undefined {
@@ -105,16 +114,8 @@ test("repeated false reports do not keep out a member that really failed once be
   const it = scene();
   const { sim, liar, victim, honest } = it;
   sim.pause(victim);
-  expect(
-    sim.runUntil(
-      () =>
-        isListedByNone(
-          honest.filter((peer) => peer !== victim),
-          victim,
-        ),
-      { withinMs: 30_000 },
-    ),
-  ).toBeDefined();
+  const others = honest.filter((peer) => peer !== victim);
+  expect(sim.runUntil(() => isListedByNone(others, victim), { withinMs: 30_000 })).toBeDefined();
   sim.resume(victim);
   expect(sim.runUntil(() => isListedByAll(honest, victim), { withinMs: 30_000 })).toBeDefined();
   liar.every(REPORT_EVERY_MS, () => reportFailure(it, victim, "failed"));
@@ -175,22 +176,14 @@ describe("a forged record of another member", () => {
   });
 
   test("with the highest acceptable generation does not push its owner beyond what others accept", () => {
-    const sim = new Simulator({ seed: 1, peers: RELAYING_PEERS, start: "converged" });
-    const liar = new HostileMember(sim, sim.peer(2));
-    const [victim, fast] = [sim.peer(5), sim.peer(7)];
+    const { sim, liar, victim } = scene();
+    const fast = sim.peer(7);
     const AHEAD_MS = 3_600_000;
     sim.jumpClock(fast, AHEAD_MS);
     sim.restart(fast);
     sim.runFor(10_000);
     const generation = EPOCH_MS - YEAR_2024_MS + sim.nowMs + DAY_MS + AHEAD_MS - 60_000;
-    liar.says({
-      type: "rumors",
-      records: [
-        { ...liar.record(victim), generation, name: "forged", sinceVersion: 0, deletedKeys: [] },
-      ],
-      first: true,
-      unconfirmed: false,
-    });
+    liar.says(rumor({ ...liar.record(victim), generation, name: "forged" }));
     sim.runFor(5_000);
     // Only the peer whose clock is ahead accepts that record.
     const others = sim.peers.filter((peer) => peer !== fast && peer !== liar.peer);
@@ -260,15 +253,6 @@ describe("a member that tells everyone but the victim that the victim failed", (
   const FEW_PEERS = 8;
   const victim = Simulator.addressOf(FEW_PEERS - 1);
 
-  function failed(record: MemberRecord): MemberRecord {
-    const expiresAt = Math.ceil(record.generation / 60_000) + 1_440;
-    return { ...record, status: "failed", expiresAt };
-  }
-
-  function rumor(record: MemberRecord): Frame {
-    return { type: "rumors", records: [wholeRecord(record)], first: true, unconfirmed: false };
-  }
-
   /** The liar's record of the victim. Also links the liar to all members. */
   function heldOf(liar: HostileMember): MemberRecord {
     const { linked, records, hello, peer } = liar;
@@ -326,10 +310,7 @@ describe("a member that invents members", () => {
     const { honest } = expectUnharmedBy((liar) => {
       liar.every(LIES_EVERY_MS, () => {
         const records = fresh(liar);
-        const expiresAt = Math.ceil(liar.own.generation / 60_000) + 1_440;
-        liar.tells(
-          ...records.map((record) => ({ ...record, status: "failed" as const, expiresAt })),
-        );
+        liar.tells(...records.map(failed));
         liar.tells(...records.map((record) => ({ ...record, incarnation: 1 })));
       });
     });

@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { errorCodeOf } from "../support/peers.js";
+import { cluster, expectWhole } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
 const linksOf = (sim: Simulator): number =>
@@ -182,17 +183,6 @@ test("an inquiry fails with distinct errors for dead, unknown and silent members
   expect(await errorCodeOf(asked)).toBe("STOPPED");
   expect(await errorCodeOf(first.peer.askLinks(silent.address))).toBe("STOPPED");
 });
-
-function cluster(seed: number, peers: number): Simulator {
-  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
-  sim.runFor(5_000);
-  return sim;
-}
-
-function expectWhole(sim: Simulator, withinMs: number): void {
-  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
-  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
-}
 
 test("health names a pair that cannot reach each other, until they can", () => {
   const sim = cluster(1, 4);

@@ -3,15 +3,10 @@
 import type { QuestionReply } from "gossip";
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
+import { cluster } from "./support/cluster.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
 const PEERS = 60;
-
-function cluster(seed: number, peers: number): Simulator {
-  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
-  sim.runFor(5_000);
-  return sim;
-}
 
 test.each(SEEDS)(
   "requests between a cut pair of peers go through a third member (seed %i)",

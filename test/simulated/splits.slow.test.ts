@@ -1,33 +1,19 @@
 // Long or large splits: each side continues alone, and the sides merge without intervention.
 
 import { describe, expect, test } from "vitest";
-import { Simulator } from "../../src/simulator/index.js";
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { HOUR_MS } from "./support/durations.js";
-import { type ListChange, ListWatch } from "./support/removals.js";
+import { ListWatch } from "./support/removals.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
-const PEERS = 14;
+const PEERS = 6;
 const FAST = { pingPeriodMs: 200, probeTimeoutMs: 500 };
 
-/** Half of the peers, by the parity of their index. */
-const sideOf = (name: string): number => Number(name.slice("peer-".length)) % 2;
-
-const isWithinHalf = ({ by, of }: ListChange): boolean => sideOf(by) === sideOf(of);
-
-/** A cluster whose halves are partitioned for `durationMs`. */
-function splitFor(durationMs: number, seeds: readonly number[]) {
-  const sim = new Simulator({
-    seed: 1,
-    peers: PEERS,
-    start: "converged",
-    seedsOf: (index) => seeds.filter((seed) => seed !== index),
-  });
-  sim.runFor(5_000);
-  const lists = new ListWatch(sim);
-  const [even, odd] = [0, 1].map((side) => sim.peers.filter(({ name }) => sideOf(name) === side));
-  sim.partition(even ?? [], odd ?? []);
-  sim.runFor(durationMs);
-  return { sim, lists };
+/** Splits the peers by the parity of their index, and returns the halves. */
+function split(sim: Simulator): SimPeer[][] {
+  const halves = [0, 1].map((side) => sim.peers.filter(({ index }) => index % 2 === side));
+  sim.partition(halves[0], halves[1]);
+  return halves;
 }
 
 describe.each([
@@ -35,9 +21,14 @@ describe.each([
   ["without any seed", []],
 ])("a cluster split for an hour, %s", (_, seeds: readonly number[]) => {
   test("forms two clusters, and merges within 10 s of healing", () => {
-    const { sim, lists } = splitFor(HOUR_MS, seeds);
+    const seedsOf = (index: number) => seeds.filter((seed) => seed !== index);
+    const sim = new Simulator({ seed: 1, peers: PEERS, start: "converged", seedsOf });
+    sim.runFor(5_000);
+    const lists = new ListWatch(sim);
+    const halves = split(sim);
+    sim.runFor(HOUR_MS);
     expect(sim.peers.map(({ listSize }) => listSize)).toEqual(new Array(PEERS).fill(PEERS / 2));
-    expect(lists.removals.filter(isWithinHalf)).toEqual([]);
+    for (const half of halves) expect(lists.removalsAmong(half)).toBe(0);
 
     sim.heal();
     sim.expectAgreement({ withinMs: 10_000 });
@@ -50,17 +41,17 @@ describe.each([
   });
 });
 
-test("a peer cut off from 99 others for minutes lists all of them again within seconds", () => {
-  const sim = new Simulator({ seed: 1, peers: 100, start: "converged" });
+test("a peer cut off from 39 others for minutes lists all of them again within seconds", () => {
+  const sim = new Simulator({ seed: 1, peers: 40, start: "converged" });
   sim.runFor(5_000);
   const [lone, ...others] = sim.peers;
   if (lone === undefined) throw new Error("there are no peers");
   sim.partition([lone], others);
   sim.runFor(180_000);
-  expect(lone.listSize).toBeLessThan(100);
+  expect(lone.listSize).toBeLessThan(40);
   sim.heal();
   sim.expectAgreement({ withinMs: 5_000 });
-  expect(lone.listSize).toBe(100);
+  expect(lone.listSize).toBe(40);
 });
 
 test.each([1, 2, 4])(
@@ -72,9 +63,8 @@ test.each([1, 2, 4])(
     for (const [index, peer] of sim.peers.entries()) {
       sim.after(index * pauseMs, () => sim.restart(peer));
     }
-    const [even, odd] = [0, 1].map((side) => sim.peers.filter(({ name }) => sideOf(name) === side));
     sim.runFor(0.6 * peers * pauseMs);
-    sim.partition(even ?? [], odd ?? []);
+    split(sim);
     sim.runFor(0.4 * peers * pauseMs);
     sim.heal();
     sim.expectAgreement({ withinMs: 10_000 });

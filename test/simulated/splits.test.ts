@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
+import { cluster, expectWhole } from "./support/cluster.js";
 import { ListWatch } from "./support/removals.js";
 
 const SEEDS = [1, 2, 3, 4, 5];
@@ -11,17 +12,15 @@ const KEYS = Array.from({ length: 50 }, (_, index) => `key ${index}`);
 test.each(SEEDS)(
   "short splits do not make the minority blame its own network (seed %i)",
   (seed) => {
-    const sim = new Simulator({ seed, peers: 6, start: "converged", seedsOf: () => [] });
-    sim.runFor(5_000);
+    const sim = cluster(seed, 6);
     const lists = new ListWatch(sim);
-    const isWhole = () => sim.running.every(({ listSize }) => listSize === 6);
     for (let split = 0; split < 3; split += 1) {
       sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
       sim.runFor(4_000);
       sim.heal();
       // Declarations that were under way at the heal take effect first.
       sim.runFor(1_500);
-      expect(sim.runUntil(isWhole, { withinMs: 1_500 })).toBeDefined();
+      expectWhole(sim, 1_500);
       sim.runFor(6_000);
     }
     const isMinority = (name: string) => name === "peer-0" || name === "peer-1";
@@ -78,17 +77,6 @@ test("ready() waits again once a peer is cut off", async () => {
   await sim.runForAsync(30_000);
   expect(told).toBe("ready");
 });
-
-function cluster(seed: number, peers: number): Simulator {
-  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
-  sim.runFor(5_000);
-  return sim;
-}
-
-function expectWhole(sim: Simulator, withinMs: number): void {
-  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
-  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
-}
 
 test.each(SEEDS.flatMap((seed) => [3, 2].map((side) => [side, seed] as const)))(
   "a repeated split of %i of 6 peers heals within 3 s, and no side removes its own members (seed %i)",

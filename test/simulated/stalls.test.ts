@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { cluster, expectWhole } from "./support/cluster.js";
 import { isListedByNone, type ListChange, ListWatch } from "./support/removals.js";
 
 /** Eight ping periods; see nativeTiming. */
@@ -136,17 +137,6 @@ describe("peers on an overloaded thread", () => {
     expect(lists.removed).toEqual([sim.peer(5).name]);
   });
 });
-
-function cluster(seed: number, peers: number): Simulator {
-  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
-  sim.runFor(5_000);
-  return sim;
-}
-
-function expectWhole(sim: Simulator, withinMs: number): void {
-  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
-  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
-}
 
 test.each(SEEDS)("a member is listed within 2 s of each of four stalls (seed %i)", (seed) => {
   const sim = cluster(seed, 4);

@@ -1,27 +1,11 @@
 // How long dead members are remembered, and how often they are dialled.
 
-import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import type { SimPeer, Simulator } from "../../src/simulator/index.js";
-import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { DAY_MINUTES, type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, nth, type Scene } from "./support/scene.js";
+import { DAY_MINUTES, forged, GENERATION, nowhere } from "./support/forger.js";
+import { alone, tell, twoOf } from "./support/scene.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
-function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
-  link.tells([record]);
-  stage.pass(HEARD_MS);
-}
-
-/** Two neighbours of the subject among `count` members, after `afterMs`. */
-function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
-  const links = forger.members(subject, count);
-  stage.pass(afterMs);
-  const watchers = subject.peer.watchersOf(subject.address);
-  const near = links.filter(({ address }) => watchers.includes(address));
-  return [nth(near, 0), nth(near, 1)] as const;
-}
-
 alone("passes on a tombstone again only for a much later expiry", (scene) => {
   const [reporter, other] = twoOf(scene, 2);
   for (const days of [1, 3, 2]) {

@@ -4,20 +4,10 @@ import { describe, expect, test } from "vitest";
 import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { forged, LoneNode } from "../support/lone-node.js";
+import { cluster, expectWhole } from "./support/cluster.js";
 import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js";
 
 const [SUBJECT, OTHER] = ["10.0.0.9:7946", "10.0.0.2:7946"];
-
-function cluster(seed: number, peers: number): Simulator {
-  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
-  sim.runFor(5_000);
-  return sim;
-}
-
-function expectWhole(sim: Simulator, withinMs: number): void {
-  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
-  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
-}
 
 test("details keep the metadata of a member that failed", () => {
   const sim = cluster(1, 3);

@@ -1,12 +1,11 @@
 // How an update spreads, what it costs, and how a missed one is repaired.
 
 import { expect, test } from "vitest";
-import type { MemberRecord } from "../../src/membership/core/table/member-record.js";
 import type { SimPeer } from "../../src/simulator/index.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
-import { type ForgedLink, forged, GENERATION, nowhere } from "./support/forger.js";
-import { alone, nth, type Scene } from "./support/scene.js";
+import { forged, GENERATION, nowhere } from "./support/forger.js";
+import { alone, nth, type Scene, tell, twoOf } from "./support/scene.js";
 import { CALM_MS, type Stage, scenario } from "./support/stage.js";
 
 /** By then the subject has probed each neighbour. */
@@ -162,20 +161,6 @@ alone("reports how long its own update was delayed", ({ stage, subject, forger }
 
 function nameOf({ subject }: Scene, address: string): string | undefined {
   return subject.peer.members().get(address)?.info.name;
-}
-
-function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
-  link.tells([record]);
-  stage.pass(HEARD_MS);
-}
-
-/** Two neighbours of the subject among `count` members, after `afterMs`. */
-function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
-  const links = forger.members(subject, count);
-  stage.pass(afterMs);
-  const watchers = subject.peer.watchersOf(subject.address);
-  const near = links.filter(({ address }) => watchers.includes(address));
-  return [nth(near, 0), nth(near, 1)] as const;
 }
 
 /** The neighbour that was probed just now, and another. */

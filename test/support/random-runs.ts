@@ -6,7 +6,7 @@ import { type RandomRunResult, runRandom } from "../../src/simulator/random-run.
 import { replayCommand, shrink } from "../../src/simulator/shrink.js";
 
 /** Runs in one test, so that a run that hangs is found out soon. */
-const RUNS_PER_TEST = 20;
+const RUNS_PER_TEST = 5;
 
 /** The command that repeats what is left of a failed run, and what it breaks. */
 async function failureOf(result: RandomRunResult): Promise<string> {

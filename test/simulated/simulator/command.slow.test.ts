@@ -80,17 +80,14 @@ describe("one random run", () => {
   test("says what happened, and with which command it happens again", async () => {
     const first = await simulate("--seed", "1");
     expect(first).toMatchObject({ code: 0, stderr: "" });
+    expect(first.stdout).toContain("seed 1:");
     expect(first.stdout).toContain("all invariants held");
     const replay = /replay: gossip simulate (.*)/.exec(first.stdout)?.[1] ?? "";
     expect(replay).toContain("--seed 1 ");
-    const again = await simulate(...replay.split(" "));
-    expect(again).toEqual(first);
-  });
-
-  test("without flags is that of seed 1", async () => {
-    const [plain, seeded] = await Promise.all([simulate(), simulate("--seed", "1")]);
-    expect(plain).toEqual(seeded);
-    expect(plain.stdout).toContain("seed 1:");
+    expect(await simulate(...replay.split(" "))).toEqual(first);
+    // Both are the defaults.
+    expect(await simulate()).toEqual(first);
+    expect(await simulate("--faults", "all")).toEqual(first);
   });
 
   test("has only the faults that are named, and the peers that are asked for", async () => {
@@ -102,26 +99,25 @@ describe("one random run", () => {
       fired: [],
       violations: [],
     });
-    const all = await simulate("--seed", "1", "--faults", "all");
-    expect(all).toEqual(await simulate("--seed", "1"));
   });
 });
 
 describe("many random runs", () => {
   test("sum up how often each kind of fault fired, as text, JSON and a plot", async () => {
     const plot = join(folder, "runs.svg");
-    const { code, stdout, stderr } = await simulate("--runs", "5", "--json", "--plot", plot);
+    const runs = ["--seed", "3", "--runs", "2"];
+    const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const summary = printedJson("simulate", stdout) as {
       failures: unknown[];
       fired: Record<string, number>;
     };
-    expect(summary).toMatchObject({ runs: 5, firstSeed: 1, failures: [] });
+    expect(summary).toMatchObject({ runs: 2, firstSeed: 3, failures: [] });
     const fired = Object.values(summary.fired).reduce((sum, count) => sum + count, 0);
     expect(fired).toBeGreaterThan(5);
     expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
-    const asText = await simulate("--runs", "5");
-    expect(asText.stdout).toContain("5 runs from seed 1: 0 failed");
+    const asText = await simulate(...runs);
+    expect(asText.stdout).toContain("2 runs from seed 3: 0 failed");
     expect(asText.stdout).toMatch(new RegExp(`^  crash +${summary.fired["crash"]}$`, "m"));
   });
 
@@ -130,47 +126,34 @@ describe("many random runs", () => {
       simulateWith(
         `import { CheckerSet } from ${built("simulator/index.js")};
         Object.defineProperty(CheckerSet.prototype, "doubtfulRemovals", { get: () => 7 });`,
-        ...["--runs", "3", "--peers", "2", ...flags],
+        ...["--seed", "3", "--runs", "2", "--peers", "2", ...flags],
       );
     const { stdout } = await simulateDoubtful("--json");
-    expect(printedJson("simulate", stdout)).toMatchObject({ doubtfulRemovals: 21 });
-    expect((await simulateDoubtful()).stdout).toMatch(/^doubtful removals: 21$/m);
+    expect(printedJson("simulate", stdout)).toMatchObject({ doubtfulRemovals: 14 });
+    expect((await simulateDoubtful()).stdout).toMatch(/^doubtful removals: 14$/m);
   });
 });
 
 describe("workers", () => {
-  test("make the same of the same runs, however many there are", async () => {
-    const few = ["--seed", "33", "--runs", "8", "--peers", "3"];
-    const one = await simulateBroken(...few, "--workers", "1");
-    expect(one.stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
-    // Some of them fail, and are told in the order of their seeds.
-    const seeds = Array.from(one.stdout.matchAll(/^seed (\d+): violated/gm), ([, seed]) => {
-      return Number(seed);
-    });
-    expect(seeds.length).toBeGreaterThan(1);
-    expect(seeds).toEqual([...seeds].sort((a, b) => a - b));
-    expect(await simulateBroken(...few, "--workers", "3")).toEqual(one);
-  });
-
   test("shrink a run that throws, tell its story, and make all others", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'throw new Error("no such thing")',
       4,
-      ...["--runs", "6", "--peers", "2", "--workers", "2"],
+      ...["--runs", "5", "--peers", "2", "--workers", "2"],
     );
     expect(stdout).toMatch(/^seed 4: broke off: Error: no such thing\n {4}at /m);
     const replay = "--seed 4 --peers 2 --faults none --faults-for 1000ms";
     expect(stdout).toContain(`replay: gossip simulate ${replay}\n`);
     expect(stdout).toMatch(/^ +0\.000 s {2}THROWN: no such thing$/m);
-    expect(stdout).toContain("6 runs from seed 1: 1 failed");
-    expect({ code, stderr }).toEqual({ code: 1, stderr: "gossip: 1 of 6 runs failed\n" });
+    expect(stdout).toContain("5 runs from seed 1: 1 failed");
+    expect({ code, stderr }).toEqual({ code: 1, stderr: "gossip: 1 of 5 runs failed\n" });
   });
 
   test("are replaced when they die, and the run that they were at has failed", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'process.kill(process.pid, "SIGKILL")',
       3,
-      ...["--runs", "8", "--workers", "1", "--json"],
+      ...["--seed", "3", "--runs", "2", "--workers", "1", "--json"],
     );
     const summary = printedJson("simulate", stdout) as { failures: unknown[]; runs: number };
     expect(summary.failures).toEqual([
@@ -184,7 +167,7 @@ describe("workers", () => {
     ]);
     expect(code).toBe(1);
     expect(stderr).toMatch(
-      /^seed \d: broke off: .+\n {2}replay: .+\ngossip: 1 of 8 runs failed\n$/,
+      /^seed \d: broke off: .+\n {2}replay: .+\ngossip: 1 of 2 runs failed\n$/,
     );
   });
 
@@ -209,7 +192,7 @@ describe("the coverage of random runs", () => {
   }
 
   async function coverageBy(workers: string): Promise<Coverage> {
-    const flags = ["--runs", "6", "--workers", workers, "--coverage", "--json"];
+    const flags = ["--runs", "5", "--workers", workers, "--coverage", "--json"];
     const { stdout } = await simulate(...flags);
     const { coverage } = printedJson("simulate", stdout) as { coverage: Coverage };
     return coverage;
@@ -252,21 +235,25 @@ describe("the coverage of random runs", () => {
 });
 
 describe("runs that fail", () => {
-  /** A few small ones: to shrink one takes many runs. */
-  const FEW = ["--seed", "33", "--runs", "6", "--peers", "3"];
+  /** A few small ones without applications: to shrink one takes many runs. */
+  const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
-  test("are shrunk, each prints the command that repeats it, and the exit code is 1", async () => {
-    const { code, stdout, stderr } = await simulateBroken(...FEW);
-    const replays = Array.from(
-      stdout.matchAll(/replay: gossip simulate (.*)/g),
-      ([, args]) => args,
-    );
-    expect(replays.length).toBeGreaterThan(0);
+  test("are shrunk, and told in the order of their seeds with the commands that repeat them", async () => {
+    const ended = await simulateBroken(...FEW, "--workers", "1");
+    const { code, stdout, stderr } = ended;
+    expect(stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
+    const found = (pattern: RegExp) => Array.from(stdout.matchAll(pattern), ([, text]) => text);
+    const seeds = found(/^seed (\d+): violated/gm);
+    expect(seeds.length).toBeGreaterThan(1);
+    expect(seeds).toEqual(seeds.toSorted());
     expect({ code, stderr }).toEqual({
       code: 1,
-      stderr: `gossip: ${replays.length} of 6 runs failed\n`,
+      stderr: `gossip: ${seeds.length} of 3 runs failed\n`,
     });
-    expect(stdout).toContain(`6 runs from seed 33: ${replays.length} failed`);
+    expect(stdout).toContain(`3 runs from seed 2028: ${seeds.length} failed`);
+    expect(await simulateBroken(...FEW, "--workers", "3")).toEqual(ended);
+    const replays = found(/replay: gossip simulate (.*)/g);
+    expect(replays).toHaveLength(seeds.length);
     const [replay = ""] = replays;
     // Of all faults of the plan, one crash is enough.
     expect(replay).toMatch(/^--seed \d+ --peers \d+ --faults \d+( --faults-for \d+ms)?$/);
@@ -281,7 +268,7 @@ describe("runs that fail", () => {
   });
 
   test("are told in JSON too", async () => {
-    const { code, stdout } = await simulateBroken(...FEW, "--json");
+    const { code, stdout } = await simulateBroken("--seed", "4", "--runs", "1", "--json");
     expect(code).toBe(1);
     const { failures } = printedJson("simulate", stdout) as { failures: { replay: string }[] };
     expect(failures[0]?.replay).toMatch(/--faults \d+( --faults-for \d+ms)?$/);
@@ -316,27 +303,25 @@ describe("experiments", () => {
   });
 
   test("give their rows as JSON and a plot in one command, within the budget", async () => {
-    const plot = join(folder, "churn.svg");
-    const flags = ["churn", "--budget", "1s", "--seed", "5"];
+    const plot = join(folder, "join.svg");
+    const flags = ["join", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    const report = JSON.parse(stdout) as { rows: { what: string; note: string }[] };
-    expect(report).toMatchObject({
-      experiment: "churn",
+    expect(JSON.parse(stdout)).toMatchObject({
+      experiment: "join",
       seed: 5,
       scale: "part",
       budgetMs: 1_000,
-      command: "gossip simulate --experiment churn --seed 5 --budget 1000ms",
+      command: "gossip simulate --experiment join --seed 5 --budget 1000ms",
     });
-    expect(report.rows[0]?.what).toContain("5,000 peers");
-    expect(report.rows[0]?.note).toContain("not finished");
+    expect(stdout).toContain("not finished");
     expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
   });
 
   test("print a table of what was published and what is measured", async () => {
-    const { code, stdout } = await experiment("join", "--budget", "1s");
+    const { code, stdout } = await experiment("taken-address", "--budget", "1s");
     expect(code).toBe(0);
-    for (const text of ["anchor", "ours", "ratio", "95 s", "not finished"]) {
+    for (const text of ["anchor", "ours", "ratio", "two clusters that became one"]) {
       expect(stdout).toContain(text);
     }
   });

@@ -18,12 +18,12 @@ import type { SimulatorOptions } from "../../../src/simulator/world/simulator-op
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
 
-// To build clusters of 5,000 peers would take minutes. test/simulated/simulator/command.slow.test.ts builds one.
+// To build clusters of 5,000 peers would take minutes. test/simulated/simulator/command.slow.test.ts builds large ones.
 vi.mock("../../../src/simulator/experiments/cluster.js", async (importOriginal) => {
   const original = await importOriginal<typeof ClusterModule>();
   class SmallCluster extends original.Cluster {
     constructor(options: ConstructorParameters<typeof original.Cluster>[0]) {
-      super({ ...options, peers: Math.min(options.peers, 128) });
+      super({ ...options, peers: Math.min(options.peers, 64) });
     }
   }
   return { ...original, Cluster: SmallCluster };

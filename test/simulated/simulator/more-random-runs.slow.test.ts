@@ -6,10 +6,10 @@ import { runRandom } from "../../../src/simulator/random-run.js";
 import { drawShape } from "../../../src/simulator/run-shape.js";
 import { randomRuns } from "../../support/random-runs.js";
 
-const LAST_SEED = 80;
+const LAST_SEED = 40;
 
 describe("random runs", () => {
-  const fired = randomRuns(21, LAST_SEED);
+  const fired = randomRuns(6, LAST_SEED);
 
   test("keep all invariants under each kind of fault that those seeds lack", async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));

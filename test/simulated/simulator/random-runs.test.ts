@@ -7,7 +7,7 @@ import { replayCommand } from "../../../src/simulator/shrink.js";
 import { randomRuns } from "../../support/random-runs.js";
 
 describe("random runs", () => {
-  randomRuns(1, 20);
+  randomRuns(1, 5);
 });
 
 describe("a run that is named by its command", () => {

@@ -2,10 +2,11 @@
 
 import type { Limits } from "../../../src/base/core/limits.js";
 import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
+import type { MemberRecord } from "../../../src/membership/core/table/member-record.js";
 import type { PeerOptions } from "../../../src/peer/options/options.js";
 import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
-import { HOUR_MS } from "./durations.js";
-import { Forger } from "./forger.js";
+import { HEARD_MS, HOUR_MS, LINKED_MS } from "./durations.js";
+import { type ForgedLink, Forger } from "./forger.js";
 import { type Stage, scenario } from "./stage.js";
 
 /** One peer, and the forger that is all others. */
@@ -68,4 +69,19 @@ export function nth<T>(items: readonly T[], index: number): T {
   const item = items[index];
   if (item === undefined) throw new Error(`there are only ${items.length}`);
   return item;
+}
+
+/** Sends a record over that link, and waits until the subject has it. */
+export function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
+  link.tells([record]);
+  stage.pass(HEARD_MS);
+}
+
+/** Two neighbours of the subject among `count` members, after `afterMs`. */
+export function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
+  const links = forger.members(subject, count);
+  stage.pass(afterMs);
+  const watchers = subject.peer.watchersOf(subject.address);
+  const near = links.filter(({ address }) => watchers.includes(address));
+  return [nth(near, 0), nth(near, 1)] as const;
 }

@@ -1,0 +1,17 @@
+// A cluster at rest, and the wait until all its lists are whole.
+
+import { expect } from "vitest";
+import { Simulator } from "../../../src/simulator/index.js";
+
+/** Peers without seeds that have listed each other for five seconds. */
+export function cluster(seed: number, peers: number): Simulator {
+  const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
+  sim.runFor(5_000);
+  return sim;
+}
+
+/** Runs until each running peer lists as many members as are running. */
+export function expectWhole(sim: Simulator, withinMs: number): void {
+  const isWhole = () => sim.running.every(({ listSize }) => listSize === sim.running.length);
+  expect(sim.runUntil(isWhole, { withinMs })).toBeDefined();
+}
