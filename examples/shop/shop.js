@@ -1,0 +1,82 @@
+// A shop with sessions, a rate limit, a cache, live news and one job, in any number of processes and without Redis.
+// It reads PORT, SESSION_SECRET and the GOSSIP_* variables.
+
+import { createServer } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import session from "express-session";
+import { optionsFromEnv, Peer } from "gossip";
+import { sessionStore } from "gossip/express-session";
+import { shutDownOnSignal } from "gossip/http";
+import { keyvStore } from "gossip/keyv";
+import { expressRateLimitStore } from "gossip/rate-limit";
+import { createAdapter } from "gossip/socket.io";
+import Keyv from "keyv";
+import { Server } from "socket.io";
+
+const { PORT = 3000, SESSION_SECRET = "only for trying it out", RATE_LIMIT = 600 } = process.env;
+
+const peer = await Peer.start(optionsFromEnv());
+const app = express();
+const server = createServer(app);
+const io = new Server(server, { adapter: createAdapter(peer) });
+const prices = new Keyv({ store: keyvStore(peer), ttl: 60_000 });
+
+app.use(rateLimit({ store: expressRateLimitStore(peer), limit: Number(RATE_LIMIT) }));
+app.use(
+  session({
+    store: sessionStore(peer),
+    secret: SESSION_SECRET,
+    resave: false,
+    saveUninitialized: false,
+  }),
+);
+
+app.post("/login/:user", (request, response) => {
+  Object.assign(request.session, { user: request.params.user, cart: [] });
+  response.json({ user: request.session.user });
+});
+
+app.post("/logout", (request, response, next) => {
+  request.session.destroy((error) => (error ? next(error) : response.json({})));
+});
+
+app.use("/cart", (request, response, next) => {
+  if (request.session.user === undefined) response.status(401).json({ error: "log in first" });
+  else next();
+});
+
+app.get("/cart", ({ session: { user, cart } }, response) => response.json({ user, cart }));
+
+app.post("/cart/:item", ({ session: { user, cart }, params: { item } }, response) => {
+  cart.push(item);
+  io.emit("news", { item });
+  response.json({ user, cart });
+});
+
+app.get("/prices/:item", async ({ params: { item } }, response) => {
+  let price = await prices.get(item);
+  if (price === undefined) {
+    // The random price stands for a slow query.
+    price = Math.ceil(1_000_000 * Math.random());
+    await prices.set(item, price);
+  }
+  response.json({ item, price });
+});
+
+peer.singleton("offers", async ({ signal }) => {
+  console.log(`offers run in process ${process.pid}`);
+  while (!signal.aborted) {
+    io.emit("offer", { process: process.pid });
+    await pause(1_000, undefined, { signal }).catch(() => {});
+  }
+  console.log(`offers end in process ${process.pid}`);
+});
+
+shutDownOnSignal(peer, { servers: [server], onShutdown: () => io.close() });
+await peer.ready();
+server.listen(Number(PORT), process.env.HOST, () => {
+  console.log(`listening on port ${server.address().port}, as the member ${peer.address}`);
+  process.send?.("ready");
+});

@@ -1,0 +1,41 @@
+// What the adapters of a store share: their options, and keys of any length.
+
+import { createHash } from "node:crypto";
+import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import type { Peer } from "../peer/peer.js";
+import type { Store, StoreOptions } from "../store/store.js";
+
+/** The options of an adapter's store. */
+export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
+  /** The name of the store. Default: `sessions`, `rate-limits` or `cache`. */
+  readonly name?: string | undefined;
+}
+
+export function openStore(
+  peer: Peer,
+  defaults: StoreAdapterOptions,
+  given: StoreAdapterOptions,
+): Store {
+  const chosen = Object.entries(given).filter(([, value]) => value !== undefined);
+  const { name = "", ...options } = { ...defaults, ...Object.fromEntries(chosen) };
+  return peer.store(name, options);
+}
+
+/** A host's key may be a whole URL or query, so a long one ends in its hash. */
+export function fittingKey(key: string): string {
+  if (key !== "" && key.isWellFormed() && Buffer.byteLength(key) <= MAX_KEY_BYTES) return key;
+  const hash = createHash("sha256").update(key, "utf16le").digest("base64url");
+  return `${key.slice(0, 300).toWellFormed()}#${hash}`;
+}
+
+/** Ends a promise in a callback of Node's style. What that throws is uncaught, and does not call it again. */
+export function callBack<Result>(
+  promise: Promise<Result>,
+  callback: ((error: Error | null, result?: Result) => void) | undefined,
+): Promise<Result> {
+  promise.then(
+    (result) => callback && queueMicrotask(() => callback(null, result)),
+    (error) => callback && queueMicrotask(() => callback(error)),
+  );
+  return promise;
+}
