@@ -3,18 +3,22 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { HandlerRemoval } from "../../requests/handlers.js";
+import { Audiences } from "../checkers/audiences.js";
 import { keyOf, OwnerAccount } from "../checkers/owners.js";
 import { QuestionAccount } from "../checkers/questions.js";
 import { SubscriberAccount } from "../checkers/subscribers.js";
 import { differingMessages, laggingLogs, misleadingHashes } from "../checkers/topic-logs.js";
 import type { Violate } from "../checkers/violation.js";
-import type { StepObserver } from "../world/observers.js";
+import type { FaultKind, StepObserver } from "../world/observers.js";
+import type { SimProcess } from "../world/processes.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
 import { ChatRooms } from "./chat-rooms.js";
 import { RequestBursts } from "./request-bursts.js";
 import { SharedState } from "./shared-state.js";
+import type { WorkloadContext } from "./workload-context.js";
 
 /** All processes subscribe to the first one. */
 const TOPICS = ["news", "prices", "logs", "rest"] as const;
@@ -75,13 +79,19 @@ export class Applications implements StepObserver {
   readonly #bursts: RequestBursts;
   /** By the peer of each process. */
   readonly #applications = new Map<SimPeer, Application>();
+  readonly #audiences = new Audiences();
   #asked = 0;
 
   constructor(context: ApplicationsContext) {
     const { sim, random, endMs, violate } = context;
     this.#context = context;
-    this.#chat = new ChatRooms(context);
-    this.#state = new SharedState(context);
+    const shared: WorkloadContext = {
+      ...context,
+      work: () => this.#work(),
+      audienceOf: (caller) => this.#audiences.begin(caller, [...this.#applications.keys()]),
+    };
+    this.#chat = new ChatRooms(shared);
+    this.#state = new SharedState(shared);
     this.#questions = new QuestionAccount((message, observer) => {
       violate("questions", message, { observer });
     });
@@ -106,8 +116,18 @@ export class Applications implements StepObserver {
     const application = { sim: peer, account, removal, place: undefined, isOver: false };
     this.#applications.set(peer, application);
     this.#chat.onStart(peer);
+    this.#state.onStart(peer);
     const from = this.#context.random() < 0.5 ? "now" : "retained";
     void this.#read(application, { topic: TOPICS[0], cursor: from, account });
+  }
+
+  onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
+    if (type === "member-failed" || type === "member-left")
+      this.#audiences.onRemoved(observer, member.address);
+  }
+
+  onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
+    if (kind === "jump-clock") this.#state.onClockJump(processes);
   }
 
   onEnd(peer: SimPeer): void {
@@ -134,6 +154,7 @@ export class Applications implements StepObserver {
       violate("messages", message);
     }
     this.#owners.checkAgreement(peers);
+    this.#state.beginRest(peers);
     // This also takes longer than any question.
     await this.#chat.checkAtRest(peers);
     this.#questions.checkEnded();
@@ -165,6 +186,7 @@ export class Applications implements StepObserver {
     const { random } = this.#context;
     this.#owners.onEpoch(actor.sim.peer);
     if (random() < 0.4) this.#state.write(actor.sim);
+    if (random() < 0.05) this.#state.storm(this.#present.map((each) => each.sim));
     if (draw < 0.15) void this.#chat.talk(actor.sim);
     else if (draw < 0.35) this.#publishSome(actor);
     else if (draw < 0.4) this.#reportCalls(actor);
