@@ -28,6 +28,6 @@ export interface Membership {
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;
-  /** Our neighbours among the members with topics. The set is replaced when they change. */
+  /** Our neighbours, whatever their capabilities. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
 }

@@ -208,7 +208,7 @@ export class NativeEngine extends Engine {
       liveMembers: () => native.capabilities.live(),
       overlay: () => native.capabilities.requestOverlay(),
       wallMs: (now) => native.wallMs(now),
-      neighbours: () => native.capabilities.topicNeighbours(),
+      neighbours: () => native.capabilities.neighbours(),
       statusOf: (address) => {
         if (native.lists(address)) return "live";
         const member = this.detail(address);

@@ -17,6 +17,7 @@ export type Reach = "all" | "neighbours";
 
 /** The dependencies of {@link PublishQueue}. */
 export interface PublishQueueContext extends PartsContext {
+  neighbours(now: number): ReadonlySet<string>;
   /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
@@ -276,7 +277,7 @@ export class PublishQueue {
       ...(reachesAll ? new Set([...this.#unflushedLogs, ...heads.keys()]) : heads.keys()),
     ];
     const reached = (): Iterable<string> =>
-      reachesAll ? membership.liveMembers().keys() : membership.neighbours();
+      reachesAll ? membership.liveMembers().keys() : this.#context.neighbours(now);
     const members = logs.length === 0 ? [] : reached();
     const holders = new Set(
       [...members].filter((address) => knowsBatches(membership.capabilitiesOf(address))),

@@ -65,14 +65,13 @@ it("a peer accepts only a few self-declared neighbours, and only if they are mem
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("a peer requests a link only to a current neighbour, and only after its first publish", () => {
+it("a peer requests links past a member without topics, but only after its first publish", () => {
   const lone = new LoneMessagesCore();
+  lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
+  lone.neighbours = new Set(["10.0.0.3:7946"]);
   expect(lone.wait(100)).toEqual([]);
   lone.publish("t", VALUE, DEFAULT_RETENTION);
   expect(lone.wait(100)).toContainEqual({ type: "use-link", address: OTHER, isAwaited: false });
-  lone.neighbours = new Set();
-  lone.core.topics.update(lone.now);
-  expect(lone.wait(20_000)).toEqual([]);
 });
 
 it("a peer does not resynchronise with a neighbour when an unused link to it ends", () => {

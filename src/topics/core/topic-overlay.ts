@@ -1,7 +1,9 @@
 // The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
 // cluster without topics pays nothing for them.
 
+import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { CapableMembers } from "../../mesh/core/capable-members.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import type { SpreadFrame } from "./topic-frames.js";
 import type { TopicSpread } from "./topic-spread.js";
@@ -20,14 +22,19 @@ export class TopicOverlay {
   readonly #used = new Map<string, number>();
   /** Members that consider us their neighbour although we do not, and until when we serve them. */
   readonly #guests = new Map<string, number>();
-  /** Neighbours for which we asked for a link: past a member without topics, membership keeps none. */
-  readonly #wanted = new Set<string>();
+  readonly #members: CapableMembers;
   #neighbours: ReadonlySet<string> | undefined;
   #isActive = false;
 
   constructor(context: ServiceContext, spread: TopicSpread) {
     this.#context = context;
     this.#spread = spread;
+    this.#members = new CapableMembers(context, CAPABILITIES.topics);
+  }
+
+  neighbours(now: number): ReadonlySet<string> {
+    this.#members.update(now);
+    return this.#members.neighbours;
   }
 
   onLinkReady(link: ReadyLink, now: number): void {
@@ -71,7 +78,7 @@ export class TopicOverlay {
   /** Call when members may have changed. */
   update(now: number): void {
     if (!this.#isActive) return;
-    const present = this.#context.membership.neighbours();
+    const present = this.neighbours(now);
     if (present === this.#neighbours) return;
     this.#neighbours = present;
     const isUsed = (address: string): boolean => {
@@ -90,20 +97,6 @@ export class TopicOverlay {
     }
     for (const [address, untilMs] of this.#guests) {
       if (present.has(address) || untilMs <= now) this.#guests.delete(address);
-    }
-    this.#wantLinks(present, now);
-  }
-
-  #wantLinks(neighbours: ReadonlySet<string>, now: number): void {
-    const { links } = this.#context;
-    for (const address of this.#wanted) {
-      if (!neighbours.has(address) && this.#wanted.delete(address))
-        links.release(address, "keeping");
-    }
-    for (const address of neighbours) {
-      if (this.#used.has(address) || this.#wanted.has(address)) continue;
-      this.#wanted.add(address);
-      links.want(address, now, "keeping");
     }
   }
 

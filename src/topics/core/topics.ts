@@ -136,7 +136,11 @@ export class Topics implements Service<TopicFrame> {
       latestGeneration: (origin, at) => this.#latestGeneration(origin, at),
     };
     this.#local = new LocalSubscribers({ ...shared, query: (log, at) => this.#query(log, at) });
-    this.queue = new PublishQueue({ ...shared, hasSent: (heads) => this.#spread.hasSent(heads) });
+    this.queue = new PublishQueue({
+      ...shared,
+      neighbours: (at) => this.#overlay.neighbours(at),
+      hasSent: (heads) => this.#spread.hasSent(heads),
+    });
     this.positions = new DirectPositions(shared, this.#own, this.queue);
     const spreadContext: SpreadContext = {
       ...shared,

@@ -41,12 +41,11 @@ test("a member without requests owns keys only while a member of 070bc21 is live
   expect(capabilities.mayOwn(addressOf(1))).toBe(false);
 });
 
-test("topics and questions skip members without the capability", () => {
+test("questions skip members without the capability", () => {
   const { table, capabilities } = among(40);
   const others = [...capabilities.live().keys()];
   const far = others.find((address) => !table.neighbours().has(address));
   for (const address of others) capabilities.onHello(address, address === far ? 3 : 0);
-  expect([...capabilities.topicNeighbours()]).toEqual([far]);
   expect([...capabilities.requestOverlay().keys()]).toEqual([addressOf(0), far]);
 });
 

@@ -7,7 +7,6 @@ import type { MetadataValue, PeerInfo } from "../../../base/core/record.js";
 import { CAPABILITIES_KEY } from "./availability.js";
 import type { MemberRecord } from "./member-record.js";
 import type { MembershipTable, TableChange } from "./membership-table.js";
-import { NeighbourSearch } from "./rings.js";
 
 /**
  * Assumed for a member without the key until its hello arrives: the capabilities of the last release without
@@ -104,22 +103,11 @@ export class MemberCapabilities {
     return new Map(capable.map(([address, next]) => [address, [...next].filter(relays)]));
   }
 
-  /** Our ring neighbours among the members with topics. The set is replaced after any change of class. */
-  topicNeighbours(): ReadonlySet<string> {
+  /** Our neighbours. The set is also replaced when a hello classes a member anew, which a worker must pass on. */
+  neighbours(): ReadonlySet<string> {
     const all = this.#table.neighbours();
-    if (this.#neighbours?.of === all) return this.#neighbours.addresses;
-    const hasTopics = (address: string) => this.#has(address, CAPABILITIES.topics);
-    const addresses = new Set([...all].filter(hasTopics));
-    const own = this.#table.get(this.#table.own.address);
-    if (own !== undefined && addresses.size < all.size) {
-      const search = new NeighbourSearch(own);
-      for (const entry of this.#table.entries()) {
-        if (this.#table.isEligible(entry.address) && hasTopics(entry.address)) search.offer(entry);
-      }
-      for (const address of search.addresses) addresses.add(address);
-    }
-    this.#neighbours = { of: all, addresses };
-    return addresses;
+    if (this.#neighbours?.of !== all) this.#neighbours = { of: all, addresses: new Set(all) };
+    return this.#neighbours.addresses;
   }
 
   /** The next members to dial for their hello, in rotation. Without a dial, peers would class them differently. */
@@ -148,8 +136,6 @@ export class MemberCapabilities {
     const announced = after && announcedIn(after);
     const isSameBoot = wasListed === isListed && before?.generation === after?.generation;
     if (isSameBoot && announced === (before && announcedIn(before))) return;
-    // In a mixed cluster a topic neighbour may be far away on the rings.
-    if (this.#unannounced.size > 0) this.#neighbours = undefined;
     if (isListed && announced === undefined) this.#unannounced.set(address, undefined);
     else this.#unannounced.delete(address);
     this.#onChanged();
