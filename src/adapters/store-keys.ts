@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import { nextTick } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import type { Store, StoreOptions } from "../store/store.js";
 
@@ -34,8 +35,8 @@ export function callBack<Result>(
   callback: ((error: Error | null, result?: Result) => void) | undefined,
 ): Promise<Result> {
   promise.then(
-    (result) => callback && queueMicrotask(() => callback(null, result)),
-    (error) => callback && queueMicrotask(() => callback(error)),
+    (result) => callback && nextTick(() => callback(null, result)),
+    (error) => callback && nextTick(() => callback(error)),
   );
   return promise;
 }

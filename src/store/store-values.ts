@@ -51,8 +51,7 @@ export class StoreValues {
     try {
       return JSON.parse(NOT_ASCII.test(data) ? Buffer.from(data, "latin1").toString() : data);
     } catch (cause) {
-      const message = `${this.#use.subject} has a value that is neither bytes nor JSON: delete its key`;
-      throw new GossipError("INVALID_VALUE", message, { cause });
+      throw unreadable(this.#use.subject, cause);
     }
   }
 
@@ -66,6 +65,11 @@ export class StoreValues {
     const json = jsonOf(value, this.#use);
     return JSON_MARK + (NOT_ASCII.test(json) ? latin1Of(Buffer.from(json)) : json);
   }
+}
+
+function unreadable(subject: string, cause: unknown): GossipError {
+  const message = `${subject} has a value that is neither bytes nor JSON: delete its key`;
+  return new GossipError("INVALID_VALUE", message, { cause });
 }
 
 function latin1Of({ buffer, byteOffset, length }: Uint8Array): string {

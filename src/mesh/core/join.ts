@@ -124,12 +124,13 @@ export class Join implements Service {
 
   update(now: number): void {
     if (this.#reported === "agreed" && !this.#isCautious) return;
-    if (this.stage === "agreed") this.#listenAfterAgreeing(now);
-    if (this.#isCautious && !this.isSeeking)
+    const before = this.stage;
+    if (before === "agreed") this.#listenAfterAgreeing(now);
+    if (this.#isCautious && before !== "seeking")
       this.#listensUntilMs = Math.min(this.#listensUntilMs, this.#neededAtMs);
     const isOver = now >= this.#listensUntilMs;
     if (isOver) this.#listensUntilMs = Infinity;
-    const { stage } = this;
+    const stage = isOver ? this.stage : before;
     // A newcomer that arrives meanwhile does not prolong the precaution.
     this.#hasJoined ||=
       isOver && this.#foundBy === "fixed-port" && stage === "met" && !this.isLearning;

@@ -51,7 +51,7 @@ export class Channel {
   readonly #unsent = new LinkedQueue<Batch>();
   readonly #unacknowledged = new LinkedQueue<Batch>();
   /** The unsent frames that take further items. */
-  #open: Partial<Record<FrameKind, Batch | undefined>> = {};
+  readonly #open: Partial<Record<FrameKind, Batch | undefined>> = {};
   #burstBytes = 0;
 
   constructor(address: string, context: ChannelContext) {

@@ -24,26 +24,33 @@ export interface Effect {
   readonly records: readonly StoreRecord[];
 }
 
-export function execute({ id, operation }: Call, view: ShardView, now: number): Effect {
-  const { name, shard, key, ttlMs, ifVersion } = operation;
-  const clockMs = clockAt(now);
+export function execute(call: Call, view: ShardView, now: number): Effect {
+  const { id, operation } = call;
+  const { name, shard, key } = operation;
   if (name === "keys" || name === "clear") return scan(id, operation, view, now);
-  const found = view.read(key, clockMs);
+  const found = view.read(key, clockAt(now));
   const old = found?.value === undefined ? undefined : found;
-  if (name === "get") return reading(id, old ? "done" : "absent", old);
-  if (name === "delete") {
-    // Also for an absent key, which another copy may have.
-    const { answer } = reading(id, old ? "done" : "absent");
-    return { answer, records: [tombstoneOf(shard, key, view, now)] };
-  }
-  let expiresAtMs = ttlMs === 0 ? 0 : clockMs + ttlMs;
-  if (name === "touch") {
-    if (old === undefined) return reading(id, "absent");
-    const { answer } = reading(id, "done");
-    return { answer, records: [{ ...old, touched: view.nextStamp(now), expiresAtMs }] };
-  }
+  if (name === "set" || name === "increment") return put(call, old, view, now);
+  const outcome = old === undefined ? "absent" : "done";
+  if (name === "get") return reading(id, outcome, old);
+  const { answer } = reading(id, outcome);
+  // Also for an absent key, which another copy may have.
+  if (name === "delete") return { answer, records: [tombstoneOf(shard, key, view, now)] };
+  if (old === undefined) return { answer, records: NO_RECORDS };
+  const expiresAtMs = expiryOf(operation, now);
+  return { answer, records: [{ ...old, touched: view.nextStamp(now), expiresAtMs }] };
+}
+
+function put(
+  { id, operation }: Call,
+  old: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+): Effect {
+  const { name, shard, key, ifVersion } = operation;
   if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0)) return reading(id, "absent");
   let { value = JSON_MARK } = operation;
+  let expiresAtMs = expiryOf(operation, now);
   if (name === "increment") {
     const sum = numberIn(old?.value ?? `${JSON_MARK}0`) + Number(value);
     if (!Number.isFinite(sum)) return reading(id, "no-number");
@@ -55,6 +62,10 @@ export function execute({ id, operation }: Call, view: ShardView, now: number): 
   const record = { shard, key, stamp: view.nextStamp(now), touched: 0, value, expiresAtMs };
   const { answer } = reading(id, "done", name === "increment" ? record : undefined);
   return { answer, records: [record] };
+}
+
+function expiryOf({ ttlMs }: Operation, now: number): number {
+  return ttlMs === 0 ? 0 : clockAt(now) + ttlMs;
 }
 
 function reading(id: number, outcome: Answer["outcome"], record?: StoreRecord): Effect {

@@ -1,0 +1,238 @@
+// The adapters of the store in the lowest and the newest version of each host. One script runs against the host's
+// Redis store and ours, and must see the same. Needs redis-server.
+
+import "reflect-metadata";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Peer } from "gossip";
+import { sessionStore } from "gossip/express-session";
+import { keyvStore } from "gossip/keyv";
+import {
+  expressRateLimitStore,
+  fastifyRateLimitStore,
+  nestThrottlerStorage,
+} from "gossip/rate-limit";
+import { Redis } from "ioredis";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { startBroker } from "../../bench/messages/brokers.js";
+import { npmInstall } from "./projects.js";
+
+const VERSIONS = {
+  "express-session": ["1.17.0", "1"],
+  "@fastify/session": ["11.0.0", "11"],
+  "express-rate-limit": ["7.0.0", "8"],
+  "@fastify/rate-limit": ["10.2.0", "11"],
+  "@nestjs/throttler": ["6.0.0", "6"],
+  keyv: ["4.5.4", "6"],
+};
+const OTHERS = [
+  "express@5 fastify@5 @fastify/cookie@11 ioredis@5 connect-redis@8 rate-limit-redis@4",
+  "@nestjs/common@11 @nestjs/core@11 @nestjs/platform-express@11 reflect-metadata rxjs",
+  "@nest-lab/throttler-storage-redis@1 @keyv/test-suite@2 keyv5@npm:keyv@5",
+].flatMap((line) => line.split(" "));
+const COOKIE = { secure: false, maxAge: 3_600_000 };
+const SECRET = "a secret of at least thirty-two characters";
+
+const broker = await startBroker("redis");
+const redis = new Redis(`redis://${broker.address}`);
+const peer = await Peer.start({ address: "127.0.0.1:0" });
+const folders = await Promise.all(
+  [0, 1].map(async (age) => {
+    const folder = mkdtempSync(join(tmpdir(), "gossip-store-hosts-"));
+    const hosts = Object.entries(VERSIONS).map(([name, versions]) => `${name}@${versions[age]}`);
+    writeFileSync(join(folder, "package.json"), "{}");
+    await npmInstall(folder, "--ignore-scripts", "--legacy-peer-deps", ...hosts, ...OTHERS);
+    return folder;
+  }),
+);
+
+afterAll(async () => {
+  redis.disconnect();
+  await Promise.all([broker.server.stop(), peer.stop()]);
+  for (const folder of folders) rmSync(folder, { recursive: true });
+});
+
+/** Requests the paths in order with one cookie jar. Returns the statuses, bodies and remaining hits. */
+async function visit(server, paths: string) {
+  if (!server.listening) await new Promise((resolve) => server.once("listening", resolve));
+  onTestFinished(() => void server.close());
+  const seen = [];
+  let [cookie, firstCookie] = ["", ""];
+  for (const path of paths.split(" ")) {
+    const headers = { cookie: path.endsWith("?old") ? firstCookie : cookie };
+    const response = await fetch(`http://127.0.0.1:${server.address().port}/${path}`, { headers });
+    cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+    firstCookie ||= cookie;
+    const text = await response.text();
+    const remaining = response.headers.get("x-ratelimit-remaining");
+    seen.push([path, response.status, response.ok ? text : "", remaining]);
+  }
+  return seen;
+}
+
+/** Runs the script with Redis, and then with our store. */
+async function compare(script: (isOurs: boolean, options: object) => Promise<unknown[]>) {
+  await redis.flushall();
+  const expected = await script(false, {});
+  expect(await script(true, { name: `store ${Math.random()}` })).toEqual(expected);
+  return expected;
+}
+
+const SESSION_STEPS = {
+  read: () => {},
+  add: ({ session }) => Object.assign(session, { count: (session.count ?? 0) + 1 }),
+  reload: (request) => new Promise((resolve) => request.session.reload(resolve)),
+  regenerate: (request) => new Promise((resolve) => request.session.regenerate(resolve)),
+  destroy: (request) => new Promise((resolve) => request.session.destroy(resolve)),
+  expire: (request) => {
+    request.session.count = 9;
+    request.session.cookie.expires = new Date(1);
+  },
+};
+const SESSION_VISIT =
+  "read add add read reload regenerate add read?old read destroy read add expire read";
+
+async function sessionStep(request, store) {
+  await SESSION_STEPS[request.params.step](request);
+  const { count, cookie } = request.session ?? {};
+  const stored = await new Promise((resolve) => store.length((_, length) => resolve(length)));
+  return { count, stored, hasDate: cookie?.expires instanceof Date };
+}
+
+describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
+  const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
+  const redisSessions = () => new (load("connect-redis").RedisStore)({ client: redis });
+
+  test("express-session", async () => {
+    const seen = await compare((isOurs, options) => {
+      const store = isOurs ? sessionStore(peer, options) : redisSessions();
+      const settings = {
+        store,
+        secret: SECRET,
+        cookie: COOKIE,
+        resave: false,
+        saveUninitialized: false,
+      };
+      const app = load("express")().use(load("express-session")(settings));
+      app.get("/:step", async (request, response) =>
+        response.json(await sessionStep(request, store)),
+      );
+      return visit(app.listen(0, "127.0.0.1"), SESSION_VISIT);
+    });
+    expect(JSON.parse(seen[3][2])).toEqual({ count: 2, stored: 1, hasDate: true });
+  });
+
+  test("@fastify/session", async () => {
+    const seen = await compare(async (isOurs, options) => {
+      const store = isOurs ? sessionStore(peer, options) : redisSessions();
+      const app = load("fastify")().register(load("@fastify/cookie"));
+      app.register(load("@fastify/session"), { store, secret: SECRET, cookie: COOKIE });
+      app.get("/:step", (request) => sessionStep(request, store));
+      await app.listen({ host: "127.0.0.1", port: 0 });
+      return await visit(app.server, SESSION_VISIT);
+    });
+    expect(JSON.parse(seen[3][2])).toMatchObject({ count: 2 });
+  });
+
+  test("express-rate-limit", async () => {
+    const seen = await compare((isOurs, options) => {
+      const sendCommand = (...command) => redis.call(...command);
+      const store = isOurs
+        ? expressRateLimitStore(peer, options)
+        : new (load("rate-limit-redis").RedisStore)({ sendCommand });
+      const limiter = load("express-rate-limit").rateLimit({
+        store,
+        limit: 2,
+        keyGenerator: () => "k",
+      });
+      const app = load("express")();
+      app.get("/hit", limiter, (_, response) => response.send("ok"));
+      app.get("/:call", async ({ params }, response) =>
+        response.json((await store[params.call]("k"))?.totalHits),
+      );
+      return visit(
+        app.listen(0, "127.0.0.1"),
+        "hit hit hit get decrement decrement hit resetKey hit",
+      );
+    });
+    expect(seen[2][1]).toBe(429);
+  });
+
+  test("@fastify/rate-limit", async () => {
+    const seen = await compare(async (isOurs, options) => {
+      const app = load("fastify")();
+      const settings = isOurs ? { store: fastifyRateLimitStore(peer, options) } : { redis };
+      await app.register(load("@fastify/rate-limit"), {
+        max: 2,
+        timeWindow: 3_600_000,
+        ...settings,
+      });
+      const errorResponseBuilder = (_, { ttl }) => ({
+        statusCode: 400 + Math.round(ttl / 3_600_000),
+      });
+      const rateLimit = { max: 1, exponentialBackoff: true, errorResponseBuilder };
+      app.get("/a", () => "ok").get("/b", { config: { rateLimit } }, () => "ok");
+      await app.listen({ host: "127.0.0.1", port: 0 });
+      return await visit(app.server, "a b a b a b b");
+    });
+    expect(seen.map(([, status]) => status)).toEqual([200, 200, 200, 401, 429, 402, 404]);
+  });
+
+  test("Nest's throttler", async () => {
+    const { Controller, Get, Module, UseGuards } = load("@nestjs/common");
+    const { ThrottlerGuard, ThrottlerModule } = load("@nestjs/throttler");
+    const { ThrottlerStorageRedisService } = load("@nest-lab/throttler-storage-redis");
+    const seen = await compare(async (isOurs, options) => {
+      const storage = isOurs
+        ? nestThrottlerStorage(peer, options)
+        : new ThrottlerStorageRedisService(`redis://${broker.address}`);
+      class Routes {
+        hit() {
+          return "ok";
+        }
+      }
+      class App {}
+      Get("hit")(Routes.prototype, "hit", Object.getOwnPropertyDescriptor(Routes.prototype, "hit"));
+      for (const decorate of [Controller(), UseGuards(ThrottlerGuard)]) decorate(Routes);
+      const throttlers = [{ ttl: 3_600_000, limit: 2 }];
+      Module({
+        imports: [ThrottlerModule.forRoot({ storage, throttlers })],
+        controllers: [Routes],
+      })(App);
+      const app = await load("@nestjs/core").NestFactory.create(App, { logger: false });
+      onTestFinished(() => app.close());
+      return await visit(await app.listen(0, "127.0.0.1"), "hit hit hit hit");
+    });
+    expect(seen.map(([, status]) => status)).toEqual([200, 200, 429, 429]);
+  });
+
+  test("Keyv keeps namespaces apart, and takes long keys", async () => {
+    const Keyv = load("keyv").Keyv ?? load("keyv");
+    const [one, other] = ["a", "a:b"].map(
+      (namespace) => new Keyv({ store: keyvStore(peer), namespace }),
+    );
+    const long = "k".repeat(5_000);
+    await Promise.all([
+      one.set("b:c", 1),
+      other.set("c", Buffer.from("x")),
+      other.set(long, 3, 60_000),
+    ]);
+    const entries = [];
+    for await (const entry of one.iterator()) entries.push(entry);
+    await one.clear();
+    expect(entries).toEqual([["b:c", 1]]);
+    expect(
+      await Promise.all([one.get("b:c"), other.get("c"), other.get(long), other.has(`${long}k`)]),
+    ).toEqual([undefined, Buffer.from("x"), 3, false]);
+  });
+});
+
+// The suite is that of Keyv 5. Its lifetimes are a few hundred milliseconds, so a starved machine may need a retry.
+describe("@keyv/test-suite", { retry: 2 }, async () => {
+  const load = createRequire(join(folders[1], "package.json"));
+  const suite = load("@keyv/test-suite");
+  for (const add of [suite.default, suite.keyvIteratorTests])
+    add(await import("vitest"), load("keyv5").Keyv, () => keyvStore(peer, { name: "suite" }));
+});
