@@ -97,7 +97,7 @@ export {
   variableOf,
 } from "../peer/settings/setting-types.js";
 export { checkStart } from "../peer/start.js";
-export { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
+export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js";
 export type { RequestContext, RequestHandler } from "../requests/handlers.js";
 export type { QuestionReply } from "../requests/requests.js";
 export { BLOCKED_REASON } from "../routing/core/working-members.js";

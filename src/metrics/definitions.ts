@@ -4,14 +4,16 @@
 import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";
 import type { Peer } from "../peer/peer.js";
+import type { StoreStats } from "../store/peer-stores.js";
+import type { StoreShare } from "../store/store-member.js";
 import type { TopicStats } from "../topics/topic-stats.js";
-import { OTHER_TOPICS } from "./topic-labels.js";
+import { OTHER_NAMES } from "./name-labels.js";
 
 /** A value with what tells it from the others of its metric. */
 type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
 
 /** What metrics are read from. */
-export type MeasuredPeer = Pick<Peer, "details" | "health" | "stats" | "topicStats">;
+export type MeasuredPeer = Pick<Peer, "details" | "health" | "stats" | "topicStats" | "storeStats">;
 
 /** A metric whose values are read when it is asked for. */
 export interface MetricDefinition {
@@ -91,6 +93,20 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "shardMoves",
   ),
   counter("shard_faults", "Errors that this peer's shards and singletons reported", "shardFaults"),
+  byStore("holders", "Members that hold the store", ({ holders }) => holders.length),
+  byStore("closed_shards", "Shards that are open nowhere", (store) => store.closedShards),
+  byStore(
+    "shards_without_backup",
+    "Open shards with one copy",
+    (store) => store.shardsWithoutBackup,
+  ),
+  byShare("keys", "Keys of the shards that this peer holds", "keys"),
+  byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
+  byShare("hits_total", "Reads by this peer that found a value", "hits"),
+  byShare("misses_total", "Reads by this peer that found none", "misses"),
+  byShare("evictions_total", "Keys that this peer evicted", "evictions"),
+  byShare("refused_writes_total", "Writes that this peer had no room for", "refusedWrites"),
+  byShare("lost_shards_total", "Shards that opened here after all copies were lost", "lostShards"),
   level("presence_keys", "Keys of all presence sets", "presenceKeys"),
   level("map_keys", "Keys of all maps", "mapKeys"),
   level("map_bytes", "Size of all maps, deleted keys included", "mapBytes"),
@@ -277,13 +293,34 @@ function byTopic(
   help: string,
   key: Exclude<keyof TopicStats, "name">,
 ): MetricDefinition {
-  return metric(type, `topic_${name}`, help, ["topic"], (peer) => {
-    const sums = new Map([[OTHER_TOPICS, 0]]);
-    for (const topic of peer.topicStats()) {
-      sums.set(topic.name, (sums.get(topic.name) ?? 0) + topic[key]);
-    }
-    return Array.from(sums, ([topic, sum]) => [{ topic }, sum] as const);
-  });
+  return metric(type, `topic_${name}`, help, ["topic"], (peer) =>
+    sumsBy("topic", peer.topicStats(), (topic) => topic[key]),
+  );
+}
+
+function byStore(
+  name: string,
+  help: string,
+  read: (store: StoreStats) => number,
+): MetricDefinition {
+  const type = name.endsWith("_total") ? "counter" : "gauge";
+  return metric(type, `store_${name}`, help, ["store"], (peer) =>
+    sumsBy("store", peer.storeStats(), read),
+  );
+}
+
+function byShare(name: string, help: string, key: keyof StoreShare): MetricDefinition {
+  return byStore(name, help, ({ own }) => own?.[key] ?? 0);
+}
+
+function sumsBy<Stats extends { readonly name: string }>(
+  label: string,
+  all: readonly Stats[],
+  read: (stats: Stats) => number,
+): Sample[] {
+  const sums = new Map([[OTHER_NAMES, 0]]);
+  for (const each of all) sums.set(each.name, (sums.get(each.name) ?? 0) + read(each));
+  return Array.from(sums, ([name, sum]) => [{ [label]: name }, sum] as const);
 }
 
 function traffic(

@@ -14,7 +14,7 @@ import {
   type MetricDefinition,
 } from "./definitions.js";
 import { withDeprecatedMetrics } from "./deprecated.js";
-import { TopicLabels } from "./topic-labels.js";
+import { NameLabels } from "./name-labels.js";
 
 const MS_PER_SECOND = 1_000;
 
@@ -52,12 +52,13 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
 
 /** A scrape reads all metrics one after the other, at once: the figures are counted up for the first of them. */
 function measuredOnce(peer: Peer): MeasuredPeer {
-  const labels = new TopicLabels();
+  const [topics, stores] = [new NameLabels(), new NameLabels()];
   return {
     details: () => peer.details(),
     health: () => peer.health(),
     stats: oncePerScrape(() => peer.stats()),
-    topicStats: oncePerScrape(() => labels.apply(peer.topicStats())),
+    topicStats: oncePerScrape(() => topics.apply(peer.topicStats())),
+    storeStats: oncePerScrape(() => stores.apply(peer.storeStats())),
   };
 }
 

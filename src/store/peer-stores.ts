@@ -6,6 +6,7 @@ import type { ValueOptions } from "../base/values/value-options.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
+import { STORES_QUESTION } from "../requests/core/message.js";
 import {
   CANDIDATES_TABLE,
   CLAIMS_TABLE,
@@ -152,6 +153,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   #observe(): void {
+    this.#context.shards.context.requests.handlers.add(STORES_QUESTION, {}, () =>
+      Array.from(this.members.values(), ({ name, share }) => ({ name, ...share })),
+    );
     const { core: registry } = this.#context.registry;
     const memberOf = (group = ""): StoreMember | undefined =>
       isStore(group) ? this.members.get(group.slice("store/".length)) : undefined;

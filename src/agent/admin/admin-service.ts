@@ -50,6 +50,7 @@ import type { ReachFeed } from "./reach-feed.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
 import { listShards } from "./shard-list.js";
 import { stateMethods } from "./state-actions.js";
+import { listStores } from "./store-list.js";
 import { topicMethods } from "./topic-reads.js";
 import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
@@ -96,6 +97,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
     getKeySpread: () => keySpread.of(peer),
     getStatsHistory: ({ cursor }) => historyMessage(history.since(cursor)),
     listShards: ({ name }) => listShards(peer.shardStats(), name),
+    listStores: (_, { signal }) => listStores(peer, signal),
     getInfo: () => ({ address: peer.address, info: infoMessage(peer.info) }),
 
     getOwners({ key, count, where, spread }) {

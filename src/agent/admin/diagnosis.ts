@@ -13,13 +13,13 @@ import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/adm
 import { type Examination, findingsOf } from "./findings.js";
 
 /** Examining a member opens a link to it. */
-const MAX_EXAMINED = 512;
+export const MAX_EXAMINED = 512;
 const MAX_AT_ONCE = 128;
 const TIMEOUT_MS = 12_000;
 
 const TEXT = v.pipe(v.string(), v.maxLength(1_000));
 const TEXTS = v.pipe(v.array(TEXT), v.maxLength(1_000));
-const NUMBER = v.pipe(v.number(), v.minValue(0), v.maxValue(8e15));
+export const NUMBER = v.pipe(v.number(), v.minValue(0), v.maxValue(8e15));
 const REPORT = v.object({
   version: TEXT,
   askedAt: NUMBER,
@@ -76,8 +76,13 @@ export class Diagnosis {
       return { type: "reported", report, sentAt, receivedAt: Date.now() };
     } catch (error) {
       const reason = error instanceof GossipError ? error.reason : undefined;
-      if (reason === "no-handler" || reason === "unsupported") return { type: "older" };
+      if (isWithoutHandler(reason)) return { type: "older" };
       return { type: "silent", reason: thrownText(error) };
     }
   }
+}
+
+/** Whether a request failed only because the member does not know it. */
+export function isWithoutHandler(reason: string | undefined): boolean {
+  return reason === "no-handler" || reason === "unsupported";
 }

@@ -22,6 +22,7 @@ import { rttCommand } from "./commands/rtt.js";
 import { shardsCommand } from "./commands/shards.js";
 import { mapCommand, presenceCommand } from "./commands/state.js";
 import { statsCommand } from "./commands/stats.js";
+import { storesCommand } from "./commands/stores.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
 import { versionCommand } from "./commands/version.js";
@@ -44,6 +45,7 @@ export function program(): Command {
     readyCommand(),
     ownerCommand(),
     shardsCommand(),
+    storesCommand(),
     explainCommand(),
     rttCommand(),
     requestCommand(),

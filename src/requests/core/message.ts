@@ -125,12 +125,15 @@ export const MAX_CODE_LENGTH = 64;
 export const SEEN_QUESTION = "gossip/seen";
 /** The request that every peer answers with a report on itself, for `gossip doctor`. */
 export const DIAGNOSIS_QUESTION = "gossip/diagnosis";
+/** The request that a peer with stores answers with its share of each, for `gossip stores`. */
+export const STORES_QUESTION = "gossip/stores";
 /** The request by which a peer compares its maps with another's. */
 export const MAP_REQUEST = "gossip/map";
-/** Every peer handles these, and their askers expect members to leave. So a leave does not wait for them. */
+/** The askers of these expect members to leave, so a leave does not wait for them. */
 export const BUILT_IN_REQUESTS: readonly string[] = [
   SEEN_QUESTION,
   DIAGNOSIS_QUESTION,
+  STORES_QUESTION,
   MAP_REQUEST,
 ];
 

@@ -44,6 +44,7 @@ type NotAsked =
   | "getOwners"
   | "getKeySpread"
   | "listShards"
+  | "listStores"
   | "askAll"
   | "handle"
   | "pollRequests"

@@ -29,6 +29,7 @@ export const ANSWER_SHAPES = {
   shards: { schema: method.listShards.output, rows: "groups" },
   "shards name": { schema: method.listShards.output, rows: "holders" },
   "shards --moves": { schema: method.listShards.output, rows: "moves" },
+  stores: { schema: method.listStores.output, rows: "stores" },
   explain: { schema: method.explain.output },
   rtt: { schema: method.listLinks.output, rows: "links" },
   request: { schema: method.request.output },

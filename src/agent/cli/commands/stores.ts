@@ -1,0 +1,42 @@
+// `gossip stores`: the size, the use and the safety of each store.
+
+import type { Command } from "commander";
+import { printable } from "gossip/internal/peer.js";
+import type { ListStoresResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { ask, type ClientFlags, clientCommand } from "../common/admin-client.js";
+import { teach } from "../common/help.js";
+import { printAnswer } from "../output/answer-output.js";
+import { plainTable } from "../output/table.js";
+
+const FIGURES = ["keys", "bytes", "hits", "misses", "evictions"] as const;
+const HEAD = ["name", "holders", ...FIGURES, "open", "no-backup", "lost"];
+
+/** The command, to be added to the program. */
+export function storesCommand(): Command {
+  const command = clientCommand("stores")
+    .description("show the size, the hits and the backups of each store")
+    .action(async (flags: ClientFlags) => {
+      const answer = await ask(flags, (client, options) => client.listStores({}, options));
+      printAnswer("stores", answer, flags, () => show(answer, flags));
+      if (answer.unanswered > 0)
+        console.error(`warning: the sums lack ${answer.unanswered} of the members`);
+    });
+  return teach(command, {
+    examples: [["gossip stores", "every store, summed over the live members"]],
+    text: "OPEN, NO-BACKUP and LOST count shards. BYTES includes the backups.",
+  });
+}
+
+function show({ stores }: ListStoresResponse, flags: ClientFlags): void {
+  const rows = stores.map((store) => [
+    printable(store.name),
+    `${store.holders.length}`,
+    ...FIGURES.map((figure) => `${store[figure]}`),
+    `${store.shards - store.closedShards}/${store.shards}`,
+    `${store.shardsWithoutBackup}`,
+    `${store.lostShards}`,
+  ]);
+  const head = HEAD.map((word) => word.toUpperCase());
+  if (rows.length > 0) console.log(plainTable(head, rows, flags));
+  else if (flags.header) console.log("no member holds a store");
+}

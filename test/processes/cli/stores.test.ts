@@ -1,0 +1,37 @@
+// `gossip stores`, ListStores and the metrics of stores, at an agent that has opened none.
+
+import { peerMetrics } from "gossip/metrics";
+import { expect, test } from "vitest";
+import { serve } from "../../sockets/admin/clients.js";
+import { gossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { startCluster } from "../../support/peers.js";
+
+test("the figures of a store are summed over holders and callers, without keys or values", async () => {
+  const [agent, holder, caller, other] = await startCluster(4);
+  const admin = await serve(agent);
+  const run = (...argv: string[]) => gossip(["stores", ...argv, "--admin", admin.url]);
+  expect((await run()).stdout).toBe("no member holds a store\n");
+
+  await holder.store("s\u001b").ready();
+  const store = caller.store("s\u001b", { hold: false });
+  await store.set("secret-key", "secret-value");
+  await Promise.all(["secret-key", "secret-key", "absent"].map((key) => store.get(key)));
+  await eventually(async () => {
+    const { stdout, stderr } = await run("--no-header");
+    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +256\/256 +256 +0\n$/);
+  });
+  const text = await (await fetch(new URL("/v1/stores", admin.url))).text();
+  expect(text).toContain(holder.address);
+  const metrics = await Promise.all([agent, holder, caller].map((p) => peerMetrics(p).metrics()));
+  expect(metrics[0]).toMatch(/^gossip_store_shards_without_backup\{store="s.*"\} 256$/m);
+  expect(metrics[1]).toMatch(/^gossip_store_keys\{store="s.*"\} 1$/m);
+  expect(metrics[2]).toMatch(/^gossip_store_hits_total\{store="s.*"\} 2$/m);
+  expect(text + metrics).not.toContain("secret");
+
+  other.handle("gossip/stores", {}, () => [{ name: "s\u001b", keys: -1 }]);
+  await eventually(async () => {
+    const answer = JSON.parse((await run("--json")).stdout);
+    expect(answer).toMatchObject({ stores: [{ keys: 1 }], unanswered: 1 });
+  });
+});
