@@ -128,6 +128,7 @@ describe("Topics", () => {
     for (const text of texts("a", 5)) net.publish(0, text);
     const reader = net.subscribe(net.add(), "retained");
     net.link(0, 1);
+    net.run(0);
     net.publish(0, "a6");
     net.run(1);
     net.cut(0, 1);
