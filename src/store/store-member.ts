@@ -180,11 +180,15 @@ export class StoreMember {
     };
     const confirming = { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED };
     registry.confirmed({ signal: over.signal }, confirming).then(onConfirmed, () => {});
+    // Each look begins at the shard that was not ready before.
+    let shard = 0;
     const isReady = (): boolean => {
       if (!isConfirmed || (this.#isHolding && this.#host === undefined)) return false;
       const unfit = this.directory.holders.size > 1 ? ["closed", "unbacked"] : ["closed"];
-      for (let shard = 0; shard < this.shardCount; shard += 1)
+      for (let left = this.shardCount; left > 0; left -= 1) {
         if (unfit.includes(this.directory.stateOf(shard))) return false;
+        shard = (shard + 1) % this.shardCount;
+      }
       return true;
     };
     const whyNot = (): string =>

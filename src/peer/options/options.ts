@@ -140,8 +140,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
-   * A directory for a snapshot of the known members, which a restarted peer dials besides its
-   * seeds. Default none. Each peer needs its own, and workers take folders under it; the absolute path has at most 90 bytes. Read and
+   * A directory for the known members, which a restarted peer dials besides its seeds, and for its
+   * cordon, maps and stores. Default none. Each peer needs its own, and workers take folders under it; the absolute path has at most 90 bytes. Read and
    * write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;

@@ -79,6 +79,13 @@ export class StoreApplications implements StepObserver {
     this.#applications.delete(sim);
   }
 
+  onStep(sim: SimPeer): void {
+    const application = this.#applications.get(sim);
+    const holders = application?.member.directory.holders;
+    if (application !== undefined && holders?.size === Number(holders?.has(sim.address)))
+      application.aloneAtMs = this.#nowMs;
+  }
+
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     this.#hasWrongClocks ||= CLOCK_FAULTS.has(kind);
     for (const application of this.#applications.values()) {
@@ -199,9 +206,7 @@ export class StoreApplications implements StepObserver {
     const all = [...this.#applications.values()];
     for (const application of all) {
       const { sim, member, stoodStillAtMs } = application;
-      const { holders } = member.directory;
-      if (holders.size - Number(holders.has(sim.address)) === 0)
-        application.aloneAtMs = this.#nowMs;
+      this.onStep(sim);
       const isExcused = this.#nowMs - stoodStillAtMs < HEALED_MS;
       if (isStill(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
         application.stoodStillAtMs = this.#nowMs;
