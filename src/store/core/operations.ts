@@ -22,6 +22,19 @@ export interface ShardView {
 export interface Effect {
   readonly answer: Answer;
   readonly records: readonly StoreRecord[];
+  readonly isRepeat?: true;
+}
+
+/** A repeated write takes no effect. But its first attempt may have reached only this member, so its keys are sent again. */
+export function repeat(
+  { name, key }: Operation,
+  answer: Answer,
+  view: ShardView,
+  now: number,
+): Effect {
+  const keys = name === "clear" ? [...view.keys()].filter((each) => each.startsWith(key)) : [key];
+  const records = keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
+  return { answer, records, isRepeat: true };
 }
 
 export function execute(call: Call, view: ShardView, now: number): Effect {

@@ -5,7 +5,7 @@ import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { AckListener, Batch, Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
 import type { Effect, ShardView } from "./operations.js";
-import { execute } from "./operations.js";
+import { execute, repeat } from "./operations.js";
 import type { Room } from "./room.js";
 import type { StoreContext } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
@@ -85,7 +85,8 @@ export class ShardJobs implements ShardView, AckListener {
   rollBack(): void {
     for (const job of this.#pending) {
       const records = job.effect?.records ?? [];
-      if (records.length > 0) this.#copy.receipts.delete(job.from.caller, job.call.id);
+      if (records.length > 0 && !job.effect?.isRepeat)
+        this.#copy.receipts.delete(job.from.caller, job.call.id);
       for (const record of records) this.#room.pendingBytes -= sizeOf(record);
       job.effect = undefined;
     }
@@ -139,7 +140,7 @@ export class ShardJobs implements ShardView, AckListener {
     const { receipts } = this.#copy;
     const earlier = operation.name === "get" ? undefined : receipts.find(job.from.caller, id);
     if (earlier === "ended") return this.#end(job);
-    const effect = earlier ? { answer: earlier, records: [] } : execute(job.call, this, now);
+    const effect = earlier ? repeat(operation, earlier, this, now) : execute(job.call, this, now);
     job.effect = effect;
     for (const record of effect.records) {
       this.#overlay.set(record.key, record);
