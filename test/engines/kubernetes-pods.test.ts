@@ -31,6 +31,10 @@ test("pods that are not ready count, and those that ended or have no address do 
   await addPod("listed", "six", { phase: "Running", podIP: "::1" });
   await addPod("listed", "evicted", { phase: "Failed", podIP: "127.0.0.3" });
   await addPod("listed", "unscheduled", { phase: "Pending" });
+  await addPod("listed", "leaving", { phase: "Running", podIP: "127.0.0.6" });
+  const leaving = "/api/v1/namespaces/listed/pods/leaving";
+  await server.admin("PATCH", leaving, { metadata: { finalizers: ["test/stay"] } });
+  await server.admin("DELETE", leaving);
   await addPod("listed", "other", { phase: "Running", podIP: "127.0.0.4" }, "other");
   const source = kubernetesPods({ ...options, selector: "app in (shop, cart)", port: 7000 });
   await eventually(async () => {

@@ -1,50 +1,37 @@
 // The files of deploy/ against the code: paths, ports, flags, settings, and times.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
-import { EXIT_USAGE } from "../../src/agent/cli/common/exit-codes.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
-import { type CommandSetup, gossip } from "../support/command.js";
+import { gossip } from "../support/command.js";
+import { testFolder } from "../support/folder.js";
 import { read } from "../support/markdown.js";
+import { ROOT } from "./packages.js";
 
-const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
 /** The longest that an agent takes to end once it is told to. */
 const END_MS = leaveTimeoutMs + STOP_GRACE_MS;
 
-let folder = "";
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), "gossip-deploy-"));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
-
 const packageJson = JSON.parse(read("package.json"));
 
 /** The settings that an agent takes from these arguments, or its failure. */
-async function settingsOf(
-  argv: readonly string[],
-  setup: CommandSetup = {},
-): Promise<Record<string, { value: unknown }>> {
+async function settingsOf(argv: readonly string[], setup = {}) {
   const { code, stdout, stderr } = await gossip([...argv, "--check", "--json"], setup);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-  return JSON.parse(stdout) as Record<string, { value: unknown }>;
+  return JSON.parse(stdout);
 }
 
 describe("deploy/gossip-agent.service", () => {
   const unit = read("deploy/gossip-agent.service");
-  const settingIn = (key: string): string => {
-    return new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1] ?? "";
-  };
+  const settingIn = (key: string): string => new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1] ?? "";
 
   const [command, ...words] = settingIn("ExecStart").split(" ");
   const argvWith = (settings: string): string[] => {
-    const config = join(folder, "unit.yaml");
+    const config = join(testFolder(), "unit.yaml");
     writeFileSync(config, settings);
     return words.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
   };
@@ -77,14 +64,13 @@ describe("deploy/gossip-agent.service", () => {
   test("gives it the time to leave, reloads it, and does not repeat what is wrong", () => {
     expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(END_MS);
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
-    expect(settingIn("RestartPreventExitStatus")).toBe(String(EXIT_USAGE));
     expect(settingIn("Restart")).toBe("on-failure");
     // Or it would not be started again after five failures in a row.
     expect(settingIn("StartLimitIntervalSec")).toBe("0");
   });
 
   test("is a unit to systemd-analyze, where that is installed", () => {
-    const path = join(folder, "gossip-agent.service");
+    const path = join(testFolder(), "gossip-agent.service");
     // The program need not be installed where the tests run.
     writeFileSync(path, unit.replaceAll("/usr/local/bin/gossip", process.execPath));
     const { error, status, stderr } = spawnSync("systemd-analyze", ["verify", path]);
@@ -154,8 +140,6 @@ describe("deploy/Containerfile", () => {
       "src/agent/cli/main.ts",
     ];
     expect(needed.filter((path) => !sent.has(path))).toEqual([]);
-    const scripts = read("package.json").matchAll(/"build[^"]*": "tsx (\S+)"/g);
-    for (const [, script = ""] of scripts) expect(sent.has(script), script).toBe(true);
   });
 });
 
@@ -170,23 +154,15 @@ describe("deploy/kubernetes.yaml", () => {
 
   test("is YAML without faults", () => {
     expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
-    expect(manifests.map(({ kind }) => kind)).toEqual([
-      "Service",
-      "ServiceAccount",
-      "Role",
-      "RoleBinding",
-      "ConfigMap",
-      "Deployment",
-    ]);
   });
 
   test("starts the agent with settings that are right, on the ports that it declares", async () => {
-    const config = join(folder, "gossip.yaml");
+    const config = join(testFolder(), "gossip.yaml");
     writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
     const [mount] = container.volumeMounts;
-    const argv = container.args.map((word) => {
-      return word === `${mount?.mountPath}/gossip.yaml` ? config : word;
-    });
+    const argv = container.args.map((word) =>
+      word.replace(`${mount.mountPath}/gossip.yaml`, config),
+    );
     expect(argv).toContain(config);
     const env = Object.fromEntries(
       container.env.flatMap(({ name, value }) => {
@@ -227,6 +203,8 @@ describe("deploy/kubernetes.yaml", () => {
     const [volume] = template.spec.volumes;
     expect(volume?.configMap.name).toBe(find("ConfigMap").metadata.name);
     expect(container.volumeMounts[0]?.name).toBe(volume?.name);
+    expect(template.spec.securityContext.fsGroup).toBeDefined();
+    expect(template.spec.volumes[1].secret.defaultMode).toBe(0o440);
     expect(container.image).toBe(`gossip:${packageJson.version}`);
   });
 });

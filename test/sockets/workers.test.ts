@@ -12,26 +12,23 @@ async function workerOptions() {
   return { address: `127.0.0.1:${port}`, cluster: "shop" };
 }
 
-test.each(["main", "worker"])(
-  "each reload finds the old worker and its data (%s)",
-  async (detector) => {
-    const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
-    let old = await startPeer(options);
-    expect(old.seeds()).toEqual([]);
-    for (const release of [1, 2, 3]) {
-      const next = await startPeer(options);
-      await next.ready();
-      expect(next.members().size).toBe(2);
-      await next.map("config").set("release", Uint8Array.of(release));
-      await old.leave();
-      old = next;
-    }
+test.each(["main", "worker"])("a reload keeps the data (detector %s)", async (detector) => {
+  const options = { ...(await workerOptions()), detector, dataDir: testFolder() };
+  let old = await startPeer(options);
+  expect(old.seeds()).toEqual([]);
+  for (const release of [1, 2, 3]) {
+    const next = await startPeer(options);
+    await next.ready();
+    expect(next.members().size).toBe(2);
+    await next.map("config").set("release", Uint8Array.of(release));
     await old.leave();
-    const config = (await startPeer(options)).map("config");
-    await config.ready();
-    expect(config.get("release")?.[0]).toBe(3);
-  },
-);
+    old = next;
+  }
+  await old.leave();
+  const config = (await startPeer(options)).map("config");
+  await config.ready();
+  expect(config.get("release")?.[0]).toBe(3);
+});
 
 test.each([{ cluster: "" }, { listenRetryMs: 0 }, { advertiseAddress: "127.0.0.1:1" }])(
   "a worker with %j does not move",

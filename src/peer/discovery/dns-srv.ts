@@ -12,6 +12,8 @@ import { namedSource, type PeerLookup, type SeedSource } from "./seed-source.js"
 /** How long the look-ups of all targets may take, of the 10 s of a poll. */
 const TARGETS_TIMEOUT_MS = 2_000;
 
+type Ips = readonly string[];
+
 /** Options of {@link dnsSrv}. */
 export interface DnsSrvOptions {
   /** The name servers to ask for the records and, before the system's, for their targets, as `ip` or `ip:port`. Default: those of the system. */
@@ -78,9 +80,8 @@ async function resolvedAt(
   });
   const over = new AbortController();
   const late = pause(TARGETS_TIMEOUT_MS, over.signal).then(() => []);
-  const inTime = (
-    ask: (onEnd: (ips: readonly string[]) => void) => void,
-  ): Promise<readonly string[]> => Promise.race([new Promise<readonly string[]>(ask), late]);
+  const inTime = (ask: (onEnd: (ips: Ips) => void) => void): Promise<Ips> =>
+    Promise.race([new Promise(ask), late]);
   const end = (): void => {
     over.abort();
     resolver.close();

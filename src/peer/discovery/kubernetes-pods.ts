@@ -59,10 +59,7 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
     client ??= new (await import("../../transport/kubernetes-client.js")).KubernetesClient(
       connection,
     );
-    const family = { ipv4: 4, ipv6: 6, name: undefined }[
-      parseAddress(own ?? "")?.hostType ?? "name"
-    ];
-    const ips = await listIps(client, selector, family, signal);
+    const ips = await listIps(client, selector, isIP(parseAddress(own ?? "")?.host ?? ""), signal);
     const hosts = ips.map((ip) => (isIPv6(ip) ? `[${ip}]` : ip));
     if (hosts.length > 0)
       return hosts.map((host) => (port === undefined ? host : `${host}:${port}`));
@@ -72,28 +69,23 @@ export function kubernetesPods(options: KubernetesPodsOptions): SeedSource {
   });
 }
 
-/** The peer of a dual-stack pod may listen in one family only: presumably in `family`, which is ours. */
+/** The peer of a dual-stack pod may listen in one family only: presumably in `family`, which is ours (0 if unknown). */
 async function listIps(
   client: KubernetesClient,
   labelSelector: string,
-  family: number | undefined,
+  family: number,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const list = async (
-    query: Record<string, string>,
-    accept = "application/json",
-  ): Promise<PodList> => {
+  const list = async (query: object, accept = "application/json"): Promise<PodList> => {
     const resource = `pods?${new URLSearchParams({ labelSelector, fieldSelector: NOT_ENDED, ...query })}`;
-    const permission = '"list" on pods';
-    return (
-      (await client.call<PodList>({ api: "api/v1", resource, accept, permission, signal })) ?? {}
-    );
+    const call = { api: "api/v1", resource, accept, permission: '"list" on pods', signal };
+    return (await client.call<PodList>(call)) ?? {};
   };
   // Version 0 lets the API server answer from its cache, without asking etcd.
   const table = await list({ resourceVersion: "0", includeObject: "None" }, TABLE);
   if (table.items !== undefined) return table.items.flatMap((pod) => ipOf(pod, family));
   const first = firstIpsOf(table);
-  if (first?.every((ip) => isIP(ip) === (family ?? isIP(ip)))) return first;
+  if (first?.every((ip) => family === 0 || isIP(ip) === family)) return first;
   // Only the whole pod has its second address. Pages bound the memory.
   const ips: string[] = [];
   let next = "";
@@ -114,10 +106,8 @@ function firstIpsOf({ columnDefinitions = [], rows }: PodList): string[] | undef
   return staying.map(({ cells }) => String(cells[ipAt])).filter((ip) => isIP(ip) !== 0);
 }
 
-function ipOf(
-  { metadata, status: { phase, podIP, podIPs = [] } = {} }: Pod,
-  family: number | undefined,
-): string[] {
+function ipOf({ metadata, status }: Pod, family: number): string[] {
+  const { phase, podIP, podIPs = [] } = status ?? {};
   const hasEnded = phase === "Succeeded" || phase === "Failed";
   if (!podIP || hasEnded || metadata?.deletionTimestamp !== undefined) return [];
   return [podIPs.find(({ ip }) => isIP(ip) === family)?.ip ?? podIP];
