@@ -6,6 +6,7 @@ import { defineConfig } from "vitest/config";
 
 /** Slow files that only compute, in virtual time. Beside them, a test in real time would starve. */
 const SIMULATIONS = "{src,test/simulated}/**/*.slow.test.ts";
+const PACKED = "test/packed/!(pm2).test.ts";
 /** Some tests start a dozen processes or threads in turn. */
 const LONG_TIMEOUT_MS = 180_000;
 /** What runs once more with `detector: "worker"`. */
@@ -86,7 +87,8 @@ export default defineConfig({
       project("engines", 5, ["test/engines/*.test.ts"], { maxWorkers: 2, ...timeouts(180_000) }),
       // The tests of one file run beside each other, so more files would be too much for two cores.
       project("faults", 6, ["test/faults/*.test.ts"], { maxWorkers: 2 }),
-      project("packed", 7, ["test/packed/*.test.ts"], { maxConcurrency: 2, ...timeouts(480_000) }),
+      project("packed", 7, [PACKED], { maxConcurrency: 2, ...timeouts(480_000) }),
+      project("pm2", 8, ["test/packed/pm2.test.ts"], timeouts(480_000)),
     ],
   },
 });

@@ -1,0 +1,70 @@
+// examples/shop under the real PM2, with the manual's ecosystem.config.js.
+
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { ROOT } from "../files/packages.js";
+import { startNode } from "../support/child.js";
+import { eventually } from "../support/eventually.js";
+import { testFolder } from "../support/folder.js";
+import { freePorts } from "../support/hosts.js";
+import { blocksOf } from "../support/markdown.js";
+import { newProject, npmInstall } from "./projects.js";
+
+const PM2 = "node_modules/pm2/bin/pm2";
+const BOUND_MS = 120_000;
+/** No version check, and no agent that reports to PM2's makers. */
+const OFFLINE = ["PM2_DISCRETE_MODE", "PM2_DISABLE_VERSION_CHECK", "PM2_NO_INTERACTION"];
+
+test("a reload, scaling and kill -9 lose no session, and the singleton runs once", async () => {
+  const cwd = newProject(testFolder());
+  await npmInstall(cwd, "--ignore-scripts", "pm2@7.0.4");
+  const [port, first] = await freePorts(7);
+  const [url, log] = [`http://127.0.0.1:${port}`, join(cwd, "shop.log")];
+  const config = `${blocksOf("docs/OPERATIONS.md", "js")[0]}
+    const [app] = module.exports.apps;
+    Object.assign(app, { cwd: "${ROOT}", log_file: "${log}", merge_logs: true, disable_source_map_support: true });
+    app.log_date_format = "YYYY-MM-DDTHH:mm:ss.SSS";
+    Object.assign(app.env, { GOSSIP_LISTEN: "127.0.0.1:${first}", GOSSIP_SEEDS: "127.0.0.1:${first}" });
+    Object.assign(app.env, { GOSSIP_PROFILE: "wan", NODE_ENV: "production", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });`;
+  writeFileSync(join(cwd, "shop.config.cjs"), config);
+  const env = { ...Object.fromEntries(OFFLINE.map((name) => [name, "true"])), PM2_HOME: cwd };
+  const pm2 = (words) => startNode([PM2, ...words.split(" ")], { cwd, env: { ...env, TZ: "UTC" } });
+  const logged = () => readFileSync(log, "utf8").split("\n").sort().join("\n");
+  const started = (count) =>
+    eventually(() => expect(logged().match(/listening/g), logged()).toHaveLength(count), BOUND_MS);
+  // The daemon is our child, and its workers end with it.
+  await using _daemon = pm2("start shop.config.cjs --no-daemon");
+  await started(4);
+
+  const cookies: string[] = [];
+  while (cookies.length < 50) {
+    const response = await fetch(`${url}/login/ann`, { method: "POST" });
+    await response.text();
+    cookies.push(response.headers.getSetCookie()[0].split(";")[0]);
+  }
+  const statuses = new Set();
+  const visit = async (cookie) => {
+    const headers = { cookie, connection: "close" };
+    const { status } = await fetch(`${url}/cart`, { method: "HEAD", headers });
+    statuses.add(status);
+    expect(status).toBe(200);
+  };
+  let turn = 0;
+  // A connection may break with its worker, and on a busy machine a call may time out. A lost session gives 401.
+  const traffic = setInterval(() => visit(cookies[turn++ % 50]).catch(() => {}), 100);
+  onTestFinished(() => clearInterval(traffic));
+  for (const command of ["reload shop", "scale shop 5", "scale shop 4"]) {
+    expect(await pm2(command).ended).toMatchObject({ code: 0 });
+    await started(command === "reload shop" ? 8 : 9);
+  }
+  const turns = () => logged().match(/(?<=offers )(run|end) in process \d+/g) ?? [];
+  await eventually(() => expect(turns().at(-1)).toContain("run"), BOUND_MS);
+  const pid = Number(turns().at(-1).split(" ").at(-1));
+  appendFileSync(log, `${new Date().toISOString().slice(0, -1)}: offers end in process ${pid}\n`);
+  process.kill(pid, "SIGKILL");
+  await started(10);
+  for (const cookie of cookies) await eventually(() => visit(cookie), BOUND_MS);
+  expect([...statuses], logged()).not.toContain(401);
+  await eventually(() => expect(turns().join()).toMatch(/^(run( \D+\d+),end\2,)+run[^,]+$/));
+});
