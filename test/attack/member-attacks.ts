@@ -2,8 +2,11 @@
 // member makes one.
 
 import { createServer, type Server } from "node:net";
+import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
 import { ringPositions } from "../../src/membership/core/table/rings.js";
+import { MessageOutbox } from "../../src/mesh/message-stream.js";
 import type { Attack, Round } from "./attack.js";
 import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./hostile-link.js";
 
@@ -240,6 +243,23 @@ export const MEMBER_ATTACKS = {
     await round.wait(Number.POSITIVE_INFINITY);
     return `${seen.connections} connections to the third party`;
   },
+  "malformed and oversized messages of features": repeats(
+    (one, { random }, step) => {
+      // Fields 4, 5 and 40 of `Message`: the registry, which carries the shards; maps; stores.
+      const writer = new ByteWriter();
+      const start = writer.open([0x22, 0x2a, 0x142][step % 3] ?? 0);
+      writer.number(0x08, 1 + Math.floor(random() * 5));
+      // Up to 3 MB of empty heads, entries, changes or records, each of which would be an object.
+      const tag = [0x12, 0x1a, 0x22, 0x2a, 0x5a, 0x6a][Math.floor(random() * 6)] ?? 0;
+      for (let left = 1.5e6 * random(); left > 0; left -= 1) writer.presentText(tag, "");
+      writer.close(start);
+      const outbox = new MessageOutbox();
+      outbox.add(writer.kept());
+      while (outbox.byteLength > 0) one.says({ type: "messages", data: outbox.take(60_000) });
+    },
+    0,
+    { hello: { capabilities: OWN_CAPABILITIES } },
+  ),
   "addresses that are none, with line ends in them": repeats((one, _round, step) => {
     const addresses = Array.from({ length: 200 }, (_, index) => `\n\u001b[31m${step} ${index}`);
     one.tells(addresses.map((address) => lie(address)));

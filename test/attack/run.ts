@@ -23,6 +23,7 @@ const FEW: readonly string[] = [
   "members with 128 tiny keys each",
   "hellos with ids of clusters without end",
   "tombstones of members that there never were",
+  "malformed and oversized messages of features",
   "rapid resets",
   "a message in frames of one byte",
   "4 KB that inflate to 4 MiB, without a hello",

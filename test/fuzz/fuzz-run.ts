@@ -26,7 +26,20 @@ export function tryOften<Drawn>(
   drawn: fc.Arbitrary<Drawn>,
   holds: (drawn: Drawn) => void,
 ): void {
-  fc.assert(fc.property(drawn, holds), {
+  fc.assert(fc.property(drawn, holds), parameters(runs));
+}
+
+/** The same for a simulation, which takes too long to shrink a failure. */
+export function tryOftenAsync<Drawn>(
+  runs: number,
+  drawn: fc.Arbitrary<Drawn>,
+  holds: (drawn: Drawn) => Promise<void>,
+): Promise<void> {
+  return fc.assert(fc.asyncProperty(drawn, holds), { ...parameters(runs), endOnFailure: true });
+}
+
+function parameters<Drawn>(runs: number): fc.Parameters<Drawn> {
+  return {
     seed: FUZZ_SEED,
     numRuns: FUZZ_MS === undefined ? runs : MAX_INT,
     ...(FUZZ_MS === undefined ? {} : { interruptAfterTimeLimit: FUZZ_MS }),
@@ -36,5 +49,5 @@ export function tryOften<Drawn>(
         cause: details.errorInstance,
       });
     },
-  });
+  };
 }

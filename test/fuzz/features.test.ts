@@ -1,0 +1,146 @@
+// The frames and files of the registry, maps, shards and stores. The inputs are a working cluster's own frames with
+// changes, because drawn ones would never hit the ids of a claim or an adoption.
+
+import fc from "fast-check";
+import { expect, test, vi } from "vitest";
+import { RejectionCounter } from "../../src/base/core/rejection.js";
+import { sealed } from "../../src/base/sealed-file.js";
+import { readJournal, readMaps, writeRecord } from "../../src/maps/map-format.js";
+import { MessageCodec } from "../../src/mesh/message-codec.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { MAX_TIMEOUT_MS } from "../../src/store/core/receipts.js";
+import { pagesIn } from "../../src/store/store-files.js";
+import { settle } from "../simulated/support/settle.js";
+import { damaged, drawnDamage } from "./drawn-frames.js";
+import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "./fuzz-run.js";
+
+const SHARDS = 4;
+const KEYS = [..."abcdefgh"];
+const NUMBERS = [0, 1, 2, 3, SHARDS, 65_536, 2 ** 32 - 1, 2 ** 42, 2 ** 51, 2 ** 53 - 1];
+
+/** Three members that have used each feature, and the frames that they sent. */
+async function cluster() {
+  const encode = vi.spyOn(MessageCodec.prototype, "encode");
+  const sim = new Simulator({ seed: 1, peers: 3 });
+  const onError = () => {};
+  const members = sim.peers.map(({ peer }) => ({
+    peer,
+    store: peer.runtime.features.stores.open("s", { onError, maxBytes: 100_000 }, SHARDS),
+    shards: peer.shards("s", { count: SHARDS, open: () => 0, onError }),
+    map: peer.map("m", { expireAfterMs: 600_000 }),
+  }));
+  const use = async ({ store, map }, key) => {
+    map.set(key, Uint8Array.of(1));
+    await Promise.all([store.delete(key), store.increment(key), store.touch(key, 9_000)]);
+    expect(await store.get(key)).toBe(1);
+  };
+  // The shards move in between, so that copies are pulled, filled and released.
+  for (const move of ["cordon", "uncordon"]) {
+    await settle(sim, Promise.all(KEYS.map((key, index) => use(members[index % 3], key))));
+    members[2].peer[move]();
+    await sim.runForAsync(300);
+  }
+  const [codec] = encode.mock.contexts;
+  const byKind = new Map();
+  for (const [frame] of encode.mock.calls) {
+    const kind = frame.kind ?? frame.type;
+    byKind.set(kind, [...(byKind.get(kind) ?? []), frame]);
+  }
+  encode.mockRestore();
+  return { sim, members, use, codec, frames: [...byKind.values()] };
+}
+
+const { codec, frames } = await cluster();
+// Equal copies are not pulled, so the cluster has sent none of these.
+const fills = frames.flat().filter(({ kind }) => kind === "fill");
+for (const kind of ["pull", "page", "refusal"])
+  frames.push(fills.map((fill) => ({ ...fill, kind })));
+const drawnFrame = fc.oneof(...frames.map((ofKind) => fc.constantFrom(...ofKind)));
+const drawnNumber = fc.constantFrom(...NUMBERS, ...Array(30).fill(null));
+const drawnNumbers = fc.array(drawnNumber, { minLength: 5 });
+
+/** Replaces numbers in turn, also those in the JSON of a registry entry. A null keeps one. */
+function changed(value, numbers, turn = { count: 0 }) {
+  const next = (old) => numbers[turn.count++ % numbers.length] ?? old;
+  if (typeof value === "number") return next(value);
+  if (typeof value === "string" && value.startsWith("[")) return value.replace(/\d+/g, next);
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
+  if (Array.isArray(value)) return value.map((each) => changed(each, numbers, turn));
+  return Object.fromEntries(Object.entries(value).map(([k, v]) => [k, changed(v, numbers, turn)]));
+}
+
+vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
+
+test("a damaged frame is counted, or is a frame that can be sent on", () => {
+  tryOften(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
+    const rejections = new RejectionCounter();
+    const read = codec.decode(damaged(codec.encode(frame), damages), rejections);
+    if (read === undefined) expect(rejections.take()).not.toEqual([]);
+    else expect(codec.decode(codec.encode(read).slice(), rejections)?.type).toBe(read.type);
+  });
+});
+
+test("a file with a right checksum and damaged content is read, or refused with a reason", () => {
+  const pages = (type) =>
+    fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
+  const drawn = fc.tuple(pages("store"), pages("map-push"), drawnDamage);
+  tryOften(1_000, drawn, ([ofStore, ofMaps, damages]) => {
+    const content = (some) =>
+      damaged(Buffer.concat(some.map((f) => codec.encode(f).slice())), damages);
+    try {
+      for (const { shard } of pagesIn(content(ofStore), SHARDS)) expect(shard).toBeLessThan(SHARDS);
+    } catch (error) {
+      expect(error.name).toBe("Error");
+    }
+    const file = sealed({ magic: "GOSSIPMAPS", version: 1 }, [content(ofMaps)]);
+    expect(readMaps(Buffer.concat([...file]), "").fault ?? "is damaged").toMatch(/damaged|belongs/);
+    const journal = Buffer.concat([...writeRecord(ofMaps, "", new Uint8Array(32))]);
+    const { maps } = readJournal(Buffer.from(damaged(journal, damages)), "");
+    expect([0, ofMaps.length]).toContain(maps.length);
+  });
+});
+
+test("frames in any order and with any numbers end nothing, and work goes on without their sender", async () => {
+  const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
+  await tryOftenAsync(12, steps, async (drawn) => {
+    const { sim, members, use } = await cluster();
+    const [first, second, { peer: sender }] = members;
+    const { mesh, features } = sender.runtime;
+    for (const [original, numbers] of drawn) {
+      const frame = changed(original, numbers);
+      mesh.run((now) => {
+        for (const { linkId } of mesh.context.links.all()) mesh.context.send(linkId, frame);
+        for (const { table, key, value = "" } of frame.changes ?? [])
+          features.registry.core.set(table, key, Buffer.from(value, "latin1"), now);
+      });
+      await sim.runForAsync(5);
+    }
+    sim.crash(sim.peer(2));
+    // A forged receipt holds up its caller until it expires, and a forged head holds up its writer in that map.
+    await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
+    for (const member of [first, second]) member.map = member.peer.map("other");
+    await settle(sim, Promise.all(KEYS.map((key) => use(first, `new ${key}`))));
+    await sim.runForAsync(100);
+    for (const { peer, map } of [first, second]) {
+      expect(map.has("new a")).toBe(true);
+      expect(peer.shardStats()[0].holders).toMatchObject(Array(SHARDS).fill({ state: "open" }));
+      expect(peer.stats().faults).toBe(0);
+    }
+  });
+});
+
+test("a holder that floods its backup fills it only to the bound", async () => {
+  const { sim, members } = await cluster();
+  const { mesh } = members.find(({ peer }) => peer.storeStats()[0].own.heldShards > 0).peer.runtime;
+  const writes = frames.flat().find(({ kind }) => kind === "writes");
+  for (let step = 0; step < 200; step += 1) {
+    const large = { shard: step % SHARDS, key: `k${step}`, value: "x".repeat(500_000) };
+    const frame = { ...writes, records: [{ ...writes.records[0], ...large, expiresAtMs: 0 }] };
+    for (const { linkId } of mesh.context.links.all())
+      mesh.run(() => mesh.context.send(linkId, frame));
+    await sim.runForAsync(20);
+  }
+  // Twice maxBytes, 8 MiB and one frame.
+  const most = Math.max(...members.map(({ peer }) => peer.storeStats()[0].own.bytes));
+  expect(Math.floor(most / 1e6)).toBeOneOf([8, 9]);
+});
