@@ -113,3 +113,57 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects what others send ({{ $labels.reason }})"
           action: Its log tells from whom; docs/API.md tells what the reason means.
+      - alert: GossipWorkStopped
+        expr: max by (job, namespace, cluster, name) (gossip_shards_stopped) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.name }} has {{ $value }} shards or singletons that work nowhere"
+          action: "`gossip doctor` names the member and the cause."
+      - alert: GossipStoreClosed
+        expr: max by (job, namespace, cluster, store) (gossip_store_closed_shards) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} shards of the store {{ $labels.store }} are open nowhere"
+          action: Start a holder, or make one ready; see `gossip stores`.
+      - alert: GossipStoreWithoutBackup
+        expr: >-
+          max by (job, namespace, cluster, store) (gossip_store_shards_without_backup and gossip_store_holders > 1) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} shards of the store {{ $labels.store }} have no backup"
+          action: Stop no holder now; check the network between the holders.
+      - alert: GossipStoreFull
+        expr: increase(gossip_store_refused_writes_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The store {{ $labels.store }} refuses writes at {{ $labels.instance }}"
+          action: Raise maxBytes, add holders, or give keys a lifetime.
+      - alert: GossipStateLost
+        expr: increase(gossip_state_losses_total[15m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} reports lost state of shards or of a store"
+          action: Its log names the shards and the cause.
+      - alert: GossipMapNearlyFull
+        expr: max by (job, namespace, cluster) (gossip_map_fill_ratio) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A map of {{ $labels.job }} is nearly full"
+          action: Find it with `gossip map list`, and raise limits.maxMapBytes of all peers.
+      - alert: GossipMapFileFails
+        expr: increase(gossip_map_file_faults_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot save its maps"
+          action: Make its data directory writable, or free space on its disk; its log says which.

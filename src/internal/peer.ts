@@ -101,6 +101,7 @@ export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js
 export type { RequestContext, RequestHandler } from "../requests/handlers.js";
 export type { QuestionReply } from "../requests/requests.js";
 export { BLOCKED_REASON } from "../routing/core/working-members.js";
+export { stoppedShards } from "../shards/shard-stats.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
 export type { Topic } from "../topics/topic.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";

@@ -38,6 +38,8 @@ type Clock = Pick<Environment, "now" | "setTimer">;
 /** The map file in one data directory, which has to be this peer's. */
 export class MapFile {
   faults = 0;
+  /** The latest fault, until a save succeeds. */
+  fault: string | undefined;
   readonly #dataDir: string;
   readonly #file: string;
   readonly #journal: string;
@@ -225,6 +227,7 @@ export class MapFile {
     try {
       if (base === undefined) await this.#fold(maps);
       else if (maps.length > 0) await this.#append(maps, base.checksum);
+      this.fault = undefined;
     } catch (error) {
       this.#base = undefined;
       for (const table of changed) this.#changed.add(table);
@@ -280,6 +283,7 @@ export class MapFile {
 
   #report(fault: string): void {
     this.faults += 1;
+    this.fault = `${this.#file} ${fault}`;
     this.#logger.warn({ file: this.#file }, `${this.#file} ${fault}`, "the map file");
   }
 }

@@ -28,6 +28,8 @@ export interface MapFigures {
   readonly mapKeys: number;
   /** The size of all maps, deleted keys included. */
   readonly mapBytes: number;
+  /** The size of the largest map, as a share of `limits.maxMapBytes`. */
+  readonly mapFill: number;
   /** How often the map file could not be read or written. */
   readonly mapFileFaults: number;
 }
@@ -76,12 +78,18 @@ export class PeerMaps implements Feature {
   }
 
   get figures(): MapFigures {
-    const figures = { mapKeys: 0, mapBytes: 0, mapFileFaults: this.#context.file?.faults ?? 0 };
+    const { file, limits } = this.#context;
+    const figures = { mapKeys: 0, mapBytes: 0, mapFill: 0, mapFileFaults: file?.faults ?? 0 };
     for (const { entries, tombstones, byteLength } of this.#parts.maps.store.tables.values()) {
       figures.mapKeys += entries.size - tombstones;
       figures.mapBytes += byteLength;
+      figures.mapFill = Math.max(figures.mapFill, byteLength / limits.maxMapBytes);
     }
     return figures;
+  }
+
+  get fileFault(): string | undefined {
+    return this.#context.file?.fault;
   }
 
   open<Schema extends StandardSchema | undefined, Value>(

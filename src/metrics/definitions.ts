@@ -4,6 +4,7 @@
 import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";
 import type { Peer } from "../peer/peer.js";
+import { stoppedShards } from "../shards/shard-stats.js";
 import type { StoreStats } from "../store/peer-stores.js";
 import type { StoreShare } from "../store/store-member.js";
 import type { TopicStats } from "../topics/topic-stats.js";
@@ -13,7 +14,10 @@ import { OTHER_NAMES } from "./name-labels.js";
 type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
 
 /** What metrics are read from. */
-export type MeasuredPeer = Pick<Peer, "details" | "health" | "stats" | "topicStats" | "storeStats">;
+export type MeasuredPeer = Pick<
+  Peer,
+  "details" | "health" | "stats" | "topicStats" | "storeStats" | "shardStats"
+>;
 
 /** A metric whose values are read when it is asked for. */
 export interface MetricDefinition {
@@ -93,6 +97,14 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "shardMoves",
   ),
   counter("shard_faults", "Errors that this peer's shards and singletons reported", "shardFaults"),
+  metric(
+    "gauge",
+    "shards_stopped",
+    "Shards and singletons that work at no member",
+    ["name"],
+    (peer) => sumsBy("name", peer.shardStats(), stoppedShards),
+  ),
+  counter("state_losses", "Reports of lost state by this peer's shards and stores", "stateLosses"),
   byStore("holders", "Members that hold the store", ({ holders }) => holders.length),
   byStore("closed_shards", "Shards that are open nowhere", (store) => store.closedShards),
   byStore(
@@ -110,6 +122,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   level("presence_keys", "Keys of all presence sets", "presenceKeys"),
   level("map_keys", "Keys of all maps", "mapKeys"),
   level("map_bytes", "Size of all maps, deleted keys included", "mapBytes"),
+  level("map_fill_ratio", "Size of the largest map over `limits.maxMapBytes`", "mapFill"),
   counter("map_file_faults", "Failures to read or write the map file", "mapFileFaults"),
   counter(
     "invalid_state_reads",

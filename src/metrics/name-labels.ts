@@ -1,4 +1,4 @@
-// The values of the labels `topic` and `store`. Any member can name those, so their number needs a bound.
+// The labels of topics, stores and shards. Any member can name those, so their number needs a bound.
 
 /** Names that get series of their own. */
 const MAX_LABELS = 100;

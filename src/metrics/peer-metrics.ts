@@ -52,12 +52,13 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
 
 /** A scrape reads all metrics one after the other, at once: the figures are counted up for the first of them. */
 function measuredOnce(peer: Peer): MeasuredPeer {
-  const [topics, stores] = [new NameLabels(), new NameLabels()];
+  const [topics, stores, groups] = [new NameLabels(), new NameLabels(), new NameLabels()];
   return {
     details: () => peer.details(),
     health: () => peer.health(),
     stats: oncePerScrape(() => peer.stats()),
     topicStats: oncePerScrape(() => topics.apply(peer.topicStats())),
+    shardStats: () => groups.apply(peer.shardStats()),
     storeStats: oncePerScrape(() => stores.apply(peer.storeStats())),
   };
 }

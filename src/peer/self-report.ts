@@ -13,6 +13,7 @@ import { sourcesOf } from "../transport/dns/custom-lookup.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
+import type { Features } from "./features.js";
 import type { MemberList } from "./members/member-list.js";
 import type { Seeds } from "./members/seeds.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -26,6 +27,8 @@ const DIALLED_PER_SIDE = 32;
 const MAX_TEXT_LENGTH = 1_000;
 const DIAL_SPACING_MS = 30;
 const DIAL_TIMEOUT_MS = 1_500;
+const LOSS_REPORTED_MS = 3_600_000;
+const MAX_WORK_WARNINGS = 100;
 
 /** A member's answer. Times are in milliseconds since 1970, by its own clock. */
 export interface SelfReport {
@@ -52,6 +55,7 @@ interface Reporter {
   readonly engine: EngineApi;
   readonly members: MemberList;
   readonly seeds: Seeds;
+  readonly features: Features;
   stats(): PeerStats;
 }
 
@@ -72,7 +76,7 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     exposedIp(peer, names, signal),
   ]).finally(() => names.close());
   const { certificateExpiresAt, queues } = peer.stats();
-  const { warnings } = peer.engine;
+  const warnings = [...peer.engine.warnings, ...workWarnings(peer)];
   const measured = { blockedMs, unreachable, exposedAt, certificateExpiresAt, queues, warnings };
   const keyIds = await peer.setup.network.keys?.ids();
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
@@ -86,6 +90,25 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     answeredAt: environment.wallClockMs(),
     ...measured,
   };
+}
+
+/** What only this member knows about the application's work. Each is a problem, a colon and a remedy. */
+function workWarnings({ features: { maps, shards, stores } }: Reporter): string[] {
+  const { limits, environment } = shards.context;
+  const all = [...shards.warnings, ...stores.warnings];
+  const { message, atMs = -Infinity } = shards.latestLoss ?? {};
+  if (environment.now() - atMs < LOSS_REPORTED_MS)
+    all.push(`${message}: see its log for all losses`);
+  if (maps.fileFault !== undefined) all.push(`${maps.fileFault}: repair its data directory`);
+  for (const { name, bytes = 0 } of maps.stats()) {
+    const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
+    if (percent >= 80) all.push(`the map "${name}" is ${percent}% full: raise limits.maxMapBytes`);
+  }
+  for (const { name, share } of stores.members.values()) {
+    const problem = `the store "${name}" has refused ${share.refusedWrites} writes for lack of room`;
+    if (share.refusedWrites > 0) all.push(`${problem}: raise maxBytes, or add holders`);
+  }
+  return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));
 }
 
 async function longestBlockMs(signal: AbortSignal): Promise<number> {

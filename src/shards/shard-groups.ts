@@ -70,6 +70,8 @@ export interface ShardFigures {
   readonly shardMoves: number;
   /** Errors that this peer's shards and singletons have reported. */
   readonly shardFaults: number;
+  /** Those of them, stores included, that reported lost state. */
+  readonly stateLosses: number;
 }
 
 /** The shards and singletons of one peer. */
@@ -82,6 +84,9 @@ export class ShardGroups implements Feature, Service {
   readonly #hosts = new Map<GroupId, ShardHost>();
   readonly #stopped = new AbortController();
   #requestCount = 0;
+  /** The latest report of lost state, on the monotonic clock. */
+  latestLoss: { readonly message: string; readonly atMs: number } | undefined;
+  #losses = 0;
   #faults = 0;
   #hasHosted = false;
   #hasLeft = false;
@@ -124,7 +129,8 @@ export class ShardGroups implements Feature, Service {
   get figures(): ShardFigures {
     let shardsOpen = 0;
     for (const [group, host] of this.#hosts) shardsOpen += isStore(group) ? 0 : host.shards.size;
-    return { shardsOpen, shardMoves: this.directory.moves, shardFaults: this.#faults };
+    const counts = { shardFaults: this.#faults, stateLosses: this.#losses };
+    return { shardsOpen, shardMoves: this.directory.moves, ...counts };
   }
 
   /** Problems that need an operator. */
@@ -241,6 +247,10 @@ export class ShardGroups implements Feature, Service {
   report(error: GossipError, onError: HoldingOptions["onError"]): void {
     const { callbacks, logger } = this.context;
     this.#faults += 1;
+    if (error.code === "STATE_LOST") {
+      this.#losses += 1;
+      this.latestLoss = { message: error.message, atMs: this.context.environment.now() };
+    }
     logger.error({ code: error.code }, error.message, error.code);
     if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
     else if (logger === SILENT_LOGGER) process.emitWarning(error);

@@ -156,6 +156,11 @@ export class ShardHost<State = unknown> {
     else this.#input((now) => this.#aside.onFailure(0, startedAtMs, now));
   }
 
+  /** Tells all members why a singleton's function does not run, or that it does again. */
+  setRunFault(fault: string | undefined): void {
+    this.#input((now) => this.#claims.setRunFault(fault, now));
+  }
+
   /** Lets another candidate take over, if there is a sound one. */
   stepAside(): void {
     this.#input((now) => this.#aside.begin(now));

@@ -11,7 +11,7 @@ export interface ShardHolder {
   readonly address: string;
   /** `failed`: `open` failed and is tried again. `moving`: the shard is closing, or waits for its next holder. */
   readonly state: "opening" | "open" | "failed" | "moving";
-  /** Why `open` failed. */
+  /** Why `open` failed. For an open singleton: why its function does not run, or failed within the last seconds. */
   readonly fault?: string;
 }
 
@@ -43,6 +43,12 @@ export interface ShardStats {
   readonly moves: number;
   /** The latest 64 of them, oldest first. */
   readonly recentMoves: readonly ShardMove[];
+}
+
+/** The number of shards that work at no member. */
+export function stoppedShards({ count, holders }: ShardStats): number {
+  const working = holders.filter(({ state, fault }) => state === "open" && fault === undefined);
+  return count - new Set(working.map(({ shard }) => shard)).size;
 }
 
 /** `wallOffsetMs` converts the peer's monotonic time to the time of day. */

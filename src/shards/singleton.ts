@@ -3,6 +3,7 @@
 import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
 import { pause } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { checkedLease, type Lease, Tenure } from "./lease.js";
@@ -16,6 +17,8 @@ import type { ShardHost } from "./shard-host.js";
 
 const FIRST_RESTART_MS = 100;
 const MAX_RESTART_MS = 30_000;
+/** A run that has lasted this long ends the report of the fault before it. */
+const STEADY_MS = 5_000;
 
 /** What a singleton's function gets. */
 export interface SingletonContext {
@@ -89,7 +92,7 @@ interface RunnerParts {
   readonly address: string;
   readonly environment: Environment;
   readonly timeoutMs: number;
-  readonly host: Pick<ShardHost, "faults" | "onRunFailed" | "stepAside">;
+  readonly host: Pick<ShardHost, "faults" | "onRunFailed" | "setRunFault" | "stepAside">;
   /** Aborted when the peer stops. */
   readonly stopped: AbortSignal;
 }
@@ -103,6 +106,7 @@ class Runner {
   readonly #ended: Promise<void>;
   #signal: AbortSignal | undefined;
   #lastToken = 0;
+  #hasFault = false;
 
   constructor(parts: RunnerParts) {
     this.#parts = parts;
@@ -164,6 +168,7 @@ class Runner {
       if (!ended.signal.aborted && !this.#ending.signal.aborted) host.stepAside();
     });
     this.#signal = signal;
+    if (this.#hasFault) listeners.push(environment.setTimer(() => this.#setFault(), STEADY_MS));
     this.#lastToken = tenure?.token ?? 0;
     try {
       await work({ signal, token: this.#lastToken });
@@ -171,6 +176,7 @@ class Runner {
     } catch (cause) {
       if (!signal.aborted) {
         faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
+        this.#setFault(`the function failed: ${thrownText(cause)}`);
         host.onRunFailed(startedAtMs, environment.now() - startedAtMs > MAX_RESTART_MS);
       } else if (!isAbort(cause, signal))
         faults.add("SHARD_FAILED", "the function failed as it ended", 0, cause);
@@ -182,11 +188,18 @@ class Runner {
     await kept;
   }
 
+  #setFault(fault?: string): void {
+    this.#hasFault = fault !== undefined;
+    if (!this.#ending.signal.aborted) this.#parts.host.setRunFault(fault);
+  }
+
   #newTenure(): Tenure | undefined {
     const { lease, name, environment, host } = this.#parts;
     if (lease === undefined) return undefined;
-    const onFault = (what: string, cause: unknown): void =>
+    const onFault = (what: string, cause: unknown): void => {
       host.faults.add("LEASE_FAILED", what, 0, cause);
+      if (!this.isRunning) this.#setFault(`${what}: ${thrownText(cause)}`);
+    };
     const onUnreachable = (): void => host.stepAside();
     const [holder, lastToken] = [this.#holder, this.#lastToken];
     return new Tenure({ lease, name, holder, lastToken, environment, onFault, onUnreachable });

@@ -223,3 +223,33 @@ tests:
         eval_time: 35m
         exp_samples:
           [{ labels: '{alertname="GossipCertificateExpiring",job="sick",instance="a"}', value: 1 }]
+  - name: the application's work
+    interval: 1m
+    input_series:
+      - { series: 'gossip_shards_stopped{job="sick"}', values: 1x40 }
+      - { series: 'gossip_shards_stopped{job="well"}', values: 0 1 1 0x37 }
+      - { series: 'gossip_store_closed_shards{job="sick"}', values: 9x40 }
+      - { series: 'gossip_store_closed_shards{job="well"}', values: 0x34 9 0x5 }
+      - { series: 'gossip_store_shards_without_backup{job="sick"}', values: 9x40 }
+      - { series: 'gossip_store_shards_without_backup{job="well"}', values: 9x40 }
+      - { series: 'gossip_store_holders{job="sick"}', values: 2x40 }
+      - { series: 'gossip_store_holders{job="well"}', values: 1x40 }
+      - { series: 'gossip_store_refused_writes_total{job="sick"}', values: 0+1x40 }
+      - { series: 'gossip_store_refused_writes_total{job="well"}', values: 3x40 }
+      - { series: 'gossip_state_losses_total{job="sick"}', values: 0x30 1x10 }
+      - { series: 'gossip_state_losses_total{job="well"}', values: 1x40 }
+      - { series: 'gossip_map_fill_ratio{job="sick"}', values: 0.9x40 }
+      - { series: 'gossip_map_fill_ratio{job="well"}', values: 0.7x40 }
+      - { series: 'gossip_map_file_faults_total{job="sick"}', values: 0+1x40 }
+      - { series: 'gossip_map_file_faults_total{job="well"}', values: 1x40 }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - { labels: '{alertname="GossipWorkStopped",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreClosed",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreWithoutBackup",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreFull",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStateLost",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipMapNearlyFull",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipMapFileFails",job="sick"}', value: 1 }

@@ -11,6 +11,7 @@ import {
 import * as v from "valibot";
 import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type Examination, findingsOf } from "./findings.js";
+import { workFindings } from "./work-findings.js";
 
 /** Examining a member opens a link to it. */
 export const MAX_EXAMINED = 512;
@@ -52,6 +53,7 @@ export class Diagnosis {
 
   async #examineAll(): Promise<DiagnoseResponse> {
     const live = this.#peer.details().filter(({ status }) => status === "live");
+    const before = workFindings(this.#peer);
     const waiting = live.slice(0, MAX_EXAMINED).values();
     const examined = new Map<string, Examination>();
     const work = async (): Promise<void> => {
@@ -60,6 +62,9 @@ export class Diagnosis {
     await Promise.all(Array.from({ length: MAX_AT_ONCE }, work));
     const notJoined = this.#peer.health().reason;
     const findings = findingsOf(this.#peer.details(), examined, notJoined);
+    for (const [subject, finding] of workFindings(this.#peer))
+      if (before.has(subject)) findings.push(finding);
+    findings.sort((a, b) => a.severity.localeCompare(b.severity));
     return create(DiagnoseResponseSchema, {
       findings,
       members: live.length,

@@ -38,7 +38,7 @@ export interface Finding {
   readonly remedy: string;
 }
 
-/** All findings, the critical ones first. `notJoined` is why the agent's own peer is in no cluster. */
+/** The findings about members. `notJoined` is why the agent's own peer is in no cluster. */
 export function findingsOf(
   members: readonly MemberDetail[],
   examined: ReadonlyMap<string, Examination>,
@@ -52,7 +52,7 @@ export function findingsOf(
   const clock = medianClock([...reports.values()]);
   const version = commonest(Array.from(reports.values(), ({ report }) => report.version));
   const keys = commonest(Array.from(reports.values(), ({ report }) => keysText(report)));
-  const findings = members.flatMap((member) => {
+  return members.flatMap((member) => {
     const { address, info, isSelf } = member;
     const examination = live.has(address) ? examined.get(address) : undefined;
     const problems = [...listedProblems(member)];
@@ -72,7 +72,6 @@ export function findingsOf(
       return { severity, check, address, name: info.name, problem, remedy };
     });
   });
-  return findings.sort((a, b) => a.severity.localeCompare(b.severity));
 }
 
 function* listedProblems({ address, status, health, reason }: MemberDetail): Generator<Problem> {

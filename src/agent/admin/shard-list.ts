@@ -3,6 +3,7 @@
 import { create } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import type { ShardStats } from "gossip";
+import { stoppedShards } from "gossip/internal/peer.js";
 import {
   type ListShardsResponse,
   ListShardsResponseSchema,
@@ -33,7 +34,8 @@ export function listShards(all: readonly ShardStats[], name: string): ListShards
   });
 }
 
-function summaryOf({ kind, name, count, candidates, holders, moves }: ShardStats) {
+function summaryOf(group: ShardStats) {
+  const { kind, name, count, candidates, holders, moves } = group;
   const open = holders.filter(({ state }) => state === "open");
   const shares = new Map(candidates.map((address) => [address, 0]));
   for (const { address } of open) shares.set(address, (shares.get(address) ?? 0) + 1);
@@ -42,7 +44,7 @@ function summaryOf({ kind, name, count, candidates, holders, moves }: ShardStats
     name,
     count,
     moves,
-    open: new Set(open.map(({ shard }) => shard)).size,
+    open: count - stoppedShards(group),
     candidates: [...shares].map(([address, held]) => ({ address, open: held })),
     fault: holders.find(({ fault }) => fault !== undefined)?.fault ?? "",
   };

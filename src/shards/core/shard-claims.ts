@@ -135,6 +135,13 @@ export class ShardClaims {
     this.#slots.retryLater(slot, MAX_OPEN_RETRY_MS, now);
   }
 
+  setRunFault(fault: string | undefined, now: number): void {
+    const slot = this.#slots.all.get(0);
+    if (slot === undefined || slot.runFault === fault) return;
+    slot.runFault = fault;
+    if (slot.stage === "open") this.#slots.enter(slot, "open", now);
+  }
+
   onClosed(shard: number, state: Uint8Array | undefined, now: number): void {
     const slot = this.#slots.of(shard);
     slot.parcel = this.#slots.newParcel(state);

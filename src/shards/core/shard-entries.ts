@@ -55,7 +55,7 @@ export interface Claim {
   readonly state: ClaimState;
   /** Tells this claim from the member's earlier ones: the registry may skip the deletion between two. */
   readonly id: number;
-  /** Why `open` failed. */
+  /** Why `open` failed, or why a singleton's function does not run. */
   readonly fault?: string | undefined;
   /** Absent while the shard is wanted, and in the claims of release 0.2.0. */
   readonly origin?: Origin | undefined;

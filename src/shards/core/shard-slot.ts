@@ -40,6 +40,8 @@ export interface Slot {
   retryMs: number;
   origin?: Origin | undefined;
   fault?: string | undefined;
+  /** Why a singleton's function does not run although its shard is open. */
+  runFault?: string | undefined;
   /** The copy has lost a conflict. */
   isLost?: boolean;
   /** Requests wait, because a conflict is not settled yet. */

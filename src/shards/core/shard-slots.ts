@@ -90,7 +90,9 @@ export class ShardSlots {
     slot.stage = stage;
     if (stage !== "failed") slot.fault = undefined;
     this.dirty.add(slot.shard);
-    registry.set(CLAIMS_TABLE, claimKey(group, slot.shard), encodeClaim({ ...slot, state }), now);
+    if (state === "moving") slot.runFault = undefined;
+    const claim = encodeClaim({ ...slot, state, fault: slot.fault ?? slot.runFault });
+    registry.set(CLAIMS_TABLE, claimKey(group, slot.shard), claim, now);
   }
 
   retryLater(slot: Slot, maxMs: number, now: number): void {

@@ -74,6 +74,32 @@ test("it finds a certificate near expiry, and plain text on a public address", a
   ]);
 });
 
+test("it names work that has stopped at another member, and forgets a singleton that recovers", async () => {
+  const agent = await startPeer();
+  const app = await startPeer({ seeds: [agent.address], limits: { maxMapBytes: 70_000 } });
+  const onError = () => {};
+  const fail = () => Promise.reject(new Error("no database"));
+  let work = fail;
+  app.shards("carts", { count: 8, open: fail, onError });
+  app.singleton("billing", () => work(), { onError });
+  app.singleton("invoices", () => {}, { lease: { read: fail, write: fail }, onError });
+  app.map("prices").set("all", new Uint8Array(63_000));
+  await expect(app.store("s", { maxBytes: 1 }).set("k", 1)).rejects.toThrow("full");
+  const faultOf = (index) => agent.shardStats()[index]?.holders[0]?.fault;
+  await eventually(() => expect([0, 1, 2].filter(faultOf)).toHaveLength(3));
+  expect((await doctor(agent)).findings.map(({ problem }) => problem)).toEqual(
+    expect.arrayContaining([
+      'shards "carts": 8 of 8 are not open: no database',
+      'singleton "billing": it does not run: the function failed: no database',
+      'singleton "invoices": it does not run: the lease cannot be acquired: no database',
+      'the map "prices" is 90% full',
+      'the store "s" has refused 1 writes for lack of room',
+    ]),
+  );
+  work = async () => {};
+  await eventually(() => expect(faultOf(1)).toBeUndefined(), 60_000);
+}, 120_000);
+
 test("the odd version is the one that is reported, and a slow answer is no clock skew", () => {
   const versions = ["0.3.0", "0.2.0", "0.2.0"];
   const members = versions.map((_, index) => {

@@ -32,7 +32,8 @@ export function doctorCommand(): Command {
       ["gossip doctor --format jsonl", "a line of JSON for each finding"],
     ],
     text: `It finds one-way and cut pairs, clock skew, blocked event loops, mixed versions, certificates near
-expiry, limits nearly reached, plain text on a public address, and members that failed or do not serve.`,
+expiry, limits nearly reached, plain text on a public address, members that failed or do not serve, and
+shards, singletons, stores and maps that have stopped, are full or have lost state.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
   });
 }

@@ -67,7 +67,7 @@ function groupRow({ name, kind, open, count, candidates, moves, fault }: ShardGr
   const holders = candidates
     .filter((each) => each.open > 0)
     .map((each) => (kind === "singleton" ? each.address : `${each.address} (${each.open})`));
-  if (fault !== "") holders.unshift(`open failed: ${fault}`);
+  if (fault !== "") holders.unshift(kind === "singleton" ? fault : `open failed: ${fault}`);
   return [
     name,
     kind,

@@ -68,8 +68,9 @@ function readShards(options: CallOptions) {
   return admin.listShards({}, options);
 }
 
-function HeldBy({ group: { candidates, fault } }: { readonly group: ShardGroup }) {
-  if (fault !== "") return <span class="wrapped">open failed: {fault}</span>;
+function HeldBy({ group: { kind, candidates, fault } }: { readonly group: ShardGroup }) {
+  const problem = kind === "singleton" ? fault : `open failed: ${fault}`;
+  if (fault !== "") return <span class="wrapped">{problem}</span>;
   const [first, ...others] = candidates.filter(({ open }) => open > 0);
   if (first === undefined) return <>{UNKNOWN}</>;
   if (others.length > 0) return <>{count(others.length + 1)} members</>;

@@ -884,7 +884,7 @@ export type ShardGroup = Message<"gossip.admin.v1.ShardGroup"> & {
   count: number;
 
   /**
-   * The number of shards that are open at some member.
+   * The number of shards that are open at some member. A singleton with a fault does not count.
    *
    * @generated from field: uint32 open = 4;
    */
@@ -903,7 +903,7 @@ export type ShardGroup = Message<"gossip.admin.v1.ShardGroup"> & {
   moves: number;
 
   /**
-   * Why one of the shards fails to open; empty if none does.
+   * Why one of the shards fails to open, or why the singleton does not run; else empty.
    *
    * @generated from field: string fault = 7;
    */
@@ -970,7 +970,7 @@ export type ShardHolder = Message<"gossip.admin.v1.ShardHolder"> & {
   state: string;
 
   /**
-   * Why it fails to open. Only the first 1,024 failed shards have it.
+   * Why it fails to open or to run. Only the first 1,024 failed shards have it.
    *
    * @generated from field: string fault = 5;
    */
