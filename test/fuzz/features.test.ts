@@ -83,7 +83,8 @@ test("a damaged frame is counted, or is a frame that can be sent on", () => {
 test("a file with a right checksum and damaged content is read, or refused with a reason", () => {
   const pages = (type) =>
     fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
-  const drawn = fc.tuple(pages("store"), pages("map-push"), drawnDamage);
+  const ofStores = fc.tuple(pages("store"), drawnNumbers).map(([all, n]) => changed(all, n));
+  const drawn = fc.tuple(ofStores, pages("map-push"), drawnDamage);
   tryOften(1_000, drawn, ([ofStore, ofMaps, damages]) => {
     const content = (some) =>
       damaged(Buffer.concat(some.map((f) => codec.encode(f).slice())), damages);
