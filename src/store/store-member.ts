@@ -239,7 +239,8 @@ export class StoreMember {
   async flush(): Promise<void> {
     const { calls, keeper } = this.core;
     this.#isClosed = true;
-    const left = (): number => calls.size + (this.directory.hasTaker ? keeper.all.size : 0);
+    const copies = (): number => [...keeper.all.values()].filter(({ listed }) => listed).length;
+    const left = (): number => calls.size + (this.directory.hasTaker ? copies() : 0);
     const wait = { timeoutMs: this.#context.leaveTimeoutMs };
     try {
       for (let before = left(); before > 0; before = left())

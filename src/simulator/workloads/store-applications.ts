@@ -81,9 +81,10 @@ export class StoreApplications implements StepObserver {
 
   onStep(sim: SimPeer): void {
     const application = this.#applications.get(sim);
-    const holders = application?.member.directory.holders;
-    if (application !== undefined && holders?.size === Number(holders?.has(sim.address)))
-      application.aloneAtMs = this.#nowMs;
+    if (application === undefined) return;
+    const { holders } = application.member.directory;
+    if (holders.size === Number(holders.has(sim.address))) application.aloneAtMs = this.#nowMs;
+    this.#checkFence(application);
   }
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
@@ -179,25 +180,26 @@ export class StoreApplications implements StepObserver {
     this.#report(this.#history.onRead(key, value, startMs, this.#isSplitSince(startMs)));
   }
 
-  /** An acknowledged write is at two members, and at the holder whose term the copy of each has. */
+  /** An acknowledged write is at two members. */
   #checkCopies(key: string, startMs: number): void {
     const shard = keyHashOf(key) % SHARD_COUNT;
-    const copies = [...this.#applications.values()].flatMap((application) => {
-      const kept = application.member.core.keeper.all.get(shard);
-      return kept === undefined
-        ? []
-        : { ...kept, application, hasKey: kept.copy.get(key, 0) !== undefined };
-    });
-    const keepers = copies.filter(({ hasKey }) => hasKey);
-    const mayBeAlone = keepers.some(({ application }) => application.aloneAtMs >= startMs);
+    const keepers = [...this.#applications.values()].filter(({ member }) =>
+      member.core.keeper.all.get(shard)?.copy.get(key, 0),
+    );
+    const mayBeAlone = keepers.some(({ aloneAtMs }) => aloneAtMs >= startMs);
     if (keepers.length < 2 && !mayBeAlone && this.#endedAtMs < startMs)
       this.#report(`${key} was acknowledged while ${keepers.length} members had it`);
-    for (const { application, hasKey, isCurrent, channel, term } of copies) {
-      const isFenced = keepers.some((keeper) => keeper.term === term && keeper.isCurrent);
-      if (isCurrent && channel === undefined && !hasKey && isFenced)
-        this.#report(
-          `${key} was acknowledged behind the back of its holder ${application.sim.address}`,
-        );
+  }
+
+  /** The fence: a backup has no write that its holder does not know. */
+  #checkFence({ sim, member }: Application): void {
+    for (const [shard, { copy, isCurrent, channel, term }] of member.core.keeper.all) {
+      if (!isCurrent || channel === undefined) continue;
+      for (const other of this.#applications.values()) {
+        const held = other.member.core.keeper.all.get(shard);
+        if (held?.term === term && !held.channel && held.copy.highestStamp < copy.highestStamp)
+          this.#report(`${sim.address} has taken a write behind the back of its holder`);
+      }
     }
   }
 

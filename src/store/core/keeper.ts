@@ -72,6 +72,8 @@ export class Keeper {
     if (isOpenHere || (directory.holderOf(shard) ?? channel.address) !== channel.address)
       return channel.send({ kind: "refusal", shard, round });
     const kept = this.of(shard);
+    // It has come late over an earlier link.
+    if (reference === kept.term && round < kept.round) return;
     const { summary } = kept.copy;
     const receipts = kept.copy.receipts.all();
     const answer = { shard, round, reference: kept.round, summary, receipts };

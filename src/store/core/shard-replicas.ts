@@ -62,6 +62,7 @@ export class ShardReplicas {
   readonly #replicas = new Map<string, Replica>();
   /** The terms of which we have a whole copy. A silent member of such a term is not waited for. */
   readonly #wholeTerms = new Set<number | undefined>();
+  #rounds = 0;
   #backup: Replica | undefined;
   #target: Replica | "alone" | undefined;
 
@@ -209,7 +210,8 @@ export class ShardReplicas {
   #adopt(replica: Replica): void {
     if (replica.stage !== "due" || replica.channel === undefined || replica.isResting) return;
     replica.stage = "asked";
-    replica.round = newId(this.#parts.context);
+    this.#rounds += 1;
+    replica.round = this.#term + this.#rounds;
     this.#send(replica, { kind: "adopt", reference: this.#term });
   }
 

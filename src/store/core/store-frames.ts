@@ -116,7 +116,7 @@ export type FrameKind = (typeof FRAME_KINDS)[number];
 export interface FrameBody {
   readonly kind: FrameKind;
   readonly shard?: number;
-  /** Names one adoption. It is 0 in the refusal of a write. */
+  /** Names one adoption, and rises within a term. It is 0 in the refusal of a write. */
   readonly round?: number;
   /** For `adopt`, the holder's term. For `summary`, the round of the adoption before. */
   readonly reference?: number;

@@ -3,6 +3,8 @@
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { runRandom } from "../../../src/simulator/random-run.js";
 import { drawShape } from "../../../src/simulator/run-shape.js";
+import { StoreApplications } from "../../../src/simulator/workloads/store-applications.js";
+import { forkRandom } from "../../../src/simulator/world/random.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 
 export const PING_PERIOD_MS = 200;
@@ -47,6 +49,37 @@ function applications(mostPeers, runs, options) {
     }
     return violations;
   };
+}
+
+/** Shards of a store move while some lines lose packets, so that a holder's last writes arrive after its successor. */
+async function storeMoves(isSought) {
+  const violations = [];
+  const violate = (invariant, message) => violations.push({ invariant, message });
+  for (let seed = 1; seed <= 12 && !violations.some(isSought); seed += 1) {
+    const sim = new Simulator({ seed, peers: 4, start: "stopped" });
+    const stores = new StoreApplications({
+      sim,
+      random: forkRandom(seed, "store"),
+      endMs: 9_000,
+      untilMs: 9_000,
+      violate,
+    });
+    sim.observe(stores);
+    for (const peer of sim.peers) peer.start();
+    await sim.runForAsync(3_000);
+    for (const [index, mover] of sim.peers.entries()) {
+      for (let burst = 0; burst < 10; burst += 1)
+        sim.lose([mover], [sim.peer((index + 1) % 4)], 0.3);
+      await sim.runForAsync(100);
+      void mover.peer.cordon();
+      await sim.runForAsync(1_000);
+      sim.heal();
+      mover.peer.uncordon();
+      await sim.runForAsync(500);
+    }
+    await stores.checkAndStop();
+  }
+  return violations;
 }
 
 function write(sim) {
@@ -229,6 +262,7 @@ export const SCENARIOS = {
     Object.entries(LEGACY).map(([name, run]) => [`legacy ${name}`, legacy(run)]),
   ),
   applications: applications(12, 5, { hasShards: false }),
+  storeMoves,
   shards: applications(6, 10, {}),
   "shards under faults": applications(8, 16, { faults: undefined }),
 };

@@ -44,6 +44,9 @@ import { ShardCandidate } from "../../../src/shards/core/shard-candidate.js";
 import { ShardClaims } from "../../../src/shards/core/shard-claims.js";
 import * as rules from "../../../src/simulator/checkers/native-rules.js";
 import { INVARIANTS } from "../../../src/simulator/checkers/violation.js";
+import { Channel } from "../../../src/store/core/channel.js";
+import { Keeper } from "../../../src/store/core/keeper.js";
+import { ShardJobs } from "../../../src/store/core/shard-jobs.js";
 import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
 import { TopicLog } from "../../../src/topics/core/topic-log.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
@@ -481,4 +484,25 @@ catches(
   "shards",
   () => patch(ShardClaims, "onFetched", (sound, [shard, , now]) => sound(shard, undefined, now)),
   "lost its state",
+);
+catches(
+  "store",
+  "has no fence",
+  "storeMoves",
+  () =>
+    patch(Keeper, "onWrites", (sound, args, keeper) => {
+      for (const record of args[1].records) keeper.all.get(record.shard)?.copy.merge(record);
+      sound(...args);
+    }),
+  "behind the back",
+);
+catches(
+  "store",
+  "answers before the backup does",
+  "storeMoves",
+  () => {
+    patch(Channel, "addWrite", (sound, args) => ({ ...sound(...args), isAcknowledged: true }));
+    patch(ShardJobs, "run", (sound, [now], jobs) => [sound(now), jobs.onAck()]);
+  },
+  "members had it",
 );
