@@ -13,6 +13,7 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { ShardHost } from "../shards/shard-host.js";
+import { afterInput } from "../transport/host/environment.js";
 import type { OnAnswer } from "./core/calls.js";
 import type { Kept } from "./core/keeper.js";
 import type { StoreHost, StoreRules } from "./core/store-context.js";
@@ -103,6 +104,7 @@ export class StoreMember {
       silenceMs: Math.max(SILENCE_MS, shards.context.stallMs),
       isPaused: (shard, now) => this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => shards.context.standing().mayTakeOver,
+      afterInput: (call) => afterInput(environment, () => mesh.run(call)),
       report: (code, message) => mesh.context.later(() => this.report(code, message)),
     };
     this.core = new StoreCore(host, rules.timeoutMs);

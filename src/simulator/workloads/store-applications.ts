@@ -44,6 +44,8 @@ export class StoreApplications implements StepObserver {
   readonly #history = new KeyHistory();
   readonly #applications = new Map<SimPeer, Application>();
   readonly #killed = new WeakSet<Application>();
+  /** The adoption and the highest stamp of each copy, at the last look. */
+  readonly #stamps = new WeakMap<object, { readonly round: number; readonly stamp: number }>();
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
@@ -191,10 +193,13 @@ export class StoreApplications implements StepObserver {
       this.#report(`${key} was acknowledged while ${keepers.length} members had it`);
   }
 
-  /** The fence: a backup has no write that its holder does not know. */
+  /** The fence: an adopted copy gets no write that its holder does not know. */
   #checkFence({ sim, member }: Application): void {
-    for (const [shard, { copy, isCurrent, channel, term }] of member.core.keeper.all) {
-      if (!isCurrent || channel === undefined) continue;
+    for (const [shard, { copy, channel, term, round }] of member.core.keeper.all) {
+      const before = this.#stamps.get(copy);
+      this.#stamps.set(copy, { round, stamp: copy.highestStamp });
+      if (channel === undefined || before?.round !== round || before.stamp === copy.highestStamp)
+        continue;
       for (const other of this.#applications.values()) {
         const held = other.member.core.keeper.all.get(shard);
         if (held?.term === term && !held.channel && held.copy.highestStamp < copy.highestStamp)

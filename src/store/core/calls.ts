@@ -72,6 +72,7 @@ export class Calls {
       const node = this.#byId.get(answer.id);
       if (node?.value.route?.channel === channel) this.#end(node, answer, now);
     }
+    channel.onAnswers();
     channel.calls.fill(now);
   }
 

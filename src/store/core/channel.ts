@@ -2,21 +2,18 @@
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import { TransferWindow } from "../../mesh/core/transfer-window.js";
-import type {
-  Answer,
-  Call,
-  Caller,
-  FrameBody,
-  FrameKind,
-  Receipt,
-  StoreRecord,
-} from "./store-frames.js";
+import type { Answer, Call, Caller, FrameBody, Receipt, StoreRecord } from "./store-frames.js";
 import { FRAME_BYTES, ITEM_BYTES, sizeOf } from "./store-frames.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
+
+/** How long calls and writes wait at most for the answer to the frame before, so that they share a frame. */
+const GATHER_MS = 5;
+
+type Gathered = "calls" | "answers" | "writes";
 
 /** A frame that waits to be sent, or to be acknowledged. */
 export interface Batch {
@@ -37,6 +34,7 @@ export interface ChannelContext {
   send(body: FrameBody, now: number): void;
   /** The channel has something for {@link Channel.flush}. */
   onDue(channel: Channel): void;
+  afterInput(call: () => void): void;
 }
 
 /** The way to one member, or to this peer itself. */
@@ -50,8 +48,14 @@ export class Channel {
   readonly #context: ChannelContext;
   readonly #unsent = new LinkedQueue<Batch>();
   readonly #unacknowledged = new LinkedQueue<Batch>();
-  /** The unsent frames that take further items. */
-  readonly #open: Partial<Record<FrameKind, Batch | undefined>> = {};
+  /** The frames that take further items. */
+  readonly #open: Record<Gathered, Batch | undefined> = {
+    calls: undefined,
+    answers: undefined,
+    writes: undefined,
+  };
+  #awaitsAnswers = false;
+  #awaitsAck = false;
   #burstBytes = 0;
 
   constructor(address: string, context: ChannelContext) {
@@ -63,25 +67,30 @@ export class Channel {
     return this.#unsent.size;
   }
 
-  /** Whether frames wait only for {@link endBurst}. */
-  get isResting(): boolean {
-    return this.#unsent.size > 0 && this.#context.hasRoom();
+  /** After how long {@link onRested} has something to send. */
+  get restMs(): number {
+    if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
+    return this.#open.calls || this.#open.writes ? GATHER_MS : Infinity;
   }
 
-  /** Sends a frame of its own. Later writes stay behind it. */
+  /** Sends a frame of its own, behind the writes so far. */
   send(body: FrameBody, bytes = ITEM_BYTES, listener?: AckListener): void {
-    this.#open.writes = undefined;
-    this.#queue(body, bytes, listener && new Set([listener]));
+    if (this.isOver) return;
+    if (body.kind !== "ack") this.#close("writes");
+    const listeners = listener && new Set([listener]);
+    this.#unsent.push({ body, bytes, listeners, isAcknowledged: false });
+    this.#context.onDue(this);
   }
 
   addCall(call: Call, from: Caller): void {
-    const batch = this.#roomIn("calls") ?? this.#begin({ kind: "calls", from, calls: [] });
+    const batch = this.#roomIn("calls") ?? this.#begin("calls", { kind: "calls", from, calls: [] });
     batch.body.calls?.push(call);
     batch.bytes += sizeOf(call.operation);
   }
 
   addAnswer(answer: Answer): void {
-    const batch = this.#roomIn("answers") ?? this.#begin({ kind: "answers", answers: [] });
+    const batch =
+      this.#roomIn("answers") ?? this.#begin("answers", { kind: "answers", answers: [] });
     batch.body.answers?.push(answer);
     batch.bytes += ITEM_BYTES + (answer.value?.length ?? 0);
   }
@@ -90,51 +99,69 @@ export class Channel {
   addWrite(record: StoreRecord, receipt?: Receipt): Batch {
     const batch =
       this.#roomIn("writes") ??
-      this.#begin({ kind: "writes", records: [], receipts: [] }, new Set());
+      this.#begin("writes", { kind: "writes", records: [], receipts: [] });
     batch.body.records?.push(record);
     if (receipt !== undefined) batch.body.receipts?.push(receipt);
     batch.bytes += sizeOf(record);
     return batch;
   }
 
+  /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
+  onAnswers(): void {
+    if (this.#open.calls === undefined) this.#awaitsAnswers = false;
+    else this.#context.afterInput(() => this.onRested());
+  }
+
   onAck(now: number): void {
     const batch = this.#unacknowledged.shift();
     if (batch === undefined) return;
     batch.isAcknowledged = true;
+    this.#awaitsAck = false;
     for (const listener of batch.listeners ?? []) listener.onAck(now);
   }
 
   endBurst(): void {
     this.#burstBytes = 0;
-    if (this.#unsent.size > 0) this.#context.onDue(this);
+    this.#context.onDue(this);
+  }
+
+  onRested(): void {
+    this.#awaitsAnswers = false;
+    this.#awaitsAck = false;
+    this.endBurst();
   }
 
   flush(now: number): void {
-    while (this.#burstBytes < BURST_BYTES && this.isResting) {
+    this.#close("answers");
+    this.#awaitsAnswers ||= this.#close("calls");
+    this.#awaitsAck ||= this.#close("writes");
+    while (this.#burstBytes < BURST_BYTES && this.#unsent.size > 0 && this.#context.hasRoom()) {
       const batch = this.#unsent.shift() as Batch;
-      if (this.#open[batch.body.kind] === batch) this.#open[batch.body.kind] = undefined;
       if (batch.listeners !== undefined) this.#unacknowledged.push(batch);
       this.#burstBytes += batch.bytes;
       this.#context.send(batch.body, now);
     }
   }
 
-  #roomIn(kind: FrameKind): Batch | undefined {
-    const batch = this.#open[kind];
-    return batch !== undefined && batch.bytes < FRAME_BYTES ? batch : undefined;
+  #roomIn(kind: Gathered): Batch | undefined {
+    if ((this.#open[kind]?.bytes ?? 0) >= FRAME_BYTES) this.#close(kind);
+    return this.#open[kind];
   }
 
-  #begin(body: FrameBody, listeners?: Set<AckListener>): Batch {
-    const batch = this.#queue(body, 0, listeners);
-    this.#open[body.kind] = batch;
-    return batch;
-  }
-
-  #queue(body: FrameBody, bytes: number, listeners: Set<AckListener> | undefined): Batch {
-    const batch = { body, bytes, listeners, isAcknowledged: false };
-    if (this.isOver) return batch;
-    this.#unsent.push(batch);
+  #begin(kind: Gathered, body: FrameBody): Batch {
+    const listeners = kind === "writes" ? new Set<AckListener>() : undefined;
+    this.#open[kind] = { body, bytes: 0, listeners, isAcknowledged: false };
     this.#context.onDue(this);
-    return batch;
+    return this.#open[kind];
+  }
+
+  /** Queues the open frame of that kind. Returns false if there is none. */
+  #close(kind: Gathered): boolean {
+    const batch = this.#open[kind];
+    if (batch === undefined) return false;
+    this.#open[kind] = undefined;
+    if (!this.isOver) this.#unsent.push(batch);
+    this.#context.onDue(this);
+    return true;
   }
 }

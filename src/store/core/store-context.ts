@@ -27,6 +27,8 @@ export interface StoreHost {
   isPaused(shard: number, now: number): boolean;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
+  /** Calls back once the input of this turn has been handled. */
+  afterInput(call: () => void): void;
   report(code: GossipErrorCode, message: string): void;
 }
 

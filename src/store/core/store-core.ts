@@ -31,8 +31,9 @@ export class StoreCore {
   /** By link id. */
   readonly #channels = new Map<number, Channel>();
   readonly #due = new Set<Channel>();
-  readonly #resting = new Set<Channel>();
-  #restsUntilMs = Infinity;
+  readonly #restsUntilMs = new Map<Channel, number>();
+  /** It may be earlier than any of those: an idle wake-up costs less than a timer for each frame. */
+  #restAtMs = Infinity;
   #hasOverflowed = false;
 
   constructor(host: StoreHost, timeoutMs: number) {
@@ -46,6 +47,7 @@ export class StoreCore {
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#due.add(channel),
+      afterInput: (call) => call(),
     });
     this.calls = new Calls(this.#context, timeoutMs);
     this.keeper = new Keeper(this.#context);
@@ -90,12 +92,11 @@ export class StoreCore {
       ...receipt,
       answer: shifted(receipt.answer, byMs),
     });
-    return {
-      ...frame,
+    return Object.assign(frame, {
       records: records.map(admit),
       answers: answers.map((answer) => shifted(answer, byMs)),
       receipts: isFull ? [] : receipts.map(keep),
-    };
+    });
   }
 
   /** A link has become ready, has room again, or is over. */
@@ -122,20 +123,23 @@ export class StoreCore {
       this.#due.delete(channel);
       if (channel.isOver) continue;
       channel.flush(now);
-      if (!channel.isResting) continue;
-      this.#resting.add(channel);
-      this.#restsUntilMs = Math.min(this.#restsUntilMs, now + 1);
+      if (channel.restMs === Infinity) this.#restsUntilMs.delete(channel);
+      else if (!this.#restsUntilMs.has(channel))
+        this.#restsUntilMs.set(channel, now + channel.restMs);
+      this.#restAtMs = Math.min(this.#restAtMs, now + channel.restMs);
     }
   }
 
   nextAtMs(): number {
-    return Math.min(this.#restsUntilMs, this.calls.nextAtMs(), this.holder?.nextAtMs() ?? Infinity);
+    return Math.min(this.#restAtMs, this.calls.nextAtMs(), this.holder?.nextAtMs() ?? Infinity);
   }
 
   onTimeout(now: number): void {
-    this.#restsUntilMs = Infinity;
-    for (const channel of this.#resting) channel.endBurst();
-    this.#resting.clear();
+    this.#restAtMs = Infinity;
+    for (const [channel, atMs] of this.#restsUntilMs) {
+      if (atMs > now) this.#restAtMs = Math.min(this.#restAtMs, atMs);
+      else if (this.#restsUntilMs.delete(channel)) channel.onRested();
+    }
     this.calls.onTimeout(now);
     this.holder?.onTimeout(now);
   }
@@ -179,8 +183,9 @@ export class StoreCore {
     const channel = new Channel(address, {
       hasRoom: () => mesh.hasRoom(linkId),
       send: (body, now) =>
-        mesh.send(linkId, { ...body, type: "store", name, clockMs: clockAt(now) }),
+        mesh.send(linkId, Object.assign(body, { type: "store", name, clockMs: clockAt(now) })),
       onDue: (due) => this.#due.add(due),
+      afterInput: this.#context.afterInput,
     });
     this.#channels.set(linkId, channel);
     return channel;

@@ -51,32 +51,28 @@ function applications(mostPeers, runs, options) {
   };
 }
 
-/** Shards of a store move while some lines lose packets, so that a holder's last writes arrive after its successor. */
-async function storeMoves(isSought) {
+/** A split heals while the sides write to a store, and some of their writes are on a slow line. */
+async function storeHeals(isSought) {
   const violations = [];
   const violate = (invariant, message) => violations.push({ invariant, message });
   for (let seed = 1; seed <= 12 && !violations.some(isSought); seed += 1) {
     const sim = new Simulator({ seed, peers: 4, start: "stopped" });
-    const stores = new StoreApplications({
-      sim,
-      random: forkRandom(seed, "store"),
-      endMs: 9_000,
-      untilMs: 9_000,
-      violate,
-    });
+    const random = forkRandom(seed, "store");
+    const stores = new StoreApplications({ sim, random, endMs: 20_000, untilMs: 20_000, violate });
     sim.observe(stores);
     for (const peer of sim.peers) peer.start();
     await sim.runForAsync(3_000);
-    for (const [index, mover] of sim.peers.entries()) {
-      for (let burst = 0; burst < 10; burst += 1)
-        sim.lose([mover], [sim.peer((index + 1) % 4)], 0.3);
+    const sides = [sim.peers.slice(0, 2), sim.peers.slice(2)];
+    sim.partition(...sides);
+    await sim.runForAsync(12_000);
+    sim.heal();
+    // Each fault starts a burst of calls.
+    for (let burst = 0; burst < 20; burst += 1) {
+      for (const side of sides) sim.lose(side, side, 0.5);
       await sim.runForAsync(100);
-      void mover.peer.cordon();
-      await sim.runForAsync(1_000);
-      sim.heal();
-      mover.peer.uncordon();
-      await sim.runForAsync(500);
     }
+    sim.heal();
+    await sim.runForAsync(10_000);
     await stores.checkAndStop();
   }
   return violations;
@@ -262,7 +258,7 @@ export const SCENARIOS = {
     Object.entries(LEGACY).map(([name, run]) => [`legacy ${name}`, legacy(run)]),
   ),
   applications: applications(12, 5, { hasShards: false }),
-  storeMoves,
+  storeHeals,
   shards: applications(6, 10, {}),
   "shards under faults": applications(8, 16, { faults: undefined }),
 };

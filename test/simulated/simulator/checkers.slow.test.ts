@@ -47,6 +47,7 @@ import { INVARIANTS } from "../../../src/simulator/checkers/violation.js";
 import { Channel } from "../../../src/store/core/channel.js";
 import { Keeper } from "../../../src/store/core/keeper.js";
 import { ShardJobs } from "../../../src/store/core/shard-jobs.js";
+import { StoreDirectory } from "../../../src/store/core/store-directory.js";
 import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
 import { TopicLog } from "../../../src/topics/core/topic-log.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
@@ -488,18 +489,26 @@ catches(
 catches(
   "store",
   "has no fence",
-  "storeMoves",
-  () =>
-    patch(Keeper, "onWrites", (sound, args, keeper) => {
-      for (const record of args[1].records) keeper.all.get(record.shard)?.copy.merge(record);
+  "storeHeals",
+  () => {
+    let isAdopting = false;
+    for (const name of ["holderOf", "claimOf"])
+      patch(StoreDirectory, name, (sound, args) => (isAdopting ? undefined : sound(...args)));
+    patch(Keeper, "onAdopt", (sound, args) => {
+      isAdopting = true;
       sound(...args);
-    }),
+      isAdopting = false;
+    });
+    patch(Keeper, "onWrites", (_, [, { records }], { all }) => {
+      for (const record of records) all.get(record.shard)?.copy.merge(record);
+    });
+  },
   "behind the back",
 );
 catches(
   "store",
   "answers before the backup does",
-  "storeMoves",
+  "storeHeals",
   () => {
     patch(Channel, "addWrite", (sound, args) => ({ ...sound(...args), isAcknowledged: true }));
     patch(ShardJobs, "run", (sound, [now], jobs) => [sound(now), jobs.onAck()]);
