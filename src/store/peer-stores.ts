@@ -66,6 +66,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     "link-ready": ({ link }) => this.#onLinkChanged(link),
     "link-room": ({ link }) => this.#onLinkChanged(link),
     "link-over": ({ link }) => this.#onLinkChanged(link),
+    // Too few members may be left to write without a backup.
+    "member-dead": () => {
+      for (const { core } of this.members.values()) core.holder?.onMemberChanged();
+    },
     "clock-stepped": () => {
       for (const { core } of this.members.values()) core.onClockStepped();
     },

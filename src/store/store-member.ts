@@ -212,10 +212,9 @@ export class StoreMember {
 
   onHoldersChanged(): void {
     const { holder } = this.core;
-    this.directory.onHoldersChanged();
     this.#waits.lookSoon();
     if (holder === undefined) return;
-    holder.onMemberChanged();
+    if (this.directory.onHoldersChanged()) holder.onMemberChanged();
     const own = optionsText(this.rules);
     const all = Array.from(this.directory.holders, ([address, text]) => ({ address, text }));
     holder.room.mayEvict = [own, ...all.map(({ text }) => text)].every((text) =>

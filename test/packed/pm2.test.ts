@@ -51,7 +51,7 @@ test("a reload, scaling and kill -9 lose no session, and the singleton runs once
     expect(status).toBe(200);
   };
   let turn = 0;
-  // A connection may break with its worker, and on a busy machine a call may time out. A lost session gives 401.
+  // A connection may break with its worker, but every answer must be a success.
   const traffic = setInterval(() => visit(cookies[turn++ % 50]).catch(() => {}), 100);
   onTestFinished(() => clearInterval(traffic));
   for (const command of ["reload shop", "scale shop 5", "scale shop 4"]) {
@@ -65,6 +65,6 @@ test("a reload, scaling and kill -9 lose no session, and the singleton runs once
   process.kill(pid, "SIGKILL");
   await started(10);
   for (const cookie of cookies) await eventually(() => visit(cookie), BOUND_MS);
-  expect([...statuses], logged()).not.toContain(401);
+  expect([...statuses], logged()).toEqual([200]);
   await eventually(() => expect(turns().join()).toMatch(/^(run( \D+\d+),end\2,)+run[^,]+$/));
 });

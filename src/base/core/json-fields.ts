@@ -18,7 +18,8 @@ export function fieldsIn(text: string): readonly unknown[] {
 }
 
 export function encodeFields(fields: readonly unknown[]): Uint8Array {
-  return Uint8Array.from(fieldsText(fields), (character) => character.charCodeAt(0));
+  const text = fieldsText(fields);
+  return new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
 }
 
 export function decodeFields(bytes: Uint8Array): readonly unknown[] {

@@ -58,7 +58,9 @@ export class StoreDirectory {
   readonly name: string;
   readonly group: GroupId;
   readonly #sources: DirectorySources;
-  #order: { readonly working: OwnerSet; readonly spare: OwnerSet } | undefined;
+  /** The holders that take work, and the others. */
+  #order: readonly OwnerSet[] = [];
+  readonly #backups = new Map<number, readonly string[]>();
 
   constructor(name: string, sources: DirectorySources) {
     this.name = name;
@@ -100,21 +102,30 @@ export class StoreDirectory {
     return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
   }
 
-  /** To be called when a holder or a candidacy has changed. */
-  onHoldersChanged(): void {
-    this.#order = undefined;
+  /** To be called when a holder or a candidacy has changed. Returns true if that may change a backup. */
+  onHoldersChanged(): boolean {
+    const before = this.#order;
+    this.#order = [this.#ownerSet(true), this.#ownerSet(false)];
+    if (this.#order.every(({ epoch }, index) => epoch === before[index]?.epoch)) return false;
+    this.#backups.clear();
+    return true;
   }
 
   /**
    * The members that could be the shard's backup, the best first: in another zone, on another host, and next in the
    * shard's order, so that it takes over with its own copy. Those that take no work come last.
    */
-  backupsOf(shard: number, holder: string): string[] {
-    this.#order ??= { working: this.#ownerSet(true), spare: this.#ownerSet(false) };
+  backupsOf(shard: number, holder: string): readonly string[] {
+    const backups = this.#backups.get(shard) ?? this.#rank(shard, holder);
+    this.#backups.set(shard, backups);
+    return backups;
+  }
+
+  #rank(shard: number, holder: string): string[] {
     const own = this.#placeOf(holder);
     const distanceOf = ({ host, zone }: Place): number =>
       2 * Number(zone !== own.zone) + Number(host !== own.host);
-    return [this.#order.working, this.#order.spare].flatMap((set) =>
+    return this.#order.flatMap((set) =>
       set
         .ranked(shardHashOf(this.group, shard))
         .filter((address) => address !== holder)
