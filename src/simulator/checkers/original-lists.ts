@@ -76,7 +76,7 @@ export class OriginalListsChecker implements StepObserver {
     for (const peer of sim.peers) {
       if (isReplaced(peer, sim)) continue;
       const name = listed.get(peer.advertised);
-      const said = peer.isRunning && !peer.isLeaving ? words.of(peer)?.name : undefined;
+      const said = peer.isRunning ? words.of(peer)?.name : undefined;
       const key = `${original.address} ${peer.address}`;
       // If all our peers have restarted and none has met this one, none can report it as dead.
       const isKnown =
@@ -84,7 +84,9 @@ export class OriginalListsChecker implements StepObserver {
       // If an original has only had a ping answered, as by a peer that was already leaving, no peer can tell that the
       // address is not an original. The original passes it on, and the others never dial it.
       const isNameless = name === "" && said === undefined;
-      if (name === said || !isKnown || isNameless) this.#wrong.delete(key);
+      // A leaving peer stays listed until it has handed over its work.
+      const isLeaving = peer.isRunning && peer.isLeaving;
+      if (name === said || !isKnown || isNameless || isLeaving) this.#wrong.delete(key);
       else if (this.#isToldNow(key, this.#settledMs)) this.#tell(original, peer, name, said);
     }
   }

@@ -102,10 +102,10 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "6dcdaeb2e976f371 after 9420 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "29d57d1379975e55 after 1242 steps, suspicion: a join of 30 through one seed",
-        "9130e6b5c77fadb5 after 10791 steps, suspicion: a partition under loss, between zones, with encryption",
-        "77cf53927d246ac2 after 14561 steps, suspicion: troubled processes among originals",
+        "6dcdaeb2e976f371 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "f19064f275b21b1b after 1242 steps, suspicion: a join of 30 through one seed",
+        "780f92c4e43ecd68 after 10981 steps, suspicion: a partition under loss, between zones, with encryption",
+        "f9f8833a07ad87f0 after 14495 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "3ad7f3a7df8ccab3 after 9724 steps, suspicion: seed 1",
-        "96a4f2b6b0a3f380 after 3028 steps, suspicion: seed 2",
-        "971fac879b80ef41 after 10752 steps, suspicion: seed 3",
-        "d7fa0b08442105b1 after 105660 steps, suspicion: seed 17",
-        "8ea48a58ee49df66 after 25461 steps, suspicion: seed 119",
-        "6f9a67c4990444ec after 10719 steps, suspicion: seed 4000000000",
+        "5ac72affdc47c079 after 12727 steps, suspicion: seed 1",
+        "16810a7a822d47d6 after 3038 steps, suspicion: seed 2",
+        "42555151af7aa920 after 10749 steps, suspicion: seed 3",
+        "b76caf171688b1a2 after 118183 steps, suspicion: seed 17",
+        "e2245b93fcd639f9 after 30251 steps, suspicion: seed 119",
+        "e467863419f60581 after 10724 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
