@@ -110,7 +110,7 @@ export const FRAME_KINDS = [
   "ack",
 ] as const;
 
-export type FrameKind = (typeof FRAME_KINDS)[number];
+type FrameKind = (typeof FRAME_KINDS)[number];
 
 /** The content of a frame. Each kind uses some of the fields. */
 export interface FrameBody {
