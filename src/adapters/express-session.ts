@@ -22,7 +22,7 @@ export class SessionStore extends EventEmitter {
   readonly store: Store;
   /** Set by express-session: gives a request a new session. */
   declare generate: (request: HostObject) => void;
-  #classes: { readonly Session: HostObject; readonly Cookie: HostObject } | undefined;
+  #classes: { readonly Session: HostObject; readonly cookiePrototype: object } | undefined;
 
   /** @internal */
   constructor(store: Store) {
@@ -109,9 +109,10 @@ export class SessionStore extends EventEmitter {
 
   /** Gives a request the session with this data. */
   createSession(request: HostObject, data: HostObject): HostObject {
-    const { Session, Cookie } = this.#classes ?? this.#learnClasses(request);
+    const { Session, cookiePrototype } = this.#classes ?? this.#learnClasses(request);
     const { expires, originalMaxAge } = data.cookie;
-    const cookie = new Cookie(data.cookie);
+    const defaults = { path: "/", expires: null, httpOnly: true };
+    const cookie = Object.assign(Object.create(cookiePrototype), defaults, data.cookie);
     if (typeof expires === "string") cookie.expires = new Date(expires);
     // Setting the expiry has changed it.
     cookie.originalMaxAge = originalMaxAge;
@@ -120,12 +121,12 @@ export class SessionStore extends EventEmitter {
   }
 
   /** A session that is thrown away shows the classes of the application's own copy of express-session. */
-  #learnClasses(request: HostObject): { Session: HostObject; Cookie: HostObject } {
+  #learnClasses(request: HostObject): { Session: HostObject; cookiePrototype: object } {
     const sample = Object.create(request);
     this.generate(sample);
     this.#classes = {
       Session: sample.session.constructor,
-      Cookie: sample.session.cookie.constructor,
+      cookiePrototype: Object.getPrototypeOf(sample.session.cookie),
     };
     return this.#classes;
   }

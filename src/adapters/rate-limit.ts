@@ -4,7 +4,7 @@
 import type { Peer } from "../peer/peer.js";
 import type { Store } from "../store/store.js";
 import type { StoreAdapterOptions } from "./store-keys.js";
-import { callBack, fittingKey, openStore } from "./store-keys.js";
+import { callBack, fittingKey, hashOf, openStore } from "./store-keys.js";
 
 export type { StoreAdapterOptions } from "./store-keys.js";
 
@@ -140,8 +140,8 @@ export function expressRateLimitStore(
     prefix: options.prefix ?? "",
     init(limiter) {
       ({ windowMs } = limiter);
-      store.prefix =
-        options.prefix ?? `${windowMs}/${typeof limiter.limit === "number" ? limiter.limit : ""}`;
+      // The limit may be a function, whose source is the same in every process.
+      store.prefix = options.prefix ?? hashOf(`${windowMs}/${limiter.limit}`).slice(0, 8);
     },
     async get(key) {
       const hits = await counters.read(keyOf(key));

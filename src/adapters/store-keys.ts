@@ -5,6 +5,7 @@ import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import { nextTick } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import type { Store, StoreOptions } from "../store/store.js";
+import { checkOption } from "./option-checks.js";
 
 /** The options of an adapter's store. */
 export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
@@ -17,6 +18,7 @@ export function openStore(
   defaults: StoreAdapterOptions,
   given: StoreAdapterOptions,
 ): Store {
+  checkOption("the first argument", typeof peer?.store === "function", "a peer from Peer.start");
   const chosen = Object.entries(given).filter(([, value]) => value !== undefined);
   const { name = "", ...options } = { ...defaults, ...Object.fromEntries(chosen) };
   return peer.store(name, options);
@@ -25,8 +27,11 @@ export function openStore(
 /** A host's key may be a whole URL or query, so a long one ends in its hash. */
 export function fittingKey(key: string): string {
   if (key !== "" && key.isWellFormed() && Buffer.byteLength(key) <= MAX_KEY_BYTES) return key;
-  const hash = createHash("sha256").update(key, "utf16le").digest("base64url");
-  return `${key.slice(0, 300).toWellFormed()}#${hash}`;
+  return `${key.slice(0, 300).toWellFormed()}#${hashOf(key)}`;
+}
+
+export function hashOf(text: string): string {
+  return createHash("sha256").update(text, "utf16le").digest("base64url");
 }
 
 /** Ends a promise in a callback of Node's style. What that throws is uncaught, and does not call it again. */

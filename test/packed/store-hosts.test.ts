@@ -54,7 +54,13 @@ afterAll(async () => {
   for (const folder of folders) rmSync(folder, { recursive: true });
 });
 
-/** Requests the paths in order with one cookie jar. Returns the statuses, bodies and remaining hits. */
+/** A cookie's attribute, or for its expiry the hours until then. */
+function hoursIn(attribute: string) {
+  const [, date] = attribute.split("Expires=");
+  return date ? Math.round((Date.parse(date) - Date.now()) / 3_600_000) : attribute;
+}
+
+/** Requests the paths in order with one cookie jar. Returns the statuses, bodies remaining hits and cookie attributes. */
 async function visit(server, paths: string) {
   if (!server.listening) await new Promise((resolve) => server.once("listening", resolve));
   onTestFinished(() => void server.close());
@@ -63,11 +69,12 @@ async function visit(server, paths: string) {
   for (const path of paths.split(" ")) {
     const headers = { cookie: path.endsWith("?old") ? firstCookie : cookie };
     const response = await fetch(`http://127.0.0.1:${server.address().port}/${path}`, { headers });
-    cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+    const [pair = cookie, ...attributes] = response.headers.get("set-cookie")?.split(";") ?? [];
+    cookie = pair;
     firstCookie ||= cookie;
     const text = await response.text();
     const remaining = response.headers.get("x-ratelimit-remaining");
-    seen.push([path, response.status, response.ok ? text : "", remaining]);
+    seen.push([path, response.status, response.ok ? text : "", remaining, attributes.map(hoursIn)]);
   }
   return seen;
 }
@@ -86,13 +93,14 @@ const SESSION_STEPS = {
   reload: (request) => new Promise((resolve) => request.session.reload(resolve)),
   regenerate: (request) => new Promise((resolve) => request.session.regenerate(resolve)),
   destroy: (request) => new Promise((resolve) => request.session.destroy(resolve)),
+  remember: ({ session }) => Object.assign(session.cookie, { maxAge: 7_200_000 }),
   expire: (request) => {
     request.session.count = 9;
     request.session.cookie.expires = new Date(1);
   },
 };
 const SESSION_VISIT =
-  "read add add read reload regenerate add read?old read destroy read add expire read";
+  "read add add read remember read reload regenerate add read?old read destroy read add expire read";
 
 async function sessionStep(request, store) {
   await SESSION_STEPS[request.params.step](request);
@@ -113,6 +121,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
         secret: SECRET,
         cookie: COOKIE,
         resave: false,
+        rolling: true,
         saveUninitialized: false,
       };
       const app = load("express")().use(load("express-session")(settings));
