@@ -109,7 +109,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   byStore("closed_shards", "Shards that are open nowhere", (store) => store.closedShards),
   byStore(
     "shards_without_backup",
-    "Open shards with one copy",
+    "Shards that are not open with a whole backup",
     (store) => store.shardsWithoutBackup,
   ),
   byShare("keys", "Keys of the shards that this peer holds", "keys"),

@@ -25,7 +25,8 @@ import { StoreMember } from "./store-member.js";
 import { invalidOption, settingsOf } from "./store-options.js";
 import { StoreValues } from "./store-values.js";
 
-const SHARD_COUNT = 256;
+/** Each shard costs claims and frames in every move, so more would slow failovers and deploys. */
+const SHARD_COUNT = 64;
 const OPTIONS = [
   "schema",
   "codec",
@@ -47,7 +48,7 @@ export interface StoreStats {
   readonly shards: number;
   /** The shards that are open nowhere, so that calls to them wait. */
   readonly closedShards: number;
-  /** The open shards that no second member has whole. */
+  /** The shards that are not open with a whole backup. While there are any, a crash may lose keys. */
   readonly shardsWithoutBackup: number;
   /** This member's part; undefined if it has not opened the store. */
   readonly own: StoreShare | undefined;
@@ -126,7 +127,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         holders: [...directory.holders.keys()].sort(),
         shards: count,
         closedShards: states.filter((state) => state === "closed").length,
-        shardsWithoutBackup: states.filter((state) => state === "unbacked").length,
+        shardsWithoutBackup: states.filter((state) => state !== "backed").length,
         own: this.members.get(name)?.share,
       };
     });

@@ -5,6 +5,7 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import { json } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { KeyFilter } from "../base/values/state-values.js";
 import { checkKey } from "../base/values/state-values.js";
@@ -86,7 +87,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     this.#member = member;
     this.#values = values;
     this.#ttlMs = lifetimeOf(options.ttlMs ?? member.rules.ttlMs ?? Infinity);
-    this.#hasCodec = options.codec !== undefined;
+    this.#hasCodec = options.codec !== undefined && options.codec !== json();
   }
 
   /** The value of a key, or undefined. */
@@ -132,7 +133,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return this.#member.call(
       () => {
         const { ttlMs } = this.#known("increment", options, ["ttlMs"]);
-        if (this.#hasCodec) throw invalidOption("increment needs a store without a codec");
+        if (this.#hasCodec)
+          throw invalidOption("increment needs a store without a codec, or with json()");
         if (Number.isFinite(by)) return this.#operation("increment", key, String(by), ttlMs);
         throw new GossipError(
           "INVALID_VALUE",
@@ -163,6 +165,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
       const prefix = this.#prefixOf("clear", options);
+      // A misspelt prefix must not delete everything.
+      const [other] = Object.keys(options).filter((name) => name !== "prefix");
+      if (other !== undefined)
+        throw invalidOption(`store.clear has no option ${other}: give prefix`);
       for (const shards of this.#shardGroups())
         await Promise.all(shards.map((shard) => this.#scan("clear", shard, prefix)));
     };

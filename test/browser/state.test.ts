@@ -22,7 +22,7 @@ test("shows stores, maps and presence as text, on a phone too", async () => {
   await eventually(async () => expect(await textOf("Entries of flags")).toContain("<i>on</i>"));
   await page.getByRole("link", { name: "online" }).click();
   await eventually(async () => expect(await textOf("Entries of online")).toContain("lobby"));
-  await eventually(async () => expect(await textOf("Stores")).toMatch(/sessions11.*256 shards/));
+  await eventually(async () => expect(await textOf("Stores")).toMatch(/sessions11.*64 shards/));
   expect(await violations(page)).toEqual([]);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
 });

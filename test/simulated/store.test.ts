@@ -12,7 +12,7 @@ const range = (length: number) => Array.from({ length }, (_, index) => index);
 async function cluster(peers: number, options = {}, zoneOf?) {
   const sim = new Simulator({ seed: peers, peers });
   for (const { peer, index } of zoneOf ? sim.peers : [])
-    peer.updateInfo({ metadata: { zone: zoneOf(index) } });
+    peer.updateInfo({ name: "", metadata: { zone: zoneOf(index) } });
   const errors = [];
   const open = ({ peer }: SimPeer, own = {}) => {
     const onError = (error) => errors.push(error);
@@ -132,6 +132,7 @@ test("bad input gets an error that names it, and changes nothing", async () => {
     [store.increment("k", Number.NaN), /finite number/],
     [store.set("k", 1, { ttlMs: 0 }), /ttlMs is 0/],
     [store.touch("k", "5"), /ttlMs is 5/],
+    [store.clear({ prefx: "other" }), /no option prefx/],
     [store.set("k", 1, 5_000), /must be an object/],
     [store.set("k", 1, { ifVersion: -1 }), /ifVersion is -1/],
   ];

@@ -39,11 +39,12 @@ export class Room {
     this.#open = open;
   }
 
-  /** This holder's share of what all could keep twice, if one of them died. */
+  /** This holder's share. It leaves room for a member with far more copies than most, after another has died. */
   get #maxBytes(): number {
     const { rules, directory, shardCount } = this.#context;
-    const capacity = rules.maxBytes * Math.max(1, (directory.holders.size - 1) / 2);
-    return Math.min(rules.maxBytes, (capacity * this.#open.size) / shardCount);
+    const usual = (2 * shardCount) / Math.max(1, directory.holders.size - 1);
+    const most = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
+    return rules.maxBytes * Math.min(1, this.#open.size / most);
   }
 
   admits(bytes: number, growth: number, now: number): boolean {

@@ -19,12 +19,12 @@ test("the figures of a store are summed over holders and callers, without keys o
   await Promise.all(["secret-key", "secret-key", "absent"].map((key) => store.get(key)));
   await eventually(async () => {
     const { stdout, stderr } = await run("--no-header");
-    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +256\/256 +256 +0\n$/);
+    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +64\/64 +64 +0\n$/);
   });
   const text = await (await fetch(new URL("/v1/stores", admin.url))).text();
   expect(text).toContain(holder.address);
   const metrics = await Promise.all([agent, holder, caller].map((p) => peerMetrics(p).metrics()));
-  expect(metrics[0]).toMatch(/^gossip_store_shards_without_backup\{store="s.*"\} 256$/m);
+  expect(metrics[0]).toMatch(/^gossip_store_shards_without_backup\{store="s.*"\} 64$/m);
   expect(metrics[1]).toMatch(/^gossip_store_keys\{store="s.*"\} 1$/m);
   expect(metrics[2]).toMatch(/^gossip_store_hits_total\{store="s.*"\} 2$/m);
   expect(text + metrics).not.toContain("secret");
