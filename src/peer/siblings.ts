@@ -1,6 +1,7 @@
 // Workers of node:cluster and PM2 share one environment, and so one port and one data directory. A worker that finds
 // them taken moves to the next free ones, and dials its siblings.
 
+import type { Cluster } from "node:cluster";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readdir, readFile, stat } from "node:fs/promises";
@@ -16,14 +17,13 @@ const MAX_WORKERS = 256;
 const OFFSETS = Array.from({ length: MAX_WORKERS }, (_, offset) => offset);
 
 /** Whether this is a worker whose options leave it free to move. */
-export async function mayMove({
-  listenRetryMs,
-  advertiseAddress,
-}: ResolvedOptions): Promise<boolean> {
+export function mayMove({ listenRetryMs, advertiseAddress }: ResolvedOptions): boolean {
   const advertisedPort = parseAddress(advertiseAddress ?? "")?.port;
   if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
   if (process.env["pm_id"] !== undefined) return true;
-  return process.send !== undefined && (await import("node:cluster")).default.isWorker;
+  if (process.send === undefined) return false;
+  // Loaded late, and not by `import()`, which fails in a `node:vm` context.
+  return (process.getBuiltinModule("node:cluster") as unknown as Cluster).isWorker;
 }
 
 /**

@@ -88,7 +88,7 @@ async function begin<Started extends StartablePeer>(
 ): Promise<Started> {
   let options = await withOwnAddress(resolved);
   const { logger, signal } = options;
-  const isMovable = await mayMove(options);
+  const isMovable = mayMove(options);
   const ports = isMovable ? WorkerPorts.of(options) : undefined;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
