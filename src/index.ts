@@ -14,6 +14,7 @@ export type { QueueFill } from "./base/core/limits.js";
 export type { MetadataValue, PeerInfo, PeerMetadata } from "./base/core/record.js";
 export { REJECTION_REASONS, type RejectionReason } from "./base/core/rejection.js";
 export type { Logger } from "./base/logger.js";
+export type { TracedCall } from "./base/traces.js";
 export type { MessageHeaders } from "./base/values/headers.js";
 export { type Codec, json } from "./base/values/payload-encoding.js";
 export type {

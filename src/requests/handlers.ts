@@ -6,6 +6,7 @@ import { GossipError } from "../base/core/errors.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
+import { isThenable, isTraced, traced } from "../base/traces.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, outputOf, payloadOf, sentValue } from "../base/values/payload-encoding.js";
@@ -259,7 +260,13 @@ export class Handlers {
     if (refusal !== undefined) return this.#end(serveId, failed("refused", "NOT_OWNER", refusal));
     let outcome: Outcome;
     try {
-      let result = handler.run(task as never, context);
+      const run = (): unknown => handler.run(task as never, context);
+      let result = isTraced(name)
+        ? traced(
+            { type: "handle", name, member: context.from, headers: { ...context.headers } },
+            run,
+          )
+        : run();
       if (isThenable(result)) result = await result;
       if (result instanceof BulkAnswer) return this.#end(serveId, result);
       const stripped = answer && (await this.#strippedAnswer(result, answer, answerCodec));
@@ -310,10 +317,6 @@ export function inEmptyContext<Result>(call: () => Result): Result {
   return EMPTY_CONTEXT.runInAsyncScope(() =>
     new AsyncResource("GossipRequest").runInAsyncScope(call),
   );
-}
-
-function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof (value as PromiseLike<unknown> | undefined)?.then === "function";
 }
 
 function failed(type: FailedOutcome["type"], code: string, reason: string): FailedOutcome {

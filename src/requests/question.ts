@@ -5,7 +5,13 @@ import { kept } from "../base/callbacks.js";
 import { thrownCode } from "../base/core/thrown.js";
 import type { Reply } from "./core/question-target.js";
 import type { AnyDefinition } from "./request-definition.js";
-import { answerOf, type PreparedRequest, type QuestionReply, type Requests } from "./requests.js";
+import {
+  answerOf,
+  type PreparedRequest,
+  type QuestionReply,
+  type Requests,
+  sendTraced,
+} from "./requests.js";
 
 /** A pending call of `next`. */
 interface Reader {
@@ -28,10 +34,12 @@ export class Question<Answer = unknown> implements AsyncItems<QuestionReply<Answ
   constructor(requests: Requests, prepared: PreparedRequest, targets: readonly string[]) {
     this.#definition = prepared.definition;
     this.#left = new Set(targets);
-    this.#giveUp = requests.ask(prepared, targets, {
-      onReply: (reply) => this.#onReply(reply),
-      onGivenUp: (reason) => this.#onGivenUp(reason),
-    });
+    this.#giveUp = sendTraced("ask", undefined, prepared, (sent) =>
+      requests.ask(sent, targets, {
+        onReply: (reply) => this.#onReply(reply),
+        onGivenUp: (reason) => this.#onGivenUp(reason),
+      }),
+    );
   }
 
   next(): Promise<IteratorResult<QuestionReply<Answer>, undefined>> {

@@ -5,7 +5,8 @@ import { type FailureReason, GossipError } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownText } from "../base/core/thrown.js";
-import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
+import { isTraced, type TracedCall, traced } from "../base/traces.js";
+import { decodeHeaders, encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { MemberFilter } from "../membership/member-filter.js";
@@ -234,10 +235,20 @@ export class Requests implements Feature {
   }
 
   /** Asks one member, and returns its answer. */
-  async request<Result extends StandardSchema | undefined>(
+  request<Result extends StandardSchema | undefined>(
     address: string,
     prepared: PreparedRequest,
     ownership?: RequestOwnership,
+  ): Promise<AnswerOf<Result>> {
+    return sendTraced("request", address, prepared, (sent) =>
+      this.#request(address, sent, ownership),
+    );
+  }
+
+  async #request<Result extends StandardSchema | undefined>(
+    address: string,
+    prepared: PreparedRequest,
+    ownership: RequestOwnership | undefined,
   ): Promise<AnswerOf<Result>> {
     const reply = await new Promise<Reply>((onReply, onGivenUp) => {
       this.ask(prepared, [address], { onReply, onGivenUp }, ownership);
@@ -281,6 +292,21 @@ export class Requests implements Feature {
     this.#sent.cancelled += asked.left;
     return this.#asked.delete(id);
   }
+}
+
+/** Sends a request with the headers that the subscribers of traces add. */
+export function sendTraced<Result>(
+  type: TracedCall["type"],
+  member: string | undefined,
+  prepared: PreparedRequest,
+  send: (prepared: PreparedRequest) => Result,
+): Result {
+  const { name } = prepared.definition;
+  if (!isTraced(name)) return send(prepared);
+  const headers = { ...decodeHeaders(prepared.headers) };
+  return traced({ type, name, member, headers }, () =>
+    send({ ...prepared, headers: encodeHeaders(headers) }),
+  );
 }
 
 /** Decodes and validates the answer in a reply. Returns a promise only if there is a schema. */

@@ -2,6 +2,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
+import { isThenable } from "../base/traces.js";
 import { inEmptyContext, RunningRequest } from "../requests/handlers.js";
 
 /** The code by which a holder refuses a request that has waited, and has not run. */
@@ -35,7 +36,7 @@ export class ShardHandlers {
     if (queue !== undefined)
       return new Promise((resolve, reject) => queue.push({ request, handler, resolve, reject }));
     const result = handler();
-    if (typeof (result as PromiseLike<unknown> | undefined)?.then !== "function") return result;
+    if (!isThenable(result)) return result;
     if (lane !== undefined) this.#lanes.set(lane, new LinkedQueue());
     return new Promise((resolve, reject) => {
       void this.#runLane({ request, handler: () => result, resolve, reject }, lane);

@@ -5,6 +5,7 @@ import type { GossipErrorCode } from "../base/core/errors.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
+import { isTraced, traced } from "../base/traces.js";
 import type { WaitOptions } from "../base/waits.js";
 import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
@@ -148,9 +149,23 @@ export class StoreMember {
     make: () => Operation,
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
-    const promise = new Promise<Result>((resolve, reject) => {
+    try {
       if (this.#isClosed) throw stopped();
+      const { name } = this;
       const operation = make();
+      if (!isTraced(name)) return kept(this.#send(operation, read));
+      const call = { type: "store", name, operation: operation.name, headers: {} } as const;
+      return kept(traced(call, () => this.#send(operation, read)));
+    } catch (error) {
+      return kept(Promise.reject(error));
+    }
+  }
+
+  #send<Result>(
+    operation: Operation,
+    read: (answer: Answer, now: number) => Result,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
       const onAnswer: OnAnswer = (answer, now) => {
         try {
           resolve(read(this.#checked(operation, answer), now));
@@ -161,7 +176,6 @@ export class StoreMember {
       };
       this.#context.mesh.run((now) => this.core.calls.add(operation, onAnswer, now));
     });
-    return kept(promise);
   }
 
   /** The expiry of an answer as a time of day. */

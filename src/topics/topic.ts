@@ -5,6 +5,7 @@ import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Logger } from "../base/logger.js";
+import { isTraced, traced } from "../base/traces.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
 import {
@@ -118,11 +119,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
     knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
-    return this.#parts.publisher.publish(
-      this.name,
-      this.#contentOf(value, options),
-      this.#retention,
-    );
+    return this.#submit("publish", value, options);
   }
 
   /**
@@ -135,12 +132,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
     try {
       knownOptions("send", options, SEND_OPTIONS, this.#parts.logger);
-      return this.#parts.publisher.send(
-        this.name,
-        this.#contentOf(value, options),
-        this.#retention,
-        options,
-      );
+      return this.#submit("send", value, options);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -167,6 +159,24 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   /** The publishers and the latest retained messages, for diagnosis. It does not subscribe, and counts no delivery. */
   inspect(): TopicDetail {
     return this.#parts.inspect(this.name);
+  }
+
+  #submit<Way extends "publish" | "send">(
+    way: Way,
+    value: unknown,
+    options: SendOptions,
+  ): ReturnType<Publisher[Way]> {
+    const { name } = this;
+    const content = this.#contentOf(value, options);
+    const submit = (sent: MessageContent) =>
+      this.#parts.publisher[way](name, sent, this.#retention, options) as ReturnType<
+        Publisher[Way]
+      >;
+    if (!isTraced(name)) return submit(content);
+    const headers = { ...options.headers };
+    return traced({ type: "publish", name, headers }, () =>
+      submit({ ...content, headers: encodeHeaders(headers) }),
+    );
   }
 
   /** The payload may be the application's own array. */
