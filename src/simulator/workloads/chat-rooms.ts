@@ -6,6 +6,7 @@ import type { StandardSchema } from "../../base/values/standard-schema.js";
 import type { Subscription } from "../../topics/subscription.js";
 import { SubscriberAccount } from "../checkers/subscribers.js";
 import type { SimPeer } from "../world/sim-peer.js";
+import { settle } from "../world/simulator.js";
 import { succeeds, type WorkloadContext } from "./workload-context.js";
 
 const ROOMS = ["room.a", "room.b"] as const;
@@ -76,6 +77,8 @@ export class ChatRooms {
       await peer.flush(WAIT);
     });
     const others = audience();
+    // The subscribers may still be reading what has arrived.
+    await settle();
     if (!isFlushed || peer.stats().rejected.undelivered > (onSent ? undelivered : 0))
       return isFlushed;
     for (const other of others) {

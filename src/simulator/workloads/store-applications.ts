@@ -36,6 +36,8 @@ interface Application {
   stoodStillAtMs: number;
   /** When it last knew of no other holder. */
   aloneAtMs: number;
+  /** When it last ran with its messages blocked, which cuts it off. */
+  blockedAtMs: number;
 }
 
 /** The stores of all processes. */
@@ -65,7 +67,8 @@ export class StoreApplications implements StepObserver {
     const { stores } = sim.peer.runtime.features;
     const store = stores.open(NAME, { hold: this.#context.random() < 0.85, onError }, SHARD_COUNT);
     const [member, never] = [stores.members.get(NAME) as StoreMember, Number.NEGATIVE_INFINITY];
-    this.#applications.set(sim, { sim, store, member, stoodStillAtMs: never, aloneAtMs: never });
+    const times = { stoodStillAtMs: never, aloneAtMs: never, blockedAtMs: never };
+    this.#applications.set(sim, { sim, store, member, ...times });
   }
 
   onEnd(sim: SimPeer): void {
@@ -175,11 +178,12 @@ export class StoreApplications implements StepObserver {
     if (isNew) this.#checkCopies(key, startMs);
   }
 
-  async #read({ store }: Application, key: string): Promise<void> {
+  async #read(reader: Application, key: string): Promise<void> {
     const startMs = this.#nowMs;
-    const value = await store.get(key);
+    const value = await reader.store.get(key);
     this.#look();
-    this.#report(this.#history.onRead(key, value, startMs, this.#isSplitSince(startMs)));
+    const mayBeStale = this.#isSplitSince(startMs) || reader.blockedAtMs + HEALED_MS >= startMs;
+    this.#report(this.#history.onRead(key, value, startMs, mayBeStale));
   }
 
   /** An acknowledged write is at two members. */
@@ -214,6 +218,7 @@ export class StoreApplications implements StepObserver {
     for (const application of all) {
       const { sim, member, stoodStillAtMs } = application;
       this.onStep(sim);
+      if (sim.host.isBlocked) application.blockedAtMs = this.#nowMs;
       const isExcused = this.#nowMs - stoodStillAtMs < HEALED_MS;
       if (isStill(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
         application.stoodStillAtMs = this.#nowMs;

@@ -385,7 +385,7 @@ export class Simulator {
  * Lets promises settle: as many links of a chain of them as anyone writes. Without a turn of the
  * event loop, whose order depends on more than the seed.
  */
-async function settle(): Promise<void> {
+export async function settle(): Promise<void> {
   for (let turn = 0; turn < SETTLE_TURNS; turn += 1) await Promise.resolve();
 }
 
