@@ -1,5 +1,7 @@
 // A list of fields as JSON with all but ASCII escaped, because a core has no TextEncoder.
 
+import { bytesOfText, textOfBytes } from "./byte-text.js";
+
 export function fieldsText(fields: readonly unknown[]): string {
   return JSON.stringify(fields).replace(
     /[\u0080-\uffff]/g,
@@ -18,12 +20,9 @@ export function fieldsIn(text: string): readonly unknown[] {
 }
 
 export function encodeFields(fields: readonly unknown[]): Uint8Array {
-  const text = fieldsText(fields);
-  return new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
+  return bytesOfText(fieldsText(fields));
 }
 
 export function decodeFields(bytes: Uint8Array): readonly unknown[] {
-  let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return fieldsIn(text);
+  return fieldsIn(textOfBytes(bytes));
 }

@@ -71,23 +71,6 @@ export function sizeOf({ table, key, value }: Change): number {
   return ENTRY_OVERHEAD_BYTES + table.length + key.length + (value?.length ?? 0);
 }
 
-/** A value as it is stored. */
-export function storedOf(bytes: Uint8Array): string {
-  const parts: string[] = [];
-  // A call takes only so many arguments.
-  for (let at = 0; at < bytes.length; at += 4_096) {
-    parts.push(Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + 4_096)));
-  }
-  return parts.join("");
-}
-
-/** The bytes of a stored value. */
-export function bytesOf(stored: string): Uint8Array {
-  const bytes = new Uint8Array(stored.length);
-  for (let at = 0; at < bytes.length; at += 1) bytes[at] = stored.charCodeAt(at);
-  return bytes;
-}
-
 /** Splits heads into lists that each fit a frame. */
 export function headLists(heads: readonly Head[]): (readonly Head[])[] {
   return Array.from({ length: Math.ceil(heads.length / MAX_HEADS) }, (_, index) =>

@@ -1,7 +1,8 @@
 // The entries of all members by table and key, and the observers of their changes.
 
+import { bytesOfText } from "../../base/core/byte-text.js";
 import { PrefixObservers, SortedKeys } from "../../base/core/prefix-index.js";
-import { bytesOf, type Change } from "./registry-frames.js";
+import type { Change } from "./registry-frames.js";
 
 /** The stored value that each member has set for one key, by the member's address. */
 export type Owners = ReadonlyMap<string, string>;
@@ -64,7 +65,7 @@ export class RegistryIndex {
     for (const { table, key, value } of changes) {
       let bytes: Uint8Array | undefined;
       this.#observers.forEach(table, key, (observer) => {
-        if (value !== undefined) bytes ??= bytesOf(value);
+        if (value !== undefined) bytes ??= bytesOfText(value);
         observer(key, owner, bytes, now);
       });
     }

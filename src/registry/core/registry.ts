@@ -1,6 +1,7 @@
 // Entries that one member writes, that all members read, and that vanish when that member dies.
 // Only the owner writes, so there are no conflicts and no tombstones. An idle or empty registry sends nothing.
 
+import { textOfBytes } from "../../base/core/byte-text.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -23,7 +24,6 @@ import {
   MAX_OWNER_BYTES,
   type RegistryFrame,
   sizeOf,
-  storedOf,
 } from "./registry-frames.js";
 import { RegistryIndex } from "./registry-index.js";
 import type { RegistryLink } from "./registry-links.js";
@@ -92,7 +92,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
 
   /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
   set(table: string, key: string, value: Uint8Array, now: number): void {
-    const change = { table, key, value: storedOf(value) };
+    const change = { table, key, value: textOfBytes(value) };
     if (sizeOf(change) > MAX_ENTRY_BYTES) {
       const message = `An entry of ${sizeOf(change)} bytes is above the limit of ${MAX_ENTRY_BYTES}. Use a shorter key or value.`;
       throw new GossipError("REGISTRY_FULL", message);
