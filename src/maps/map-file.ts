@@ -20,7 +20,6 @@ import { type MapReading, readJournal, readMaps, writeMaps, writeRecord } from "
 const NAME = "maps.bin";
 const JOURNAL_NAME = "maps.journal";
 const ASIDE_NAME = /^maps\.bin\.aside-\d+$/;
-const TEMPORARY_NAME = /^maps\.bin\.[0-9a-f]{12}$/;
 const FILE_MODE = 0o600;
 /** The most that Node reads into one buffer. */
 const MAX_FILE_BYTES = 2 ** 31 - 1;
@@ -79,9 +78,6 @@ export class MapFile {
   async read(): Promise<void> {
     try {
       const names = await readdir(this.#dataDir);
-      for (const name of names) {
-        if (TEMPORARY_NAME.test(name)) await unlink(join(this.#dataDir, name)).catch(() => {});
-      }
       let reading = await this.#readMaps(this.#file);
       if (reading?.type === "unfit") {
         const suffix = `.aside-${Date.now()}`;

@@ -51,15 +51,17 @@ export class StoreFiles {
     this.#clock = clock;
   }
 
-  /** Resolves with true if there was a file to load. One that cannot be used is set aside, and changes nothing. */
+  /** Resolves with true if there was a file to load. One that cannot be loaded whole is set aside. */
   async load(store: SavedStore): Promise<boolean> {
     const path = this.#pathOf(store.name);
     try {
       const found = await readRegularFile(path, READ_RULE);
       const content = found.type === "read" ? unsealed(FORMAT, found.bytes) : found.fault;
       if (typeof content === "string") throw new Error(content);
+      // Every page is checked before any is merged.
       for (const _ of pagesIn(content, store.shardCount)) await this.#clock.nextTurn?.();
       await this.#merge(store, pagesIn(content, store.shardCount));
+      if (store.core.hasOverflowed) throw new Error("holds more than twice maxBytes");
       return true;
     } catch (error) {
       if (["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) return false;
@@ -70,7 +72,7 @@ export class StoreFiles {
       );
       store.report(
         "STATE_LOST",
-        `its file is not loaded (${path} ${thrownText(error)}), and is kept as ${place}. Other members may have its keys`,
+        `its file is not loaded whole (${path} ${thrownText(error)}), and is kept as ${place}. Other members may have its keys`,
       );
       return false;
     }

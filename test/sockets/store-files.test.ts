@@ -6,14 +6,14 @@ import { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
 import { testFolder } from "../support/folder.js";
 
-async function open(dataDir: string, options = {}) {
+async function open(dataDir: string, options = {}, storeOptions = {}) {
   const peer = await Peer.start({ address: "127.0.0.1:0", dataDir, ...options });
   const errors = [];
   onTestFinished(() => peer.stop());
   return {
     peer,
     errors,
-    store: peer.store("sessions", { onError: (error) => errors.push(error) }),
+    store: peer.store("sessions", { ...storeOptions, onError: (error) => errors.push(error) }),
   };
 }
 
@@ -61,5 +61,14 @@ test.each([
   const { store, errors } = await open(dataDir);
   expect(await store.get("a")).toBeUndefined();
   expect(errors).toMatchObject([{ code: "STATE_LOST", message: expect.stringMatching(message) }]);
+  expect(filesIn(dataDir)).toEqual([expect.stringContaining(".aside-")]);
+});
+
+test("a file that does not fit a lowered maxBytes is kept aside", async () => {
+  const dataDir = testFolder();
+  const first = await open(dataDir);
+  for (let key = 0; key < 24; key += 1) await first.store.set(`${key}`, new Uint8Array(500_000));
+  await first.peer.leave();
+  await (await open(dataDir, {}, { maxBytes: 100_000 })).store.ready();
   expect(filesIn(dataDir)).toEqual([expect.stringContaining(".aside-")]);
 });

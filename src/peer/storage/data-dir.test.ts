@@ -103,7 +103,8 @@ describe("snapshots that are set aside", () => {
 describe("opening", () => {
   test("removes the temporary files of a crash, and nothing else", async () => {
     const folder = testFolder();
-    for (const name of ["snapshot.json.123", "snapshot.json.aside-1", "notes"]) {
+    const halves = ["maps", "store-0123456789abcdef"].map((name) => `${name}.bin.0123456789ab`);
+    for (const name of [...halves, "snapshot.json.123", "snapshot.json.aside-1", "notes"]) {
       writeFileSync(join(folder, name), "");
     }
     await openDir(folder);

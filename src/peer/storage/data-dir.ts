@@ -10,6 +10,7 @@ import { type DataDirLock, lockDataDir } from "./data-dir-lock.js";
 
 export const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
+const TEMPORARY_NAME = /^(maps|store-[0-9a-f]{16})\.bin\.[0-9a-f]{12}$/;
 /** Maximum number of unusable files kept for inspection. The oldest is replaced. */
 export const MAX_KEPT_ASIDE = 5;
 /** The member list is private to the peer's user. */
@@ -52,7 +53,8 @@ export class DataDir {
       throw new GossipError("DATA_DIR_IN_USE", message);
     }
     for (const name of await readdir(this.#dir)) {
-      const isTemporary = name.startsWith(`${SNAPSHOT_NAME}.`) && !name.startsWith(ASIDE_PREFIX);
+      const isSnapshot = name.startsWith(`${SNAPSHOT_NAME}.`) && !name.startsWith(ASIDE_PREFIX);
+      const isTemporary = isSnapshot || TEMPORARY_NAME.test(name);
       // A file that cannot be removed does no harm.
       if (isTemporary) await unlink(join(this.#dir, name)).catch(() => {});
     }

@@ -26,6 +26,8 @@ export class StoreCore {
   readonly usage: Usage = { all: 0, held: 0 };
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
+  /** Whether the latest records were dropped for lack of room. */
+  hasOverflowed = false;
   readonly #context: StoreContext;
   readonly #own: Channel;
   /** By link id. */
@@ -34,7 +36,6 @@ export class StoreCore {
   readonly #restsUntilMs = new Map<Channel, number>();
   /** It may be earlier than any of those: an idle wake-up costs less than a timer for each frame. */
   #restAtMs = Infinity;
-  #hasOverflowed = false;
 
   constructor(host: StoreHost, timeoutMs: number) {
     const { links, membership } = host.mesh;
@@ -80,8 +81,8 @@ export class StoreCore {
     const { rules, report } = this.#context;
     const { records = [], answers = [], receipts = [] } = frame;
     const isFull = this.usage.all > 2 * rules.maxBytes + SPARE_BYTES;
-    if (records.length > 0 && isFull !== this.#hasOverflowed) {
-      this.#hasOverflowed = isFull;
+    if (records.length > 0 && isFull !== this.hasOverflowed) {
+      this.hasOverflowed = isFull;
       const message =
         "this member drops keys that others give it, because its copies have reached twice maxBytes. Raise maxBytes, or keep more members";
       if (isFull) report("STORE_FULL", message);
