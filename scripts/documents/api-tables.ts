@@ -1,6 +1,5 @@
 // The tables of options, limits, errors and rejection reasons, from their doc comments.
 
-import { DEFAULT_ADMIN_LIMITS } from "../../src/agent/admin/limits.js";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { type Comments, elementComments, propertyComments } from "./doc-comments.js";
@@ -18,7 +17,6 @@ export function apiSections(): Sections {
   const durations = { ...timing, probeTimeoutMs };
   for (const [name, comment] of OPTIONS) if (name in durations) defaultOf(name, comment, durations);
   const adminOptions = propertyComments("src/agent/admin/options.ts", "AdminOptions");
-  const adminLimits = propertyComments("src/agent/admin/limits.ts", "AdminLimits");
   const codes = elementComments("src/base/core/errors.ts", "GOSSIP_ERROR_CODES");
   const reasons = elementComments("src/base/core/rejection.ts", "REJECTION_REASONS");
   return {
@@ -27,7 +25,6 @@ export function apiSections(): Sections {
     errors: meaningTable("code", codes),
     rejections: meaningTable("reason", reasons),
     "admin options": meaningTable("option", adminOptions),
-    "admin limits": limitTable(adminLimits, DEFAULT_ADMIN_LIMITS),
   };
 }
 

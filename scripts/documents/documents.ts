@@ -3,14 +3,12 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { apiSections, legacySections } from "./api-tables.js";
 import { cliSections } from "./cli-tables.js";
-import { metricSections } from "./metric-table.js";
 import { withSections } from "./sections.js";
 
 const DOCUMENTS = Object.entries({
   "docs/API.md": apiSections(),
   "docs/CLI.md": cliSections(),
   "docs/LEGACY.md": legacySections(),
-  "docs/OPERATIONS.md": metricSections(),
 }).map(([path, sections]) => {
   const text = readFileSync(path, "utf8");
   return { path, text, fresh: withSections(path, text, sections) };

@@ -1,5 +1,4 @@
-// Which metrics there are, and of which of a peer's figures each is made. `npm run generate`
-// lists them in docs/OPERATIONS.md.
+// Which metrics there are, and of which of a peer's figures each is made.
 
 import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";

@@ -26,7 +26,7 @@ export interface MetricSources {
 
 /**
  * Returns a prom-client registry of the peer's metrics: `await registry.metrics()` is the text that
- * Prometheus scrapes. docs/OPERATIONS.md explains each. Every peer has its own registry.
+ * Prometheus scrapes. Each has a help text. Every peer has its own registry.
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();

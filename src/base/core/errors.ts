@@ -1,5 +1,5 @@
-// The one error class of the package. Every rejection that a user can meet is a GossipError with
-// a code from GOSSIP_ERROR_CODES. The comments on the codes are the table in docs/API.md.
+// The one error class of the package, with a code from GOSSIP_ERROR_CODES.
+// The comments on the codes are the table in docs/API.md.
 
 /** Every code that a {@link GossipError} can carry. docs/API.md explains each. */
 export const GOSSIP_ERROR_CODES = [
@@ -30,9 +30,9 @@ export const GOSSIP_ERROR_CODES = [
   "UNKNOWN_MEMBER",
   /** `forget` was called for a live member. Stop that member first. */
   "MEMBER_LIVE",
-  /** The member did not answer `askLinks` in time. */
+  /** The other side did not answer in time. */
   "CALL_TIMEOUT",
-  /** The member is dead, or the connection to it failed. */
+  /** The member is dead, the connection failed, or no member serves. */
   "CALL_UNREACHABLE",
   /** The program at that address lacks the method: it is a legacy peer, or not a peer. */
   "CALL_UNSUPPORTED",

@@ -193,7 +193,7 @@ export interface Limits {
   readonly maxPublishQueueBytes: number;
   /**
    * Bytes of one map: keys and values, plus 128 for each key, deleted keys included. Default 32 MiB.
-   * A new key beyond it throws `MAP_FULL`. All maps together may take eight times as much.
+   * A new key beyond it throws `MAP_FULL`. All maps together may take eight times as much, and at least 256 MiB.
    */
   readonly maxMapBytes: number;
 }

@@ -91,7 +91,7 @@ export const REJECTION_REASONS = [
   "payload-too-long",
   /** A message of this peer was dropped for a member that failed or stalled, or because this peer never joined. */
   "undelivered",
-  /** Maps of other members exceed sixteen times `maxMapBytes`. The peer asks again after a minute. */
+  /** Maps of other members exceed sixteen times `maxMapBytes`, and 512 MiB. The peer asks again after a minute. */
   "maps-full",
   /** A member sends a store more calls than its window allows, or does not read the answers. */
   "store-overloaded",

@@ -140,9 +140,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
-   * A directory for the known members, which a restarted peer dials besides its seeds, and for its
-   * cordon, maps and stores. Default none. Each peer needs its own, and workers take folders under it; the absolute path has at most 90 bytes. Read and
-   * write errors are logged, and do not stop the peer.
+   * A directory in which the peer saves the known members, its cordon and its maps, and its stores when it stops.
+   * Default none. A restarted peer dials those members besides its seeds. Each peer needs its own directory, whose
+   * absolute path has at most 90 bytes. Read and write errors are logged, and do not stop the peer.
    */
   readonly dataDir?: string | undefined;
   /**
