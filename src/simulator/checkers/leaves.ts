@@ -13,7 +13,8 @@ type HeardBy = readonly { readonly peer: SimPeer; readonly life: number }[];
 
 /** How long all must have been well before a leave, for every peer to hear it. */
 const WELL_MS = 5_000;
-const ENDS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "restart"]);
+/** These may stop a peer during its hand-over, before it has said that it leaves. */
+const HALTS: ReadonlySet<FaultKind> = new Set(["crash", "kill-host", "pause", "sleep", "block"]);
 
 /** Checks the events about leaving peers. */
 export class LeaveChecker implements StepObserver {
@@ -34,7 +35,7 @@ export class LeaveChecker implements StepObserver {
       const peer = this.#sim.peerAt(process.address);
       if (peer === undefined) continue;
       if (kind === "leave" && peer.isRunning && !peer.isLeaving) this.#begin(peer);
-      else if (kind === "restart" || (ENDS.has(kind) && peer.isRunning)) this.#forget(peer);
+      else if (kind === "restart" || (HALTS.has(kind) && peer.isRunning)) this.#forget(peer);
     }
   }
 
