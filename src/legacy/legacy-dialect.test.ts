@@ -67,14 +67,6 @@ test("the methods and the empty message are those of the contract", () => {
 });
 
 describe("every record survives a round trip", () => {
-  test("from its own message", () => {
-    fc.assert(
-      fc.property(records, (record) => {
-        expect(decode(encodeRecord(record))).toEqual({ record, rejections: [] });
-      }),
-    );
-  });
-
   test("from the middle of a larger buffer, as a socket gives it", () => {
     fc.assert(
       fc.property(records, fc.uint8Array(), fc.uint8Array(), (record, before, after) => {

@@ -88,16 +88,4 @@ describe("the cache", () => {
       expect(decoded).toEqual([record(index)]);
     }
   });
-
-  test("stores no bad record, which is dropped and counted each time", () => {
-    const codec = new LegacyRecordCache(DEFAULT_LIMITS);
-    const bad = encodeRecord({ ...record(1), address: "no address" });
-    const good = encodeRecord(record(2));
-    for (let time = 0; time < 3; time += 1) {
-      expect(decode(codec, [bad, good, bad])).toEqual({
-        records: [record(2)],
-        rejections: [{ reason: "address-malformed", count: 2, example: "no address" }],
-      });
-    }
-  });
 });

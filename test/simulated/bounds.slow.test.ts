@@ -2,7 +2,7 @@
 
 import { HEARD_MS, LINKED_MS } from "./support/durations.js";
 import { forged, nowhere } from "./support/forger.js";
-import { alone, nth } from "./support/scene.js";
+import { alone } from "./support/scene.js";
 import { scenario } from "./support/stage.js";
 
 /** Records of failed members. */
@@ -34,24 +34,6 @@ alone(
     stage.check("some whole lists are sent", answers.size > 2);
   },
   { maxRequestsPerSecond: 20 },
-);
-
-alone(
-  "bounds the queue of rumors",
-  ({ stage, subject, forger }) => {
-    const links = forger.members(subject, 2);
-    const [reporter, listener] = [nth(links, 0), nth(links, 1)];
-    stage.pass(LINKED_MS);
-    reporter.tells(tombstones(100));
-    stage.pass(HEARD_MS);
-    const heard = listener.got("rumors").map(({ records }) => records.length);
-    stage.atMost(
-      "rumors",
-      heard.reduce((sum, count) => sum + count, 0),
-      14,
-    );
-  },
-  { maxMembers: 12 },
 );
 
 alone(

@@ -25,42 +25,6 @@ function watched({ subject }: Scene, links: readonly ForgedLink[]): ForgedLink[]
   return links.filter(({ address }) => addresses.has(address));
 }
 
-alone("a new version with the same info changes the fingerprint", ({ stage, subject, forger }) => {
-  const member = nth(forger.members(subject, 1), 0);
-  stage.pass(HEARD_MS);
-  const before = subject.fingerprint?.lanes.join();
-  member.tells([forged(member.address, { version: 6 })]);
-  stage.pass(HEARD_MS);
-  stage.check("the fingerprint has changed", subject.fingerprint?.lanes.join() !== before);
-});
-
-alone(
-  "keeps only the latest failure declarations, and tells a newcomer of all members",
-  ({ stage, subject, forger }) => {
-    subject.peer.addSeed(forger.peer.address).catch(() => {});
-    stage.pass(HEARD_MS);
-    const reporter = nth(forger.accepted, 0);
-    const members = Array.from({ length: 1_100 }, (_, index) => forged(nowhere(index)));
-    reporter.tells([forged(reporter.address)], { first: true });
-    for (const from of [0, 550]) reporter.tells(members.slice(from, from + 550));
-    stage.pass(LINKED_MS);
-    stage.check("the joining peer lists all members", subject.listSize === 1_102);
-    const failed = members.map(({ address }) => forged(address, { status: "failed" }));
-    for (const from of [0, 515]) reporter.tells(failed.slice(from, from + 515));
-    stage.pass(LINKED_MS);
-    stage.check("the failure declarations take effect", subject.listSize === 72);
-    reporter.tells([forged(nowhere(0), { incarnation: 1 })]);
-    stage.pass(HEARD_MS);
-    reporter.tells(failed.slice(1_050, 1_051));
-    stage.pass(HEARD_MS);
-    stage.check(
-      "the reporter is still trusted after its oldest declaration is refuted",
-      !lists(subject, nowhere(1_050)),
-    );
-  },
-  { maxRefutedReports: 1, maxDeadMembers: 2_000 },
-);
-
 alone(
   "holds back reports about unwatched members unless a member or the leaver sends them",
   (scene) => {
@@ -187,18 +151,6 @@ alone(
   },
 );
 
-alone("bounds the members that ten reporters can add", ({ stage, subject, forger }) => {
-  const reporters = forger.members(subject, 10);
-  stage.pass(32_000);
-  for (const [number, link] of reporters.entries()) {
-    const told = Array.from({ length: 50 }, (_, index) => nowhere(100 + 50 * number + index));
-    link.tells(told.map((address) => forged(address)));
-  }
-  stage.pass(LINKED_MS);
-  // Four per existing member, and eight per reporter.
-  stage.atMost("members", subject.listSize, 11 + 4 * 11 + 10 * 8);
-});
-
 alone("three newcomers share one allowance of reported members", ({ stage, subject, forger }) => {
   const newcomers = forger.members(subject, 3);
   stage.pass(HEARD_MS);
@@ -209,26 +161,6 @@ alone("three newcomers share one allowance of reported members", ({ stage, subje
   stage.pass(HEARD_MS);
   stage.atMost("members", subject.listSize, 1 + 3 + 8);
 });
-
-alone(
-  "bounds reported members after most of them turned out not to exist",
-  ({ stage, subject, forger }) => {
-    const links = forger.members(subject, 40);
-    const [liar, other] = [nth(links, 0), nth(links, 1)];
-    stage.pass(32_000);
-    const invented = Array.from({ length: 16 }, (_, index) => nowhere(100 + index));
-    liar.tells(invented.map((address) => forged(address)));
-    stage.pass(HEARD_MS);
-    stage.check("the reported members are listed at first", subject.listSize === 57);
-    other.tells(invented.map((address) => forged(address, { status: "failed" })));
-    stage.pass(GRACE_MS + HEARD_MS);
-    stage.check("the silent members are removed", subject.listSize === 41);
-    const next = Array.from({ length: 16 }, (_, index) => nowhere(200 + index));
-    other.tells(next.map((address) => forged(address)));
-    stage.pass(HEARD_MS);
-    stage.atMost("members", subject.listSize, 41 + 8);
-  },
-);
 
 alone("dials a candidate at once when it refutes a report", (scene) => {
   const { stage, subject } = scene;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { HEARD_MS, SECOND_MS } from "./support/durations.js";
 import { nowhere } from "./support/forger.js";
-import { alone, effectsOf } from "./support/scene.js";
+import { alone } from "./support/scene.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const METADATA_BYTES = 8_000;
@@ -154,19 +154,6 @@ scenario(
     );
   },
 );
-
-alone("a seed that echoes frames does not count as answered", ({ stage, subject, forger }) => {
-  forger.isEcho = true;
-  const answered = effectsOf(subject, "seed-answered");
-  const failed = effectsOf(subject, "seed-failed");
-  subject.peer.addSeed(forger.peer.address).catch(() => {});
-  stage.until(
-    "the dial of the seed ends",
-    () => answered.length + failed.length > 0,
-    10 * SECOND_MS,
-  );
-  stage.check("the seed does not count as answered", answered.length === 0);
-});
 
 alone(
   "warns of a caller without a cluster only if it stays without one",

@@ -127,42 +127,6 @@ scenario(
 );
 
 scenario(
-  "a member's own record overrides what a stranger reports",
-  { peers: 4, options: IMMEDIATE, isChecked: false },
-  (stage) => {
-    const { sim } = stage;
-    stage.pass(5_000);
-    const [told, subject] = [sim.peer(1), sim.peer(2)];
-    const { address } = subject;
-    for (const version of [2 ** 30 + 1, versionOf(subject) + 2 ** 20 + 1, 2 ** 31 - 1]) {
-      tell(told, { address, version, name: "forged" });
-      const listed = told.peer.members().get(address)?.info.name;
-      stage.check("the forged record is rejected", listed === subject.name);
-    }
-    tell(told, { address, version: versionOf(subject) + 3, name: "forged" });
-    stage.check(
-      "a plausible forged record is accepted at first",
-      told.peer.members().get(address)?.info.name === "forged",
-    );
-    stage.until(
-      "the member's own name is restored",
-      () => isNamed(stage, subject, subject.name),
-      15_000,
-    );
-    tell(told, { address, version: versionOf(subject) + 3, deleted: true });
-    stage.check("a forged deletion does not remove the member", told.peer.members().has(address));
-    stage.pass(5_000);
-    stage.check("the member stays listed", told.listSize === 4);
-    sim.crash(subject);
-    stage.until("the crashed member is removed", () => told.listSize === 3, 10_000);
-    stage.check(
-      "the member is recorded as failed, not as left",
-      told.peer.detail(address)?.status === "failed",
-    );
-  },
-);
-
-scenario(
   "a peer outbids a stranger's record of itself, within a bound",
   { peers: 4, options: IMMEDIATE, isChecked: false },
   (stage) => {

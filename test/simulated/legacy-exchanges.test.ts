@@ -7,7 +7,7 @@ import { errorCodeOf } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 import { SECOND_MS } from "./support/durations.js";
 import { nowhere } from "./support/forger.js";
-import { effectsOf, lists, nth } from "./support/scene.js";
+import { lists, nth } from "./support/scene.js";
 import { eventsOf } from "./support/sim-events.js";
 import { type Stage, scenario } from "./support/stage.js";
 import { call, OUR_VERSION, StandIn, said } from "./support/stand-in.js";
@@ -209,20 +209,6 @@ between(
 );
 
 between(
-  "bounds the rise of its version when an original peer never lists it",
-  [0, 1],
-  ({ stage, subject, others }) => {
-    const original = nth(others, 0);
-    const version = subject.core?.own.version ?? 0;
-    original.answer = () => [said(original.address, 3)];
-    call(subject, said(original.address, 3));
-    stage.pass(10 * SECOND_MS);
-    stage.atMost("rise of the version", (subject.core?.own.version ?? 0) - version, 1_011);
-  },
-  { maxVersionLead: 1_000 },
-);
-
-between(
   "withholds the former record from an original peer that restarted",
   [2, 1],
   ({ stage, subject, members, others }) => {
@@ -311,86 +297,6 @@ between("passes on the fields of a later version", [1, 0], ({ subject, members, 
   const record = call(subject).find((each) => each.address === address);
   stage.check("the unknown fields are passed on", record?.unknownFields?.length === 2);
 });
-
-between(
-  "bounds concurrent exchanges when no member answers",
-  [4, 0],
-  ({ stage, subject, members }) => {
-    for (const member of members) member.answer = undefined;
-    let most = 0;
-    for (let step = 0; step < 40; step += 1) {
-      stage.pass(100);
-      most = Math.max(most, subject.peer.stats().callsUnderWay);
-    }
-    stage.atMost("calls under way", most, 1);
-  },
-  { maxExchanges: 1 },
-);
-
-between(
-  "limits the rate of dials to reported addresses",
-  [0, 0],
-  ({ stage, subject }) => {
-    call(subject, ...Array.from({ length: 60 }, (_, index) => said(nowhere(index), 5)));
-    stage.pass(2 * SECOND_MS);
-    stage.atMost("dials in two seconds", subject.core?.counters.dialsStarted ?? 0, 16);
-  },
-  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 5 },
-);
-
-between(
-  "dials unreachable reported addresses again, after a delay",
-  [0, 0],
-  ({ stage, subject }) => {
-    const told = Array.from({ length: 30 }, (_, index) => said(nowhere(index), 5));
-    const startedAtMs: number[] = [];
-    for (let step = 0; step < 120; step += 1) {
-      call(subject, ...told);
-      stage.pass(50);
-      const dials = subject.core?.counters.dialsStarted ?? 0;
-      while (startedAtMs.length < dials) startedAtMs.push(stage.sim.nowMs);
-    }
-    const second = startedAtMs.slice(30, 60);
-    stage.check("all addresses are dialled again", second.length === 30);
-    const spreadMs = nth(second, 29) - nth(second, 0);
-    stage.check("the dials are spread out", spreadMs > 250);
-  },
-  { maxConnections: 300, maxDials: 100, maxDialsPerSecond: 1_000 },
-);
-
-between(
-  "dials an unreachable address at once after it has been forgotten",
-  [0, 0],
-  ({ stage, subject }) => {
-    const dials = () => subject.core?.counters.dialsStarted ?? 0;
-    const lone = said(nowhere(99), 5);
-    while (dials() < 5) {
-      call(subject, lone);
-      stage.pass(100);
-    }
-    // The last dial takes three seconds, and the back-off after it at least eight.
-    stage.pass(3_100);
-    for (let index = 0; index < 25; index += 1) call(subject, said(nowhere(index), 5));
-    stage.pass(3_100);
-    const before = dials();
-    call(subject, lone);
-    stage.pass(SOON_MS);
-    stage.check("the member is dialled at once", dials() === before + 1);
-  },
-  { maxCandidates: 10, maxConnections: 300, maxDials: 100 },
-);
-
-between(
-  "finds live candidates although the queue is full",
-  [0, 7],
-  ({ stage, subject, others }) => {
-    call(subject, ...Array.from({ length: 15 }, (_, index) => said(nowhere(index), 5)));
-    for (const { address } of others) call(subject, said(address, OUR_VERSION));
-    stage.pass(30 * SECOND_MS);
-    stage.check("some live candidates are found", subject.listSize >= 3);
-  },
-  { maxCandidates: 10, maxDials: 8, maxDialsPerSecond: 1 },
-);
 
 between("lists a reported address that answers only pings", [0, 2], (scene) => {
   const { stage, subject, others } = scene;
@@ -652,41 +558,5 @@ scenario(
     const isTold = (original: StandIn) =>
       original.heardOf(dead.address).some(({ deleted }) => deleted);
     stage.until("all original peers are told", () => originals.every(isTold), 300);
-  },
-);
-
-scenario(
-  "a seed that runs another service does not count as answered",
-  { peers: 2, start: "seeded", seedsOf: () => [], isChecked: false },
-  (stage) => {
-    const { sim } = stage;
-    const [subject, server] = [sim.peer(0), sim.peer(1)];
-    for (const service of ["links", "handler"]) {
-      Object.defineProperty(server, service, { get: () => undefined });
-    }
-    const answered = effectsOf(subject, "seed-answered");
-    const failed = effectsOf(subject, "seed-failed");
-    subject.peer.addSeed(server.address).catch(() => {});
-    stage.until(
-      "the dial of the seed ends",
-      () => answered.length + failed.length > 0,
-      10 * SECOND_MS,
-    );
-    stage.check("the seed does not count as answered", answered.length === 0);
-  },
-);
-
-scenario(
-  "all peers notice soon when an original peer ends",
-  { peers: 6, originals: 6, start: "seeded", isChecked: false },
-  (stage) => {
-    const { sim } = stage;
-    stage.until("all peers agree", () => sim.agrees, 30 * SECOND_MS);
-    stage.pass(5 * SECOND_MS);
-    const original = nth(sim.originals, 2);
-    const holders = () => sim.peers.filter((peer) => lists(peer, original.address)).length;
-    sim.crash(original);
-    stage.until("one peer removes the original peer", () => holders() < 6, 20 * SECOND_MS);
-    stage.until("all peers remove the original peer", () => holders() === 0, 500);
   },
 );

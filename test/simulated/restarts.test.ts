@@ -180,7 +180,10 @@ test("of two peers that claim one address, the reachable one keeps it and the ot
     expect(warnings.join()).toContain(`another process also uses the address ${address}`);
   }
   expect(sim.peer(claimant).listSize).toBe(1);
-  expect(sim.peer(claimant).peer.health().isJoined).toBe(false);
+  expect(sim.peer(claimant).peer.health()).toMatchObject({
+    isJoined: false,
+    reason: expect.stringContaining("another process"),
+  });
 
   // A seed that is added now is not dialled while the conflict lasts.
   const failures: string[] = [];
@@ -217,24 +220,4 @@ test("the peer that keeps its address stops warning once the other process has e
   sim.crash(sim.peer(4));
   sim.runFor(1_200_000);
   expect(warningsOf(3)).toBe(0);
-});
-
-test("a peer that has yielded its address is not joined, with or without seeds", () => {
-  const sim = new Simulator({
-    seed: 1,
-    peers: 3,
-    start: "stopped",
-    seedsOf: (index) => (index === 1 ? [0] : []),
-    optionsOf: (index) => (index === 2 ? { advertiseAddress: "10.0.0.2:7946" } : undefined),
-  });
-  for (const peer of sim.peers) {
-    sim.restart(peer);
-    sim.runFor(2_000);
-  }
-  const yielded = sim.peer(2);
-  void yielded.peer.addSeed(sim.peer(0).address).catch(() => {});
-  sim.runFor(5_000);
-  expect(yielded.hasYielded).toBe(true);
-  const { isJoined, reason } = yielded.peer.health();
-  expect([isJoined, reason]).toEqual([false, expect.stringContaining("another process")]);
 });

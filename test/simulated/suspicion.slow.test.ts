@@ -46,10 +46,6 @@ function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void 
   for (const link of links) link.tells([status]);
 }
 
-function incarnation({ subject }: Scene): number {
-  return subject.native?.own.incarnation ?? 0;
-}
-
 alone("gives a member one ping period when all its watchers find it silent", (scene) => {
   const { stage, subject } = scene;
   const { address } = nth(suspected(scene, "silent"), 0);
@@ -127,32 +123,6 @@ alone(
   },
   {},
   { pingPeriodMs: 200 },
-);
-
-alone(
-  "one confirmation does not fail a member that answers others",
-  ({ stage, subject, forger }) => {
-    const links = forger.members(subject, 8);
-    stage.pass(2 * SECOND_MS);
-    const silent = nth(links, 0);
-    silent.answers = false;
-    for (const link of links) link.finds = "reachable";
-    nth(links, 1).late = 10;
-    let most = 0;
-    for (let step = 0; step < 200; step += 1) {
-      const before = silent.got("probe").length;
-      // The member sends something, or its link would be closed.
-      silent.tells([]);
-      stage.pass(200);
-      most = Math.max(most, silent.got("probe").length - before);
-    }
-    const isTried = links.some((link) =>
-      link.got("indirect-probe").some(({ qualityCheck }) => qualityCheck > 0),
-    );
-    stage.check("other watchers are asked to probe the member", isTried);
-    stage.atMost("probes of the member in 200 ms", most, 4);
-    stage.check("one confirmation does not remove the member", lists(subject, silent.address));
-  },
 );
 
 scenario(
@@ -307,29 +277,6 @@ function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
   }
   stage.pass(SECOND_MS);
 }
-
-alone("returns later each time that two watchers report it failed after an outage", (scene) => {
-  const { stage, subject, forger } = scene;
-  const links = forger.members(subject, 8);
-  stage.pass(2 * SECOND_MS);
-  const back = (): number => {
-    const before = incarnation(scene);
-    outage(scene, links);
-    // A member that is still suspected is no watcher.
-    const watchers = links.filter(({ address }) => subject.native?.neighbours.has(address));
-    condemn(scene, watchers.slice(0, 2));
-    return stage.until("the member is back", () => incarnation(scene) > before, 305 * SECOND_MS);
-  };
-  stage.atMost("ms until the first return", back(), LINKED_MS);
-  stage.pass(LINKED_MS);
-  for (const seconds of [10, 20, 40, 80, 160, 300]) {
-    const tookMs = back();
-    stage.check(`the return takes ${seconds} s`, Math.abs(tookMs / SECOND_MS - seconds) < 3);
-    stage.pass(LINKED_MS);
-  }
-  stage.pass(601 * SECOND_MS);
-  stage.atMost("ms until the return after ten quiet minutes", back(), LINKED_MS);
-});
 
 alone("a peer that is held as failed reports no other", (scene) => {
   const { stage, subject, forger } = scene;

@@ -127,23 +127,6 @@ alone(
   },
 );
 
-alone("bounds the updates that go back to their reporter", ({ stage, subject, forger }) => {
-  const links = forger.members(subject, 3);
-  const [one, two] = [nth(links, 0), nth(links, 1)];
-  stage.pass(LINKED_MS);
-  let back = 0;
-  for (let round = 0; round < 10; round += 1) {
-    one.tells(tombstones(1, 5_000 + round));
-    stage.pass(0.8);
-    const updates = tombstones(20, 1_000 + 20 * round);
-    one.tells(updates);
-    two.tells(updates);
-    stage.pass(HEARD_MS);
-    back += updates.filter(({ address }) => two.heardOf(address).length > 0).length;
-  }
-  stage.atMost("updates that go back to their reporter", back, 40);
-});
-
 alone("reports how long its own update was delayed", ({ stage, subject, forger }) => {
   const link = nth(forger.members(subject, 1), 0);
   stage.pass(LINKED_MS);

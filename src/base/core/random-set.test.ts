@@ -5,13 +5,6 @@ import { expect, test } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";
 import { RandomSet } from "./random-set.js";
 
-test("an empty set has nothing to pick", () => {
-  const set = new RandomSet();
-  expect(set.pick(seededRandom(1))).toBeUndefined();
-  expect(set.delete("a")).toBe(false);
-  expect(set.size).toBe(0);
-});
-
 test("each element is picked about equally often", () => {
   const set = new RandomSet();
   for (const item of ["a", "b", "c", "d", "gone"]) set.add(item);

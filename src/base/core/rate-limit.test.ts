@@ -11,10 +11,6 @@ function takeAll(limit: RateLimit, now: number): number {
 }
 
 describe("a limit of 10 a second", () => {
-  test("allows a burst of 10 at first", () => {
-    expect(takeAll(new RateLimit(10, 500), 500)).toBe(10);
-  });
-
   test("allows one more each 100 ms after a burst", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);

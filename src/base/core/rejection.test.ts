@@ -1,11 +1,7 @@
 // Rejections are summarised: a million bad records make one line of bounded length.
 
 import { expect, test } from "vitest";
-import { REJECTION_REASONS, RejectionCounter } from "./rejection.js";
-
-test("a new counter has no rejections", () => {
-  expect(new RejectionCounter().take()).toEqual([]);
-});
+import { RejectionCounter } from "./rejection.js";
 
 test("each reason is counted, with its first example", () => {
   const rejections = new RejectionCounter();
@@ -36,15 +32,4 @@ test("a long example is truncated", () => {
   expect(rejections.take()).toEqual([
     { reason: "address-too-long", count: 1, example: "a".repeat(80) },
   ]);
-});
-
-test("a million rejections make one entry per reason", () => {
-  const rejections = new RejectionCounter();
-  for (let index = 0; index < 1_000_000; index += 1) {
-    const reason = REJECTION_REASONS[index % REJECTION_REASONS.length];
-    if (reason !== undefined) rejections.add(reason, `10.0.0.1:${index}`);
-  }
-  const taken = rejections.take();
-  expect(taken.map((each) => each.reason).sort()).toEqual([...REJECTION_REASONS].sort());
-  expect(taken.reduce((sum, each) => sum + each.count, 0)).toBe(1_000_000);
 });

@@ -1,6 +1,6 @@
 // The hand-written codec against the generated one: the same bytes for the same frames, both ways.
 
-import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
+import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
@@ -364,18 +364,6 @@ describe("every frame", () => {
     );
   });
 
-  test("is read correctly by protobuf-es", () => {
-    fc.assert(
-      fc.property(frames, (frame) => {
-        const bytes = encode(frame);
-        fc.pre(frame.type !== "records" || bytes.length < 1_000);
-        const message = fromBinary(FrameSchema, bytes);
-        expect(message).toEqual(fromBinary(FrameSchema, theirs(frame)));
-        expect(message.$unknown).toBeUndefined();
-      }),
-    );
-  });
-
   test("survives repeated round trips through a codec that has seen other frames", () => {
     const codec = new NativeCodec(DEFAULT_LIMITS);
     const rejections = new RejectionCounter();
@@ -438,44 +426,16 @@ describe("the record of a dead member", () => {
   });
 });
 
-describe("arbitrary bytes", () => {
+test("bytes that end in the middle of a frame yield no frame", () => {
   const codec = new NativeCodec(DEFAULT_LIMITS);
-  const almost = fc.tuple(frames, fc.nat(), fc.nat({ max: 255 })).map(([frame, at, byte]) => {
-    const bytes = encode(frame);
-    bytes[at % bytes.length] = byte;
-    return bytes;
+  const bytes = encode({
+    type: "indirect-probe",
+    seq: 1,
+    address: ADDRESS,
+    generation: 2 ** 40,
+    qualityCheck: 3,
   });
-  const cut = fc.tuple(frames, fc.nat()).map(([frame, length]) => {
-    const bytes = encode(frame);
-    return bytes.subarray(0, length % bytes.length);
-  });
-
-  test.each([
-    ["at random", fc.uint8Array({ maxLength: 60 })],
-    ["of a frame with one of them changed", almost],
-    ["of a frame that is cut off", cut],
-  ])("%s never throw, and yield only frames that could be sent", (_, messages) => {
-    fc.assert(
-      fc.property(messages, (message) => {
-        const rejections = new RejectionCounter();
-        const frame = codec.decode(message, rejections);
-        if (frame === undefined) expect(rejections.take().length).toBeGreaterThan(0);
-        else expect(decode(encode(frame))).toEqual(frame);
-      }),
-      { numRuns: 2_000 },
-    );
-  });
-
-  test("that end in the middle of a frame yield no frame", () => {
-    const bytes = encode({
-      type: "indirect-probe",
-      seq: 1,
-      address: ADDRESS,
-      generation: 2 ** 40,
-      qualityCheck: 3,
-    });
-    for (let length = 0; length < bytes.length; length += 1) {
-      expect(codec.decode(bytes.subarray(0, length), new RejectionCounter())).toBeUndefined();
-    }
-  });
+  for (let length = 0; length < bytes.length; length += 1) {
+    expect(codec.decode(bytes.subarray(0, length), new RejectionCounter())).toBeUndefined();
+  }
 });

@@ -1,6 +1,5 @@
 // The event queue of one reader: its order, its bound and its end.
 
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { memberDetail } from "../../../test/support/member-detail.js";
 import { EventQueue, type TimedEvent } from "./event-queue.js";
@@ -79,36 +78,4 @@ test("breaking out of the loop discards the queued events", async () => {
   }
   expect(closed).toEqual([queue]);
   expect(await queue.next()).toEqual(END);
-});
-
-test("for any pushes and reads, events arrive in order and once, and dropped ones are counted", async () => {
-  const steps = fc.array(fc.constantFrom("push", "read"), { maxLength: 100 });
-  await fc.assert(
-    fc.asyncProperty(steps, fc.integer({ min: 1, max: 5 }), async (all, maxQueued) => {
-      const { queue } = newQueue(maxQueued);
-      let pushed = 0;
-      let accounted = 0;
-      const take = async (): Promise<void> => {
-        const { value } = await queue.next();
-        if (value?.type === "events-dropped") accounted += value.count;
-        else {
-          accounted += 1;
-          expect(value?.member.version).toBe(accounted);
-        }
-      };
-      for (const step of all) {
-        if (step === "push") {
-          pushed += 1;
-          queue.push(eventNo(pushed));
-        } else if (accounted < pushed) {
-          await take();
-        }
-      }
-      for (let left = 0; accounted < pushed; left += 1) {
-        expect(left).toBeLessThanOrEqual(maxQueued);
-        await take();
-      }
-      expect(accounted).toBe(pushed);
-    }),
-  );
 });

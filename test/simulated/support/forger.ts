@@ -100,8 +100,6 @@ export class ForgedLink {
 /** A process that says only what it is told to. */
 export class Forger {
   readonly peer: SimPeer;
-  /** Whether it sends back all that comes over the links of others, and nothing else. */
-  isEcho = false;
   readonly #core: Node;
   readonly #links = new Map<number, ForgedLink>();
   readonly #effects: NodeEffect[] = [];
@@ -177,7 +175,6 @@ export class Forger {
     const link = this.#links.get(linkId);
     if (link === undefined) return;
     link.received.push(frame);
-    if (this.isEcho) return link.sends(frame);
     if (frame.type === "goodbye") this.#end(linkId);
     if (frame.type === "hello" && linkId < 0) link.sends(olderHello(link.address, GENERATION));
     if (frame.type === "indirect-probe" && link.finds !== undefined) {

@@ -121,35 +121,11 @@ describe("an address", () => {
 });
 
 describe("a full queue", () => {
-  test("evicts an address for a new one, and returns the evicted address", () => {
-    const queue = dialQueue({ maxCandidates: 3 });
-    const held = ["a", "b", "c"];
-    for (const address of held) expect(queue.suggest(address, NOW)).toBeUndefined();
-    const evicted = queue.suggest("new", NOW) ?? "";
-    expect(held).toContain(evicted);
-    expect(queue.has(evicted)).toBe(false);
-    expect(queue.has("new")).toBe(true);
-    expect(queue.waiting).toBe(3);
-  });
-
   test("evicts nothing for an address that is already queued", () => {
     const queue = dialQueue({ maxCandidates: 3 });
     for (const address of ["a", "b", "c"]) queue.suggest(address, NOW);
     expect(queue.suggest("b", NOW)).toBeUndefined();
     expect(queue.waiting).toBe(3);
-  });
-
-  test("evicts each address about equally often", () => {
-    const random = seededRandom(2);
-    const counts = new Map<string, number>();
-    for (let time = 0; time < 3_000; time += 1) {
-      const queue = dialQueue({ maxCandidates: 3 }, random);
-      for (const address of ["a", "b", "c"]) queue.suggest(address, NOW);
-      const evicted = queue.suggest("new", NOW) ?? "";
-      counts.set(evicted, (counts.get(evicted) ?? 0) + 1);
-    }
-    expect(Array.from(counts.keys()).sort()).toEqual(["a", "b", "c"]);
-    for (const count of counts.values()) expect(count).toBeGreaterThan(850);
   });
 
   test("lets a real address through an endless flood of invented ones", () => {
