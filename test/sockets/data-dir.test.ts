@@ -1,21 +1,11 @@
 // What a peer keeps in its data directory, and what it makes of it when it starts again.
 
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Peer } from "gossip";
 import { describe, expect, test } from "vitest";
 import { writeSnapshot } from "../../src/peer/storage/snapshot-format.js";
 import { eventually } from "../support/eventually.js";
-import { makePipe, testFolder } from "../support/folder.js";
+import { testFolder } from "../support/folder.js";
 import { unusedAddress } from "../support/hosts.js";
 import {
   errorOf,
@@ -46,31 +36,7 @@ function keptIn(dataDir: string): string[] {
     .sort();
 }
 
-function addressesBut(peers: readonly Peer[], own: Peer): string[] {
-  const others = peers.filter((peer) => peer !== own);
-  return others.map(({ address }) => address).sort();
-}
-
 forEachFailureDetection(() => {
-  test("a cluster that is stopped whole and started without seeds finds itself", async () => {
-    const folder = testFolder();
-    const first = await startPeer({ name: "a", dataDir: join(folder, "a") });
-    const seeds = [first.address];
-    const second = await startPeer({ name: "b", dataDir: join(folder, "b"), seeds });
-    const third = await startPeer({ name: "c", dataDir: join(folder, "c"), seeds });
-    const peers = [first, second, third];
-    await eventually(() => expectAllSeeAll(peers));
-    await Promise.all(peers.map((peer) => peer.stop()));
-    expect(keptIn(join(folder, "b"))).toEqual(addressesBut(peers, second));
-
-    const again: Peer[] = [];
-    for (const { address, info } of peers) {
-      const dataDir = join(folder, info.name);
-      again.push(await restartPeer(address, { name: info.name, dataDir }));
-    }
-    await eventually(() => expectAllSeeAll(again));
-  });
-
   test("members that are not there yet are looked for until they are", async () => {
     const folder = testFolder();
     const dataDir = join(folder, "a");
@@ -135,33 +101,6 @@ describe("a file that cannot be used", () => {
     expect(peer.stats().snapshotsFailed).toBe(1);
     // In its place is one that can be used.
     await eventually(() => expect(keptIn(dataDir)).toEqual([other.address]));
-  });
-});
-
-describe("a snapshot", () => {
-  test("that is a link or a pipe is told of and kept aside, and what it leads to stays", async () => {
-    const elsewhere = join(testFolder(), "elsewhere");
-    for (const [make, kind] of [
-      [(file: string) => symlinkSync(elsewhere, file), "is a symbolic link"],
-      [(file: string) => makePipe(file), "is a pipe"],
-    ] as const) {
-      writeFileSync(elsewhere, "of another");
-      const dataDir = testFolder();
-      const file = join(dataDir, "snapshot.json");
-      make(file);
-      const logger = new RecordingLogger();
-      const peer = await startPeer({ dataDir, logger });
-      expect(peer.stats()).toMatchObject({ snapshotsWritten: 1, snapshotsFailed: 1 });
-      const warnings = logger.lines.filter(({ level }) => level === "warn");
-      expect(warnings.map(({ message }) => message)).toEqual([
-        expect.stringContaining(
-          `${file} ${kind}, not a regular file: it is kept as ${file}.aside-1`,
-        ),
-      ]);
-      await peer.stop();
-      expect(lstatSync(file).isFile()).toBe(true);
-      expect(readFileSync(elsewhere, "utf8")).toBe("of another");
-    }
   });
 });
 

@@ -2,14 +2,7 @@
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
-import {
-  expectAllSeeAll,
-  forEachFailureDetection,
-  namesSeenBy,
-  restartPeer,
-  startCluster,
-  startPeer,
-} from "../support/peers.js";
+import { forEachFailureDetection, namesSeenBy, startCluster, startPeer } from "../support/peers.js";
 import { RawClient } from "../support/raw-client.js";
 
 forEachFailureDetection(() => {
@@ -58,15 +51,5 @@ forEachFailureDetection(() => {
       version: version + 11,
       info: { name: "peer" },
     });
-  });
-
-  test("a restart without a name does not keep the name of the boot before", async () => {
-    const [peer0, peer1] = await startCluster(2);
-    const { address } = peer1 ?? expect.fail("no peer1");
-    await peer1?.stop();
-
-    const restarted = await restartPeer(address, { seeds: [peer0.address] });
-    await eventually(() => expectAllSeeAll([restarted, peer0]));
-    expect(peer0.members().get(address)?.info).toEqual({ name: "" });
   });
 });

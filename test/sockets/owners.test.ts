@@ -244,6 +244,9 @@ test("a filter in the place of options is refused, and not ignored", async () =>
     () => peer.ask("x", undefined, filter),
   ];
   for (const call of calls) expect(call).toThrow('{ where: "role=api" }');
+  expect(() => peer.handle("x", () => {})).toThrow(
+    expect.objectContaining({ code: "INVALID_OPTION" }),
+  );
 });
 
 test("by the rule of the original nobody can be cordoned, and all may own keys", async () => {

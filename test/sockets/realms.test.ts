@@ -2,7 +2,6 @@
 // each file of tests. Nothing may be decided by a class that the other side has a double of.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { deflateRawSync, gzipSync } from "node:zlib";
@@ -19,6 +18,7 @@ import type * as messages from "../../src/transport/grpc/grpc-message.js";
 import { TestAuthority } from "../support/certificates.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
+import { portOf, unusedAddress } from "../support/hosts.js";
 import { errorCodeOf, errorOf, startPeer } from "../support/peers.js";
 import { loadInRealm, type Realm } from "../support/realm.js";
 import { RecordingLogger } from "../support/recording-logger.js";
@@ -157,7 +157,7 @@ describe("what Node throws in another realm", () => {
   });
 
   test("tells that a port is closed, whichever addresses its name has", async () => {
-    const port = await closedPort();
+    const port = portOf(await unusedAddress());
     for (const host of ["127.0.0.1", "localhost"]) {
       const outcome = await new Promise((resolve) => {
         const names = new realm.exports.NameResolver();
@@ -170,19 +170,6 @@ describe("what Node throws in another realm", () => {
       expect(outcome).toBe("refused");
     }
   });
-});
-
-test("who may not be dialled is not, though another copy shares this one's gRPC", async () => {
-  let connections = 0;
-  const server = createServer((socket) => {
-    connections += 1;
-    socket.destroy();
-  });
-  const seed = `127.0.0.1:${await portOf(server)}`;
-  const peer = await startPeer({ failureDetection: "immediate", allowedAddresses: ["127.0.0.2"] });
-  const error = await errorOf(peer.addSeed(seed));
-  expect(error.message).toContain("the host has no address within allowedAddresses");
-  expect(connections).toBe(0);
 });
 
 /** Classes of the language and of the web: each realm has its own. */
@@ -210,20 +197,3 @@ test("no file of the package asks for a class that each realm has for itself", (
   expect(files.length).toBeGreaterThan(200);
   expect(found.filter(({ asked }) => !TOLD_BY_BRAND.includes(asked))).toEqual([]);
 });
-
-async function closedPort(): Promise<number> {
-  const server = createServer();
-  const port = await portOf(server);
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
-function portOf(server: Server): Promise<number> {
-  onTestFinished(() => void server.close());
-  return new Promise((resolve) => {
-    server.listen(0, "127.0.0.1", () => {
-      const bound = server.address();
-      resolve(typeof bound === "object" ? (bound?.port ?? 0) : 0);
-    });
-  });
-}

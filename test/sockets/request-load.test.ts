@@ -8,12 +8,6 @@ import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { errorOf, startCluster, startPeer } from "../support/peers.js";
 
-async function pair(options = {}) {
-  const [asker, peer] = await startCluster(2, options);
-  if (peer === undefined) throw new Error("The cluster has no second peer.");
-  return { asker, peer };
-}
-
 function gate() {
   let open = (): void => {};
   const opened = new Promise<void>((resolve) => {
@@ -23,7 +17,7 @@ function gate() {
 }
 
 test("a burst beyond the member's limit waits at the asker, in order", async () => {
-  const { asker, peer } = await pair({ limits: { maxRequestsPerMember: 8 } });
+  const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 8 } });
   const seen: number[] = [];
   peer.handle("note", { schema: v.number() }, (number) => void seen.push(number));
   const numbers = Array.from({ length: 500 }, (_, index) => index);
@@ -32,7 +26,7 @@ test("a burst beyond the member's limit waits at the asker, in order", async () 
 });
 
 test("handlers that call each other do not deadlock at the defaults", async () => {
-  const { asker, peer } = await pair();
+  const [asker, peer] = await startCluster(2);
   for (const each of [asker, peer]) {
     each.handle("down", { schema: v.number() }, (depth, { from }) => {
       return depth === 0 ? "bottom" : each.request(from, "down", depth - 1);
@@ -43,7 +37,7 @@ test("handlers that call each other do not deadlock at the defaults", async () =
 });
 
 test("requests that timed out free their places, although their handlers hang", async () => {
-  const { asker, peer } = await pair({ limits: { maxRequestsPerMember: 2 } });
+  const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 2 } });
   peer.handle("hang", {}, () => new Promise(() => {}));
   peer.handle("ping", {}, () => "pong");
   for (let count = 0; count < 4; count++) {
@@ -54,7 +48,7 @@ test("requests that timed out free their places, although their handlers hang", 
 });
 
 test.each(["thread", "worker"])("a definition, a codec and headers work in a %s", async (mode) => {
-  const { asker, peer } = await pair(mode === "worker" ? { detector: mode } : {});
+  const [asker, peer] = await startCluster(2, mode === "worker" ? { detector: mode } : {});
   const codec = { encode: serialize, decode: deserialize };
   const tag = defineRequest("tag", { schema: v.set(v.string()), answer: v.set(v.string()), codec });
   peer.handle(tag, {}, (tags, { headers }) => tags.add(headers["trace"] ?? "none"));
@@ -97,7 +91,7 @@ test("a request made before the join waits for its member", async () => {
 });
 
 test("leave finishes running and waiting requests, whose handlers can still ask", async () => {
-  const { asker, peer } = await pair();
+  const [asker, peer] = await startCluster(2);
   const { open, opened } = gate();
   asker.handle("lookup", {}, () => "found");
   peer.handle("work", { concurrency: 1 }, async () => {
@@ -113,7 +107,7 @@ test("leave finishes running and waiting requests, whose handlers can still ask"
 });
 
 test("under load, every request to a leaving member is answered or known not to have run", async () => {
-  const { asker, peer } = await pair();
+  const [asker, peer] = await startCluster(2);
   let [ran, answered] = [0, 0];
   peer.handle("work", {}, () => {
     if (++ran === 200) void peer.leave();
@@ -146,7 +140,7 @@ test("requestAny spreads over the handlers, prefers near ones, and reports when 
 });
 
 test("requestAny waits for the join, and loses nothing when a handler leaves", async () => {
-  const { asker: staying, peer } = await pair();
+  const [staying, peer] = await startCluster(2);
   let ran = 0;
   for (const each of [staying, peer]) {
     each.handle("work", {}, () => {

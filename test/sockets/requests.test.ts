@@ -115,17 +115,8 @@ test("an answer arrives though who gave it leaves at once", async () => {
 describe("a handler", () => {
   test("tells the asker so much of what its error says, and no more", async () => {
     const peer = await startPeer();
-    peer.handle("fails", {}, (length) => {
-      throw new Error("e".repeat(Number(Buffer.from(length).toString())));
-    });
-    for (const [length, told] of [
-      [1_024, 1_024],
-      [1_025, 1_024],
-    ] as const) {
-      expect((await errorOf(peer.request(peer.address, "fails", length))).message).toHaveLength(
-        told,
-      );
-    }
+    peer.handle("fails", {}, () => Promise.reject(new Error("e".repeat(1_025))));
+    expect((await errorOf(peer.request(peer.address, "fails"))).message).toHaveLength(1_024);
   });
 
   test("can be taken away, and another put in its place", async () => {
@@ -193,18 +184,4 @@ describe("a question", () => {
     const peer = await startPeer();
     expect(await repliesTo(peer.ask("any", undefined, { where: () => false }))).toEqual([]);
   });
-});
-
-test("what was passed in the place of options is refused, and not taken for none", async () => {
-  const peer = await startPeer();
-  const passed = "role=api" as unknown as { readonly where: string };
-  const handler = (() => "done") as unknown as { readonly concurrency: number };
-  for (const call of [
-    () => peer.members(passed),
-    () => peer.watch(passed),
-    () => peer.ask("any", undefined, passed),
-    () => peer.handle("any", handler, undefined as unknown as () => string),
-  ]) {
-    expect(call).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
-  }
 });

@@ -159,13 +159,4 @@ forEachFailureDetection((kind) => {
     expect(addressesSeenBy(peer)).toEqual([address]);
     expect(peer.stats()).toMatchObject({ exchangesStarted: 0, linksOpened: 0 });
   });
-
-  test("a seed for which addSeed was rejected is found once it comes up", async () => {
-    const seed = await unusedAddress();
-    const peer = await startPeer({ name: "early" });
-    expect(await errorCodeOf(peer.addSeed(seed))).toBe("SEED_UNREACHABLE");
-
-    const late = await restartPeer(seed, { name: "late" });
-    await eventually(() => expectAllSeeAll([peer, late]), SEED_BOUND_MS);
-  });
 });

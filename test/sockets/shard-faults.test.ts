@@ -10,10 +10,6 @@ import { errorOf, startCluster, startPeer } from "../support/peers.js";
 
 const never = () => new Promise<never>(() => {});
 
-async function pair(): Promise<[Peer, Peer]> {
-  return (await startCluster(2)) as [Peer, Peer];
-}
-
 /** Makes the peer a candidate that holds nothing until it is uncordoned. */
 async function standBy(peer: Peer, options = {}) {
   await peer.cordon();
@@ -39,7 +35,7 @@ test("a holder that wakes after it was declared failed runs no handler, and yiel
 }, 60_000);
 
 test("a handler that hangs fails its own request, and the state is still handed over", async () => {
-  const [a, b] = await pair();
+  const [a, b] = await startCluster(2);
   const { shards, errors } = counters(a, { count: 1, timeoutMs: 1_000 });
   const started = vi.fn(never);
   shards.handle("hang", {}, started);
@@ -56,7 +52,7 @@ test("a handler that hangs fails its own request, and the state is still handed 
 });
 
 test("a shutdown that is out of time hands a shard over without its hanging handler", async () => {
-  const [a, b] = await pair();
+  const [a, b] = await startCluster(2);
   const { shards } = counters(a, { count: 1, timeoutMs: 600_000 });
   const started = vi.fn(never);
   shards.handle("hang", {}, started);
@@ -75,7 +71,7 @@ test.each([
   ["disk is full", () => Promise.reject(new Error("disk is full"))],
   ["it must return a Uint8Array", () => "text"],
 ])("after a close that fails with %s, the next holder opens without state", async (text, close) => {
-  const [a, b] = await pair();
+  const [a, b] = await startCluster(2);
   const { shards, errors } = counters(a, { count: 1, close: close as never });
   await shards.request("key", "add");
   const next = await standBy(b);
@@ -83,19 +79,6 @@ test.each([
   await a.leave();
   expect(await next.shards.request("key", "add")).toBe(1);
   expect(errors).toEqual([fault("SHARD_FAILED", `nothing is handed over: ${text}`)]);
-});
-
-test("state that the next holder cannot open goes on to a member that can", async () => {
-  const [a, b] = await pair();
-  const { shards } = counters(a, { count: 1 });
-  await shards.request("key", "add");
-  const broken = await standBy(b, { open: () => Promise.reject(new Error("no database")) });
-  b.uncordon();
-  await a.cordon();
-  await eventually(() => expect(broken.errors[0]).toEqual(fault("SHARD_FAILED", "no database")));
-  a.uncordon();
-  await b.leave();
-  expect(await shards.request("key", "add")).toBe(2);
 });
 
 test("stop reports the state that it drops, once for all shards", async () => {
@@ -126,7 +109,7 @@ test("a singleton that ignores its signal is reported, and the leave goes on", a
 });
 
 test("a member whose registry is full withdraws, and another takes over", async () => {
-  const [a, b] = await pair();
+  const [a, b] = await startCluster(2);
   const { set } = Registry.prototype;
   const spy = vi.spyOn(Registry.prototype, "set").mockImplementation(function (
     this: Registry,
@@ -151,7 +134,7 @@ test("a member whose registry is full withdraws, and another takes over", async 
 });
 
 test("a handler that leave() waits for can still reach owners and shards", async () => {
-  const [leaver, other] = await pair();
+  const [leaver, other] = await startCluster(2);
   for (const peer of [leaver, other]) peer.handle("who", {}, () => peer.address);
   counters(other, { count: 1 });
   const { shards } = await standBy(leaver);

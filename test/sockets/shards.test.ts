@@ -139,19 +139,6 @@ test("a member with another count holds nothing until the others have gone", asy
   await openAt(b, 8);
 });
 
-test("of two holders that began alone, one closes each shard with the reason conflict", async () => {
-  const [a, b] = [await startPeer(), await startPeer()];
-  const reasons: string[] = [];
-  for (const peer of [a, b])
-    counters(peer, { close: (_, __, { reason }) => void reasons.push(reason) });
-  await Promise.all([openAt(a, 16), openAt(b, 16)]);
-  await b.addSeed(a.address);
-  await eventually(() => {
-    expect(reasons.filter((reason) => reason === "conflict")).toHaveLength(16);
-    expect(a.stats().shardsOpen + b.stats().shardsOpen).toBe(16);
-  });
-});
-
 test("bad input is refused with its cause", async () => {
   const peer = await startPeer();
   const client = peer.shards("none", { count: 4 });

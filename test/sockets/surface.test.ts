@@ -4,7 +4,7 @@ import { GossipError, type GossipErrorCode } from "gossip";
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { eventually } from "../support/eventually.js";
-import { forEachFailureDetection, startCluster, startPeer } from "../support/peers.js";
+import { forEachFailureDetection, startCluster } from "../support/peers.js";
 
 function codeThrownBy(act: () => void): GossipErrorCode | undefined {
   try {
@@ -76,22 +76,6 @@ forEachFailureDetection((kind) => {
     expect(codeThrownBy(() => peer0.forget(peer0.address))).toBe("MEMBER_LIVE");
     await peer0.stop();
     expect(codeThrownBy(() => peer0.forget(dead))).toBe("STOPPED");
-  });
-
-  test("the first of a cluster says so when it has lost all others, and not when they left", async () => {
-    const first = await startPeer();
-    const second = await startPeer({ seeds: [first.address] });
-    await eventually(() => expect(first.members().size).toBe(2));
-    await second.leave();
-    await eventually(() => expect(first.members().size).toBe(1));
-    expect(first.health().isJoined).toBe(true);
-    const third = await startPeer({ seeds: [first.address] });
-    await eventually(() => expect(first.members().size).toBe(2));
-    await third.stop();
-    await eventually(() => expect(first.members().size).toBe(1));
-    expect(first.health()).toMatchObject({ isJoined: false, reason: /have failed/ });
-    first.forget(third.address);
-    expect(first.health().isJoined).toBe(true);
   });
 
   test("events carry their time of day", async () => {

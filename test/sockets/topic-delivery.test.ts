@@ -1,7 +1,7 @@
 // Topics without retention, patterns, headers, codecs and back-pressure, over real connections.
 
 import { getEventListeners } from "node:events";
-import type { Peer, Subscription, TopicEvent } from "gossip";
+import type { Subscription, TopicEvent } from "gossip";
 import { describe, expect, test } from "vitest";
 import { startCluster, startPeer } from "../support/peers.js";
 
@@ -14,13 +14,11 @@ async function take<Value>(subscription: Subscription<Value>, count: number) {
   return events;
 }
 
-async function pair(options = {}) {
-  return (await startCluster(2, options)) as unknown as [Peer, Peer];
-}
-
 describe.each([true, false])("with retain: %s", (retain) => {
   test("send waits for a small queue, and loses nothing", async () => {
-    const [publisher, reader] = await pair({ limits: { maxPublishQueueBytes: 200_000 } });
+    const [publisher, reader] = await startCluster(2, {
+      limits: { maxPublishQueueBytes: 200_000 },
+    });
     const subscription = reader.topic("rows").subscribe();
     await subscription.ready();
     const rows = publisher.topic("rows", { retain });
@@ -33,7 +31,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
   });
 
   test("each event of a burst has the cursor of its moment, and bytes that no other reader sees", async () => {
-    const [publisher, reader] = await pair();
+    const [publisher, reader] = await startCluster(2);
     const [first, second] = [reader.topic("rows").subscribe(), reader.topic("rows").subscribe()];
     await first.ready();
     for (let index = 0; index < 1_500; index += 1) {
@@ -52,7 +50,7 @@ describe.each([true, false])("with retain: %s", (retain) => {
   });
 
   test("after flush the subscriber has the messages, even if the publisher crashes", async () => {
-    const [publisher, reader] = await pair();
+    const [publisher, reader] = await startCluster(2);
     const subscription = reader.subscribe("room.*");
     expect(await subscription.ready()).toEqual({ unsupported: [] });
     for (const name of ["room", "room.a.b", "room.a"]) {
@@ -131,7 +129,7 @@ test("many subscriptions share one listener on a signal", async () => {
 });
 
 test("a handler that a leave waits for can still open a topic and publish", async () => {
-  const [server, client] = await pair();
+  const [server, client] = await startCluster(2);
   const subscription = client.topic("done").subscribe();
   server.handle("work", {}, async () => {
     await Promise.resolve();

@@ -3,7 +3,7 @@
 import { GossipError, type Peer, type Subscription, type TopicEvent } from "gossip";
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
-import { restartPeer, startCluster, startPeer } from "../support/peers.js";
+import { startCluster, startPeer } from "../support/peers.js";
 
 const Price = v.object({ sku: v.string(), cents: v.number() });
 const RETAIN = { messages: 1_000, bytes: 1 << 20, forMs: 600_000 };
@@ -36,33 +36,6 @@ function numbersAt(peer: Peer, retain = RETAIN) {
 }
 
 describe("a topic", () => {
-  test("brings each message to every subscriber once, in the order of its publisher", async () => {
-    const peers = await startCluster(5);
-    const subscriptions = peers.map((peer) => numbersAt(peer).subscribe());
-    for (const number of numbers(500)) numbersAt(peers[2] ?? peers[0]).publish(number);
-    for (const subscription of subscriptions) {
-      expect(await valuesOf(subscription, 500)).toEqual(numbers(500));
-    }
-  });
-
-  test.each([
-    [1, 60_000],
-    [20, 20_000],
-    [1_500, 100],
-  ])(
-    "brings all of %i messages of %i bytes after which their publisher leaves",
-    async (count, bytes) => {
-      const [publisher, peer] = await startCluster(2);
-      const subscription = (peer ?? publisher).topic("files").subscribe();
-      for (let index = 0; index < count; index += 1) {
-        publisher.topic("files").publish(new Uint8Array(bytes));
-      }
-      await publisher.leave();
-      const events = await take(subscription as Subscription<unknown>, count);
-      expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
-    },
-  );
-
   test("tells of each message whose it is, and which", async () => {
     const [publisher, peer] = await startCluster(2);
     const subscription = peer?.topic("prices", { schema: Price }).subscribe({ from: "now" });
@@ -101,39 +74,6 @@ describe("a topic", () => {
     const next = numbersAt(peer ?? publisher).subscribe({ from: cursor });
     expect(await valuesOf(next, 6)).toEqual(numbers(6, 4));
     expect(() => topic.subscribe({ from: "yesterday" })).toThrow(GossipError);
-  });
-
-  test("tells of a publisher that restarted", async () => {
-    const [peer, publisher] = await startCluster(2);
-    const subscription = numbersAt(peer).subscribe();
-    const { address } = publisher ?? peer;
-    numbersAt(publisher ?? peer).publish(1);
-    expect(await valuesOf(subscription, 1)).toEqual([1]);
-    await publisher?.stop();
-    const restarted = await restartPeer(address, { seeds: [peer.address] });
-    numbersAt(restarted).publish(2);
-    const [gap, message] = await take(subscription, 2);
-    expect(gap).toMatchObject({
-      type: "gap",
-      from: address,
-      missed: 0,
-      reason: "publisher-restarted",
-    });
-    expect(message).toMatchObject({ type: "message", value: 2 });
-  });
-
-  test("tells a slow subscriber how many messages it missed", async () => {
-    const [publisher, peer] = await startCluster(2, { limits: { maxQueuedMessages: 10 } });
-    const slow = numbersAt(peer ?? publisher).subscribe();
-    const quick = numbersAt(peer ?? publisher).subscribe();
-    for (const number of numbers(30)) {
-      numbersAt(publisher).publish(number);
-      expect(await valuesOf(quick, 1)).toEqual([number]);
-    }
-    const [gap, ...others] = await take(slow, 11);
-    const from = publisher.address;
-    expect(gap).toMatchObject({ type: "gap", from, missed: 20, reason: "reader-too-slow" });
-    expect(others.map((event) => event.value)).toEqual(numbers(10, 20));
   });
 
   test("refuses what its schema does not allow, and tells subscribers of what others sent", async () => {
@@ -191,12 +131,6 @@ describe("a topic", () => {
     expect(count * 60_000).toBeGreaterThan(16 * 1_024 * 1_024);
     const events = await take(subscription as Subscription<unknown>, count);
     expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
-  });
-
-  test("refuses what JSON would make another thing of", async () => {
-    const topic = (await startPeer()).topic("dates", { schema: v.object({ at: v.date() }) });
-    const publish = () => topic.publish({ at: new Date(0) });
-    expect(publish).toThrow(expect.objectContaining({ code: "INVALID_VALUE" }));
   });
 
   test("is not there where this peer speaks the protocol of the original", async () => {

@@ -33,11 +33,6 @@ export class Victim {
     return new Victim(peer, friend, logger);
   }
 
-  /** The version at which the victim's list shows that member. */
-  versionOf(peer: Peer): number {
-    return this.peer.members().get(peer.address)?.version ?? expect.fail("not listed");
-  }
-
   /**
    * Exactly so many things were rejected, for exactly these reasons, and the log has a line for
    * each of these reasons.

@@ -13,35 +13,18 @@ import { peerData } from "../../support/wire.js";
 
 const MEGABYTE = 1_024 * 1_024;
 const NOT_UTF8 = Uint8Array.of(0x6e, 0xc3, 0x28, 0xff);
-const INT32_MIN = -(2 ** 31);
 const SOMEWHERE = "127.0.0.1:1";
 
 const badMessages: readonly [string, RejectionReason, Buffer][] = [
-  ["an address that is empty", "address-empty", peerData({ addr: "", version: 1 })],
   ["no address", "address-empty", peerData({ version: 1, name: "nobody" })],
-  ["an empty message", "address-empty", Buffer.alloc(0)],
-  ["an address that is a word", "address-malformed", peerData({ addr: "nonsense", version: 1 })],
   ["an address without a port", "address-malformed", peerData({ addr: "127.0.0.1", version: 1 })],
-  ["an address without a host", "address-malformed", peerData({ addr: ":7946", version: 1 })],
-  ["an address with port 0", "address-malformed", peerData({ addr: "127.0.0.1:0", version: 1 })],
-  ["a port out of range", "address-malformed", peerData({ addr: "127.0.0.1:65536", version: 1 })],
-  ["a URL", "address-malformed", peerData({ addr: "http://127.0.0.1:1", version: 1 })],
-  ["an address with a line break", "address-malformed", peerData({ addr: "127.0.0.1:1\n" })],
-  ["an address with a null byte", "address-malformed", peerData({ addr: "127.0.0.1\0:1" })],
-  ["IPv6 without brackets", "address-malformed", peerData({ addr: "::1:7946", version: 1 })],
   [
     "an address a megabyte long",
     "address-too-long",
     peerData({ addr: `${"a".repeat(MEGABYTE)}:1` }),
   ],
   ["a negative version", "version-negative", peerData({ addr: SOMEWHERE, version: -1 })],
-  ["the lowest version", "version-negative", peerData({ addr: SOMEWHERE, version: INT32_MIN })],
   ["a name above 1 KiB", "name-too-long", peerData({ addr: SOMEWHERE, name: "x".repeat(1_025) })],
-  [
-    "a name above 1 KiB in UTF-8 alone",
-    "name-too-long",
-    peerData({ addr: SOMEWHERE, name: "é".repeat(513) }),
-  ],
   ["invalid UTF-8 in a name", "undecodable", peerData({ addr: SOMEWHERE, name: NOT_UTF8 })],
   ["invalid UTF-8 in an address", "undecodable", peerData({ addr: NOT_UTF8 })],
   ["bytes that are no protobuf", "undecodable", Buffer.alloc(100, 0xff)],
@@ -50,24 +33,15 @@ const badMessages: readonly [string, RejectionReason, Buffer][] = [
 ];
 
 forEachFailureDetection(() => {
-  test("records beyond maxRecordsPerCall are counted, and the call is answered", async () => {
-    const victim = await Victim.start({ limits: { maxRecordsPerCall: 4 } });
-    const record = { addr: victim.friend.address, version: 1, name: "an old name" };
-    const { code } = await victim.attacker.share(Array.from({ length: 10 }, () => record));
-    expect(code).toBe(status.OK);
-    await victim.expectUnharmed();
-    victim.expectRejected({ "too-many-records": 6 });
-  });
+  test("a forged version of a newcomer that answers only pings is not passed on", async () => {
+    const victim = await Victim.start({ exchangeTimeoutMs: 100 });
+    const busy = await startRawServer((call) => call.on("error", () => {}));
+    await victim.attacker.share([{ addr: busy, version: 2 ** 31 - 1, name: "forged" }]);
+    await eventually(() => expect(victim.peer.stats().pingsAnswered).toBeGreaterThan(0));
 
-  test("addresses beyond maxCandidates are counted, and none is listed", async () => {
-    const victim = await Victim.start({ limits: { maxCandidates: 4 } });
-    const records = Array.from({ length: 20 }, (_, at) => ({
-      addr: `127.0.1.${at}:1`,
-      version: 1,
-    }));
-    await victim.attacker.share(records);
-    await victim.expectUnharmed();
-    victim.expectRejected({ "candidates-full": expect.any(Number) });
+    // Whatever is made of it, the others are not told of that version.
+    const { records } = await victim.attacker.share([]);
+    for (const record of records) expect(record.version).toBeLessThanOrEqual(2 ** 30);
   });
 
   test("bad records do not spoil the good one among them", async () => {

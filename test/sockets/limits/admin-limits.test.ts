@@ -1,5 +1,5 @@
 // Every limit of the admin service, at the limit and one past it. A limit without a row here does not
-// compile, and one that is tested elsewhere names the test.
+// compile, and one that is tested elsewhere names the file.
 
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
@@ -64,7 +64,7 @@ async function isTaken({ url }: Admin, bytes: number): Promise<boolean> {
 }
 
 const LIMITS = {
-  maxConnections: elsewhere(PORT_TEST, "a connection more than there may be is closed at once"),
+  maxConnections: elsewhere(PORT_TEST),
   maxCallsPerConnection: few(async (count, maxCallsPerConnection) => {
     const { admin } = await startLimited({ maxCallsPerConnection });
     const session = await openSession(admin);
@@ -86,10 +86,7 @@ const LIMITS = {
     await eventually(() => expect(answered).toBe(count));
     return !isOver;
   }),
-  maxCalls: elsewhere(
-    "test/sockets/admin/open-calls.test.ts",
-    "for a call more than there may be, one whose answer nobody reads is ended",
-  ),
+  maxCalls: elsewhere("test/sockets/admin/open-calls.test.ts"),
   maxWatchers: few(async (count, maxWatchers) => {
     const { admin } = await startLimited({ maxWatchers });
     const statuses = await statusesOfStreams(admin, count);
@@ -130,49 +127,22 @@ const LIMITS = {
     const addresses = Array<string>(count).fill(address);
     return isDone(clientOf(admin).join({ addresses }), Code.InvalidArgument);
   }),
-  maxReachMembers: elsewhere(
-    "src/agent/admin/reach-feed.test.ts",
-    "as many members are told of as maxReachMembers, and the rest is left out",
-  ),
-  maxReachAsksPerSecond: elsewhere(
-    "src/agent/admin/reach-feed.test.ts",
-    "as many members are asked within a second as maxReachAsksPerSecond, for all watchers",
-  ),
+  maxReachMembers: elsewhere("src/agent/admin/reach-feed.test.ts"),
+  maxReachAsksPerSecond: elsewhere("src/agent/admin/reach-feed.test.ts"),
   maxHandlers: few(async (amount, maxHandlers) => {
     const client = clientOf((await startLimited({ maxHandlers })).admin);
     const register = (index: number) => client.pollRequests({ name: `job-${index}`, wait: {} });
     for (let index = 1; index < amount; index += 1) await register(index);
     return isDone(register(amount), Code.ResourceExhausted);
   }),
-  maxPollWaitMs: elsewhere(
-    HANDLERS_TEST,
-    "return empty after maxPollWaitMs, whatever they ask for",
-  ),
-  handlerLeaseMs: elsewhere(
-    HANDLERS_TEST,
-    "keep a handler beyond handlerLeaseMs only while they owe an answer",
-  ),
-  firstBytesTimeoutMs: elsewhere(PORT_TEST, "a client that sends %s is let go"),
-  headersTimeoutMs: elsewhere(
-    PORT_TEST,
-    "a client that sends a request line and then nothing is let go",
-  ),
-  requestTimeoutMs: elsewhere(
-    PORT_TEST,
-    "a client that sends half of a body and then nothing is let go",
-  ),
-  answerTimeoutMs: elsewhere(
-    "test/sockets/admin/open-calls.test.ts",
-    "an answer that nobody reads is let go after answerTimeoutMs",
-  ),
-  idleTimeoutMs: elsewhere(
-    PORT_TEST,
-    "an HTTP/2 client that makes no call is let go, one that watches is not",
-  ),
-  refreshPeriodMs: elsewhere(
-    "src/agent/admin/member-feed.test.ts",
-    "a watched list is looked at once in refreshPeriodMs, and not when nobody watches",
-  ),
+  maxPollWaitMs: elsewhere(HANDLERS_TEST),
+  handlerLeaseMs: elsewhere(HANDLERS_TEST),
+  firstBytesTimeoutMs: elsewhere(PORT_TEST),
+  headersTimeoutMs: elsewhere(PORT_TEST),
+  requestTimeoutMs: elsewhere(PORT_TEST),
+  answerTimeoutMs: elsewhere("test/sockets/admin/open-calls.test.ts"),
+  idleTimeoutMs: elsewhere(PORT_TEST),
+  refreshPeriodMs: elsewhere("src/agent/admin/member-feed.test.ts"),
 } satisfies Readonly<Record<keyof AdminLimits, Row>>;
 
 test("every limit has a row", () => {

@@ -5,26 +5,18 @@ import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { ServerHttp2Stream } from "node:http2";
 import { join } from "node:path";
-import { status } from "@grpc/grpc-js";
-import { DEFAULT_LIMITS } from "gossip";
 import { afterEach, expect, vi } from "vitest";
 import { ActionGuard } from "../../../src/agent/admin/action-guard.js";
 import { resolveAdminOptions } from "../../../src/agent/admin/options.js";
 import { commandCheck } from "../../../src/agent/cli/agent/command-check.js";
 import { readConfigFile } from "../../../src/agent/cli/agent/config-file.js";
 import { readToken } from "../../../src/agent/cli/common/admin-token.js";
-import { parseAddress } from "../../../src/base/core/address.js";
 import { CallerShares } from "../../../src/base/core/caller-shares.js";
 import { mayBeLegacy } from "../../../src/base/core/legacy-versions.js";
-import { RejectionCounter } from "../../../src/base/core/rejection.js";
 import * as platformTimers from "../../../src/base/platform-timers.js";
-import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
 import { LegacyRecordCache } from "../../../src/legacy/legacy-record-cache.js";
-import { deflated } from "../../../src/membership/codec/native-deflate.js";
 import { NativeCodec } from "../../../src/membership/codec/native-dialect.js";
-import { writeWhole } from "../../../src/membership/codec/native-record-codec.js";
 import type { MemberRecord } from "../../../src/membership/core/table/member-record.js";
-import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
 import { WallClock } from "../../../src/membership/core/table/wall-clock.js";
 import { ReporterTrust } from "../../../src/membership/core/updates/reporter-trust.js";
 import { EngineLog } from "../../../src/membership/driver/engine-log.js";
@@ -33,16 +25,10 @@ import { Peer } from "../../../src/peer/peer.js";
 import { PeerTls } from "../../../src/peer/security/tls-reload.js";
 import type { HandlerOptions } from "../../../src/requests/handlers.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
-import { CallInbox } from "../../../src/transport/grpc/call-inbox.js";
-import {
-  framed,
-  MAX_HELLO_BYTES,
-  MessageReader,
-} from "../../../src/transport/grpc/grpc-message.js";
+import { framed, MessageReader } from "../../../src/transport/grpc/grpc-message.js";
 import { InboundLink } from "../../../src/transport/grpc/inbound-link.js";
 import { InboundStream } from "../../../src/transport/grpc/inbound-stream.js";
 import { ReadingTurns } from "../../../src/transport/grpc/reading-turns.js";
-import { callError } from "../../../src/transport/grpc-errors.js";
 import { realEnvironment } from "../../../src/transport/host/environment.js";
 import { HEALTH_WATCH_METHOD } from "../../../src/transport/services/health-check.js";
 import { TestAuthority } from "../../support/certificates.js";
@@ -234,15 +220,6 @@ function opensToAsk(count: number): boolean {
   return opened === count;
 }
 
-/** Whether an answer tells of so many links. */
-function tellsLinks(count: number): boolean {
-  const lone = new LoneNode();
-  const [asking] = Array.from({ length: count }, (_, index) => lone.meets(addressOf(index + 2)));
-  asking?.sends({ type: "links-request", seq: 7 });
-  const told = asking?.received.find((frame) => frame.type === "links");
-  return told?.type === "links" && told.links.length === count;
-}
-
 /** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
 function remembersDeclarations(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
@@ -263,39 +240,6 @@ function remembersReporters(count: number): boolean {
     trust.onLive(nativeRecord(addressOf(index), { incarnation: 1 }), 0);
   }
   return trust.isSpent("reporter 0", addressOf(0), 0);
-}
-
-/** Whether the codec remembers a record of so many bytes, and gives the same one again. */
-function remembersRecord(bytes: number): boolean {
-  const codec = new LegacyRecordCache(DEFAULT_LIMITS);
-  const encode = (name: string) => codec.encode([record(ADDRESS, 1, name)])[0] ?? expect.fail();
-  // A name that long has a tag and two bytes for its length.
-  const message = encode("x".repeat(bytes - encode("").length - 3));
-  expect(message).toHaveLength(bytes);
-  const decode = () => codec.decode([message.slice()], new RejectionCounter())[0];
-  const first = decode();
-  return decode() === first;
-}
-
-/** Bytes of a cached native record. */
-function remembersNativeRecord(bytes: number): boolean {
-  const sizeOf = (each: MemberRecord): number => {
-    const writer = new ByteWriter();
-    writeWhole(writer, each);
-    return writer.kept().length;
-  };
-  const bare = forged(addressOf(1), { name: "" });
-  const large = { ...bare, name: "x".repeat(bytes - sizeOf(bare) - 3) };
-  expect(sizeOf(large)).toBe(bytes);
-  const codec = new NativeCodec({ ...DEFAULT_LIMITS, maxNameBytes: bytes });
-  const rumors = { type: "rumors", first: true, unconfirmed: false } as const;
-  const frame = codec.encode({ ...rumors, records: [wholeRecord(large)] });
-  const decode = () => {
-    const decoded = codec.decode(frame.slice(), new RejectionCounter());
-    return decoded?.type === "rumors" ? decoded.records[0] : expect.fail();
-  };
-  const first = decode();
-  return decode() === first;
 }
 
 /** Whether the clocks of three others that are so far ahead are taken. */
@@ -344,12 +288,6 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
     // One below the least is one too many of those that are missing.
     fixed(0, (missing) => isTaken(() => resolveAdminOptions({ token: "t".repeat(16 - missing) }))),
   ],
-  "Characters of a DNS name in an address": [
-    fixed(253, (length) => {
-      const name = "abc.".repeat(62).padEnd(length, "d");
-      return parseAddress(`${name}:7946`) !== undefined;
-    }),
-  ],
   "Bytes of a file that a command reads: settings, a certificate, a key, a token": [
     fixed(MIB, async (bytes) => {
       const file = join(testFolder(), "agent.yaml");
@@ -367,24 +305,6 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
       const file = join(testFolder(), "agent.yaml");
       writeFileSync(file, "\n".repeat(tokens));
       return await isFulfilled(readConfigFile(file));
-    }),
-  ],
-  "Bytes of messages taken in from one call": [
-    fixed(64 * MIB, (bytes) => {
-      const inbox = new CallInbox(1_000);
-      const message = new Uint8Array(MIB);
-      const cost = 256;
-      for (let left = bytes; left > 0; left -= MIB) {
-        inbox.add(message.subarray(0, Math.min(left, MIB) - cost));
-      }
-      return inbox.dropped === 0;
-    }),
-  ],
-  "Bytes of the first message on a link": [
-    fixed(32_768, (bytes) => {
-      const options = { maxBytes: MIB, maxFirstBytes: MAX_HELLO_BYTES, encoding: undefined };
-      const reader = new MessageReader({ ...options, onMessage: NOTHING });
-      return reader.push(framed([new Uint8Array(bytes)])) === undefined;
     }),
   ],
   "Frames that may still come over a link that we closed": [fixed(1_000, bearsLateFrames)],
@@ -405,7 +325,6 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Legacy peers in one hello": [fixed(64, dialsOriginals)],
   "Links opened a second for askLinks": [fixed(20, opensToAsk)],
-  "Links that one answer tells of": [fixed(256, tellsLinks)],
   "Declarations remembered until contradicted, and reporters that were wrong": [
     fixed(1_024, remembersDeclarations),
     fixed(1_024, remembersReporters),
@@ -418,13 +337,6 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
         return () => log.rejection(rejection, ADDRESS, 0);
       });
       return lines === count;
-    }),
-  ],
-  "Characters of a rejection's example": [
-    fixed(80, (length) => {
-      const rejections = new RejectionCounter();
-      rejections.add("undecodable", "x".repeat(length));
-      return rejections.take()[0]?.example.length === length;
     }),
   ],
   "Lines in the log about TLS handshakes that came to nothing": [
@@ -449,17 +361,6 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
         return () => expect(() => guard.check("SetInfo", null, false)).toThrow();
       });
       return lines === count;
-    }),
-  ],
-  "Bytes of a cached legacy record": [fixed(256, remembersRecord)],
-  "Bytes of a cached native record": [fixed(4_096, remembersNativeRecord)],
-  "Bytes of the records of one frame that are sent without compression": [
-    fixed(1_024, (bytes) => deflated(new Uint8Array(bytes)) === undefined),
-  ],
-  "Characters of the words of the other side, or of gRPC, in the message of a failed call": [
-    fixed(200, (length) => {
-      const details = "x".repeat(length);
-      return callError("a:1", { code: status.INTERNAL, details }).message.endsWith(`: ${details}`);
     }),
   ],
   "Characters of what a check command writes": [

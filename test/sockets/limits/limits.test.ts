@@ -1,5 +1,5 @@
 // Every limit, at the limit and one past it. A limit without a row here does not compile, and one that
-// is tested elsewhere names the test.
+// is tested elsewhere names the file.
 
 import { expect, test } from "vitest";
 import { CallerAccounts } from "../../../src/base/core/caller-accounts.js";
@@ -166,27 +166,15 @@ const LIMITS = {
     lone.resolve("gossip.example:7946", ...addresses(count));
     return lone.exchanges.length === count;
   }),
-  maxConnections: elsewhere(
-    "test/sockets/transport/grpc-pool.test.ts",
-    "only the least recently used connection is evicted",
-  ),
-  maxInboundConnections: elsewhere(
-    "test/sockets/transport/grpc-server.test.ts",
-    "a connection beyond maxInboundConnections is closed if all others have calls",
-  ),
-  maxHandshakes: elsewhere(
-    "test/sockets/security/refusals.test.ts",
-    "that says nothing makes room for others, and does not keep them out",
-  ),
+  maxConnections: elsewhere("test/sockets/transport/grpc-pool.test.ts"),
+  maxInboundConnections: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxHandshakes: elsewhere("test/sockets/security/refusals.test.ts"),
   maxLinks: few((count, maxLinks) => {
     const lone = new LoneNode({ limits: { maxLinks } });
     for (const address of addresses(count)) lone.meets(address);
     return lone.refusals.length === 0;
   }, 32),
-  maxUnsentBytes: elsewhere(
-    "src/membership/driver/native-driver.test.ts",
-    "up to maxUnsentBytes may wait on a link, and one more byte closes it",
-  ),
+  maxUnsentBytes: elsewhere("src/membership/driver/native-driver.test.ts"),
   maxUnsentBytesOfAll: few((bytes, maxUnsentBytesOfAll) => {
     const accounts = new CallerAccounts(limited({ maxUnsentBytesOfAll }), NOW_MS);
     accounts.unsentBytesOfAll.hold({ letGo: () => {} }, "one", bytes);
@@ -272,22 +260,10 @@ const LIMITS = {
       forged(addressOf(1), { metadata: metadata("k".repeat(bytes)) }),
     ),
   ),
-  maxMessageBytes: elsewhere(
-    "test/sockets/transport/grpc-server.test.ts",
-    "a message above maxMessageBytes fails its call, and no other",
-  ),
-  maxCallsPerConnection: elsewhere(
-    "test/sockets/transport/grpc-server.test.ts",
-    "a call beyond maxCallsPerConnection is refused, and harms no other",
-  ),
-  maxCallsPerSecond: elsewhere(
-    "test/sockets/transport/grpc-server.test.ts",
-    "a burst of maxCallsPerSecond calls is answered, and one more closes the connection",
-  ),
-  maxFramesPerSecond: elsewhere(
-    "src/membership/driver/native-driver.test.ts",
-    "a burst of maxFramesPerSecond frames is accepted, and one more closes the link",
-  ),
+  maxMessageBytes: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxCallsPerConnection: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxCallsPerSecond: elsewhere("test/sockets/transport/grpc-server.test.ts"),
+  maxFramesPerSecond: elsewhere("src/membership/driver/native-driver.test.ts"),
   maxQueuedEvents: few((count, maxQueuedEvents) => {
     const queue = new EventQueue(maxQueuedEvents, () => {});
     const member = {
@@ -352,18 +328,9 @@ const LIMITS = {
     for (let left = count; left > 0; left -= 1) lone.publish("t", value, DEFAULT_RETENTION);
     return reader.take()?.type === "message";
   }),
-  maxPublishedPerSecond: elsewhere(
-    "test/sockets/topics.test.ts",
-    "takes no more messages in a second than limits.maxPublishedPerSecond",
-  ),
-  maxPublishQueueBytes: elsewhere(
-    "test/sockets/topic-delivery.test.ts",
-    "send waits for a small queue, and loses nothing",
-  ),
-  maxMapBytes: elsewhere(
-    "test/sockets/maps.test.ts",
-    "a full map refuses new keys, and still takes overwrites and deletes",
-  ),
+  maxPublishedPerSecond: elsewhere("test/sockets/topics.test.ts"),
+  maxPublishQueueBytes: elsewhere("test/sockets/topic-delivery.test.ts"),
+  maxMapBytes: elsewhere("test/sockets/maps.test.ts"),
 } satisfies Readonly<Record<keyof Limits, Row>>;
 
 test("every limit has a row", () => {

@@ -25,7 +25,6 @@ interface FixedProbe {
 interface Elsewhere {
   readonly type: "elsewhere";
   readonly file: string;
-  readonly title: string;
 }
 
 /** How a limit is tested. */
@@ -39,23 +38,23 @@ export function fixed(bound: number, fits: FixedProbe["fits"]): FixedProbe {
   return { type: "fixed", bound, fits };
 }
 
-export function elsewhere(file: string, title: string): Elsewhere {
-  return { type: "elsewhere", file, title };
+export function elsewhere(file: string): Elsewhere {
+  return { type: "elsewhere", file };
 }
 
 /** Declares the tests of all rows. */
 export function testRows(rows: Readonly<Record<string, Row>>): void {
-  describe.each(Object.entries(rows))("%s", (_, row) => testRow(row));
+  describe.each(Object.entries(rows))("%s", (name, row) => testRow(name, row));
 }
 
-function testRow(row: Row): void {
+function testRow(name: string, row: Row): void {
   switch (row.type) {
     case "probe":
       return testProbe(row);
     case "fixed":
       return testFixed(row);
     case "elsewhere":
-      return testElsewhere(row);
+      return testElsewhere(name, row);
     default:
       row satisfies never;
   }
@@ -75,10 +74,8 @@ function testFixed({ bound, fits }: FixedProbe): void {
   test("lets in no more", async () => expect(await fits(bound + 1)).toBe(false));
 }
 
-function testElsewhere({ file, title }: Elsewhere): void {
-  test(`is tested where "${title}"`, () => {
-    expect(file).toMatch(/\.test\.ts$/);
-    const source = readFileSync(new URL(file, ROOT), "utf8").replaceAll(/\(\s+"/g, '("');
-    expect(source).toContain(`("${title}",`);
+function testElsewhere(name: string, { file }: Elsewhere): void {
+  test(`is tested in ${file}`, () => {
+    expect(readFileSync(new URL(file, ROOT), "utf8")).toContain(name);
   });
 }

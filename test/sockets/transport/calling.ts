@@ -2,6 +2,8 @@
 
 import { expect, onTestFinished } from "vitest";
 import type { GossipError } from "../../../src/base/core/errors.js";
+import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
+import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import type {
   CallHandler,
   CallOutcome,
@@ -24,6 +26,11 @@ export const neverRespond: CallHandler = () => {};
 export function closedAtEnd<T extends Transport>(transport: T): T {
   onTestFinished(() => transport.close());
   return transport;
+}
+
+/** A transport without TLS, closed when the test ends. */
+export function newTransport(limits = {}): GrpcTransport {
+  return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
 }
 
 /** What a listener of these tests has for options. */

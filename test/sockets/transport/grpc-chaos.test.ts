@@ -4,13 +4,11 @@
 import type { ServerHttp2Stream } from "node:http2";
 import type { Socket } from "node:net";
 import { expect, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import type { CallHandler } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf, unusedAddress } from "../../support/hosts.js";
 import { seededRandom } from "../../support/seeded-random.js";
-import { closedAtEnd, listenWith, STREAM } from "./calling.js";
+import { listenWith, newTransport, STREAM } from "./calling.js";
 import { FRAME, frame } from "./frames.js";
 import { framed } from "./http2-caller.js";
 import { respondTo, TestHttp2Server, TestTcpServer } from "./http2-server.js";
@@ -110,11 +108,11 @@ test.each([1, 2, 3])(
     ];
     const ends: number[] = [];
     for (let round = 0; round < ROUNDS; round += 1) {
-      const listener = closedAtEnd(new GrpcTransport(DEFAULT_LIMITS));
+      const listener = newTransport();
       const patience = { receiveTimeoutMs: 20, sendTimeoutMs: 30 };
       const address = await listenWith(listener, answerMischief(chance), patience);
       const maxConnections = 1 + chance.below(4);
-      const caller = closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, maxConnections }));
+      const caller = newTransport({ maxConnections });
       for (let count = 0; count < CALLS_A_ROUND; count += 1) {
         const index = ends.push(0) - 1;
         const request = {

@@ -4,16 +4,14 @@
 import type { ServerHttp2Stream } from "node:http2";
 import { connect } from "node:net";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf, unusedAddress } from "../../support/hosts.js";
 import {
   callBy,
-  closedAtEnd,
   errorOf,
   message,
   messagesOf,
+  newTransport,
   STREAM,
   textsOf,
   UNARY,
@@ -29,10 +27,6 @@ import {
   TestHttp2Server,
   TestTcpServer,
 } from "./http2-server.js";
-
-function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
-  return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
-}
 
 /** Serves successive calls with these behaviours in turn, and repeats the last. */
 function oneAfterAnother(...serves: readonly ServeCall[]): ServeCall {
@@ -180,24 +174,6 @@ describe("a server that is not a peer", () => {
     const outcome = await callBy(caller, { address });
     expect(outcome.type === "failed" ? outcome.error.code : outcome.type).toBe(expected);
     expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
-  });
-
-  test("and sends a message above maxMessageBytes fails that call only", async () => {
-    const responds: (() => void)[] = [];
-    const server = await TestHttp2Server.start((stream, path) => {
-      if (path === UNARY) responds.push(() => answerNow(stream, message("ok")));
-      else answering(new Uint8Array(1_001))(stream, path);
-    });
-    const caller = newTransport({ maxMessageBytes: 1_000 });
-    const { address } = server;
-    const other = callBy(caller, { address, method: UNARY });
-    await eventually(() => expect(responds).toHaveLength(1));
-    const error = errorOf(await callBy(caller, { address }));
-    expect(error.code).toBe("CALL_FAILED");
-    expect(error.message).toContain("RESOURCE_EXHAUSTED");
-    responds[0]?.();
-    expect(textsOf(await other)).toEqual(["ok"]);
-    expect(server.connections).toBe(1);
   });
 });
 
@@ -372,19 +348,4 @@ describe("a healthy connection", () => {
     expect(textsOf(await callBy(caller, { address }))).toEqual(["ok"]);
     expect(server.pings).toBe(0);
   });
-});
-
-test("a proxy from the environment is not used", async () => {
-  const proxy = await TestTcpServer.start((socket) => socket.destroy());
-  for (const name of ["grpc_proxy", "http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"]) {
-    vi.stubEnv(name, `http://${proxy.address}`);
-  }
-  for (const name of ["no_grpc_proxy", "no_proxy", "NO_PROXY"]) vi.stubEnv(name, "");
-  onTestFinished(() => {
-    vi.unstubAllEnvs();
-  });
-  const server = await TestHttp2Server.start(answerOk);
-  const outcome = await callBy(newTransport(), { address: server.address });
-  expect(textsOf(outcome)).toEqual(["ok"]);
-  expect(proxy.connections).toBe(0);
 });

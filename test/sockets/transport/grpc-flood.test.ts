@@ -4,10 +4,8 @@
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { fork } from "../../support/child.js";
-import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
+import { callBy, message, newTransport, textsOf } from "./calling.js";
 import { framed, Http2Caller } from "./http2-caller.js";
 
 const SCRIPT = fileURLToPath(new URL("flooded-server.ts", import.meta.url));
@@ -40,7 +38,7 @@ test("a million messages in one call are answered, and not kept", async () => {
   const answer = message(`kept 1000, dropped ${MESSAGES - 1_000}`);
   expect(call.bytesReceived).toBe(framed(answer).byteLength);
 
-  const caller = closedAtEnd(new GrpcTransport(DEFAULT_LIMITS));
+  const caller = newTransport();
   const next = await callBy(caller, { address, messages: [message("and one more")] });
   expect(textsOf(next)).toEqual(["kept 1, dropped 0"]);
 }, 90_000);

@@ -10,10 +10,8 @@ import {
   status,
 } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
-import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
-import { callBy, closedAtEnd, errorOf, message, STREAM, textsOf } from "./calling.js";
+import { callBy, errorOf, message, newTransport, STREAM, textsOf } from "./calling.js";
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -38,7 +36,7 @@ async function serve(method: (call: Call) => void, options: ServerOptions = {}) 
     );
   });
   const address = `127.0.0.1:${port}`;
-  const caller = closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, maxMessageBytes: 1_000 }));
+  const caller = newTransport({ maxMessageBytes: 1_000 });
   const call = (request: Partial<Parameters<typeof callBy>[1]> = {}) =>
     callBy(caller, { address, messages: [message("ping")], ...request });
   return { server, call };

@@ -4,11 +4,11 @@
 import type { ServerHttp2Stream } from "node:http2";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
-import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
+import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf, Road, unusedAddress } from "../../support/hosts.js";
 import { TestNames } from "../../support/test-names.js";
-import { callBy, closedAtEnd, message, textsOf } from "./calling.js";
+import { callBy, closedAtEnd, message, newTransport, textsOf } from "./calling.js";
 import { useFakeTimers } from "./fake-timers.js";
 import { Http2Caller } from "./http2-caller.js";
 import { respondTo, TestHttp2Server } from "./http2-server.js";
@@ -24,10 +24,6 @@ const WINDOWS = 200_000;
 
 /** Short timeouts for calls. */
 const SHORT = { receiveTimeoutMs: 500, sendTimeoutMs: 500 };
-
-function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
-  return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
-}
 
 /** Sends frames until far more is queued than any window can hold. */
 async function flood({ link }: TestLink): Promise<void> {

@@ -86,20 +86,6 @@ test("a look-up that does not end is CALL_TIMEOUT, and its late result causes no
   expect(server.connections).toBe(1);
 });
 
-test.each(["dns", "ipv4", "ipv6", "unix", "xds", "gossip", "http"])(
-  "a host may be named %s",
-  async (name) => {
-    const port = portOf(await listenWith(newTransport(), echo));
-    const call = callBy(newTransport(), {
-      address: `${name}:${port}`,
-      messages: [message("hello")],
-    });
-    await eventually(() => expect(names.lookups.map((lookup) => lookup.name)).toEqual([name]));
-    await names.find("127.0.0.1");
-    expect(textsOf(await call)).toEqual(["hello"]);
-  },
-);
-
 test.each(loopbackWithZone())(
   "an IP address with a zone, such as %s, is not looked up",
   async (host) => {

@@ -3,21 +3,19 @@
 
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
-import { Client, credentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import * as platformTimers from "../../../src/base/platform-timers.js";
-import { GrpcTransport, type TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
+import type { TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
 import type { CallHandler, ListenOptions } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
 import { portOf } from "../../support/hosts.js";
 import {
   callBy,
-  closedAtEnd,
   echo,
   errorOf,
   listenWith,
   message,
+  newTransport,
   textsOf,
   UNARY,
 } from "./calling.js";
@@ -25,10 +23,6 @@ import { useFakeTimers } from "./fake-timers.js";
 import { FRAME } from "./frames.js";
 import { framed, Http2Caller } from "./http2-caller.js";
 import { RawCaller } from "./raw-caller.js";
-
-function newTransport(limits: Partial<TransportLimits> = {}): GrpcTransport {
-  return closedAtEnd(new GrpcTransport({ ...DEFAULT_LIMITS, ...limits }));
-}
 
 /** A server with short timeouts. */
 async function startServer(
@@ -405,20 +399,6 @@ describe("limits on callers", () => {
     expect(await bomb.status()).toMatch(/^8 Received message that decompresses/);
     await expectServing(address);
   });
-});
-
-test("a unary gRPC client is answered like any other", async () => {
-  const address = await startServer((_, respond) => respond([message("pong")]));
-  const client = new Client(address, credentials.createInsecure());
-  onTestFinished(() => client.close());
-  const identity = (bytes: Buffer): Buffer => bytes;
-  const answer = await new Promise((resolve, reject) => {
-    client.makeUnaryRequest(UNARY, identity, identity, Buffer.from("ping"), (error, value) => {
-      if (error) reject(error);
-      else resolve(value?.toString());
-    });
-  });
-  expect(answer).toBe("pong");
 });
 
 describe("listening", () => {

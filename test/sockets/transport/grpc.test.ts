@@ -1,22 +1,400 @@
-// The transport on gRPC conforms.
+// What the transport has to do, with and without TLS. The other files of this folder have misbehaving networks and peers.
 
+import { describe, expect, test } from "vitest";
+import type { GossipErrorCode } from "../../../src/base/core/errors.js";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
+import { TransportTls } from "../../../src/transport/tls/transport-tls.js";
+import type {
+  CallOutcome,
+  IncomingCall,
+  Respond,
+  Transport,
+} from "../../../src/transport/transport.js";
+import { TestAuthority } from "../../support/certificates.js";
+import { eventually } from "../../support/eventually.js";
+import { startSilentHost, unusedAddress } from "../../support/hosts.js";
 import {
-  hasIpv6Loopback,
-  startFullHost,
-  startSilentHost,
-  unusedAddress,
-} from "../../support/hosts.js";
-import { describeTransport } from "./conformance.js";
+  callBy,
+  closedAtEnd,
+  echo,
+  errorOf,
+  listenWith,
+  message,
+  messagesOf,
+  neverRespond,
+  STREAM,
+  textsOf,
+  toTexts,
+  UNARY,
+} from "./calling.js";
+import { describeLinkEnds, describeLinks } from "./link-conformance.js";
+import { describePortProbes } from "./port-probe-conformance.js";
 
-describeTransport({
-  name: "gRPC",
-  hosts: ["127.0.0.1", "localhost", ...(hasIpv6Loopback() ? ["[::1]"] : [])],
-  createNetwork: () => ({
-    createTransport: () => new GrpcTransport(DEFAULT_LIMITS),
-    silentAddress: async () => (await startSilentHost()).address,
-    vanishedAddress: startFullHost,
-    unusedAddress,
-  }),
+const material = await (await TestAuthority.make()).issue();
+
+describe.each(["plain", "TLS"])("%s", (kind) => {
+  const newTransport = () => {
+    const tls = kind === "TLS" ? new TransportTls(material) : undefined;
+    return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, { tls }));
+  };
+  describe("a call", () => describeCalls(newTransport));
+  describe("a call that fails", () => describeFailures(newTransport));
+  describe("limits", () => describeLimits(newTransport));
+  describe("listening", () => describeListening(newTransport));
+  describe("closing", () => describeClosing(newTransport));
+  describe("a link", () => describeLinks(newTransport));
+  describe("a link that ends", () => describeLinkEnds(newTransport));
+  describe("a port probe", () => describePortProbes(newTransport));
 });
+
+function describeCalls(newTransport: () => Transport): void {
+  /** A caller, and the address of an echo. */
+  async function callerAndEcho(): Promise<[Transport, string]> {
+    const listener = newTransport();
+    const address = await listenWith(listener, echo);
+    return [newTransport(), address];
+  }
+
+  test.each([UNARY, STREAM])("%s brings its message there, and the answer back", async (method) => {
+    const calls: IncomingCall[] = [];
+    const listener = newTransport();
+    const address = await listenWith(listener, (call, respond) => {
+      calls.push(call);
+      respond([message("here it is")]);
+    });
+    const caller = newTransport();
+
+    const outcome = await callBy(caller, { address, method, messages: [message("give me")] });
+
+    expect(calls.map((call) => call.method)).toEqual([method]);
+    expect(calls.map(({ messages }) => toTexts(messages))).toEqual([["give me"]]);
+    expect(calls[0]?.dropped).toBe(0);
+    expect(textsOf(outcome)).toEqual(["here it is"]);
+    expect(outcome).toHaveProperty("dropped", 0);
+  });
+
+  test.each([0, 1, 5, 10_000])("carries %i messages each way, in their order", async (count) => {
+    const [caller, address] = await callerAndEcho();
+    const messages = messagesOf(count);
+    const outcome = await callBy(caller, { address, messages });
+    expect(textsOf(outcome)).toEqual(toTexts(messages));
+    expect(outcome).toHaveProperty("dropped", 0);
+  });
+
+  test("carries empty messages, which are not the same as none", async () => {
+    const [caller, address] = await callerAndEcho();
+    const messages = [message(""), message("between"), message("")];
+    expect(textsOf(await callBy(caller, { address, messages }))).toEqual(["", "between", ""]);
+  });
+
+  test("carries a message of a megabyte each way", async () => {
+    const [caller, address] = await callerAndEcho();
+    const big = new Uint8Array(1_048_576).map((_, index) => index % 251);
+    const outcome = await callBy(caller, { address, messages: [big] });
+    if (outcome.type === "failed") throw outcome.error;
+    expect(outcome.messages).toHaveLength(1);
+    expect(Buffer.compare(outcome.messages[0] ?? message(""), big)).toBe(0);
+  });
+
+  test("keeps many calls at once apart", async () => {
+    const [caller, address] = await callerAndEcho();
+    const texts = Array.from({ length: 300 }, (_, index) => `call ${index}`);
+    const outcomes = await Promise.all(
+      texts.map((text) => callBy(caller, { address, messages: [message(text), message("end")] })),
+    );
+    expect(outcomes.map(textsOf)).toEqual(texts.map((text) => [text, "end"]));
+  });
+
+  test("is answered in whatever order the answers are given", async () => {
+    const responds: Respond[] = [];
+    const listener = newTransport();
+    const address = await listenWith(listener, (_, respond) => responds.push(respond));
+    const caller = newTransport();
+
+    const first = callBy(caller, { address });
+    await eventually(() => expect(responds).toHaveLength(1));
+    const second = callBy(caller, { address });
+    await eventually(() => expect(responds).toHaveLength(2));
+
+    responds[1]?.([message("to the second")]);
+    expect(textsOf(await second)).toEqual(["to the second"]);
+    responds[0]?.([message("to the first")]);
+    expect(textsOf(await first)).toEqual(["to the first"]);
+  });
+
+  test("takes the first of two answers", async () => {
+    const listener = newTransport();
+    const address = await listenWith(listener, (_, respond) => {
+      respond([message("first")]);
+      respond([message("second")]);
+    });
+    const caller = newTransport();
+    expect(textsOf(await callBy(caller, { address }))).toEqual(["first"]);
+    expect(textsOf(await callBy(caller, { address }))).toEqual(["first"]);
+  });
+}
+
+function describeFailures(newTransport: () => Transport): void {
+  test("of a method that is not served is CALL_UNSUPPORTED, and harms no other", async () => {
+    const address = await listenWith(newTransport(), echo);
+    const caller = newTransport();
+    const [unknown, known] = await Promise.all([
+      callBy(caller, { address, method: "/test.Echo/NoSuchMethod" }),
+      callBy(caller, { address, messages: [message("hello")] }),
+    ]);
+    expect(errorOf(unknown).code).toBe("CALL_UNSUPPORTED");
+    expect(errorOf(unknown).message).toContain(address);
+    expect(textsOf(known)).toEqual(["hello"]);
+    expect(textsOf(await callBy(caller, { address, messages: [message("again")] }))).toEqual([
+      "again",
+    ]);
+  });
+
+  test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "a b:1", "host:1\n"])(
+    "because %j is no host:port is CALL_UNREACHABLE",
+    async (address) => {
+      const caller = newTransport();
+      const outcome = await callBy(caller, { address, timeoutMs: 600_000 });
+      expect(errorOf(outcome).code).toBe("CALL_UNREACHABLE");
+    },
+  );
+
+  test("is CALL_TIMEOUT when the handler never answers; an answer after it does no harm", async () => {
+    const responds: Respond[] = [];
+    const listener = newTransport();
+    const address = await listenWith(listener, (_, respond) => responds.push(respond));
+    const caller = newTransport();
+
+    const outcome = await callBy(caller, { address, timeoutMs: 300 });
+    expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
+    expect(responds).toHaveLength(1);
+
+    responds[0]?.([message("too late")]);
+    const next = callBy(caller, { address });
+    await eventually(() => expect(responds).toHaveLength(2));
+    responds[1]?.([message("in time")]);
+    expect(textsOf(await next)).toEqual(["in time"]);
+  });
+
+  test("is CALL_UNREACHABLE at once when the other side closes before it has answered", async () => {
+    const listener = newTransport();
+    const responds: Respond[] = [];
+    const address = await listenWith(listener, (_, respond) => responds.push(respond));
+    const caller = newTransport();
+    const call = callBy(caller, { address, timeoutMs: 600_000 });
+    await eventually(() => expect(responds).toHaveLength(1));
+
+    await listener.close();
+    responds[0]?.([message("from the grave")]);
+    expect(errorOf(await call).code).toBe("CALL_UNREACHABLE");
+  });
+
+  test("is told once, as every call is, and never before the call has been made", async () => {
+    const listener = newTransport();
+    const address = await listenWith(listener, echo);
+    const mute = await listenWith(newTransport(), neverRespond);
+    const nobody = await unusedAddress();
+    const silent = (await startSilentHost()).address;
+    const caller = newTransport();
+    const ends: string[] = [];
+
+    function begin(expected: "answered" | GossipErrorCode, request: Parameters<typeof callBy>[1]) {
+      let hasReturned = false;
+      const whole = {
+        method: STREAM,
+        messages: [],
+        timeoutMs: 600_000,
+        maxMessages: 1,
+        ...request,
+      };
+      caller.call(whole, (outcome) => {
+        const end = outcome.type === "answered" ? "answered" : outcome.error.code;
+        ends.push(`${end}, expected ${expected}${hasReturned ? "" : ", before call() returned"}`);
+      });
+      hasReturned = true;
+    }
+    begin("answered", { address });
+    begin("CALL_UNSUPPORTED", { address, method: "/test.Echo/NoSuchMethod" });
+    begin("CALL_UNREACHABLE", { address: nobody });
+    begin("CALL_UNREACHABLE", { address: "nonsense" });
+    begin("CALL_TIMEOUT", { address: mute, timeoutMs: 200 });
+    begin("CALL_TIMEOUT", { address: silent, timeoutMs: 200 });
+    await eventually(() => expect(ends).toHaveLength(6));
+    begin("STOPPED", { address: mute });
+    begin("STOPPED", { address: silent });
+    begin("STOPPED", { address: nobody });
+    await caller.close();
+    begin("STOPPED", { address });
+    await listener.close();
+    await eventually(() => expect(ends).toHaveLength(10));
+
+    const expectedEnds = [
+      "answered",
+      "CALL_TIMEOUT",
+      "CALL_TIMEOUT",
+      "CALL_UNREACHABLE",
+      "CALL_UNREACHABLE",
+      "CALL_UNSUPPORTED",
+      "STOPPED",
+      "STOPPED",
+      "STOPPED",
+      "STOPPED",
+    ].map((end) => `${end}, expected ${end}`);
+    expect(ends.toSorted()).toEqual(expectedEnds.toSorted());
+  });
+}
+
+function describeLimits(newTransport: () => Transport): void {
+  test("what is sent beyond the listener's maxMessages is dropped and counted", async () => {
+    const calls: IncomingCall[] = [];
+    const listener = newTransport();
+    const address = await listenWith(
+      listener,
+      (call, respond) => {
+        calls.push(call);
+        respond([]);
+      },
+      { maxMessages: 3 },
+    );
+    const caller = newTransport();
+    for (const count of [3, 4, 1_000]) {
+      const outcome = await callBy(caller, { address, messages: messagesOf(count) });
+      expect(textsOf(outcome)).toEqual([]);
+    }
+    expect(calls.map((call) => [call.messages.length, call.dropped])).toEqual([
+      [3, 0],
+      [3, 1],
+      [3, 997],
+    ]);
+    const kept = ["message 0", "message 1", "message 2"];
+    expect(calls.map(({ messages }) => toTexts(messages))).toEqual([kept, kept, kept]);
+  });
+
+  test("what is answered beyond the caller's maxMessages is dropped and counted", async () => {
+    const address = await listenWith(newTransport(), echo);
+    const caller = newTransport();
+    for (const [count, dropped] of [
+      [3, 0],
+      [4, 1],
+      [1_000, 997],
+    ] as const) {
+      const messages = messagesOf(count);
+      const outcome = await callBy(caller, { address, messages, maxMessages: 3 });
+      expect(textsOf(outcome)).toEqual(["message 0", "message 1", "message 2"]);
+      expect(outcome).toHaveProperty("dropped", dropped);
+    }
+  });
+}
+
+function describeListening(newTransport: () => Transport): void {
+  test("on an address in use is refused with ADDRESS_IN_USE until it is free", async () => {
+    const first = newTransport();
+    const held = await listenWith(first, echo);
+    const second = newTransport();
+    await expect(listenWith(second, echo, { address: held })).rejects.toMatchObject({
+      code: "ADDRESS_IN_USE",
+      message: expect.stringContaining(held),
+    });
+    await first.close();
+    expect(await listenWith(second, echo, { address: held })).toBe(held);
+  });
+
+  test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:port", "::1:7946", "127.0.0.1:99999"])(
+    "on %j is refused with INVALID_ADDRESS",
+    async (address) => {
+      const transport = newTransport();
+      await expect(listenWith(transport, echo, { address })).rejects.toMatchObject({
+        code: "INVALID_ADDRESS",
+      });
+    },
+  );
+
+  test("at two addresses at once is refused", async () => {
+    const transport = newTransport();
+    const address = await listenWith(transport, echo);
+    await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "LISTEN_FAILED" });
+    const outcome = await callBy(transport, { address, messages: [message("still here")] });
+    expect(textsOf(outcome)).toEqual(["still here"]);
+  });
+
+  test("after the close is refused with STOPPED", async () => {
+    const transport = newTransport();
+    await transport.close();
+    await expect(listenWith(transport, echo)).rejects.toMatchObject({ code: "STOPPED" });
+  });
+}
+
+function describeClosing(newTransport: () => Transport): void {
+  test("fails the calls under way with STOPPED, before it is done", async () => {
+    const mute = await listenWith(newTransport(), neverRespond);
+    const addresses = [mute, (await startSilentHost()).address, await unusedAddress()];
+    const caller = newTransport();
+    const codes: string[] = [];
+    for (const address of addresses) {
+      const request = { address, method: UNARY, messages: [], timeoutMs: 20_000, maxMessages: 1 };
+      caller.call(request, (outcome) => codes.push(errorOf(outcome).code));
+    }
+    await caller.close();
+    expect(codes).toEqual(["STOPPED", "STOPPED", "STOPPED"]);
+  });
+
+  test("ends the listening, and the connections that others made", async () => {
+    const listener = newTransport();
+    const address = await listenWith(listener, echo);
+    const caller = newTransport();
+    expect(textsOf(await callBy(caller, { address, messages: [message("hi")] }))).toEqual(["hi"]);
+    await listener.close();
+    expect(errorOf(await callBy(caller, { address })).code).toBe("CALL_UNREACHABLE");
+  });
+
+  test("can be done twice, also at once, and before anything else", async () => {
+    const transport = newTransport();
+    await listenWith(transport, echo);
+    await Promise.all([transport.close(), transport.close()]);
+    await transport.close();
+    const unused = newTransport();
+    await unused.close();
+    await unused.close();
+  });
+
+  test("from within the end of a call tells no other end twice", async () => {
+    const silent = (await startSilentHost()).address;
+    const caller = newTransport();
+    const codes: string[] = [];
+    const closings: Promise<void>[] = [];
+    for (const address of ["nonsense", silent, "nonsense", silent]) {
+      const request = { address, method: UNARY, messages: [], timeoutMs: 20_000, maxMessages: 1 };
+      caller.call(request, (outcome) => {
+        codes.push(errorOf(outcome).code);
+        closings.push(caller.close());
+      });
+    }
+    await eventually(() => expect(codes).toHaveLength(4));
+    await Promise.all(closings);
+    expect(codes).toHaveLength(4);
+  });
+
+  test("is possible from within a handler, and from within the end of a call", async () => {
+    const listener = newTransport();
+    let closing: Promise<void> | undefined;
+    const address = await listenWith(listener, (_, respond) => {
+      closing = listener.close();
+      respond([message("too late")]);
+    });
+    const caller = newTransport();
+    const silent = (await startSilentHost()).address;
+    const other = callBy(caller, { address: silent });
+    const outcome = await new Promise<CallOutcome>((resolve) => {
+      caller.call(
+        { address, method: UNARY, messages: [], timeoutMs: 20_000, maxMessages: 1 },
+        (end) => {
+          void caller.close().then(() => resolve(end));
+        },
+      );
+    });
+    expect(errorOf(outcome).code).toBe("CALL_UNREACHABLE");
+    expect(errorOf(await other).code).toBe("STOPPED");
+    await closing;
+  });
+}

@@ -12,7 +12,7 @@ import { TestAuthority } from "../../support/certificates.js";
 import { fork } from "../../support/child.js";
 import { eventually } from "../../support/eventually.js";
 import { startFullHost, startSilentHost, unusedAddress } from "../../support/hosts.js";
-import { closedAtEnd, echo, listenWith, neverRespond } from "./calling.js";
+import { closedAtEnd, echo, listenWith, neverRespond, newTransport } from "./calling.js";
 import { Http2Caller } from "./http2-caller.js";
 import type { Report, Task } from "./leaving-nothing.js";
 import { RawCaller } from "./raw-caller.js";
@@ -39,8 +39,8 @@ async function run(task: Task, onListening: (address: string) => Promise<void>):
 }
 
 test("a closed gRPC transport leaves nothing behind", async () => {
-  const address = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
-  const mute = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), neverRespond);
+  const address = await listenWith(newTransport(), echo);
+  const mute = await listenWith(newTransport(), neverRespond);
   const silent = await startSilentHost();
   const addresses = [address, mute, silent.address, await startFullHost(), await unusedAddress()];
 
@@ -66,7 +66,7 @@ test("a closed gRPC transport over TLS leaves nothing behind", async () => {
   };
   const address = await listenWith(secure(), echo);
   const mute = await listenWith(secure(), neverRespond);
-  const plain = await listenWith(closedAtEnd(new GrpcTransport(DEFAULT_LIMITS)), echo);
+  const plain = await listenWith(newTransport(), echo);
   const { address: silent } = await startSilentHost();
   const addresses = [address, mute, plain, silent, await startFullHost(), await unusedAddress()];
 

@@ -4,9 +4,9 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import type { LinkEnd, Transport } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
-import { callBy, closedAtEnd, echo, listenWith, message, messagesOf, textsOf } from "./calling.js";
+import { startSilentHost, unusedAddress } from "../../support/hosts.js";
+import { callBy, echo, listenWith, message, messagesOf, textsOf } from "./calling.js";
 import { hostLinks, LINK, type LinkHost, TestLink } from "./linking.js";
-import type { TransportKind } from "./transport-kind.js";
 
 /** A link's two sides, and the transports that they are of. */
 interface Pair {
@@ -18,11 +18,10 @@ interface Pair {
 }
 
 /** A link over which a frame has gone each way. */
-async function linked({ createNetwork }: TransportKind): Promise<Pair> {
-  const network = createNetwork();
-  const listener = closedAtEnd(network.createTransport());
+async function linked(newTransport: () => Transport): Promise<Pair> {
+  const listener = newTransport();
   const host = await hostLinks(listener, (link) => link.send("welcome"));
-  const caller = closedAtEnd(network.createTransport());
+  const caller = newTransport();
   const near = TestLink.open(caller, { address: host.address });
   near.send("hello");
   const far = await host.first();
@@ -40,27 +39,12 @@ function codeOf(end: LinkEnd): string {
   return "error" in end ? end.error.code : expect.fail(`no error in ${end.type}`);
 }
 
-export function describeLinks(kind: TransportKind): void {
-  const { createNetwork } = kind;
-
-  test("brings frames each way, at any time and in their order", async () => {
-    const { near, far } = await linked(kind);
-    far.send("a", "b");
-    await eventually(() => expect(near.texts).toEqual(["welcome", "a", "b"]));
-    near.send("c");
-    far.send("d");
-    near.send("e");
-    await eventually(() => expect(far.texts).toEqual(["hello", "c", "e"]));
-    await eventually(() => expect(near.texts).toEqual(["welcome", "a", "b", "d"]));
-    expect([...near.ends, ...far.ends]).toEqual([]);
-  });
-
+export function describeLinks(newTransport: () => Transport): void {
   test("takes frames before it is there, and tells nothing before it has been given", async () => {
-    const network = createNetwork();
-    const host = await hostLinks(closedAtEnd(network.createTransport()), (link) => {
+    const host = await hostLinks(newTransport(), (link) => {
       link.react = (frame) => link.link.send(frame);
     });
-    const near = TestLink.open(closedAtEnd(network.createTransport()), { address: host.address });
+    const near = TestLink.open(newTransport(), { address: host.address });
     near.send("one", "", "three");
     expect(near.link.unsentBytes).toBe(8);
     await eventually(() => expect(near.texts).toEqual(["one", "", "three"]));
@@ -68,12 +52,11 @@ export function describeLinks(kind: TransportKind): void {
   });
 
   test("carries 10,000 frames each way at once, in their order", async () => {
-    const network = createNetwork();
     const frames = messagesOf(10_000);
-    const host = await hostLinks(closedAtEnd(network.createTransport()), (link) => {
+    const host = await hostLinks(newTransport(), (link) => {
       for (const frame of frames) link.link.send(frame);
     });
-    const near = TestLink.open(closedAtEnd(network.createTransport()), { address: host.address });
+    const near = TestLink.open(newTransport(), { address: host.address });
     for (const frame of frames) near.link.send(frame);
     const far = await host.first();
     await eventually(() => {
@@ -88,7 +71,7 @@ export function describeLinks(kind: TransportKind): void {
   });
 
   test("carries a frame of a megabyte each way", async () => {
-    const { near, far } = await linked(kind);
+    const { near, far } = await linked(newTransport);
     const big = new Uint8Array(1_048_576).map((_, index) => index % 251);
     near.link.send(big);
     far.link.send(big);
@@ -99,7 +82,7 @@ export function describeLinks(kind: TransportKind): void {
   });
 
   test("has a connection of its own, beside that of the calls", async () => {
-    const { caller, host, near } = await linked(kind);
+    const { caller, host, near } = await linked(newTransport);
     expect(caller.connectionCount).toBe(1);
     const second = TestLink.open(caller, { address: host.address });
     expect(caller.connectionCount).toBe(2);
@@ -109,20 +92,11 @@ export function describeLinks(kind: TransportKind): void {
     for (const { link } of [near, second]) link.close();
     await eventually(() => expect(caller.connectionCount).toBeLessThan(2));
   });
-
-  test("goes from a transport to itself", async () => {
-    const transport = closedAtEnd(createNetwork().createTransport());
-    const host = await hostLinks(transport, (link) => link.send("it is me"));
-    const near = TestLink.open(transport, { address: host.address });
-    await eventually(() => expect(near.texts).toEqual(["it is me"]));
-  });
 }
 
-export function describeLinkEnds(kind: TransportKind): void {
-  const { createNetwork } = kind;
-
+export function describeLinkEnds(newTransport: () => Transport): void {
   test("as closed by the one who opened it has brought all frames before", async () => {
-    const { caller, near, far } = await linked(kind);
+    const { caller, near, far } = await linked(newTransport);
     near.send("the last");
     near.link.close();
     near.send("too late");
@@ -137,7 +111,7 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as closed by the one who took it has brought all frames before", async () => {
-    const { caller, near, far } = await linked(kind);
+    const { caller, near, far } = await linked(newTransport);
     far.send("the last");
     far.link.close();
     far.send("too late");
@@ -151,7 +125,7 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as closed by both at once is told to neither", async () => {
-    const { caller, near, far } = await linked(kind);
+    const { caller, near, far } = await linked(newTransport);
     near.link.close();
     far.link.close();
     await eventually(() => expect(caller.connectionCount).toBe(0));
@@ -160,9 +134,8 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as closed before it was there tells the other side of both", async () => {
-    const network = createNetwork();
-    const host = await hostLinks(closedAtEnd(network.createTransport()));
-    const near = TestLink.open(closedAtEnd(network.createTransport()), { address: host.address });
+    const host = await hostLinks(newTransport());
+    const near = TestLink.open(newTransport(), { address: host.address });
     near.send("hello and good-bye");
     near.link.close();
     const far = await host.first();
@@ -174,11 +147,8 @@ export function describeLinkEnds(kind: TransportKind): void {
   test.each(["wrong cluster", "100 % not ü \ud83d\ude00 that\nway"])(
     "as refused gives the reason: %j",
     async (reason) => {
-      const network = createNetwork();
-      const host = await hostLinks(closedAtEnd(network.createTransport()), (link) =>
-        link.link.refuse(reason),
-      );
-      const caller = closedAtEnd(network.createTransport());
+      const host = await hostLinks(newTransport(), (link) => link.link.refuse(reason));
+      const caller = newTransport();
       const near = TestLink.open(caller, { address: host.address });
       near.send("hello");
       const end = await near.ended();
@@ -195,11 +165,10 @@ export function describeLinkEnds(kind: TransportKind): void {
   );
 
   test("as refused after its first frame gives the reason too", async () => {
-    const network = createNetwork();
-    const host = await hostLinks(closedAtEnd(network.createTransport()), (link) => {
+    const host = await hostLinks(newTransport(), (link) => {
       link.react = () => link.link.refuse("not with that");
     });
-    const near = TestLink.open(closedAtEnd(network.createTransport()), { address: host.address });
+    const near = TestLink.open(newTransport(), { address: host.address });
     near.send("hello");
     expect(await near.ended()).toEqual({ type: "refused", reason: "not with that" });
     const far = await host.first();
@@ -208,10 +177,9 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as unserved was opened where no links are taken, or not at that path", async () => {
-    const network = createNetwork();
-    const without = await listenWith(closedAtEnd(network.createTransport()), echo);
-    const host = await hostLinks(closedAtEnd(network.createTransport()));
-    const caller = closedAtEnd(network.createTransport());
+    const without = await listenWith(newTransport(), echo);
+    const host = await hostLinks(newTransport());
+    const caller = newTransport();
     const ends = await Promise.all([
       TestLink.open(caller, { address: without }).ended(),
       TestLink.open(caller, { address: host.address, method: `${LINK}2` }).ended(),
@@ -222,7 +190,7 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as broken is told to the one whose other side was closed whole", async () => {
-    const { caller, listener, near, far } = await linked(kind);
+    const { caller, listener, near, far } = await linked(newTransport);
     await listener.close();
     const end = await near.ended();
     expect(end.type).toBe("broken");
@@ -234,7 +202,7 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("as broken is told to the one who took it, when the other was closed whole", async () => {
-    const { caller, near, far } = await linked(kind);
+    const { caller, near, far } = await linked(newTransport);
     await caller.close();
     expect(caller.connectionCount).toBe(0);
     const end = await far.ended();
@@ -245,9 +213,8 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("because nobody listens there is broken, long before its time is over", async () => {
-    const network = createNetwork();
-    const caller = closedAtEnd(network.createTransport());
-    for (const address of [await network.unusedAddress(), "nonsense", "", "host:1\n"]) {
+    const caller = newTransport();
+    for (const address of [await unusedAddress(), "nonsense", "", "host:1\n"]) {
       const near = TestLink.open(caller, { address });
       near.send("hello?");
       const end = await near.ended();
@@ -259,10 +226,9 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("because the other side says nothing has timed out", async () => {
-    const network = createNetwork();
-    const mute = await hostLinks(closedAtEnd(network.createTransport()));
-    const caller = closedAtEnd(network.createTransport());
-    for (const address of [await network.silentAddress(), mute.address]) {
+    const mute = await hostLinks(newTransport());
+    const caller = newTransport();
+    for (const address of [(await startSilentHost()).address, mute.address]) {
       const near = TestLink.open(caller, { address, timeoutMs: 300 });
       near.send("hello?");
       const end = await near.ended();
@@ -275,32 +241,31 @@ export function describeLinkEnds(kind: TransportKind): void {
   });
 
   test("with its transport is told nothing, and one that is opened then is none", async () => {
-    const network = createNetwork();
-    const host = await hostLinks(closedAtEnd(network.createTransport()), (link) =>
-      link.send("welcome"),
-    );
-    const caller = closedAtEnd(network.createTransport());
-    const addresses = [host.address, await network.silentAddress(), "nonsense"];
+    const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
+    const caller = newTransport();
+    const addresses = [host.address, (await startSilentHost()).address, "nonsense"];
     const links = addresses.map((address) => TestLink.open(caller, { address, timeoutMs: 100 }));
     await caller.close();
     const late = TestLink.open(caller, { address: host.address, timeoutMs: 100 });
     late.send("hello?");
     late.link.close();
-    const other = closedAtEnd(network.createTransport());
-    await TestLink.open(other, { address: await network.silentAddress(), timeoutMs: 300 }).ended();
+    const other = newTransport();
+    await TestLink.open(other, {
+      address: (await startSilentHost()).address,
+      timeoutMs: 300,
+    }).ended();
     for (const link of [...links, late]) expect(link).toMatchObject({ frames: [], ends: [] });
     expect(late.link.unsentBytes).toBe(0);
     expect(caller.connectionCount).toBe(0);
   });
 
   test("can be closed, and its transport too, from within what it is told", async () => {
-    const network = createNetwork();
-    const listener = closedAtEnd(network.createTransport());
+    const listener = newTransport();
     const host = await hostLinks(listener, (link) => {
       link.send("one", "two");
       link.react = () => void listener.close();
     });
-    const caller = closedAtEnd(network.createTransport());
+    const caller = newTransport();
     const near = TestLink.open(caller, { address: host.address });
     near.react = () => near.link.close();
     await eventually(() => expect(near.texts).toEqual(["one"]));

@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { PortProbeOutcome, Transport } from "../../../src/transport/transport.js";
-import { callBy, closedAtEnd, echo, listenWith, message, textsOf } from "./calling.js";
-import type { TransportKind } from "./transport-kind.js";
+import { hasIpv6Loopback, startFullHost, unusedAddress } from "../../support/hosts.js";
+import { callBy, echo, listenWith, message, textsOf } from "./calling.js";
 
 /** A port probe with its outcome as a promise. The time it may take is not what ends a sound one. */
 export function portProbeBy(
@@ -21,12 +21,13 @@ export function portProbeBy(
   });
 }
 
-export function describePortProbes({ hosts, createNetwork }: TransportKind): void {
-  test.each(hosts)("is accepted where %s is listened on, and leaves no trace", async (host) => {
-    const network = createNetwork();
-    const listener = closedAtEnd(network.createTransport());
+const HOSTS = ["127.0.0.1", "localhost", ...(hasIpv6Loopback() ? ["[::1]"] : [])];
+
+export function describePortProbes(newTransport: () => Transport): void {
+  test.each(HOSTS)("is accepted where %s is listened on, and leaves no trace", async (host) => {
+    const listener = newTransport();
     const address = await listenWith(listener, echo, { address: `${host}:0` });
-    const caller = closedAtEnd(network.createTransport());
+    const caller = newTransport();
     expect(await portProbeBy(caller, address)).toBe("accepted");
     expect(caller.connectionCount).toBe(0);
     const outcome = await callBy(caller, { address, messages: [message("hello")] });
@@ -34,21 +35,19 @@ export function describePortProbes({ hosts, createNetwork }: TransportKind): voi
   });
 
   test("is refused where nobody listens, and where nobody does any more", async () => {
-    const network = createNetwork();
-    const listener = closedAtEnd(network.createTransport());
+    const listener = newTransport();
     const address = await listenWith(listener, echo);
-    const caller = closedAtEnd(network.createTransport());
-    expect(await portProbeBy(caller, await network.unusedAddress())).toBe("refused");
+    const caller = newTransport();
+    expect(await portProbeBy(caller, await unusedAddress())).toBe("refused");
     expect(await portProbeBy(caller, address)).toBe("accepted");
     await listener.close();
     expect(await portProbeBy(caller, address)).toBe("refused");
   });
 
   test("that is held needs no dial budget, and is refused when the other end closes", async () => {
-    const network = createNetwork();
-    const listener = closedAtEnd(network.createTransport());
+    const listener = newTransport();
     const address = await listenWith(listener, echo);
-    const caller = closedAtEnd(network.createTransport());
+    const caller = newTransport();
     while ((await portProbeBy(caller, address)) === "accepted");
     const hold = (holdMs: number) =>
       new Promise((resolve) => caller.probePort(address, 600_000, resolve, holdMs));
@@ -59,28 +58,26 @@ export function describePortProbes({ hosts, createNetwork }: TransportKind): voi
   });
 
   test.each(["", "nonsense", "127.0.0.1:0", "host:1\n"])("at %j is silent", async (address) => {
-    const caller = closedAtEnd(createNetwork().createTransport());
+    const caller = newTransport();
     expect(await portProbeBy(caller, address)).toBe("silent");
   });
 
   test("is silent where nothing comes back", async () => {
-    const network = createNetwork();
-    const caller = closedAtEnd(network.createTransport());
-    expect(await portProbeBy(caller, await network.vanishedAddress(), 300)).toBe("silent");
+    const caller = newTransport();
+    expect(await portProbeBy(caller, await startFullHost(), 300)).toBe("silent");
   });
 
   test("is told nothing after the close", async () => {
-    const network = createNetwork();
-    const address = await listenWith(closedAtEnd(network.createTransport()), echo);
-    const vanished = await network.vanishedAddress();
+    const address = await listenWith(newTransport(), echo);
+    const vanished = await startFullHost();
     const outcomes: PortProbeOutcome[] = [];
-    const caller = closedAtEnd(network.createTransport());
+    const caller = newTransport();
     const probePort = (to: string): void =>
       caller.probePort(to, 100, (outcome) => outcomes.push(outcome));
     for (const to of [address, vanished, "nonsense"]) probePort(to);
     await caller.close();
     probePort(address);
-    const other = closedAtEnd(network.createTransport());
+    const other = newTransport();
     expect(await portProbeBy(other, vanished, 300)).toBe("silent");
     expect(outcomes).toEqual([]);
   });
