@@ -16,6 +16,7 @@ const LIBRARY_ENTRIES = Object.values(MANIFEST.exports)
 const AGENT_ENTRIES = [
   "src/agent/admin/index.ts",
   "src/agent/cli/main.ts",
+  "src/agent/cli/demo/demo-member.ts",
   "src/agent/cli/simulate/run-worker.ts",
   "src/agent/admin/admin-servers.ts",
 ];

@@ -6,20 +6,12 @@ import { plainTable } from "../output/table.js";
 import type { DemoAgent } from "./demo-agent.js";
 
 /** An event that the demo reports. */
-export type DemoEvent =
+type DemoEvent =
   | { readonly type: "dashboard"; readonly agent: DemoAgent }
   | { readonly type: "scene"; readonly text: string }
   | {
       readonly type: "step";
-      readonly step:
-        | "join"
-        | "update"
-        | "message"
-        | "question"
-        | "flag"
-        | "crash"
-        | "return"
-        | "leave";
+      readonly step: string;
       readonly round: number;
       readonly text: string;
       readonly afterMs: number;
@@ -35,12 +27,11 @@ export function tellPeople(event: DemoEvent): void {
   switch (event.type) {
     case "dashboard":
       return console.log(dashboardText(event.agent));
-    case "scene":
-      return console.log(`\n${event.text}`);
     case "step":
       console.log(`  ${formatDuration(event.afterMs)} later, ${event.text}.`);
       if (event.step === "join") console.log(`\n${agentTable(event.agents)}`);
       return;
+    case "scene":
     case "end":
       return console.log(`\n${event.text}`);
     default:
@@ -77,10 +68,8 @@ function dashboardText({ name, admin }: DemoAgent): string {
 }
 
 function agentTable(agents: readonly DemoAgent[]): string {
-  const rows = agents.map((agent) => {
-    const others = Array.from(agent.members.values()).filter(({ status }) => status === "live");
-    const names = others.map(({ name }) => name).sort();
-    return [agent.name, agent.address, urlOf(agent.admin), String(agent.pid), names.join(" ")];
+  const rows = agents.map(({ name, address, admin, pid, listed }) => {
+    return [name, address, urlOf(admin), String(pid), listed.join(" ")];
   });
   return plainTable(["AGENT", "ADDRESS", "DASHBOARD", "PROCESS", "LISTS"], rows);
 }

@@ -1,16 +1,15 @@
-// `gossip demo`: a cluster of five agent processes, with the dashboard of the first. It prints what
-// the agents report, and fails if that is not the expected outcome.
+// `gossip demo`: a cluster of five processes, with the dashboard of the first. It prints what they
+// report, and fails if that is not the expected outcome.
 
 import { Command } from "commander";
 import { CommandFailed } from "../common/command-failed.js";
 import { teach } from "../common/help.js";
 import { DemoCast, NAMES } from "./demo-cluster.js";
 import { tellPeople, tellPrograms } from "./demo-output.js";
-import { pause, playRound, type Stage } from "./demo-story.js";
+import { inTime, playRound, type Stage } from "./demo-story.js";
 
 /** Long enough to see on the dashboard what a step did. */
 const PAUSE_MS = 4_000;
-/** Includes SIGHUP from a closed terminal, which the agents would treat as a reload. */
 const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 interface DemoFlags {
@@ -21,7 +20,7 @@ interface DemoFlags {
 /** The command, to be added to the program. */
 export function demoCommand(): Command {
   const command = new Command("demo")
-    .description("run a cluster of five agents, and show it on the dashboard")
+    .description("run a cluster of five processes, and show it on the dashboard")
     .option("--once", "run once, without pauses; the default without a terminal, or with CI set")
     .option("--json", "print JSON, a line for each step")
     .action((flags: DemoFlags) => demo(flags));
@@ -31,9 +30,9 @@ export function demoCommand(): Command {
       ["gossip demo --once", "does it work here?"],
       ["gossip demo --once --json | jq .afterMs", "how long each step took"],
     ],
-    text: `An agent joins, one changes its info, one publishes a message, one asks all, one is killed and
-comes back, one leaves. Its agents listen on 127.0.0.1 only, and none is left when it ends.`,
-    failure: "an agent could not start, or a step timed out",
+    text: `They join, share an update, a message and a flag, and store sessions. One is killed, and the
+sessions and a singleton survive. They listen on 127.0.0.1 only, and none is left when the demo ends.`,
+    failure: "a process could not start, or a step failed",
   });
 }
 
@@ -43,12 +42,9 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
   const quitter = new AbortController();
   const quit = (): void => {
     quitter.abort();
-    cast.kill();
+    void cast.end("SIGKILL");
   };
   for (const signal of END_SIGNALS) process.on(signal, quit);
-  // Whatever else ends this process, no agent outlives it.
-  const kill = (): void => cast.kill();
-  process.on("exit", kill);
   const tell = json === true ? tellPrograms : tellPeople;
   const stage = { cast, tell, pauseMs: isRepeated ? PAUSE_MS : 0, quit: quitter.signal };
   try {
@@ -57,33 +53,29 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     // Quitting interrupts the current step; that is expected.
     if (!quitter.signal.aborted) throw error;
   } finally {
-    await cast.end();
-    process.off("exit", kill);
+    await cast.end("SIGKILL");
     for (const signal of END_SIGNALS) process.off(signal, quit);
   }
   if (!quitter.signal.aborted) return;
   if (!isRepeated) throw new CommandFailed("the demo was ended before its story was: run it again");
-  tell({ type: "end", text: "All agents have ended." });
+  tell({ type: "end", text: "All processes have ended." });
 }
 
 async function playOnce(stage: Stage): Promise<void> {
   await open(stage);
   await playRound(stage, 1);
-  await stage.cast.leave();
+  await stage.cast.end("SIGTERM");
   stage.tell({ type: "end", text: "The others have left too. All went as it should." });
 }
 
 async function playOn(stage: Stage): Promise<never> {
   await open(stage);
   stage.tell({ type: "scene", text: "Open it now; Ctrl-C ends the demo." });
-  for (let round = 1; ; round += 1) {
-    await pause(stage);
-    await playRound(stage, round);
-  }
+  for (let round = 1; ; round += 1) await playRound(stage, round);
 }
 
 /** Starts the first agent, and prints its dashboard address before anything else. */
 async function open({ cast, tell }: Stage): Promise<void> {
-  const agent = await cast.start(NAMES[0], 1);
+  const agent = await inTime("the first process starts", cast.start(NAMES[0], 1));
   tell({ type: "dashboard", agent });
 }

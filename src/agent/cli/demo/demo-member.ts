@@ -1,0 +1,113 @@
+// One process of the demo: a small application with a dashboard. The story calls its actions.
+
+import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Peer } from "gossip";
+import { thrownText } from "gossip/internal/peer.js";
+import * as v from "valibot";
+import { startAdmin } from "../../admin/start-admin.js";
+
+const ANY_FREE_PORT = "127.0.0.1:0";
+const LOOK_PERIOD_MS = 5;
+/** Longer than the story waits for a step. */
+const PATIENCE = { timeoutMs: 120_000 };
+
+/** The process's argument, as JSON. */
+export interface MemberSetup {
+  readonly name: string;
+  readonly release: string;
+  readonly seeds: readonly string[];
+  /** Whether it is a candidate for the singleton. */
+  readonly isCandidate: boolean;
+  readonly listen?: string | undefined;
+  /** The dashboard takes a free port if this one is in use. */
+  readonly admin?: string | undefined;
+}
+
+/** What the story can ask of the process. */
+export type Actions = typeof actions;
+
+/** A message to the story. The first has the id 0, and the addresses as its value. */
+export interface Outcome {
+  readonly id: number;
+  readonly value?: unknown;
+  readonly error?: string;
+}
+
+process.once("disconnect", () => process.exit(1));
+const setup: MemberSetup = JSON.parse(process.argv[2] ?? "");
+const peer = await Peer.start({
+  address: setup.listen ?? ANY_FREE_PORT,
+  // After a crash, an outgoing connection may hold the port for a moment.
+  listenRetryMs: PATIENCE.timeoutMs,
+  seeds: setup.seeds,
+  info: { name: setup.name, metadata: { release: setup.release } },
+  pingPeriodMs: 200,
+  // A crash shows at once by its closed port, so a busy machine need not cause suspicions.
+  probeTimeoutMs: 10_000,
+});
+const admin = await startAdmin(peer, { address: setup.admin ?? ANY_FREE_PORT }).catch(() =>
+  startAdmin(peer, { address: ANY_FREE_PORT }),
+);
+
+const text = { schema: v.string() };
+// At the end all processes leave together, which loses the sessions.
+const sessions = peer.store("sessions", { ...text, ...PATIENCE, onError: () => {} });
+const deploys = peer.topic("deploys", text);
+const flags = peer.map("flags", text);
+const billing = setup.isCandidate ? peer.singleton("billing", () => {}) : undefined;
+peer.handle("who", {}, () => setup.name);
+
+async function until(isTrue: () => unknown): Promise<void> {
+  while (!(await isTrue())) await sleep(LOOK_PERIOD_MS);
+}
+
+/** Each resolves once what it names is true at this process. */
+const actions = {
+  async lists(count: number): Promise<string[]> {
+    await until(() => peer.members({ where: "ready" }).size === count);
+    return Array.from(peer.members().values(), ({ info }) => info.name).sort();
+  },
+  seesStatus: (address: string, status: "failed" | "left") =>
+    until(() => peer.detail(address)?.status === status),
+  setRelease: (release: string) => peer.updateInfo({ name: setup.name, metadata: { release } }),
+  seesRelease: (address: string, release: string) =>
+    until(() => peer.detail(address)?.info.metadata?.["release"] === release),
+  publish: (release: string) => deploys.publish(release),
+  async receives(release: string): Promise<void> {
+    for await (const event of deploys.subscribe({ from: "retained" }))
+      if (event.type === "message" && event.value === release) return;
+  },
+  async askAll(): Promise<string[]> {
+    const names: string[] = [];
+    for await (const reply of peer.ask("who", undefined, { ...PATIENCE, answer: text.schema }))
+      if (reply.type === "answered") names.push(reply.value);
+    return names;
+  },
+  setFlag: (release: string) => void flags.set("checkout", release),
+  readsFlag: (release: string) => until(() => flags.get("checkout") === release),
+  async logIn(users: readonly string[]): Promise<void> {
+    await sessions.ready(PATIENCE);
+    await Promise.all(users.map((user) => sessions.set(user, `cart of ${user}`)));
+  },
+  async countSessions(users: readonly string[]): Promise<number> {
+    const found = await Promise.all(users.map((user) => sessions.get(user)));
+    return users.filter((user, index) => found[index] === `cart of ${user}`).length;
+  },
+  runsSingleton: () => billing?.isRunning === true,
+};
+
+const send = (outcome: Outcome): void => void process.send?.(outcome, () => {});
+
+process.on("message", async ([id, action, args]: [number, keyof Actions, unknown[]]) => {
+  try {
+    send({ id, value: await Reflect.apply(actions[action], undefined, args) });
+  } catch (error) {
+    send({ id, error: thrownText(error) });
+  }
+});
+const told = Promise.race([once(process, "SIGTERM"), admin.left]);
+send({ id: 0, value: { address: peer.address, admin: admin.address } });
+await told;
+await peer.leave();
+process.exit(0);
