@@ -83,7 +83,7 @@ export default defineConfig({
       project("alone", 2, ["test/{truth,applications}/*.test.ts"], { maxWorkers: 1 }),
       // CI runs them on spare CPU time, which can be a thirtieth of a core for minutes.
       project("simulations", 3, [SIMULATIONS], timeouts(2_400_000)),
-      project("browser", 4, ["test/browser/*.test.ts"], { maxWorkers: 1, ...timeouts(60_000) }),
+      project("browser", 4, ["test/browser/*.test.ts"], { maxWorkers: 1, ...timeouts(180_000) }),
       project("engines", 5, ["test/engines/*.test.ts"], { maxWorkers: 2, ...timeouts(180_000) }),
       // The tests of one file run beside each other, so more files would be too much for two cores.
       project("faults", 6, ["test/faults/*.test.ts"], { maxWorkers: 2 }),

@@ -130,14 +130,13 @@ groups:
           summary: "{{ $value }} shards of the store {{ $labels.store }} are open nowhere"
           action: Start a holder, or make one ready; see `gossip stores`.
       - alert: GossipStoreWithoutBackup
-        expr: >-
-          max by (job, namespace, cluster, store) (gossip_store_shards_without_backup and gossip_store_holders > 1) > 0
+        expr: max by (job, namespace, cluster, store) (gossip_store_shards_without_backup) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: "{{ $value }} shards of the store {{ $labels.store }} have no backup"
-          action: Stop no holder now; check the network between the holders.
+          action: Stop no holder now. Start a second one, or check the network between them.
       - alert: GossipStoreFull
         expr: increase(gossip_store_refused_writes_total[15m]) > 0
         labels:

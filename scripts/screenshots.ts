@@ -1,23 +1,17 @@
-// `npx tsx scripts/screenshots.ts`, after a build: makes the pictures of docs/images anew, of a made-up cluster in which
-// something happens. With `--all` it makes sheets to look through instead, in .cache/screenshots: each view at
-// 1, 5, 30, 200 and 1,000 members, light and dark, wide and narrow. Each of those has to pass axe.
+// `npx tsx scripts/screenshots.ts`, after a build: redraws docs/images. The overview shows real peers with a sick
+// application, and the other pictures a made-up cluster.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Peer } from "gossip";
 import type { Browser, Page } from "playwright-core";
-import { violations } from "../test/browser/support/axe.js";
 import { launchBrowser } from "../test/browser/support/browser.js";
-import { type MockAdmin, startMockAdmin } from "../test/browser/support/mock-admin.js";
+import { startMockAdmin } from "../test/browser/support/mock-admin.js";
 import { addressOf, type MockCluster } from "../test/browser/support/mock-cluster.js";
+import { SMALL_MAPS, sicken } from "../test/support/sick-application.js";
 
+const BUILT = new URL("../dist/index.js", import.meta.url).href;
 const FOLDER = "docs/images";
-const SHEETS = ".cache/screenshots";
-const SHEET_SIZES = [1, 5, 30, 200, 1_000];
-/** For a view to fill, and a graph to come to rest. */
-const SETTLE_MS = 2_500;
 const SIZE = 30;
-const WIDTH = 1_200;
-const HEIGHT = 750;
-const PHONE = { width: 390, height: 780 };
 /** So that a spark is on its second hop when the picture is taken. */
 const SPARK_MS = 620;
 
@@ -25,11 +19,11 @@ interface Picture {
   readonly name: string;
   readonly view: string;
   readonly isDark?: boolean;
-  readonly isPhone?: boolean;
+  readonly height?: number;
   /** What stands in the view once it has its content. */
   readonly ready: string;
   /** Called once the view is there, before the picture is taken. */
-  stage?(page: Page, cluster: MockCluster): Promise<void>;
+  stage?(page: Page): Promise<void>;
 }
 
 function release(cluster: MockCluster, index: number): void {
@@ -45,9 +39,15 @@ async function letSpread(page: Page, cluster: MockCluster): Promise<void> {
   await sleep(SPARK_MS);
 }
 
-const PICTURES: readonly Picture[] = [
+const picturesOf = (cluster: MockCluster): Picture[] => [
   { name: "members", view: "members", ready: "tr[data-address]" },
-  { name: "graph", view: "graph", ready: ".graph canvas", isDark: true, stage: letSpread },
+  {
+    name: "graph",
+    view: "graph",
+    ready: ".graph canvas",
+    isDark: true,
+    stage: (page) => letSpread(page, cluster),
+  },
   {
     name: "member",
     view: `member/${encodeURIComponent(addressOf(7))}`,
@@ -56,7 +56,6 @@ const PICTURES: readonly Picture[] = [
   { name: "reach", view: "reach", ready: "td[data-state=one-way]" },
   { name: "timeline", view: "timeline", ready: "tr[data-type]" },
   { name: "charts", view: "charts", ready: ".plot canvas" },
-  { name: "phone", view: "members", ready: "tr[data-address]", isPhone: true, isDark: true },
 ];
 
 /** What happened before the pictures: enough for each status and each kind of event to be seen. */
@@ -80,75 +79,43 @@ async function play(cluster: MockCluster): Promise<void> {
   }
 }
 
-async function take(browser: Browser, admin: MockAdmin, picture: Picture): Promise<void> {
-  const { name, view, ready, isDark = false, isPhone = false } = picture;
-  const page = await browser.newPage({
-    colorScheme: isDark ? "dark" : "light",
-    viewport: isPhone ? PHONE : { width: WIDTH, height: HEIGHT },
-  });
-  await page.goto(`${admin.url}#/${view}`);
+async function take(browser: Browser, url: string, picture: Picture): Promise<void> {
+  const { name, view, ready, isDark = false, height = 750 } = picture;
+  const colorScheme = isDark ? "dark" : "light";
+  const page = await browser.newPage({ colorScheme, viewport: { width: 1_200, height } });
+  await page.goto(`${url}#/${view}`);
   await page.locator(ready).first().waitFor();
-  await picture.stage?.(page, admin.cluster);
+  await picture.stage?.(page);
   await page.screenshot({ path: `${FOLDER}/${name}.png`, animations: "disabled" });
   await page.close();
   console.log(`${FOLDER}/${name}.png`);
 }
 
-/** All views of one cluster at one width, as one picture. */
-async function takeSheet(
-  browser: Browser,
-  admin: MockAdmin,
-  name: string,
-  viewport: typeof PHONE,
-): Promise<void> {
-  const views = [
-    "members",
-    "graph",
-    "reach",
-    "timeline",
-    "charts",
-    `member/${encodeURIComponent(addressOf(0))}`,
-  ];
-  const images: string[] = [];
-  for (const colorScheme of ["light", "dark"] as const) {
-    const page = await browser.newPage({ colorScheme, viewport });
-    for (const view of views) {
-      await page.goto(`${admin.url}#/${view}`);
-      await sleep(SETTLE_MS);
-      const image = await page.screenshot({ animations: "disabled" });
-      images.push(`<img src="data:image/png;base64,${image.toString("base64")}">`);
-      for (const violation of await violations(page)) {
-        console.error(name, colorScheme, view, violation);
-        process.exitCode = 1;
-      }
-    }
-    await page.close();
+async function takeOverview(browser: Browser): Promise<void> {
+  const built = await import(BUILT);
+  const { startAdmin } = await import(new URL("admin/index.js", BUILT).href);
+  const peers: Peer[] = [];
+  for (const name of ["shop-1", "shop-2", "shop-3", "worker-1"]) {
+    const seeds = peers.map(({ address }) => address);
+    const peer = await built.Peer.start({
+      address: "127.0.0.1:0",
+      seeds,
+      info: { name },
+      limits: SMALL_MAPS,
+    });
+    peer.singleton("reports", () => {});
+    peer.store("sessions");
+    peers.push(peer);
   }
-  const columns = viewport === PHONE ? views.length : views.length / 2;
-  const sheet = await browser.newPage();
-  await sheet.setContent(
-    `<body style="display:grid;grid-template-columns:repeat(${columns},auto);gap:8px;background:gray">${images.join("")}`,
-  );
-  await sheet.screenshot({ path: `${SHEETS}/${name}.png`, fullPage: true });
-  await sheet.close();
-  console.log(`${SHEETS}/${name}.png`);
-}
-
-async function takeSheets(browser: Browser, size: number): Promise<void> {
-  const admin = await startMockAdmin(size);
-  try {
-    admin.cluster.namePods();
-    if (size > 1) {
-      admin.cluster.sicken(addressOf(1), "the database refuses connections");
-      admin.cluster.suspect(addressOf(2));
-      admin.cluster.fail(addressOf(3));
-    }
-    for (const viewport of [{ width: WIDTH, height: HEIGHT }, PHONE]) {
-      await takeSheet(browser, admin, `${size}-members-${viewport.width}px`, viewport);
-    }
-  } finally {
-    await admin.stop();
-  }
+  const sessions = peers[0].store("sessions");
+  await sessions.ready();
+  for (let user = 0; user < 1_200; user++) await sessions.set(`user-${user}`, { cart: [user] });
+  for (let user = 0; user < 1_250; user++) await sessions.get(`user-${user}`);
+  await sicken(peers[3]);
+  await using admin = await startAdmin(peers[0], { address: "127.0.0.1:0" });
+  const picture = { name: "overview", view: "overview", ready: ".findings li", height: 1_110 };
+  await take(browser, admin.url, picture);
+  await Promise.all(peers.map((peer) => peer.stop()));
 }
 
 async function takePictures(browser: Browser): Promise<void> {
@@ -159,7 +126,7 @@ async function takePictures(browser: Browser): Promise<void> {
     const to = admin.cluster.neighboursOf(from).at(-1) ?? "";
     admin.cluster.cuts.add(`${from} ${to}`);
     await play(admin.cluster);
-    for (const picture of PICTURES) await take(browser, admin, picture);
+    for (const picture of picturesOf(admin.cluster)) await take(browser, admin.url, picture);
   } finally {
     await admin.stop();
   }
@@ -167,9 +134,8 @@ async function takePictures(browser: Browser): Promise<void> {
 
 const browser = await launchBrowser();
 try {
-  if (process.argv.includes("--all"))
-    for (const size of SHEET_SIZES) await takeSheets(browser, size);
-  else await takePictures(browser);
+  await takeOverview(browser);
+  await takePictures(browser);
 } finally {
   await browser.close();
 }

@@ -48,6 +48,8 @@ export interface SelfReport {
   readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
   readonly warnings: readonly string[];
+  /** Its latest reports of lost state within the last hour. */
+  readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;
 }
 
 interface Reporter {
@@ -82,7 +84,11 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
   const sourceFaults = peer.seeds.latest.flatMap(({ seed, source }) =>
     source?.error === undefined ? [] : [`${seed}: ${source.error}`.slice(0, MAX_TEXT_LENGTH)],
   );
+  const losses = peer.features.shards.latestLosses
+    .filter(({ at }) => askedAt - at < LOSS_REPORTED_MS)
+    .map(({ message, at }) => ({ message: message.slice(0, MAX_TEXT_LENGTH), at }));
   return {
+    losses,
     keyIds,
     sourceFaults,
     version: VERSION,
@@ -94,18 +100,15 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
 
 /** What only this member knows about the application's work. Each is a problem, a colon and a remedy. */
 function workWarnings({ features: { maps, shards, stores } }: Reporter): string[] {
-  const { limits, environment } = shards.context;
+  const { limits } = shards.context;
   const all = [...shards.warnings, ...stores.warnings];
-  const { message, atMs = -Infinity } = shards.latestLoss ?? {};
-  if (environment.now() - atMs < LOSS_REPORTED_MS)
-    all.push(`${message}: see its log for all losses`);
   if (maps.fileFault !== undefined) all.push(`${maps.fileFault}: repair its data directory`);
   for (const { name, bytes = 0 } of maps.stats()) {
     const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
     if (percent >= 80) all.push(`the map "${name}" is ${percent}% full: raise limits.maxMapBytes`);
   }
   for (const { name, share } of stores.members.values()) {
-    const problem = `the store "${name}" has refused ${share.refusedWrites} writes for lack of room`;
+    const problem = `the store "${name}" has refused writes for lack of room`;
     if (share.refusedWrites > 0) all.push(`${problem}: raise maxBytes, or add holders`);
   }
   return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));

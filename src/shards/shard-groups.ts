@@ -23,6 +23,7 @@ import { ShardHost } from "./shard-host.js";
 import { type ShardStats, statsOf } from "./shard-stats.js";
 
 const MAX_NAME_LENGTH = 128;
+const MAX_KEPT_LOSSES = 8;
 export const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** The request by which a caller says that it waits for a shard. */
@@ -84,8 +85,8 @@ export class ShardGroups implements Feature, Service {
   readonly #hosts = new Map<GroupId, ShardHost>();
   readonly #stopped = new AbortController();
   #requestCount = 0;
-  /** The latest report of lost state, on the monotonic clock. */
-  latestLoss: { readonly message: string; readonly atMs: number } | undefined;
+  /** The latest reports of lost state, each with its time of day. */
+  readonly latestLosses: { readonly message: string; readonly at: number }[] = [];
   #losses = 0;
   #faults = 0;
   #hasHosted = false;
@@ -249,7 +250,8 @@ export class ShardGroups implements Feature, Service {
     this.#faults += 1;
     if (error.code === "STATE_LOST") {
       this.#losses += 1;
-      this.latestLoss = { message: error.message, atMs: this.context.environment.now() };
+      const loss = { message: error.message, at: this.context.environment.wallClockMs() };
+      if (this.latestLosses.push(loss) > MAX_KEPT_LOSSES) this.latestLosses.shift();
     }
     logger.error({ code: error.code }, error.message, error.code);
     if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);

@@ -1,151 +1,76 @@
-// The page as a real agent serves it, before real clusters.
+// The page as a real agent serves it.
 
-import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../support/agent.js";
-import { launchBrowser } from "./support/browser.js";
-import { goToView, openPage, rowOf } from "./support/open-page.js";
+import { testFolder } from "../support/folder.js";
+import { act, expectUsable, goToView, openPage, PHONE, rowOf } from "./support/open-page.js";
 
-let browser: Browser;
+const TOKEN = "a-token-that-is-long-enough";
 
-beforeAll(async () => {
-  browser = await launchBrowser();
-});
-
-afterAll(() => browser.close());
-
-/**
- * A crash shows at once by its closed port. A starved agent must not be suspected: its update could arrive as a
- * join, and the extra events would push others out of the timeline's rendered rows.
- */
-const TIMING = ["--ping-period", "200ms", "--probe-timeout", "10s"];
-
-/** An agent that joins through `seed`, if one is given. */
-function start(name: string, seed?: TestAgent): Promise<TestAgent> {
-  return startAgent([
-    "--name",
-    name,
-    ...(seed === undefined ? [] : ["--seed", seed.address]),
-    ...TIMING,
-  ]);
+/** A crash shows at once by its closed port, and a starved agent must not be suspected. */
+function start(name: string, ...flags: string[]): Promise<TestAgent> {
+  return startAgent(["--name", name, "--ping-period", "200ms", "--probe-timeout", "10s", ...flags]);
 }
 
-function pageOf({ admin }: TestAgent): string {
-  return `http://${admin}/`;
-}
+test("shows a join, an update and a crash in every view, and forgets the dead member", async () => {
+  await using agent = await start("anna", "--metadata", "zone=oslo");
+  await using other = await start("bo");
+  const page = await openPage(`http://${agent.admin}/#/members`);
+  await page.getByText(`--seed ${agent.address}`).waitFor();
+  await act(page, "Join", { Seeds: other.address });
+  await rowOf(page, "bo").waitFor();
 
-/** Waits until the table lists so many members that live. */
-async function seesLive(page: Page, count: number): Promise<void> {
-  await expect
-    .poll(() => page.locator(".count.is-live .count-number").textContent(), { timeout: 20_000 })
-    .toBe(String(count));
-}
-
-test("members appear; an update and a crash show; links, reach and figures are there; no errors", async () => {
-  await using first = await start("anna");
-  await using second = await start("bo", first);
-  await using third = await start("cleo", first);
-  const { page, faults } = await openPage(browser, pageOf(first));
-  await seesLive(page, 3);
-  await rowOf(page, "cleo").getByText(third.address).waitFor();
-
-  const answer = await fetch(`http://${second.admin}/gossip.admin.v1.AdminService/SetInfo`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ name: "bertha", metadata: { zone: { text: "oslo" } } }),
-  });
-  expect(answer.status).toBe(200);
-  await rowOf(page, "bertha").getByText("oslo").waitFor();
+  const setInfo = page.getByRole("button", { name: "Set info" });
+  await setInfo.click();
+  await page.getByRole("dialog").getByLabel("Name").fill("never");
+  await page.keyboard.press("Escape");
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect(await setInfo.evaluate((button) => button === document.activeElement)).toBe(true);
+  await act(page, "Set info", { "Value of zone": "bergen" });
+  await rowOf(page, "anna").getByText("bergen").waitFor();
 
   await goToView(page, "Graph");
-  await page.getByText("3 members, 3 links").waitFor();
+  await page.getByText("2 members, 1 link").waitFor();
   await goToView(page, "Reach");
-  await page.getByText("All 3 links work in both directions").waitFor();
+  await page.getByText("work in both directions").waitFor();
   await goToView(page, "Charts");
-  await page.getByRole("heading", { name: "CPU" }).waitFor();
+  await expect.poll(() => page.locator("figure.chart").count()).toBe(8);
 
   await goToView(page, "Members");
-  third.signal("SIGKILL");
-  await rowOf(page, "cleo").getByText("Failed").waitFor();
-  await rowOf(page, "cleo").getByRole("link").click();
-  await page.getByRole("heading", { name: "History" }).waitFor();
-  await page.locator(".history li").first().waitFor();
+  await rowOf(page, "bo").getByRole("link").click();
+  await page
+    .getByRole("row")
+    .filter({ hasText: /anna.*(itself|the other)/ })
+    .waitFor();
+  expect(await page.getByRole("button", { name: "Forget" }).count()).toBe(0);
+  other.signal("SIGKILL");
+  await act(page, "Forget");
+  await rowOf(page, "anna").waitFor();
+  await rowOf(page, "bo").waitFor({ state: "detached" });
   await goToView(page, "Timeline");
-  await page.locator('tr[data-type="failed"]').getByText("cleo").waitFor();
-  await page.locator('tr[data-type="updated"]').getByText("bertha").waitFor();
-  expect(faults).toEqual([]);
-  await page.close();
+  await page.locator('tr[data-type="failed"]').getByText(other.address).waitFor();
 });
 
-test("a page that is opened later begins with what the agent has kept", async () => {
-  await using agent = await start("hans");
-  const answer = await fetch(`http://${agent.admin}/gossip.admin.v1.AdminService/SetInfo`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ name: "hanna" }),
-  });
-  expect(answer.status).toBe(200);
-  const kept = async (): Promise<readonly { readonly at: string }[]> => {
-    const history = await fetch(`http://${agent.admin}/v1/stats/history`);
-    return ((await history.json()) as { samples: { at: string }[] }).samples;
-  };
-  await expect.poll(async () => (await kept()).length, { timeout: 20_000 }).toBeGreaterThan(3);
-  const [first] = await kept();
+test("on a phone, shows why the agent is alone, asks for its token, and lets it leave", async () => {
+  const file = join(testFolder(), "token");
+  writeFileSync(file, TOKEN, { mode: 0o600 });
+  await using agent = await start("anna", "--seed", "127.0.0.1:1", "--admin-token-file", file);
+  const page = await openPage(`http://${agent.admin}/#/timeline`, PHONE);
+  await page.getByText("127.0.0.1:1 did not answer: nothing listens there").waitFor();
+  await expectUsable(page);
 
-  const { page, faults } = await openPage(browser, `${pageOf(agent)}#/charts`);
-  const since = page.locator("header time");
-  await expect
-    .poll(async () => Date.parse((await since.getAttribute("datetime")) ?? ""))
-    .toBe(Date.parse(first?.at ?? ""));
-  await expect.poll(() => page.locator("figure.chart").count()).toBe(8);
-  await goToView(page, "Timeline");
-  await page.locator('tr[data-type="updated"]').getByText("hanna").waitFor();
-  expect(faults).toEqual([]);
-  await page.close();
-});
+  await goToView(page, "Members");
+  await act(page, "Join", { Seeds: "127.0.0.1:1" });
+  await act(page, "Join", { "Token of the agent": "a-token-that-is-not-the-right-one" });
+  await page.getByRole("alert").getByText("token").waitFor();
+  await act(page, "Join", { "Token of the agent": TOKEN });
+  await page.getByRole("alert").getByText("ECONNREFUSED").waitFor();
+  await expectUsable(page);
+  await page.getByRole("button", { name: "Cancel" }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
 
-test("actions work: set the info, join another cluster, forget, leave", async () => {
-  await using first = await start("dora");
-  await using second = await start("emil", first);
-  await using other = await start("frida");
-  const { page, faults } = await openPage(browser, pageOf(first));
-  await seesLive(page, 2);
-
-  await page.getByRole("button", { name: "Set info" }).click();
-  await page.getByRole("dialog").getByLabel("Name").fill("diana");
-  await page.getByRole("dialog").getByRole("button", { name: "Set", exact: true }).click();
-  await rowOf(page, "diana").waitFor();
-
-  await page.getByRole("button", { name: "Join", exact: true }).click();
-  await page.getByLabel("Seeds").fill(other.address);
-  await page.getByRole("dialog").getByRole("button", { name: "Join", exact: true }).click();
-  await page.getByText(`${other.address} answered`).waitFor();
-  await seesLive(page, 3);
-
-  second.signal("SIGKILL");
-  await rowOf(page, "emil").getByText("Failed").waitFor();
-  await rowOf(page, "emil").getByRole("link").click();
-  await page.getByRole("button", { name: "Forget" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Forget" }).click();
-  await page.getByRole("heading", { level: 1, name: "Members" }).waitFor();
-  await rowOf(page, "emil").waitFor({ state: "detached" });
-  expect(faults).toEqual([]);
-
-  await page.getByRole("button", { name: "Leave" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Leave" }).click();
-  expect(await first.ended()).toBe(0);
-  await page.getByText("The agent does not answer.").waitFor();
-  await page.close();
-});
-
-test("an agent that is read-only offers no action", async () => {
-  await using agent = await startAgent(["--name", "gustav", "--read-only"]);
-  const { page, faults } = await openPage(browser, pageOf(agent));
-  await page.getByText("Read-only").waitFor();
-  await rowOf(page, "gustav").waitFor();
-  for (const name of ["Set info", "Join", "Leave"]) {
-    expect(await page.getByRole("button", { name, exact: true }).count()).toBe(0);
-  }
-  expect(faults).toEqual([]);
-  await page.close();
+  await act(page, "Leave");
+  expect(await agent.ended()).toBe(0);
 });

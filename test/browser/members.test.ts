@@ -1,38 +1,16 @@
-import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { launchBrowser } from "./support/browser.js";
-import { type MockAdmin, startMockAdmin } from "./support/mock-admin.js";
+// The controls of the view Members. The rules of its list have unit tests.
+
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
 import { addressOf } from "./support/mock-cluster.js";
 import { MEASURED_MS } from "./support/mock-service.js";
-import { type OpenPage, openPage, rowOf } from "./support/open-page.js";
+import { goToView, openMock, openPage, rowOf } from "./support/open-page.js";
 
-const SIZE = 12;
 const ROWS = "table.members tr[data-address]";
-
-let browser: Browser;
-let admin: MockAdmin;
-let opened: OpenPage;
-
-beforeAll(async () => {
-  browser = await launchBrowser();
-});
-
-afterAll(() => browser.close());
-
-beforeEach(async () => {
-  admin = await startMockAdmin(SIZE);
-  opened = await openPage(browser, admin.url);
-  await rowOf(opened.page, addressOf(0)).waitFor();
-});
-
-afterEach(async () => {
-  await opened.page.close();
-  await admin.stop();
-  expect(opened.faults).toEqual([]);
-});
 
 /** Chooses exactly these columns. */
 async function chooseColumns(page: Page, names: readonly string[]): Promise<void> {
+  await page.locator(ROWS).first().waitFor();
   await page.getByRole("button", { name: "Columns" }).click();
   const dialog = page.getByRole("dialog");
   for (const box of await dialog.getByRole("checkbox").all()) await box.uncheck();
@@ -41,145 +19,49 @@ async function chooseColumns(page: Page, names: readonly string[]): Promise<void
   await dialog.waitFor({ state: "hidden" });
 }
 
-const headsOf = (page: Page) => page.getByRole("columnheader").allTextContents();
-const zoneOf = (index: number) => {
-  const value = admin.cluster.members.get(addressOf(index))?.info?.metadata["zone"]?.kind.value;
-  return typeof value === "string" ? value : "";
-};
-const inZone = (zone: string) =>
-  Array.from({ length: SIZE }, (_, index) => zoneOf(index)).filter((each) => each === zone).length;
-
-describe("columns", () => {
-  test("are chosen, any metadata key among them, and are there at the next visit", async () => {
-    const { page } = opened;
-    await chooseColumns(page, ["Phase", "zone"]);
-    expect(await headsOf(page)).toEqual(["Member", "Phase", "zone"]);
-    const cells = rowOf(page, addressOf(1)).getByRole("cell");
-    expect(await cells.allTextContents()).toEqual(["Ready", zoneOf(1)]);
-    await page.goto("about:blank");
-    await page.goto(admin.url);
-    await rowOf(page, addressOf(1)).waitFor();
-    expect(await headsOf(page)).toEqual(["Member", "Phase", "zone"]);
-  });
-
-  test("of a view that somebody sent are shown, and do not become one's own", async () => {
-    const { page } = opened;
-    await chooseColumns(page, ["Status"]);
-    await page.goto(`${admin.url}#/members?sort=name&column=meta.role`);
-    await expect.poll(() => headsOf(page)).toEqual(["Member", "role"]);
-    await page.getByRole("navigation").getByRole("link", { name: "Members" }).click();
-    await expect.poll(() => headsOf(page)).toEqual(["Member", "Status"]);
-  });
-
-  test("fit on a phone where nobody chose any", async () => {
-    const { page } = opened;
-    await page.setViewportSize({ width: 390, height: 780 });
-    const hidden = () =>
-      page.locator(".table-box").evaluate((box) => box.scrollWidth - box.clientWidth);
-    await expect.poll(hidden).toBe(0);
-  });
-
-  test("that were chosen can all be reached on a phone", async () => {
-    const { page } = opened;
-    await page.setViewportSize({ width: 390, height: 780 });
-    await chooseColumns(page, ["Status", "Known for", "Changed", "zone", "role"]);
-    const last = rowOf(page, addressOf(1)).getByRole("cell").last();
-    await last.scrollIntoViewIfNeeded();
-    const right = await last.evaluate((cell) => cell.getBoundingClientRect().right);
-    expect(right).toBeLessThanOrEqual(390);
-    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
-  });
+test("chosen columns are kept for the next visit, and those of a link are not", async () => {
+  const { admin, page } = await openMock(12, "members");
+  const heads = () => page.getByRole("columnheader").allTextContents();
+  await chooseColumns(page, ["Phase", "zone"]);
+  await page.goto("about:blank");
+  await page.goto(`${admin.url}#/members?sort=name&column=meta.role`);
+  await expect.poll(heads).toEqual(["Member", "role"]);
+  await goToView(page, "Members");
+  await expect.poll(heads).toEqual(["Member", "Phase", "zone"]);
 });
 
-describe("members are filtered", () => {
-  test("by phase, with the count of each", async () => {
-    const { page } = opened;
-    admin.cluster.cordon(addressOf(3));
-    await page.getByRole("button", { name: "Cordoned 1" }).click();
-    await expect.poll(() => page.locator(ROWS).count()).toBe(1);
-    await page.getByRole("button", { name: "Ready 11" }).click();
-    await expect.poll(() => page.locator(ROWS).count()).toBe(SIZE);
-  });
-
-  test("by the values of a metadata key that has a column, with the count of each", async () => {
-    const { page } = opened;
-    await chooseColumns(page, ["zone"]);
-    const zone = zoneOf(1);
-    await page.getByRole("button", { name: `${zone} ${inZone(zone)}` }).click();
-    await expect.poll(() => page.locator(ROWS).count()).toBe(inZone(zone));
-    // The counts of the others follow.
-    await expect
-      .poll(() => page.locator(".count.is-live").textContent())
-      .toBe(`${inZone(zone)}Live`);
-  });
-
-  test("by several statuses at once", async () => {
-    const { page } = opened;
-    admin.cluster.fail(addressOf(2));
-    admin.cluster.leave(addressOf(3));
-    await page.getByRole("button", { name: "1 Failed" }).click();
-    await page.getByRole("button", { name: "1 Left" }).click();
-    await expect.poll(() => page.locator(ROWS).count()).toBe(2);
-  });
-});
-
-test("members are grouped by a metadata key, each group with its count", async () => {
-  const { page } = opened;
+test("filters, groups, sorts and searches, and the address opens the same view", async () => {
+  const { cluster, page } = await openMock(12, "members");
+  await chooseColumns(page, ["Status", "Round trip"]);
+  cluster.fail(addressOf(2));
+  cluster.leave(addressOf(3));
+  await page.getByRole("button", { name: "1 Failed" }).click();
+  await page.getByRole("button", { name: "1 Left" }).click();
+  await expect.poll(() => page.locator(ROWS).count()).toBe(2);
+  await page.getByRole("button", { name: "All" }).click();
+  await page.getByRole("button", { name: "Ready 10" }).click();
   await page.getByLabel("Group members by metadata").selectOption("zone");
-  const zones = [...new Set(Array.from({ length: SIZE }, (_, index) => zoneOf(index)))].sort();
-  const groups = page.locator("tr[data-group]");
-  await expect.poll(() => groups.count()).toBe(zones.length);
-  const words = zones.map(
-    (zone) => `zone: ${zone}${inZone(zone)} member${inZone(zone) === 1 ? "" : "s"}`,
-  );
-  expect(await groups.allTextContents()).toEqual(words);
-  const second = page.locator("table.members tbody:not(.spacer) tr").nth(1);
-  expect(await second.textContent()).toContain(zones[0]);
-});
-
-test("a view opens the same for whoever is sent its address", async () => {
-  const { page } = opened;
-  admin.cluster.cordon(addressOf(3));
-  await chooseColumns(page, ["Status", "Round trip", "zone"]);
-  await page.getByRole("button", { name: /^Ready/ }).click();
-  await page.getByLabel("Group members by metadata").selectOption("role");
   await page.getByRole("button", { name: "Round trip" }).click();
-  await page.getByRole("button", { name: "Round trip" }).click();
-  await page.getByRole("searchbox").fill("10.0.0");
+  await page.getByRole("searchbox").fill(addressOf(5));
   await expect.poll(() => page.url()).toContain("search=10.0.0");
-  const context = await browser.newContext();
-  const other = await context.newPage();
-  await other.goto(page.url());
-  await other.locator(ROWS).first().waitFor();
-  const seen = (of: Page) =>
-    of.locator(".search, .facets, table.members th, .group").allTextContents();
-  expect(await seen(other)).toEqual(await seen(page));
-  expect(await other.getByRole("searchbox").inputValue()).toBe("10.0.0");
+
+  const other = await openPage(page.url());
+  await expect.poll(() => other.locator(ROWS).count()).toBe(1);
+  expect(await other.locator("tr[data-group]").textContent()).toMatch(/^zone: \w+1 member$/);
   const header = other.getByRole("columnheader", { name: "Round trip" });
-  expect(await header.getAttribute("aria-sort")).toBe("descending");
-  await context.close();
+  expect(await header.getAttribute("aria-sort")).toBe("ascending");
 });
 
-describe("a round trip", () => {
-  const tripOf = (page: Page, index: number) =>
-    rowOf(page, addressOf(index)).locator(".column-roundTrip").textContent();
-
-  test("is asked for where the agent has no link, while the row is seen", async () => {
-    const { page } = opened;
-    admin.cluster.loseRoundTrip(addressOf(5));
-    await expect.poll(() => tripOf(page, 5)).toBe(`${MEASURED_MS} ms`);
-    expect(admin.cluster.measured).toEqual([addressOf(5)]);
-  });
-
-  test("is not told of a member that failed or left, and not asked for", async () => {
-    const { page } = opened;
-    admin.cluster.fail(addressOf(2));
-    admin.cluster.leave(addressOf(3));
-    await expect.poll(() => tripOf(page, 2)).toBe("–");
-    await expect.poll(() => tripOf(page, 3)).toBe("–");
-    // By the time that another was asked, these would have been too.
-    admin.cluster.loseRoundTrip(addressOf(5));
-    await expect.poll(() => tripOf(page, 5)).toBe(`${MEASURED_MS} ms`);
-    expect(admin.cluster.measured).toEqual([addressOf(5)]);
-  });
+test("of a thousand members, only the visible rows are drawn and have their round trip measured", async () => {
+  const { cluster, page } = await openMock(1_000, "members");
+  await rowOf(page, addressOf(0)).waitFor();
+  for (let index = 1; index < 1_000; index++) cluster.loseRoundTrip(addressOf(index));
+  const known = page.locator("td.column-roundTrip").filter({ hasText: `${MEASURED_MS} ms` });
+  await expect.poll(async () => (await page.locator(ROWS).count()) - (await known.count())).toBe(1);
+  expect(await page.locator(ROWS).count()).toBeLessThan(60);
+  expect(new Set(cluster.measured).size).toBeLessThan(60);
+  await page.locator(".table-box").evaluate((box) => box.scrollTo(0, box.scrollHeight));
+  await page.locator('tr[aria-rowindex="1001"]').waitFor();
+  await goToView(page, "Graph");
+  await page.getByText(/1,000 members, [34],\d{3} links/).waitFor();
 });

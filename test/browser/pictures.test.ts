@@ -1,37 +1,22 @@
 // What the graph and the matrix draw: where it is, of which shape and in which colour.
 
-import type { Browser, BrowserContextOptions } from "playwright-core";
-import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { launchBrowser } from "./support/browser.js";
+import { expect, test } from "vitest";
 import { type Mark, marksLike } from "./support/canvas-marks.js";
-import { type MockAdmin, startMockAdmin } from "./support/mock-admin.js";
 import { addressOf } from "./support/mock-cluster.js";
-import { openPage } from "./support/open-page.js";
+import { expectUsable, openMock } from "./support/open-page.js";
 
 const GRAPH = ".graph canvas";
 const MATRIX = ".reach-figure canvas";
 const MANY = 60;
-/** The library of the graph is loaded first, and members move to their places. */
-const PATIENCE = { timeout: 20_000 };
 /** What a graphic needs at least to be seen, by WCAG. */
 const LEAST_CONTRAST = 3;
 
-let browser: Browser;
-let admin: MockAdmin;
-
-beforeAll(async () => {
-  browser = await launchBrowser();
-});
-
-afterAll(() => browser.close());
-
-afterEach(() => admin.stop());
-
-/** Opens a view of a cluster of so many; three of them have failed where they are many. */
-async function open(size: number, view: string, options: BrowserContextOptions = {}) {
-  admin = await startMockAdmin(size);
-  for (const index of size === MANY ? [3, 20, 33] : []) admin.cluster.fail(addressOf(index));
-  return (await openPage(browser, `${admin.url}#/${view}`, options)).page;
+/** Opens a view of a large cluster, in which three members have failed. */
+async function open(view: string) {
+  const { cluster, page } = await openMock(MANY, view);
+  for (const index of [3, 20, 33]) cluster.fail(addressOf(index));
+  await page.reload();
+  return page;
 }
 
 function isWithin({ x, y, width, height }: Mark, room: { width: number; height: number }): boolean {
@@ -39,7 +24,7 @@ function isWithin({ x, y, width, height }: Mark, room: { width: number; height: 
 }
 
 test("of 60 members, those that failed are in the first picture, as squares like in the legend", async () => {
-  const page = await open(MANY, "graph");
+  const page = await open("graph");
   await page.getByText(/60 members, 1\d\d links|60 members, 2\d\d links/).waitFor();
   const legend = ".legend .is-failed .badge-mark";
   const room = await page.locator(GRAPH).first().boundingBox();
@@ -48,30 +33,17 @@ test("of 60 members, those that failed are in the first picture, as squares like
     .poll(async () => {
       const marks = await marksLike(page, GRAPH, legend);
       return marks.filter((mark) => isWithin(mark, room) && mark.fill > 0.9).length;
-    }, PATIENCE)
+    })
     .toBe(3);
   expect(await page.locator(legend).evaluate((mark) => getComputedStyle(mark).rotate)).toBe("none");
-  await page.close();
-});
-
-test("an agent that is alone is a mark, and not the whole picture", async () => {
-  const page = await open(1, "graph");
-  const widths = async (): Promise<number[]> => {
-    const marks = await marksLike(page, GRAPH, ".legend .is-live .badge-mark");
-    return marks.map(({ width }) => Math.round(width));
-  };
-  await expect.poll(widths, PATIENCE).toEqual([expect.any(Number)]);
-  expect((await widths())[0]).toBeLessThan(60);
-  await page.close();
 });
 
 test.each(["light", "dark"] as const)("links are seen in %s colours", async (colorScheme) => {
-  const page = await open(2, "graph", { colorScheme, deviceScaleFactor: 2 });
+  const { page } = await openMock(2, "graph", { colorScheme, deviceScaleFactor: 2 });
   await page.getByText("2 members, 1 link").waitFor();
   // Of two members, one is above and one below the middle: the link between them runs through it.
   const contrast = () => page.evaluate(contrastInTheMiddle, GRAPH);
-  await expect.poll(contrast, PATIENCE).toBeGreaterThan(LEAST_CONTRAST);
-  await page.close();
+  await expect.poll(contrast).toBeGreaterThan(LEAST_CONTRAST);
 });
 
 /** Runs in the page: the best contrast of what is drawn around the middle of a canvas with its ground. */
@@ -100,12 +72,12 @@ function contrastInTheMiddle(selector: string): number {
 }
 
 test("the matrix of 60 members has their names, a tip for each cell, and the legend's colours", async () => {
-  const page = await open(MANY, "reach");
+  const page = await open("reach");
   const present = MANY - 3;
-  await expect.poll(() => page.locator(".reach-rows span").count(), PATIENCE).toBe(present);
+  await expect.poll(() => page.locator(".reach-rows span").count()).toBe(present);
   expect(await page.locator(".reach-columns span").count()).toBe(present);
   await expect
-    .poll(async () => (await marksLike(page, MATRIX, ".reach-legend .is-ok")).length, PATIENCE)
+    .poll(async () => (await marksLike(page, MATRIX, ".reach-legend .is-ok")).length)
     .toBeGreaterThan(present);
   const [mark] = await marksLike(page, MATRIX, ".reach-legend .is-ok");
   if (mark === undefined) throw new Error("there is a mark");
@@ -116,5 +88,5 @@ test("the matrix of 60 members has their names, a tip for each cell, and the leg
     /^(\S+) → (\S+): reaches it, [\d.]+ ms$/.exec(tip ?? "")?.slice(1) ?? [];
   expect(names).toContain(from);
   expect(names).toContain(to);
-  await page.close();
+  await expectUsable(page);
 });

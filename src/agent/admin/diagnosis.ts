@@ -33,6 +33,7 @@ const REPORT = v.object({
   sourceFaults: v.optional(TEXTS),
   queues: v.record(TEXT, v.object({ length: v.number(), limit: v.number() })),
   warnings: TEXTS,
+  losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });
 
 /** Examines the cluster of one peer. Callers that come during an examination share it. */

@@ -1,6 +1,8 @@
 // Turns the members' self-reports into findings, each with its member and its remedy.
 
+import type { Timestamp } from "@bufbuild/protobuf/wkt";
 import { BLOCKED_REASON, type MemberDetail, type SelfReport } from "gossip/internal/peer.js";
+import { timestampOf } from "./messages.js";
 
 const SKEW_MS = 1_000;
 /** Beyond this, the hybrid clock ignores a member's stamps. */
@@ -26,7 +28,13 @@ export type Examination =
 
 type Reported = Extract<Examination, { type: "reported" }>;
 type Severity = "warning" | "critical";
-type Problem = readonly [check: string, severity: Severity, problem: string, remedy: string];
+type Problem = readonly [
+  check: string,
+  severity: Severity,
+  problem: string,
+  remedy: string,
+  at?: number,
+];
 
 /** One fault. */
 export interface Finding {
@@ -36,6 +44,7 @@ export interface Finding {
   readonly name: string;
   readonly problem: string;
   readonly remedy: string;
+  readonly at?: Timestamp;
 }
 
 /** The findings about members. `notJoined` is why the agent's own peer is in no cluster. */
@@ -68,8 +77,9 @@ export function findingsOf(
       );
     }
     if (examination !== undefined) problems.push(...answerProblems(examination, version));
-    return problems.map(([check, severity, problem, remedy]) => {
-      return { severity, check, address, name: info.name, problem, remedy };
+    return problems.map(([check, severity, problem, remedy, at]) => {
+      const finding = { severity, check, address, name: info.name, problem, remedy };
+      return at === undefined ? finding : { ...finding, at: timestampOf(at) };
     });
   });
 }
@@ -189,6 +199,10 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
       problem,
       "give all members keys (gossip keys generate) or tls",
     ];
+  }
+  for (const { message, at } of report.losses ?? []) {
+    const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
+    yield ["lost-state", "warning", message, remedy, at];
   }
   for (const warning of report.warnings) {
     // A peer's warning is its problem and its remedy, separated by the last colon.

@@ -27,9 +27,12 @@ export function workFindings(peer: Peer): Map<string, Finding> {
     if (closedShards > 0) {
       const problem = `${closedShards} of ${shards} shards are not open`;
       add(subject, { severity: "critical", check: "store", address, problem, remedy: SEE_LOG });
-    } else if (shardsWithoutBackup > 0 && holders.length > 1) {
+    } else if (shardsWithoutBackup > 0) {
       const problem = `${shardsWithoutBackup} of ${shards} shards have no backup`;
-      const remedy = "stop no holder until gossip stores shows none; check the holders' network";
+      const remedy =
+        holders.length > 1
+          ? "stop no holder until gossip stores shows none; check the holders' network"
+          : "start a second holder, or a crash loses the store";
       add(subject, { severity: "warning", check: "store", address, problem, remedy });
     }
   }

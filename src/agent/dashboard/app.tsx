@@ -1,5 +1,6 @@
 // The frame around the views: navigation, the agent's details, and its connection state.
 
+import { lookAtDiagnosis } from "./model/diagnosis.js";
 import { WHOLE_LIST } from "./model/member-list.js";
 import { route } from "./model/route.js";
 import { ActionDialogs } from "./parts/action-dialogs.js";
@@ -7,10 +8,12 @@ import { ConnectionBanner } from "./parts/connection-banner.js";
 import { JoinStateBanner } from "./parts/join-state-banner.js";
 import { Notices } from "./parts/notice.js";
 import { Sidebar } from "./parts/sidebar.js";
+import { useLooking } from "./parts/use-looking.js";
 import { ChartsView } from "./views/charts-view.js";
 import { GraphView } from "./views/graph-view.js";
 import { MemberPage } from "./views/member-page.js";
 import { MembersView } from "./views/members-view.js";
+import { Overview } from "./views/overview.js";
 import { OwnersView } from "./views/owners-view.js";
 import { ReachView } from "./views/reach-view.js";
 import { StateView } from "./views/state-view.js";
@@ -19,6 +22,7 @@ import { TopicsView } from "./views/topics-view.js";
 
 /** The whole page. */
 export function App() {
+  useLooking(lookAtDiagnosis);
   return (
     <>
       <button type="button" class="skip" onClick={skip}>
@@ -44,6 +48,8 @@ function skip(): void {
 function CurrentView() {
   const current = route.value;
   switch (current.type) {
+    case "overview":
+      return <Overview />;
     case "members":
       return <MembersView query={current.query ?? WHOLE_LIST} />;
     case "graph":

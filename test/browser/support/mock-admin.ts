@@ -1,25 +1,15 @@
 // An agent that is made up: the admin service of a made-up cluster, and the page, on a port of its own.
 
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { extname, join } from "node:path";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
+import { DashboardFiles } from "../../../src/agent/admin/dashboard-files.js";
 import { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { MockCluster } from "./mock-cluster.js";
-import { type MockOptions, mockService } from "./mock-service.js";
+import { mockService } from "./mock-service.js";
 
-const PAGE = "dist/dashboard";
-/** What an agent sends too: nothing from elsewhere, nothing inline. */
-const POLICY =
-  "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'";
-const TYPES: Readonly<Record<string, string>> = {
-  ".html": "text/html; charset=utf-8",
-  ".js": "text/javascript; charset=utf-8",
-  ".css": "text/css; charset=utf-8",
-  ".svg": "image/svg+xml",
-};
+const FILES = new DashboardFiles("dist/dashboard");
 
 /** A made-up agent that serves its page. */
 export interface MockAdmin {
@@ -32,16 +22,13 @@ export interface MockAdmin {
 }
 
 /** Starts it with so many members. */
-export async function startMockAdmin(
-  size: number,
-  options: MockOptions = { isReadOnly: false },
-): Promise<MockAdmin> {
+export async function startMockAdmin(size: number): Promise<MockAdmin> {
   const cluster = new MockCluster(size);
-  const service = mockService(cluster, options);
+  const service = mockService(cluster);
   const api = connectNodeAdapter({ routes: (router) => router.service(AdminService, service) });
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     if (request.url?.startsWith(`/${AdminService.typeName}/`) === true) api(request, response);
-    else void servePage(request, response);
+    else FILES.handle(request.url ?? "", request, response);
   };
   let server = await listen(serve, 0);
   const { port } = server.address() as AddressInfo;
@@ -68,17 +55,4 @@ async function close(server: Server): Promise<void> {
   server.close();
   server.closeAllConnections();
   await once(server, "close");
-}
-
-async function servePage(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const path = new URL(request.url ?? "/", "http://page").pathname;
-  const file = join(PAGE, path === "/" ? "index.html" : path);
-  response.setHeader("content-security-policy", POLICY);
-  try {
-    const body = await readFile(file);
-    response.setHeader("content-type", TYPES[extname(file)] ?? "application/octet-stream");
-    response.end(body);
-  } catch {
-    response.writeHead(404).end();
-  }
 }

@@ -83,11 +83,6 @@ export class MockCluster {
     });
   }
 
-  /** Removes keys from a member's metadata, without a word. */
-  removeKeys(address: string, keys: readonly string[]): void {
-    for (const key of keys) delete this.#member(address).info?.metadata[key];
-  }
-
   /** Lets a member be suspected. */
   suspect(address: string): void {
     this.#change(address, EventType.SUSPECTED, "it did not answer a probe in time", {
@@ -107,11 +102,6 @@ export class MockCluster {
     this.#change(address, EventType.FAILED, "three watchers found its port closed", {
       status: MemberStatus.FAILED,
     });
-  }
-
-  /** Lets a member take no new work. */
-  cordon(address: string): void {
-    this.#change(address, EventType.UPDATED, "its own word", { phase: "cordoned" });
   }
 
   /** Lets a member stop serving. */

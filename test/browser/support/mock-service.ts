@@ -3,95 +3,42 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
-import { Code, ConnectError, type ServiceImpl } from "@connectrpc/connect";
+import type { ServiceImpl } from "@connectrpc/connect";
 import {
   type AdminService,
   type MemberCounts,
   MemberCountsSchema,
   MemberStatus,
-  type SeedAttemptSchema,
   type StepSchema,
 } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { VERSION } from "../../../src/gen/version.js";
 import { type Change, type MockCluster, millisOf } from "./mock-cluster.js";
 import { mockHistory } from "./mock-figures.js";
 
-const SNAPSHOT_PART = 250;
 const SOME_TIME_AGO_MS = 180_000;
 /** The agent has run for an hour when the test begins. */
 const RAN_FOR_MS = 3_600_000;
 /** What the agent finds out where it is to measure a round trip. */
 export const MEASURED_MS = 77;
 
-/** How the agent is to behave. */
-export interface MockOptions {
-  readonly isReadOnly: boolean;
-  /** What it says of itself, other than that all is well. */
-  readonly health?: {
-    readonly joined: boolean;
-    readonly reason: string;
-    readonly seeds: MessageInitShape<typeof SeedAttemptSchema>[];
-  };
-}
-
-type NotAsked =
-  | "request"
-  | "ask"
-  | "publish"
-  | "subscribe"
-  | "cordon"
-  | "uncordon"
-  | "setReady"
-  | "getOwners"
-  | "getKeySpread"
-  | "listShards"
-  | "listStores"
-  | "askAll"
-  | "handle"
-  | "pollRequests"
-  | "answer"
-  | "pollMessages"
-  | "listTopics"
-  | "getTopic"
-  | "listState"
-  | "listMapEntries"
-  | "getMapEntry"
-  | "setMapEntry"
-  | "deleteMapEntry"
-  | "watchMap"
-  | "listPresence"
-  | "getStats";
-
-/** All methods of the service that the page asks, except for Topics and Owners: their tests use real peers. */
-export function mockService(
-  cluster: MockCluster,
-  { isReadOnly, health }: MockOptions,
-): Omit<ServiceImpl<typeof AdminService>, NotAsked> {
+/** The reads of the views of membership. The other views and all actions are tested with real peers. */
+export function mockService(cluster: MockCluster): Partial<ServiceImpl<typeof AdminService>> {
   const startedMs = Date.now() - RAN_FOR_MS;
   return {
-    ...readsOf(cluster, startedMs),
-    getHealth: () => ({ ...healthOf(cluster, startedMs), readOnly: isReadOnly, ...health }),
-    ...streamsOf(cluster),
-    ...actionsOf(cluster, isReadOnly),
-  };
-}
-
-type Reads =
-  | "listMembers"
-  | "getInfo"
-  | "explain"
-  | "listLinks"
-  | "measureRoundTrip"
-  | "getStatsHistory";
-
-function readsOf(
-  cluster: MockCluster,
-  startedMs: number,
-): Pick<ServiceImpl<typeof AdminService>, Reads> {
-  return {
-    listMembers: () => ({ members: [...cluster.members.values()], counts: countsOf(cluster) }),
-    getInfo: () => ({ address: cluster.self, info: memberOf(cluster, cluster.self).info }),
+    getHealth: () => ({
+      joined: true,
+      version: VERSION,
+      runtime: process.version,
+      counts: countsOf(cluster),
+      address: cluster.self,
+    }),
+    diagnose: () => ({
+      findings: [...cluster.members.values()]
+        .filter(({ status }) => status === MemberStatus.FAILED)
+        .map(({ address }) => ({ severity: "warning", address, problem: "it has failed" })),
+    }),
     explain: ({ address }) => ({
-      member: memberOf(cluster, address),
+      member: cluster.members.get(address),
       watchers: cluster.neighboursOf(address),
       steps: stepsOf(cluster, address),
     }),
@@ -104,37 +51,10 @@ function readsOf(
       cluster.measured.push(address);
       return { roundTrip: millisOf(MEASURED_MS) };
     },
-  };
-}
-
-function healthOf(cluster: MockCluster, startedMs: number) {
-  return {
-    joined: true,
-    score: 0,
-    eventLoopDelay: millisOf(2.1),
-    startedAt: timestampFromMs(startedMs),
-    version: "0.2.0",
-    runtime: process.version,
-    counts: countsOf(cluster),
-    address: cluster.self,
-  };
-}
-
-type Streams = "watchMembers" | "watchEvents" | "watchReach";
-
-function streamsOf(cluster: MockCluster): Pick<ServiceImpl<typeof AdminService>, Streams> {
-  return {
     async *watchMembers(_request, { signal }) {
       const changes = changesOf(cluster, signal);
-      const members = [...cluster.members.values()];
-      for (let from = 0; from < members.length; from += SNAPSHOT_PART) {
-        const value = {
-          members: members.slice(from, from + SNAPSHOT_PART),
-          first: from === 0,
-          last: from + SNAPSHOT_PART >= members.length,
-        };
-        yield { kind: { case: "snapshot" as const, value }, cursor: "1" };
-      }
+      const value = { members: [...cluster.members.values()], first: true, last: true };
+      yield { kind: { case: "snapshot" as const, value }, cursor: "1" };
       for await (const { member } of changes) {
         yield { kind: { case: "changes" as const, value: { members: [member] } }, cursor: "1" };
       }
@@ -158,48 +78,6 @@ function streamsOf(cluster: MockCluster): Pick<ServiceImpl<typeof AdminService>,
         }));
         yield { reach: { address, answered: true, reached } };
       }
-    },
-  };
-}
-
-type Actions = "setInfo" | "join" | "leave" | "forget";
-
-function actionsOf(
-  cluster: MockCluster,
-  isReadOnly: boolean,
-): Pick<ServiceImpl<typeof AdminService>, Actions> {
-  const check = (): void => {
-    if (isReadOnly) throw new ConnectError("the agent is read-only", Code.PermissionDenied);
-  };
-  return {
-    setInfo: ({ name, metadata, removedKeys }) => {
-      check();
-      const texts = Object.entries(metadata).map(
-        ([key, { kind }]) => [key, kind.case === "text" ? kind.value : ""] as const,
-      );
-      const before = memberOf(cluster, cluster.self).info?.name ?? "";
-      cluster.removeKeys(cluster.self, removedKeys);
-      cluster.update(cluster.self, name ?? before, Object.fromEntries(texts));
-      return { info: memberOf(cluster, cluster.self).info };
-    },
-    join: ({ addresses }) => {
-      check();
-      return {
-        outcomes: addresses.map((address) => ({
-          address,
-          answered: cluster.members.has(address),
-          reason: cluster.members.has(address) ? "" : `seed ${address} did not answer`,
-        })),
-      };
-    },
-    leave: () => {
-      check();
-      return {};
-    },
-    forget: ({ address }) => {
-      check();
-      cluster.members.delete(address);
-      return {};
     },
   };
 }
@@ -229,12 +107,6 @@ async function* changesOf(cluster: MockCluster, signal: AbortSignal): AsyncGener
 function isReached(cluster: MockCluster, from: string, to: string): boolean {
   const status = cluster.members.get(to)?.status;
   return status === MemberStatus.LIVE && !cluster.cuts.has(`${from} ${to}`);
-}
-
-function memberOf(cluster: MockCluster, address: string) {
-  const member = cluster.members.get(address);
-  if (member === undefined) throw new ConnectError(`no member ${address}`, Code.NotFound);
-  return member;
 }
 
 function linksOf(cluster: MockCluster, address: string) {

@@ -1,32 +1,46 @@
-// The page, opened in the browser, together with what must never happen in it.
+// Opens the dashboard for a test. Importing this file starts a browser for the test file.
 
-import type { Browser, BrowserContextOptions, Page } from "playwright-core";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import type { BrowserContextOptions, Page } from "playwright-core";
+import { afterAll, expect, onTestFinished } from "vitest";
+import { launchBrowser } from "./browser.js";
+import { startMockAdmin } from "./mock-admin.js";
 
-/** An opened page. */
-export interface OpenPage {
-  readonly page: Page;
-  /** Errors in the console, exceptions, and requests to anyone but the agent. */
-  readonly faults: string[];
-}
+const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
-/** Opens the page that is served at `url`, and keeps account of what goes wrong in it. */
-export async function openPage(
-  browser: Browser,
-  url: string,
-  options: BrowserContextOptions = {},
-): Promise<OpenPage> {
+export const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true };
+
+const browser = await launchBrowser();
+afterAll(() => browser.close());
+
+/** The test fails if the page logs an error, throws, or calls anyone but its agent. */
+export async function openPage(url: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage(options);
   const faults: string[] = [];
   page.on("console", (message) => {
-    if (["error", "warning"].includes(message.type())) faults.push(message.text());
+    // The browser itself logs calls to a stopped or refusing agent, and a test's reads of a canvas.
+    const isExpected = /AdminService|net::ERR_|willReadFrequently/.test(message.location().url + message.text());
+    if (["error", "warning"].includes(message.type()) && !isExpected) faults.push(message.text());
   });
   page.on("pageerror", (error) => faults.push(String(error)));
   page.on("request", (request) => {
     const { origin } = new URL(request.url());
     if (origin !== new URL(url).origin) faults.push(`a request to ${origin}`);
   });
+  onTestFinished(async () => {
+    await page.close();
+    expect(faults).toEqual([]);
+  });
   await page.goto(url);
-  return { page, faults };
+  return page;
+}
+
+/** Opens a view of a made-up cluster. */
+export async function openMock(size: number, view: string, options: BrowserContextOptions = {}) {
+  const admin = await startMockAdmin(size);
+  onTestFinished(() => admin.stop());
+  return { admin, cluster: admin.cluster, page: await openPage(`${admin.url}#/${view}`, options) };
 }
 
 /** Goes to a view by the navigation, as a person does. */
@@ -38,4 +52,27 @@ export async function goToView(page: Page, name: string): Promise<void> {
 /** The row of a member in the table. */
 export function rowOf(page: Page, name: string) {
   return page.locator("table.members tbody tr").filter({ hasText: name });
+}
+
+/** Opens a dialog by its button, fills it in and confirms it. */
+export async function act(page: Page, name: string, fields: Record<string, string> = {}) {
+  const dialog = page.getByRole("dialog");
+  if ((await dialog.count()) === 0)
+    await page.getByRole("button", { name: RegExp(`^ ?${name}\\b`) }).click();
+  for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
+  await dialog.locator("[type=submit]").click();
+}
+
+/** The page keeps the rules of WCAG 2.2 AA that axe-core checks, and needs no scrolling sideways. */
+export async function expectUsable(page: Page): Promise<void> {
+  await page.evaluate(AXE);
+  const violations = await page.evaluate(async () => {
+    const { axe } = globalThis as unknown as { axe: typeof import("axe-core") };
+    const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
+    const { violations: found } = await axe.run({ runOnly: tags });
+    return found.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(" ")}`);
+  });
+  expect(violations).toEqual([]);
+  const width = await page.evaluate(() => document.documentElement.scrollWidth);
+  expect(width).toBe(page.viewportSize()?.width);
 }

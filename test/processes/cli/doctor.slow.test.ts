@@ -1,14 +1,17 @@
 // `gossip doctor` and `gossip events` on clusters with planted faults. test/faults has the firewalls.
 
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
-import { findingsOf } from "../../../src/agent/admin/findings.js";
 import { serve } from "../../sockets/admin/clients.js";
 import { TestAuthority } from "../../support/certificates.js";
 import { startNode } from "../../support/child.js";
 import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
+import { testFolder } from "../../support/folder.js";
 import { expectAllSeeAll, startCluster, startPeer } from "../../support/peers.js";
+import { SMALL_MAPS, sicken } from "../../support/sick-application.js";
 
 const LIBRARY = new URL("../../../dist/index.js", import.meta.url).href;
 
@@ -74,53 +77,35 @@ test("it finds a certificate near expiry, and plain text on a public address", a
   ]);
 });
 
-test("it names work that has stopped at another member, and forgets a singleton that recovers", async () => {
-  const agent = await startPeer();
-  const app = await startPeer({ seeds: [agent.address], limits: { maxMapBytes: 70_000 } });
-  const onError = () => {};
-  const fail = () => Promise.reject(new Error("no database"));
-  let work = fail;
-  app.shards("carts", { count: 8, open: fail, onError });
-  app.singleton("billing", () => work(), { onError });
-  app.singleton("invoices", () => {}, { lease: { read: fail, write: fail }, onError });
-  app.map("prices").set("all", new Uint8Array(63_000));
-  await expect(app.store("s", { maxBytes: 1 }).set("k", 1)).rejects.toThrow("full");
-  const faultOf = (index) => agent.shardStats()[index]?.holders[0]?.fault;
-  await eventually(() => expect([0, 1, 2].filter(faultOf)).toHaveLength(3));
+test("it names each fault of the work at another member, and forgets a singleton that recovers", async () => {
+  const [agent, dataDir] = [await startPeer(), testFolder()];
+  mkdirSync(join(dataDir, "maps.bin"));
+  const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
+  await sicken(app);
+  let work = () => Promise.reject(new Error("not yet"));
+  app.singleton("mail", () => work(), { onError: () => {} });
+  const faults = () => agent.shardStats().filter(({ holders }) => holders[0]?.fault);
+  await eventually(() => expect(faults()).toHaveLength(4));
   expect((await doctor(agent)).findings.map(({ problem }) => problem)).toEqual(
     expect.arrayContaining([
-      'shards "carts": 8 of 8 are not open: no database',
-      'singleton "billing": it does not run: the function failed: no database',
-      'singleton "invoices": it does not run: the lease cannot be acquired: no database',
+      'shards "carts": 8 of 8 are not open: the database refuses the password',
+      'singleton "billing": it does not run: the function failed: no such column',
+      'singleton "invoices": it does not run: the lease cannot be acquired: permission denied',
       'the map "prices" is 90% full',
-      'the store "s" has refused 1 writes for lack of room',
+      'the store "cache" has refused writes for lack of room',
+      'store "cache": 64 of 64 shards have no backup',
+      expect.stringContaining('shards "rooms", shard 0: the state is lost'),
+      expect.stringContaining("maps are not saved"),
     ]),
   );
   work = async () => {};
-  await eventually(() => expect(faultOf(1)).toBeUndefined(), 60_000);
-}, 120_000);
+  await eventually(() => expect(faults()).toHaveLength(3), 60_000);
+});
 
-test("the odd version is the one that is reported, and a slow answer is no clock skew", () => {
-  const versions = ["0.3.0", "0.2.0", "0.2.0"];
-  const members = versions.map((_, index) => {
-    return { address: `a:${index}`, info: { name: "" }, status: "live", health: "serving" };
-  });
-  const examined = versions.map((version, index) => {
-    const askedAt = index === 1 ? 9_000 : 0;
-    const report = {
-      version,
-      askedAt,
-      answeredAt: askedAt,
-      blockedMs: 0,
-      unreachable: [],
-      queues: {},
-      warnings: [],
-    };
-    return [`a:${index}`, { type: "reported", report, sentAt: 0, receivedAt: askedAt }] as const;
-  });
-  expect(findingsOf(members as never, new Map(examined))).toMatchObject([
-    { address: "a:0", problem: "it runs 0.3.0, and most members run 0.2.0" },
-  ]);
+test("it finds a store whose only holder is not ready", async () => {
+  const peer = await startPeer({ name: "early", ready: "manual" });
+  peer.store("sessions");
+  expect((await doctor(peer)).found).toContain("critical store early");
 });
 
 test("events and metrics show a member that stops taking work, with its reason", async () => {

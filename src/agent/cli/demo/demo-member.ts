@@ -9,8 +9,8 @@ import { startAdmin } from "../../admin/start-admin.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
 const LOOK_PERIOD_MS = 5;
-/** Longer than the story waits for a step. */
-const PATIENCE = { timeoutMs: 120_000 };
+/** As long as the story waits for a step. */
+const PATIENCE = { timeoutMs: 60_000 };
 
 /** The process's argument, as JSON. */
 export interface MemberSetup {

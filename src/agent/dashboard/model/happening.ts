@@ -1,24 +1,18 @@
 // The cluster's events from the agent's stream, for the timeline and the graph's animation.
 
 import { signal } from "@preact/signals";
-import { EventType, type WatchEventsResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import {
+  EventType,
+  type Finding,
+  type WatchEventsResponse,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
 import { agentNowMs } from "./clock.js";
 import { EVENTS_KEPT, FLUSH_PERIOD_MS, SPREADING_MS } from "./limits.js";
 import { epochMs, memberView } from "./member-view.js";
 import { healthName, PHASE_NAMES } from "./status.js";
 
 /** The kinds of events that are shown. */
-export type HappeningType =
-  | "joined"
-  | "updated"
-  | "unavailable"
-  | "suspected"
-  | "cleared"
-  | "refuted"
-  | "failed"
-  | "left"
-  | "dropped"
-  | "warned";
+export type HappeningType = keyof typeof HAPPENING_NAMES;
 
 /** One event, ready to be shown. */
 export interface Happening {
@@ -32,22 +26,8 @@ export interface Happening {
   readonly label: string;
 }
 
-/** All kinds, in the order in which the timeline has them. */
-export const HAPPENING_TYPES: readonly HappeningType[] = [
-  "joined",
-  "updated",
-  "unavailable",
-  "suspected",
-  "cleared",
-  "refuted",
-  "failed",
-  "left",
-  "dropped",
-  "warned",
-];
-
-/** The display name of each kind. */
-export const HAPPENING_NAMES: Readonly<Record<HappeningType, string>> = {
+/** The display name of each kind, in the order of the timeline. */
+export const HAPPENING_NAMES = {
   joined: "Joined",
   updated: "Updated",
   unavailable: "No work",
@@ -58,7 +38,11 @@ export const HAPPENING_NAMES: Readonly<Record<HappeningType, string>> = {
   left: "Left",
   dropped: "Missed",
   warned: "Warned",
+  lost: "Lost state",
 };
+
+/** All kinds. */
+export const HAPPENING_TYPES = Object.keys(HAPPENING_NAMES) as readonly HappeningType[];
 
 const TYPES: ReadonlyMap<EventType, HappeningType> = new Map([
   [EventType.JOINED, "joined"],
@@ -114,6 +98,21 @@ export function takeEvent(answer: WatchEventsResponse): void {
   // Do not animate past events, which the agent sends at the start and after the tab was hidden.
   if (now - happening.atMs < SPREADING_MS) latestHappening.value = happening;
   if (gathered.unshift(happening) === 1) setTimeout(showGathered, FLUSH_PERIOD_MS);
+}
+
+/** Adds the findings of lost state that are new. Only the member that lost it knows, so no event reports it. */
+export function takeLosses(findings: readonly Finding[]): void {
+  const all = [...happenings.value];
+  for (const { check, at, address, name: title, problem: reason } of findings) {
+    if (check !== "lost-state") continue;
+    const atMs = epochMs(at) ?? 0;
+    const isSame = (each: Happening) =>
+      each.atMs === atMs && each.address === address && each.reason === reason;
+    if (all.some(isSame)) continue;
+    const label = HAPPENING_NAMES.lost;
+    all.push({ id: nextId++, type: "lost", label, atMs, address, title, reason });
+  }
+  if (all.length > happenings.value.length) happenings.value = all.sort((a, b) => b.atMs - a.atMs);
 }
 
 function showGathered(): void {

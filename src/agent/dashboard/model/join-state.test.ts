@@ -2,12 +2,10 @@ import { create } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
 import { describe, expect, test } from "vitest";
 import { GetHealthResponseSchema, SeedAttemptSchema } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { healthWords, joinStateOf, nextTryWords, seedWords } from "./join-state.js";
+import { joinStateOf, nextTryWords, seedWords } from "./join-state.js";
 
 interface Said {
   readonly joined?: boolean;
-  readonly score?: number;
-  readonly warnings?: string[];
   readonly counts?: { live?: number; suspected?: number; failed?: number };
 }
 
@@ -24,13 +22,6 @@ describe("an agent", () => {
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
   ])("that says %o stands %s", (of, type) => {
     expect(joinStateOf(health(of)).type).toBe(type);
-  });
-
-  test("is in good health only where nothing else is wrong with it", () => {
-    expect(healthWords(health({}))).toBe("In good health");
-    expect(healthWords(health({ joined: false }))).toBeUndefined();
-    expect(healthWords(health({ warnings: ["its clock is off"] }))).toBeUndefined();
-    expect(healthWords(health({ joined: false, score: 2 }))).toBe("Strained: 2 points of 8");
   });
 });
 

@@ -1,7 +1,6 @@
 // Describes whether an agent has joined a cluster, why not, and what its seeds answered.
 
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
-import { counted } from "./format.js";
 import { epochMs } from "./member-view.js";
 
 /** An agent's relation to its cluster. */
@@ -38,15 +37,6 @@ export function joinStateWords(joinState: JoinState): string {
       joinState satisfies never;
       return "";
   }
-}
-
-/**
- * Describes the agent's own health; undefined if its join state or warnings should speak instead.
- * Each point of the Lifeguard score is a recent answer that was missing or late.
- */
-export function healthWords({ joined, score, warnings }: GetHealthResponse): string | undefined {
-  if (score > 0) return `Strained: ${counted(score, "point")} of 8`;
-  return joined && warnings.length === 0 ? "In good health" : undefined;
 }
 
 /** Plain words for the system's connection errors. */

@@ -61,8 +61,12 @@ export const LARGE_REACH_PERIOD_MS = 15_000;
 /** How often this agent's own links are polled while the graph is visible. */
 export const LINKS_PERIOD_MS = 2_000;
 
-/** How often a member's page asks for its history. */
-export const EXPLAIN_PERIOD_MS = 3_000;
+/** The pause between two examinations of the cluster, while the page is visible. */
+export const DIAGNOSIS_PERIOD_MS = 10_000;
+/** The pause grows by this for each examined member, because each dials up to 64 others. */
+export const DIAGNOSIS_MEMBER_MS = 500;
+/** As long as `gossip doctor` waits. */
+export const DIAGNOSIS_TIMEOUT_MS = 60_000;
 
 /** A cluster with more members counts as large: names and matrix cells are drawn more sparingly. */
 export const LARGE_CLUSTER = 40;
@@ -79,8 +83,8 @@ export const ROUND_TRIPS_PERIOD_MS = 500;
 /** How long a measured round trip is kept before it is measured again, if its row is visible. */
 export const ROUND_TRIP_KEPT_MS = 60_000;
 
-/** Concurrent round trip measurements. The streams hold two more connections. */
-export const ROUND_TRIPS_AT_ONCE = 3;
+/** Concurrent round trip measurements. The streams and the examination hold three more connections. */
+export const ROUND_TRIPS_AT_ONCE = 2;
 
 /**
  * The minimum time between URL updates while a user types: some browsers allow a hundred changes in
@@ -97,7 +101,7 @@ export const VALUES_IN_MENU = 200;
 /** How many of the most common metadata keys are offered as columns and groups. */
 export const KEYS_OFFERED = 100;
 
-/** How often the views Topics and Owners ask the agent. Rates are averages over this time. */
+/** How often the cards of a view ask the agent. Rates are averages over this time. */
 export const POLL_PERIOD_MS = 2_000;
 
 /** How long members may take to answer a question. It must stay below {@link CALL_TIMEOUT_MS}. */

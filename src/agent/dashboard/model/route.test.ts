@@ -3,9 +3,9 @@ import { WHOLE_LIST } from "./member-list.js";
 import { hrefTo, parseRoute } from "./route.js";
 
 test.each([
-  ["", { type: "members" }],
+  ["", { type: "overview" }],
   ["#/graph", { type: "graph" }],
-  ["#/nonsense", { type: "members" }],
+  ["#/nonsense", { type: "overview" }],
   ["#/members", { type: "members" }],
   ["#/members?sort=name", { type: "members", query: WHOLE_LIST }],
   ["#/member/", { type: "members" }],

@@ -18,6 +18,7 @@ export interface StateChoice {
 export type Route =
   /** Without a query, the user's own list is shown. */
   | { readonly type: "members"; readonly query?: ListQuery }
+  | { readonly type: "overview" }
   | { readonly type: "graph" }
   | { readonly type: "reach" }
   | { readonly type: "timeline" }
@@ -28,13 +29,13 @@ export type Route =
   | { readonly type: "member"; readonly address: string };
 
 /** The current route. */
-export const route = signal<Route>({ type: "members" });
+export const route = signal<Route>({ type: "overview" });
 
 /** The timer of the pending URL update, and the time of the last one. */
 let writing: ReturnType<typeof setTimeout> | undefined;
 let writtenAtMs = Number.NEGATIVE_INFINITY;
 
-/** The view that a hash names; an unknown one leads to the members. */
+/** The view that a hash names; an unknown one leads to the overview. */
 export function parseRoute(hash: string): Route {
   const [path = "", query] = hash.replace(/^#[/]?/, "").split(/[?](.*)/s);
   const [type, rest] = path.split(/[/](.*)/s);
@@ -56,7 +57,7 @@ export function parseRoute(hash: string): Route {
     case "member":
       return rest === undefined || rest === "" ? { type: "members" } : memberRoute(rest);
     default:
-      return { type: "members" };
+      return { type: "overview" };
   }
 }
 

@@ -7,14 +7,21 @@ import { Icon, type IconName } from "./icon.js";
 interface ActionButtonProps {
   readonly action: Action;
   readonly icon: IconName;
+  /** A further class. */
+  readonly look?: string;
   readonly children: string;
 }
 
 /** The button of one action. */
-export function ActionButton({ action, icon, children }: ActionButtonProps) {
+export function ActionButton({ action, icon, look = "", children }: ActionButtonProps) {
   if (isReadOnly.value) return null;
   return (
-    <button type="button" class="button" disabled={!canAct.value} onClick={() => begin(action)}>
+    <button
+      type="button"
+      class={`button ${look}`}
+      disabled={!canAct.value}
+      onClick={() => begin(action)}
+    >
       <Icon name={icon} /> {children}
     </button>
   );

@@ -1,8 +1,10 @@
-// A member's name as a link to its page.
+// Members' names as links to their pages.
 
 import { table } from "../model/member-snapshot.js";
 import { hrefTo } from "../model/route.js";
 import { MemberName } from "./member-name.js";
+
+const NAMES_SHOWN = 5;
 
 /** A link to the page of a member, by its name where it is known. */
 export function MemberLink({ address }: { readonly address: string }) {
@@ -12,5 +14,21 @@ export function MemberLink({ address }: { readonly address: string }) {
     <a class={title === address ? "address" : undefined} href={hrefTo({ type: "member", address })}>
       <MemberName title={title} />
     </a>
+  );
+}
+
+/** The first few members by name, and how many more there are. */
+export function MemberList({ addresses }: { readonly addresses: readonly string[] }) {
+  const more = addresses.length - NAMES_SHOWN;
+  return (
+    <>
+      {addresses.slice(0, NAMES_SHOWN).map((address, index) => (
+        <span key={address}>
+          {index === 0 ? "" : ", "}
+          <MemberLink address={address} />
+        </span>
+      ))}
+      {more > 0 ? ` and ${more} more` : ""}
+    </>
   );
 }

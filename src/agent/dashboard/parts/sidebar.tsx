@@ -1,12 +1,15 @@
 // The sidebar, or on a phone the top and bottom bars: the navigation and the agent's identity.
 
 import { connection, health } from "../model/connection.js";
-import { healthWords, joinStateOf, joinStateWords } from "../model/join-state.js";
+import { diagnosis, toneOf } from "../model/diagnosis.js";
+import { counted } from "../model/format.js";
+import { joinStateOf, joinStateWords } from "../model/join-state.js";
 import { self } from "../model/member-snapshot.js";
 import { hrefTo, type Route, route } from "../model/route.js";
 import { healthName } from "../model/status.js";
 import { chooseTheme, isDark } from "../model/theme.js";
-import { begin, canAct, isReadOnly } from "./action.js";
+import { isReadOnly } from "./action.js";
+import { ActionButton } from "./action-button.js";
 import { Icon, type IconName, Logo } from "./icon.js";
 
 interface Place {
@@ -16,6 +19,7 @@ interface Place {
 }
 
 const PLACES: readonly Place[] = [
+  { to: { type: "overview" }, name: "Overview", icon: "pulse" },
   { to: { type: "members" }, name: "Members", icon: "members" },
   { to: { type: "graph" }, name: "Graph", icon: "graph" },
   { to: { type: "reach" }, name: "Reach", icon: "reach" },
@@ -93,27 +97,36 @@ function AgentCard() {
       <p class="agent-title">{own?.title ?? its.address}</p>
       {own?.name === "" ? null : <p class="address">{its.address}</p>}
       <p class="muted">{joinStateWords(joinStateOf(its))}</p>
-      <p class="muted">
-        {own === undefined || own.health === "serving" ? healthWords(its) : healthName(own.health)}
-      </p>
-      {isReadOnly.value ? (
+      {own !== undefined && own.health !== "serving" && (
+        <p class="muted">{healthName(own.health)}</p>
+      )}
+      {its.score > 0 && <p class="muted">Strained: {counted(its.score, "point")} of 8</p>}
+      <Verdict />
+      {isReadOnly.value && (
         <p class="read-only">
           <Icon name="lock" /> Read-only
         </p>
-      ) : (
-        <button
-          type="button"
-          class="button is-quiet"
-          disabled={!canAct.value}
-          onClick={() => begin({ type: "leave" })}
-        >
-          <Icon name="leave" /> Leave
-        </button>
       )}
+      <ActionButton action={{ type: "leave" }} icon="leave" look="is-quiet">
+        Leave
+      </ActionButton>
       <p class="muted small">
         gossip {its.version}
         {its.runtime === "" ? "" : `, Node ${its.runtime.replace(/^v/, "")}`}
       </p>
     </section>
+  );
+}
+
+/** The doctor's verdict on the whole cluster. */
+function Verdict() {
+  if (diagnosis.value === undefined) return <p class="muted">Not examined yet</p>;
+  const { findings } = diagnosis.value;
+  const [worst] = findings;
+  return (
+    <a class={`badge ${worst ? toneOf(worst.severity) : "is-live"}`} href="#/overview">
+      <span class="badge-mark" aria-hidden="true" />
+      {worst ? counted(findings.length, "finding") : "In good health"}
+    </a>
   );
 }

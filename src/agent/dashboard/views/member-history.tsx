@@ -1,7 +1,8 @@
 // A member's history as the agent saw it, newest first.
 
-import type { StepView } from "../model/explained.js";
-import { timeOfDay, UNKNOWN } from "../model/format.js";
+import type { Step } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { timeOfDay } from "../model/format.js";
+import { epochMs } from "../model/member-view.js";
 import { NamedText } from "../parts/named-text.js";
 import { Empty } from "../parts/view.js";
 
@@ -19,18 +20,18 @@ const TONES: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The history. */
-export function MemberHistory({ steps }: { readonly steps: readonly StepView[] | undefined }) {
+export function MemberHistory({ steps }: { readonly steps: readonly Step[] }) {
   return (
     <section class="card">
       <h2>History</h2>
-      {steps === undefined || steps.length === 0 ? (
+      {steps.length === 0 ? (
         <Empty>Nothing happened to it that this agent still remembers.</Empty>
       ) : (
         <ol class="history">
           {steps.map((step, index) => (
             <li key={steps.length - index} class={TONES.get(step.type) ?? "is-left"}>
               <span class="history-mark" aria-hidden="true" />
-              <time>{step.atMs === undefined ? UNKNOWN : timeOfDay(step.atMs)}</time>
+              <time>{timeOfDay(epochMs(step.at) ?? 0)}</time>
               <span class="history-text">
                 <NamedText text={step.text} /> <span class="muted small">{step.type}</span>
               </span>

@@ -1,20 +1,20 @@
 // The page of one member: its record, history, watchers and links.
 
-import { useCallback, useState } from "preact/hooks";
+import type { CallOptions } from "@connectrpc/connect";
+import { useCallback } from "preact/hooks";
+import { admin } from "../model/admin-client.js";
 import { nowMs } from "../model/clock.js";
-import { type Explained, keepExplaining } from "../model/explained.js";
 import { ago, count, dateTime, milliseconds } from "../model/format.js";
 import { askedRoundTrips } from "../model/looking.js";
 import { roundTripTo } from "../model/member-list.js";
 import { table } from "../model/member-snapshot.js";
-import type { MemberView } from "../model/member-view.js";
+import { type MemberView, memberView } from "../model/member-view.js";
 import { healthName, isPresent, PHASE_NAMES } from "../model/status.js";
-import { begin, canAct, isReadOnly } from "../parts/action.js";
-import { CordonButton } from "../parts/action-button.js";
+import { ActionButton, CordonButton } from "../parts/action-button.js";
 import { StatusBadge } from "../parts/badge.js";
 import { Icon } from "../parts/icon.js";
 import { MemberLink } from "../parts/member-link.js";
-import { useLooking } from "../parts/use-looking.js";
+import { usePolled } from "../parts/use-polled.js";
 import { useRoundTrips } from "../parts/use-round-trips.js";
 import { Empty, View } from "../parts/view.js";
 import { MemberHistory } from "./member-history.js";
@@ -22,13 +22,11 @@ import { MemberLinks } from "./member-links.js";
 
 /** The page of the member at `address`. */
 export function MemberPage({ address }: { readonly address: string }) {
-  const [explained, setExplained] = useState<Explained>({ type: "waiting" });
-  useLooking(
-    useCallback((signal: AbortSignal) => keepExplaining(address, setExplained, signal), [address]),
+  const { answer, placeholder } = usePolled(
+    useCallback((options: CallOptions) => admin.explain({ address }, options), [address]),
   );
   useRoundTrips([address]);
-  const known = explained.type === "known" ? explained : undefined;
-  const member = table.value?.get(address) ?? known?.member;
+  const member = table.value?.get(address) ?? (answer?.member && memberView(answer.member));
   return (
     <View
       title={member?.title ?? address}
@@ -36,20 +34,16 @@ export function MemberPage({ address }: { readonly address: string }) {
       tools={member === undefined ? undefined : <MemberTools member={member} />}
     >
       {member === undefined ? (
-        <Empty>
-          {explained.type === "unknown"
-            ? `The agent cannot explain it: ${explained.reason}`
-            : "Waiting for the agent …"}
-        </Empty>
+        <Empty>{placeholder}</Empty>
       ) : (
         <div class="member-page">
           <div class="column">
             <Record member={member} />
             <Metadata member={member} />
-            <Watchers watchers={known?.watchers} />
+            <Watchers watchers={answer?.watchers.toSorted() ?? []} />
           </div>
           <div class="column">
-            <MemberHistory steps={known?.steps} />
+            <MemberHistory steps={answer?.steps.toReversed() ?? []} />
             {isPresent(member.status) ? <MemberLinks address={address} /> : null}
           </div>
         </div>
@@ -66,44 +60,27 @@ function BackLink() {
   );
 }
 
-function MemberTools({ member }: { readonly member: MemberView }) {
-  const { address, title, status, isSelf } = member;
-  if (isReadOnly.value) return null;
-  const isDisabled = !canAct.value;
-  if (isSelf) return <SelfTools isDisabled={isDisabled} />;
-  if (isPresent(status)) return null;
-  return (
-    <button
-      type="button"
-      class="button is-danger"
-      disabled={isDisabled}
-      onClick={() => begin({ type: "forget", address, title })}
-    >
-      <Icon name="trash" /> Forget
-    </button>
-  );
-}
-
-function SelfTools({ isDisabled }: { readonly isDisabled: boolean }) {
+function MemberTools({
+  member: { address, title, status, isSelf },
+}: {
+  readonly member: MemberView;
+}) {
+  if (!isSelf) {
+    return isPresent(status) ? null : (
+      <ActionButton action={{ type: "forget", address, title }} icon="trash" look="is-danger">
+        Forget
+      </ActionButton>
+    );
+  }
   return (
     <>
-      <button
-        type="button"
-        class="button"
-        disabled={isDisabled}
-        onClick={() => begin({ type: "set-info" })}
-      >
-        <Icon name="edit" /> Set info
-      </button>
+      <ActionButton action={{ type: "set-info" }} icon="edit">
+        Set info
+      </ActionButton>
       <CordonButton />
-      <button
-        type="button"
-        class="button is-danger"
-        disabled={isDisabled}
-        onClick={() => begin({ type: "leave" })}
-      >
-        <Icon name="leave" /> Leave
-      </button>
+      <ActionButton action={{ type: "leave" }} icon="leave" look="is-danger">
+        Leave
+      </ActionButton>
     </>
   );
 }
@@ -177,11 +154,11 @@ function Metadata({ member: { metadata } }: { readonly member: MemberView }) {
   );
 }
 
-function Watchers({ watchers }: { readonly watchers: readonly string[] | undefined }) {
+function Watchers({ watchers }: { readonly watchers: readonly string[] }) {
   return (
     <section class="card">
       <h2>Watched by</h2>
-      {watchers === undefined || watchers.length === 0 ? (
+      {watchers.length === 0 ? (
         <Empty>Nobody, as far as this agent knows.</Empty>
       ) : (
         <ul class="name-list">

@@ -5,8 +5,7 @@ import { askedRoundTrips } from "../model/looking.js";
 import { type ListQuery, selectMembers } from "../model/member-list.js";
 import { table } from "../model/member-snapshot.js";
 import { showMembers } from "../model/route.js";
-import { begin, canAct, isReadOnly } from "../parts/action.js";
-import { Icon } from "../parts/icon.js";
+import { ActionButton } from "../parts/action-button.js";
 import { Empty, View } from "../parts/view.js";
 import { MemberFilters } from "./member-filters.js";
 import { MemberSearch } from "./member-search.js";
@@ -42,33 +41,17 @@ export function MembersView({ query }: ViewProps) {
 }
 
 function Tools() {
-  if (isReadOnly.value) return null;
   return (
     <>
-      <button
-        type="button"
-        class="button"
-        disabled={!canAct.value}
-        onClick={() => begin({ type: "set-info" })}
-      >
-        <Icon name="edit" /> Set info
-      </button>
-      <button
-        type="button"
-        class="button"
-        disabled={!canAct.value}
-        onClick={() => begin({ type: "join" })}
-      >
-        <Icon name="plus" /> Join
-      </button>
-      <button
-        type="button"
-        class="button only-on-phones"
-        disabled={!canAct.value}
-        onClick={() => begin({ type: "leave" })}
-      >
-        <Icon name="leave" /> Leave
-      </button>
+      <ActionButton action={{ type: "set-info" }} icon="edit">
+        Set info
+      </ActionButton>
+      <ActionButton action={{ type: "join" }} icon="plus">
+        Join
+      </ActionButton>
+      <ActionButton action={{ type: "leave" }} icon="leave" look="only-on-phones">
+        Leave
+      </ActionButton>
     </>
   );
 }

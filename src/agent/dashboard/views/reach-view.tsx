@@ -8,14 +8,13 @@ import { table } from "../model/member-snapshot.js";
 import { pairs, reachMap, type Trouble, troubles } from "../model/reach.js";
 import { isPresent } from "../model/status.js";
 import { Icon } from "../parts/icon.js";
-import { MemberLink } from "../parts/member-link.js";
+import { MemberLink, MemberList } from "../parts/member-link.js";
 import { useLooking } from "../parts/use-looking.js";
 import { Empty, View } from "../parts/view.js";
 import { ReachCanvas } from "./reach-canvas.js";
 import { ReachTable } from "./reach-table.js";
 
 const TROUBLES_SHOWN = 50;
-const NAMES_SHOWN = 5;
 
 /** The view. */
 export function ReachView() {
@@ -112,22 +111,6 @@ function TroubleText({ trouble }: { readonly trouble: Trouble }) {
       trouble satisfies never;
       return null;
   }
-}
-
-/** The first few members by name, and how many more there are. */
-function MemberList({ addresses }: { readonly addresses: readonly string[] }) {
-  const more = addresses.length - NAMES_SHOWN;
-  return (
-    <>
-      {addresses.slice(0, NAMES_SHOWN).map((address, index) => (
-        <span key={address}>
-          {index === 0 ? "" : ", "}
-          <MemberLink address={address} />
-        </span>
-      ))}
-      {more > 0 ? ` and ${more} more` : ""}
-    </>
-  );
 }
 
 /** The canvas uses stronger colours than the table, whose cells hold text. */

@@ -1,6 +1,7 @@
 // The cluster's shards and singletons: their holders and their latest moves.
 
 import type { CallOptions } from "@connectrpc/connect";
+import type { ComponentChildren } from "preact";
 import { useCallback, useState } from "preact/hooks";
 import type { ShardGroup, ShardHolder } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { admin } from "../model/admin-client.js";
@@ -21,30 +22,22 @@ export function ShardCards() {
   const chosen = sets.find(({ name }) => name === picked) ?? sets[0];
   return (
     <>
-      <TableCard
-        title="Shards and singletons"
-        empty=""
-        rows={answer.groups}
-        columns={{
-          Name: (group) =>
-            group.kind === "shards" && sets.length > 1 ? (
-              <button
-                type="button"
-                class={group === chosen ? "button is-primary" : "button"}
-                aria-pressed={group === chosen}
-                onClick={() => setPicked(group.name)}
-              >
-                {group.name}
-              </button>
-            ) : (
-              group.name
-            ),
-          Kind: ({ kind }) => kind,
-          Open: (group) => `${count(group.open)} of ${count(group.count)}`,
-          "Held by": (group) => <HeldBy group={group} />,
-          Candidates: ({ candidates }) => count(candidates.length),
-          Moves: ({ moves }) => count(moves),
-        }}
+      <ShardTable
+        groups={answer.groups}
+        nameOf={(group) =>
+          group.kind === "shards" && sets.length > 1 ? (
+            <button
+              type="button"
+              class={group === chosen ? "button is-primary" : "button"}
+              aria-pressed={group === chosen}
+              onClick={() => setPicked(group.name)}
+            >
+              {group.name}
+            </button>
+          ) : (
+            group.name
+          )
+        }
       />
       <div class="card-pair">
         {chosen !== undefined && <Holders group={chosen} />}
@@ -64,13 +57,47 @@ export function ShardCards() {
   );
 }
 
-function readShards(options: CallOptions) {
+/** Reads all sets of shards, and all singletons. */
+export function readShards(options: CallOptions) {
   return admin.listShards({}, options);
+}
+
+interface ShardTableProps {
+  readonly groups: readonly ShardGroup[];
+  nameOf(group: ShardGroup): ComponentChildren;
+}
+
+/** One row for each set of shards and each singleton. */
+export function ShardTable({ groups, nameOf }: ShardTableProps) {
+  return (
+    <TableCard
+      title="Shards and singletons"
+      empty="This agent knows of none."
+      rows={groups}
+      columns={{
+        Name: nameOf,
+        Kind: ({ kind }) => kind,
+        State: (group) => (
+          <span class={group.open < group.count ? "badge is-failed" : "badge is-live"}>
+            {stateText(group)}
+          </span>
+        ),
+        "Held by": (group) => <HeldBy group={group} />,
+        Candidates: ({ candidates }) => count(candidates.length),
+        Moves: ({ moves }) => count(moves),
+      }}
+    />
+  );
+}
+
+function stateText(group: ShardGroup): string {
+  if (group.kind === "singleton") return group.open > 0 ? "Runs" : "Stopped";
+  return `${count(group.open)} of ${count(group.count)} open`;
 }
 
 function HeldBy({ group: { kind, candidates, fault } }: { readonly group: ShardGroup }) {
   const problem = kind === "singleton" ? fault : `open failed: ${fault}`;
-  if (fault !== "") return <span class="wrapped">{problem}</span>;
+  if (fault !== "") return <span class="wrapped is-bad">{problem}</span>;
   const [first, ...others] = candidates.filter(({ open }) => open > 0);
   if (first === undefined) return <>{UNKNOWN}</>;
   if (others.length > 0) return <>{count(others.length + 1)} members</>;

@@ -6,7 +6,7 @@ import type { CallOptions } from "@connectrpc/connect";
 import { useCallback } from "preact/hooks";
 import type { StateEntry, StateSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { admin } from "../model/admin-client.js";
-import { bytes, count } from "../model/format.js";
+import { bytes, count, duration } from "../model/format.js";
 import { ANSWER_CHARACTERS } from "../model/limits.js";
 import { hrefTo, type StateChoice } from "../model/route.js";
 import { MemberLink } from "../parts/member-link.js";
@@ -47,7 +47,7 @@ export function StateView({ chosen }: { readonly chosen: StateChoice | undefined
             Deleted: ({ tombstones }) => count(tombstones),
             Size: (map) => bytes(map.bytes),
             Lifetime: ({ expireAfter }) =>
-              expireAfter === undefined ? "for ever" : `${durationMs(expireAfter) / 1_000} s`,
+              expireAfter === undefined ? "for ever" : duration(durationMs(expireAfter)),
           }}
         />
         <TableCard

@@ -33,7 +33,7 @@ export function TimelineView() {
     hidden.value = next;
   };
   return (
-    <View title="Timeline" fills about="Joins, updates, suspicions and what became of them.">
+    <View title="Timeline" fills about="Joins, updates, suspicions, failures and lost state.">
       <TypeFilter hidden={hidden.value} onToggle={toggle} />
       <EventStrip shown={shown.value} />
       <EventList shown={shown.value} />

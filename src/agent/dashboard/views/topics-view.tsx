@@ -34,7 +34,11 @@ export function TopicsView({ topic }: { readonly topic: string | undefined }) {
     </>
   );
   return (
-    <View title="Topics" about="What the members publish, as this agent sees it." tools={tools}>
+    <View
+      title="Topics"
+      about="Messages without retention go straight to their subscribers, so this agent has no rate for them, and lists such a topic only if it publishes or subscribes there. The applications' metrics count them."
+      tools={tools}
+    >
       <Replies />
       <TableCard
         title="All topics"
@@ -43,7 +47,8 @@ export function TopicsView({ topic }: { readonly topic: string | undefined }) {
         rows={topics}
         columns={{
           Topic: ({ name }) => <TopicLink name={name} isChosen={name === chosen} />,
-          "Per second": ({ name }) => answer?.rates.get(name)?.toFixed(1) ?? UNKNOWN,
+          "Per second": ({ name, publishers }) =>
+            (publishers > 0 && answer?.rates.get(name)?.toFixed(1)) || UNKNOWN,
           Publishers: ({ publishers }) => count(publishers),
           Gaps: ({ gaps }) => count(gaps),
           Missed: ({ missed }) => count(missed),

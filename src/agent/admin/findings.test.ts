@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+import { memberDetail } from "../../../test/support/member-detail.js";
+import { BLOCKED_REASON } from "../../routing/core/working-members.js";
+import { findingsOf } from "./findings.js";
+
+const DAY_MS = 86_400_000;
+const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warnings: [] };
+
+/** Of three members, `a:1` has the fault, and `b:1` may have its other half. */
+function found({ member = {}, examination = {}, report = {}, other = {}, notJoined }) {
+  const addresses = ["a:1", "b:1", "c:1"];
+  const examined = [report, other, {}].map((part) => {
+    const whole = { ...HEALTHY, askedAt: 0, answeredAt: 0, ...part };
+    return { type: "reported", report: whole, sentAt: 0, receivedAt: 0 };
+  });
+  Object.assign(examined[0], examination);
+  const members = addresses.map((address) => memberDetail({ address, isSelf: false }));
+  members[0] = { ...members[0], ...member };
+  const byAddress = new Map(addresses.map((address, index) => [address, examined[index]]));
+  return findingsOf(members, byAddress, notJoined).map(
+    ({ address, severity, check }) => `${address} ${severity} ${check}`,
+  );
+}
+
+const clockAt = (atMs: number) => ({ askedAt: atMs, answeredAt: atMs });
+
+test.each([
+  ["warning failed", { member: { status: "failed" } }],
+  ["warning health", { member: { health: "not-serving" } }],
+  ["critical event-loop", { member: { health: "not-serving", reason: BLOCKED_REASON } }],
+  ["critical joined", { member: { isSelf: true }, notJoined: "it has met no member" }],
+  ["critical no-answer", { examination: { type: "silent", reason: "timed out" } }],
+  ["warning version", { examination: { type: "older" } }],
+  ["warning version", { report: { version: "2" } }],
+  ["warning one-way", { report: { unreachable: ["b:1"] } }],
+  ["critical cut", { report: { unreachable: ["b:1"] }, other: { unreachable: ["a:1"] } }],
+  ["warning clock", { report: clockAt(1_000) }],
+  ["critical clock", { report: clockAt(-60_000) }],
+  ["warning event-loop", { report: { blockedMs: 500 } }],
+  ["warning certificate", { report: { certificateExpiresAt: 6 * DAY_MS } }],
+  ["critical certificate", { report: { certificateExpiresAt: DAY_MS - 1 } }],
+  ["warning limit", { report: { queues: { members: { length: 8, limit: 10 } } } }],
+  ["critical limit", { report: { queues: { members: { length: 10, limit: 10 } } } }],
+  ["critical encryption", { report: { exposedAt: "203.0.113.5" } }],
+  ["warning keys", { report: { keyIds: ["old"] } }],
+  ["warning seeds", { report: { sourceFaults: ["no such file"] } }],
+  ["warning lost-state", { report: { losses: [{ message: "lost", at: 0 }] } }],
+  ["warning warning", { report: { warnings: ["a problem: a remedy"] } }],
+])("reports %s for %j", (finding, fault) => {
+  expect(found(fault)).toEqual([`a:1 ${finding}`]);
+});
+
+test.each([
+  ["a slow answer", { report: clockAt(9_000), examination: { receivedAt: 9_000 } }],
+  ["a full list of dead members", { report: { queues: { deadMembers: { length: 1, limit: 1 } } } }],
+  ["a member that left", { member: { status: "left" } }],
+])("reports nothing for %s", (_, state) => {
+  expect(found(state)).toEqual([]);
+});

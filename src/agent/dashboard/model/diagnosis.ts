@@ -1,0 +1,28 @@
+// The doctor's findings, which the overview, the sidebar and the timeline show.
+
+import { signal as makeSignal } from "@preact/signals";
+import type { DiagnoseResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { admin } from "./admin-client.js";
+import { takeLosses } from "./happening.js";
+import { DIAGNOSIS_MEMBER_MS, DIAGNOSIS_PERIOD_MS, DIAGNOSIS_TIMEOUT_MS } from "./limits.js";
+import { pause } from "./pause.js";
+
+/** Undefined before the first examination, and after one that failed. */
+export const diagnosis = makeSignal<DiagnoseResponse | undefined>(undefined);
+
+/** Has the cluster examined until `signal` aborts. */
+export async function lookAtDiagnosis(signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const options = { signal, timeoutMs: DIAGNOSIS_TIMEOUT_MS };
+    const answer = await admin.diagnose({}, options).catch(() => undefined);
+    if (signal.aborted) return;
+    diagnosis.value = answer;
+    takeLosses(answer?.findings ?? []);
+    await pause(DIAGNOSIS_PERIOD_MS + DIAGNOSIS_MEMBER_MS * (answer?.examined ?? 0), signal);
+  }
+}
+
+/** The colour class of a severity. */
+export function toneOf(severity: string): string {
+  return severity === "critical" ? "is-failed" : "is-warned";
+}

@@ -1,0 +1,86 @@
+// Every view in both themes, on a phone, and by keyboard.
+
+import type { Page } from "playwright-core";
+import { expect, test } from "vitest";
+import { addressOf } from "./support/mock-cluster.js";
+import { expectUsable, openMock, PHONE, rowOf } from "./support/open-page.js";
+
+/** Each view, and what stands in it once it has its content. */
+const VIEWS = [
+  ["members", "tr[data-address]"],
+  ["members?sort=-name&group=zone&column=status&column=phase&column=meta.zone", "tr[data-group]"],
+  ["graph", ".graph canvas"],
+  ["reach", "td[data-state=one-way]"],
+  ["timeline", "tr[data-type]"],
+  ["charts", ".plot canvas"],
+  [`member/${encodeURIComponent(addressOf(1))}`, ".history li"],
+];
+
+/** The texts of those elements whose content comes nearer than 4 pixels to their sides, or leaves them. */
+function crowded(page: Page, selector: string): Promise<string[]> {
+  return page.locator(selector).evaluateAll((elements) => {
+    const isCrowded = (element: Element): boolean => {
+      const text = document.createRange();
+      text.selectNodeContents(element);
+      const [inner, outer] = [text.getBoundingClientRect(), element.getBoundingClientRect()];
+      const isCut = element.scrollWidth > element.clientWidth;
+      return isCut || inner.left < outer.left + 4 || inner.right > outer.right - 4;
+    };
+    return elements.filter(isCrowded).map((element) => element.textContent);
+  });
+}
+
+test.each([
+  { colorScheme: "light", ...PHONE, viewport: { width: 390, height: 780 } },
+  { colorScheme: "dark" },
+] as const)("every view is usable with %j", async (options) => {
+  const { admin, cluster, page } = await openMock(12, "members", options);
+  expect(await page.locator("html").getAttribute("data-theme")).toBe(options.colorScheme);
+  cluster.suspect(addressOf(2));
+  cluster.fail(addressOf(3));
+  cluster.leave(addressOf(4));
+  const to = cluster.neighboursOf(addressOf(1)).find((address) => address > addressOf(4));
+  cluster.cuts.add(`${addressOf(1)} ${to}`);
+  for (const [view, content] of VIEWS) {
+    await page.goto(`${admin.url}#/${view}`);
+    await page.locator(content).first().waitFor();
+    await expectUsable(page);
+    const cells = ".count, .filter, .events tbody td:not(.column-reason)";
+    expect(await crowded(page, cells), view).toEqual([]);
+  }
+});
+
+test("on a phone, the usual columns fit, and a banner leaves room for the graph's legend", async () => {
+  const { admin, page } = await openMock(1, "members", PHONE);
+  await page.getByText("This agent is alone").waitFor();
+  const box = page.locator(".table-box");
+  expect(await box.evaluate(({ scrollWidth, clientWidth }) => scrollWidth - clientWidth)).toBe(0);
+  await page.goto(`${admin.url}#/graph`);
+  const legend = await page.locator(".legend").boundingBox();
+  const places = await page.getByRole("navigation").boundingBox();
+  expect(legend.y + legend.height).toBeLessThanOrEqual(places.y);
+});
+
+test("colours are chosen by a button, and stay chosen", async () => {
+  const { page } = await openMock(1, "members", { colorScheme: "light" });
+  await page.getByRole("button", { name: "Use dark colours" }).click();
+  await page.reload();
+  await page.getByRole("button", { name: "Use light colours" }).waitFor();
+  expect(await page.locator("html").getAttribute("data-theme")).toBe("dark");
+});
+
+test("the keyboard alone leads past the navigation to a member's page", async () => {
+  const { page } = await openMock(3, "members");
+  await rowOf(page, addressOf(0)).waitFor();
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  expect(await page.evaluate(() => document.activeElement?.id)).toBe("main");
+  const link = rowOf(page, addressOf(0)).getByRole("link");
+  const isThere = () => link.evaluate((element) => element === document.activeElement);
+  for (let presses = 0; presses < 30 && !(await isThere()); presses++) {
+    await page.keyboard.press("Tab");
+  }
+  await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "Record" }).waitFor();
+  await expect.poll(() => page.evaluate(() => document.activeElement?.textContent)).toBe("gateway");
+});

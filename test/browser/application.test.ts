@@ -1,0 +1,125 @@
+// The views of an application's work, in front of real peers.
+
+import type { Page } from "playwright-core";
+import * as v from "valibot";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { serve, startAgent } from "../sockets/admin/clients.js";
+import { eventually } from "../support/eventually.js";
+import { startCluster } from "../support/peers.js";
+import { SMALL_MAPS, sicken } from "../support/sick-application.js";
+import { act, expectUsable, goToView, openPage, PHONE, rowOf } from "./support/open-page.js";
+
+function rowIn(page: Page, name: string, hasText: string | RegExp) {
+  return page.getByRole("region", { name }).getByRole("row").filter({ hasText });
+}
+
+test("opens on the doctor's findings, and shows stopped work and lost state", async () => {
+  const [agent, app] = await startCluster(2, { limits: SMALL_MAPS });
+  await sicken(app);
+  const page = await openPage((await serve(agent)).url);
+  const finding = page.getByRole("listitem").filter({ hasText: 'shards "carts"' });
+  await finding.getByText(/At peer1.*repair that cause/).waitFor();
+  await page.getByRole("link", { name: /\d+ findings/ }).waitFor();
+  await rowIn(page, "Shards and singletons", /billing.*Stopped.*no such column/).waitFor();
+  await rowIn(page, "Stores", /cache.*64 shards/).waitFor();
+  await expectUsable(page);
+  await page.setViewportSize(PHONE.viewport);
+  await expectUsable(page);
+  await goToView(page, "Timeline");
+  await page.locator('tr[data-type="lost"]').getByText('shards "rooms"').waitFor();
+});
+
+test("State shows maps and presence as text", async () => {
+  const { peer, admin } = await startAgent();
+  const schema = v.string();
+  peer.map("flags", { schema, expireAfterMs: 604_800_500 }).set("<b>key</b>", "<i>on</i>");
+  peer.presence("online", { schema }).set("ann", "lobby");
+  const page = await openPage(`${admin.url}/#/state`, PHONE);
+  await rowIn(page, "Maps", "7 d").waitFor();
+  await rowIn(page, "Entries of flags", "<i>on</i>").waitFor();
+  await page.getByRole("link", { name: "online" }).click();
+  await rowIn(page, "Entries of online", "lobby").waitFor();
+  await expectUsable(page);
+});
+
+test("Topics shows figures and messages, publishes and asks", async () => {
+  const [peer, other = expect.fail()] = await startCluster(2, {
+    limits: { maxQueuedMessages: 2 },
+  });
+  const slow = peer.topic("ticks").subscribe();
+  for (let n = 0; n < 5; n += 1) peer.topic("ticks").publish(Buffer.from("tick"));
+  await slow.next();
+  const ticker = setInterval(() => other.topic("ticks").publish(Buffer.from("<b>tock</b>")), 100);
+  onTestFinished(() => clearInterval(ticker));
+  other.handle("size", {}, () => ({ entries: 42 }));
+  const deploys = other.topic("deploys").subscribe();
+  const page = await openPage(`${(await serve(peer)).url}/#/topics`, PHONE);
+  await eventually(async () => {
+    const cells = await rowIn(page, "All topics", "ticks").getByRole("cell").allTextContents();
+    const [rate, publishers, gaps, missed] = cells.map(Number);
+    expect(rate).toBeGreaterThan(0);
+    expect({ publishers, gaps, missed }).toEqual({ publishers: 2, gaps: 1, missed: 3 });
+  }, 30_000);
+  await rowIn(page, "Last messages on ticks", "<b>tock</b>").first().waitFor();
+  await rowIn(page, "publishers of ticks", "peer1").waitFor();
+
+  await act(page, "Publish", { Value: "{oops" });
+  await page.getByRole("alert").getByText("not JSON").waitFor();
+  await act(page, "Publish", { Topic: "deploys", Value: '{"release": 7}' });
+  expect(new TextDecoder().decode((await deploys.next()).value?.value)).toBe('{"release":7}');
+  await rowIn(page, "Last messages on deploys", '{"release":7}').waitFor();
+
+  await act(page, "Ask", { Handler: "size" });
+  await rowIn(page, "Replies to size", /peer1.*"entries":42/).waitFor();
+  await rowIn(page, "Replies to size", /peer0.*no-handler/).waitFor();
+  await expectUsable(page);
+});
+
+test("Owners finds a key's owner, shows shards, and follows health and cordon", async () => {
+  const [peer, sick, successor = expect.fail()] = await startCluster(5);
+  sick?.setHealth("disk is full");
+  const page = await openPage(`${(await serve(peer)).url}/#/owners`, { colorScheme: "dark" });
+  await rowIn(page, "Not ready", /peer1.*Not serving.*disk is full/).waitFor();
+  await page.getByRole("img", { name: "over 4 members" }).waitFor();
+
+  const hold = (member: typeof peer) => {
+    for (const name of ["carts", "<b>rooms</b>"]) member.shards(name, { count: 64, open: () => 0 });
+    member.singleton("billing", () => {});
+  };
+  hold(peer);
+  await rowIn(page, "Shards and singletons", /billing.*peer0/).waitFor();
+  await page.getByRole("button", { name: "carts" }).click();
+  await rowIn(page, "Holders of carts", /peer0.*64.*0, 1, 2/).waitFor();
+  hold(successor);
+
+  await act(page, "Cordon", { Reason: "new disks" });
+  await rowIn(page, "Shards and singletons", /<b>rooms<\/b>.*64 of 64.*peer2/).waitFor();
+  await rowIn(page, "Latest moves", /peer0.*peer2/)
+    .first()
+    .waitFor();
+  await rowIn(page, "Not ready", /peer0.*Cordoned.*new disks/).waitFor();
+  await page.getByRole("img", { name: "over 3 members" }).waitFor();
+  await page.getByLabel("Key", { exact: true }).fill("cart-17");
+  await page.keyboard.press("Enter");
+  await page.getByText(`Owner ${peer.owner("cart-17")?.info.name}`).waitFor();
+  await expectUsable(page);
+
+  await act(page, "Uncordon");
+  await rowIn(page, "Shares", "peer0").waitFor();
+});
+
+test("a read-only page shows a degraded member with its reason, and offers no action", async () => {
+  const [peer] = await startCluster(1);
+  await peer.ready();
+  const [own = expect.fail()] = peer.details();
+  const degraded = Object.assign({ ...own }, { health: "degraded", reason: "most callers fail" });
+  vi.spyOn(peer, "details").mockReturnValue([degraded]);
+  const page = await openPage(`${(await serve(peer, { isReadOnly: true })).url}/#/members`);
+  await rowOf(page, "peer0").getByText("Degraded").waitFor();
+  await page.getByRole("region", { name: "This agent" }).getByText("Degraded").waitFor();
+  await expectUsable(page);
+  await rowOf(page, "peer0").getByRole("link").click();
+  await page.locator(".record").getByText("most callers fail").waitFor();
+  await page.getByText("Read-only").waitFor();
+  expect(await page.getByRole("button", { name: /Cordon|Set info|Leave/ }).count()).toBe(0);
+});
