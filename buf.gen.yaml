@@ -9,4 +9,4 @@ plugins:
       - import_extension=js
 inputs:
   - directory: proto
-    paths: [proto/gossip/admin, proto/grpc]
+    paths: [proto/gossip/admin, proto/grpc/health, proto/grpc/reflection/v1]

@@ -2,12 +2,14 @@
 
 import {
   create,
+  createFileRegistry,
   type DescFile,
-  type DescMessage,
   fromBinary,
-  type MessageShape,
+  fromJsonString,
   toBinary,
+  toJsonString,
 } from "@bufbuild/protobuf";
+import { FileDescriptorProtoSchema } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError, type ConnectRouter } from "@connectrpc/connect";
 import {
   HealthChecks,
@@ -23,31 +25,33 @@ import {
   type HealthCheckResponse,
   HealthCheckResponseSchema,
 } from "../gen/grpc/health/v1/health_pb.js";
-import {
-  ServerReflection as ReflectionV1,
-  ServerReflectionRequestSchema as RequestV1Schema,
-  ServerReflectionResponseSchema as ResponseV1Schema,
-} from "../gen/grpc/reflection/v1/reflection_pb.js";
-import {
-  ServerReflection as ReflectionV1alpha,
-  ServerReflectionRequestSchema as RequestV1alphaSchema,
-  ServerReflectionResponseSchema as ResponseV1alphaSchema,
-} from "../gen/grpc/reflection/v1alpha/reflection_pb.js";
+import { ServerReflection as ReflectionV1 } from "../gen/grpc/reflection/v1/reflection_pb.js";
 import { reflectedFile } from "./reflected-file.js";
 import type { WatcherSlots } from "./watcher-slots.js";
-
-const SERVED = [AdminService, Health, ReflectionV1, ReflectionV1alpha];
 
 /** Adds both services to the admin port's router. */
 export function addToolServices(router: ConnectRouter, peer: Peer, slots: WatcherSlots): void {
   addHealth(router, peer, slots);
-  const reflection = new ServerReflection(filesOf(SERVED.map(({ file }) => file)));
-  router.service(ReflectionV1, {
-    serverReflectionInfo: answered(reflection, RequestV1Schema, ResponseV1Schema),
-  });
-  router.service(ReflectionV1alpha, {
-    serverReflectionInfo: answered(reflection, RequestV1alphaSchema, ResponseV1alphaSchema),
-  });
+  const versions = [ReflectionV1, reflectionV1alpha()];
+  const files = [AdminService, Health, ...versions].map(({ file }) => file);
+  const reflection = new ServerReflection(filesOf(files));
+  for (const { method } of versions) {
+    const { input, output } = method.serverReflectionInfo;
+    router.rpc(method.serverReflectionInfo, async function* (requests) {
+      for await (const request of requests) {
+        const answer = reflection.answer(toBinary(input, request));
+        if (answer !== undefined) yield fromBinary(output, answer);
+      }
+    });
+  }
+}
+
+/** Older tools ask for this version, which differs only in the name of its package. */
+function reflectionV1alpha(): typeof ReflectionV1 {
+  const v1 = toJsonString(FileDescriptorProtoSchema, ReflectionV1.file.proto);
+  const file = fromJsonString(FileDescriptorProtoSchema, v1.replace(/reflection.v1/g, "$&alpha"));
+  const registry = createFileRegistry(file, () => undefined);
+  return registry.getService(`${file.package}.ServerReflection`) as typeof ReflectionV1;
 }
 
 /** The files and their transitive imports. */
@@ -55,22 +59,6 @@ function filesOf(files: readonly DescFile[]): ReflectedFile[] {
   const all = new Set(files);
   for (const { dependencies } of all) for (const imported of dependencies) all.add(imported);
   return Array.from(all, reflectedFile);
-}
-
-/** Reflection works on encoded messages, which are the same in both versions. */
-function answered<Request extends DescMessage, Response extends DescMessage>(
-  reflection: ServerReflection,
-  request: Request,
-  response: Response,
-) {
-  return async function* (
-    requests: AsyncIterable<MessageShape<Request>>,
-  ): AsyncGenerator<MessageShape<Response>> {
-    for await (const asked of requests) {
-      const answer = reflection.answer(toBinary(request, asked));
-      if (answer !== undefined) yield fromBinary(response, answer);
-    }
-  };
 }
 
 function healthResponse(status: ServingStatus): HealthCheckResponse {

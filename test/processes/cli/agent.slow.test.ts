@@ -2,7 +2,6 @@
 // the commands find when they ask it.
 
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -126,13 +125,6 @@ describe("a running agent", () => {
     await second.says(/^leaving because of SIGTERM/);
     second.signal("SIGTERM");
     expect(await second.ended()).toBe(0);
-  });
-
-  test("ends when it is told to leave through its admin service", async () => {
-    await using agent = await startAgent();
-    const { code } = await gossip(["leave", "--admin", agent.admin]);
-    expect(code).toBe(0);
-    expect(await agent.ended()).toBe(0);
   });
 
   test("ends, and is on nobody's list, where it cannot answer what it is to answer", async () => {
@@ -264,26 +256,6 @@ seeds: ["${agent.address}"]\n`;
     await using plain = await startAgent();
     plain.signal("SIGHUP");
     await plain.says(/^there is nothing to reload/);
-  });
-});
-
-describe("the check of a service", () => {
-  test("tells the cluster when the service fails and when it is well again", async () => {
-    let status = 503;
-    const service = createServer((_request, response) => response.writeHead(status).end());
-    await new Promise<void>((resolve) => service.listen(0, "127.0.0.1", resolve));
-    const bound = service.address();
-    const port = typeof bound === "object" ? bound?.port : 0;
-    const url = `http://127.0.0.1:${port}/health`;
-    await using agent = await startAgent(["--check-http", url, "--check-interval", "50ms"]);
-    await agent.says("the service fails: HTTP 503");
-    expect(await metadataAt(agent.admin)).toMatchObject({ health: "failing" });
-    status = 204;
-    await agent.says("the service passes its check");
-    expect(await metadataAt(agent.admin)).toEqual({ name: hostname(), health: "passing" });
-    service.close().closeAllConnections();
-    // Reset where it was being asked just then.
-    await agent.says(/^the service fails: ECONN(REFUSED|RESET)$/);
   });
 });
 

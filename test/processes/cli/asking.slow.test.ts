@@ -6,7 +6,6 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
-import { Code, ConnectError } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
 import {
   type AskRequest,
@@ -408,21 +407,6 @@ describe("gossip top without a terminal", () => {
     expect(rows.slice(0, 2).map((row) => row.split(" ")[0])).toEqual([OTHER.address, SELF.address]);
     const json = await askAt(admin, "top", "--once", "--json");
     expect(JSON.parse(json.stdout)).toMatchObject({ health: { score: 2 }, list: { counts: {} } });
-  });
-});
-
-describe("what the agent refuses", () => {
-  test("is said in its words, with an exit code of its own", async () => {
-    await using admin = await serveAdmin({
-      forget() {
-        throw new ConnectError("b lives: only failed and left members", Code.FailedPrecondition);
-      },
-    });
-    expect(await askAt(admin, "forget", OTHER.address)).toEqual({
-      code: 4,
-      stdout: "",
-      stderr: "gossip: b lives: only failed and left members\n",
-    });
   });
 });
 

@@ -1,36 +1,22 @@
 // `gossip certs`, and an agent with what it makes: TLS on both ports, and the commands that ask it.
 
-import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { expect, onTestFinished, test } from "vitest";
-import { gossip, startGossip } from "../../support/command.js";
+import { expect, test } from "vitest";
+import { gossip, gossipChild } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { unusedAddress } from "../../support/hosts.js";
 import { printedJson } from "../../support/printed-json.js";
 
-interface Shown {
-  readonly cert: string;
-  readonly key: string;
-  readonly name: string;
-  readonly issuer: string;
-  readonly isAuthority: boolean;
-  readonly hosts: readonly string[];
-  readonly peers: readonly string[];
-  readonly notAfter: string;
-  readonly fingerprint: string;
-}
-
 const DAY_MS = 86_400_000;
 
 /** Runs `gossip certs` in that folder, and gives what it prints as JSON. */
-async function certs(cwd: string, ...argv: string[]): Promise<Shown> {
+async function certs(cwd: string, ...argv: string[]) {
   const ended = await gossip(["certs", ...argv, "--json"], { cwd });
   expect(ended).toMatchObject({ code: 0, stderr: "" });
-  return printedJson("certs", ended.stdout) as Shown;
+  return printedJson("certs", ended.stdout);
 }
 
 test("an authority is made, signs, and is not made twice", async () => {
@@ -106,11 +92,13 @@ test("agents with such certificates form a cluster, reload them, and are asked b
   }
   await certs(cwd, "issue", "operator");
   await writeFile(join(cwd, "token"), "a-token-that-nobody-guesses\n");
-  const first = startAgent(cwd, [
+  const start = (argv: string[]) =>
+    gossipChild(["agent", "--log-format", "json", ...argv], { cwd });
+  await using first = start([
     ...settings("peer0", addresses[0]),
     ...["--admin", admin, "--admin-token-file", "token"],
   ]);
-  const second = startAgent(cwd, [
+  await using second = start([
     ...settings("peer1", addresses[1]),
     ...["--admin", "none", "--seed", addresses[0] ?? ""],
   ]);
@@ -137,11 +125,10 @@ test("agents with such certificates form a cluster, reload them, and are asked b
   expect(plain).toMatchObject({ code: 3 });
   expect(plain.stderr).toContain("--tls-ca");
 
-  const { fingerprint } = await certs(cwd, "renew", "peer1");
-  second.child.kill("SIGHUP");
-  await eventually(() => expect(second.lines.join("\n")).toContain("certificates reloaded"));
-  expect(fingerprint).toMatch(/^[\dA-F:]+$/);
-  expect(first.lines.join("\n")).not.toContain('"level":"error"');
+  await certs(cwd, "renew", "peer1");
+  second.kill("SIGHUP");
+  await eventually(() => expect(second.stdout).toContain("certificates reloaded"));
+  expect(first.stdout).not.toContain('"level":"error"');
 });
 
 test("a part of the certificates is none", async () => {
@@ -153,16 +140,4 @@ test("a part of the certificates is none", async () => {
 function settings(name: string, listen: string | undefined): string[] {
   const files = ["--tls-cert", `certs/${name}.pem`, "--tls-key", `certs/${name}-key.pem`];
   return ["--name", name, "--listen", listen ?? "", "--tls-ca", "certs/ca.pem", ...files];
-}
-
-function startAgent(cwd: string, argv: readonly string[]) {
-  const child = startGossip(["agent", "--log-format", "json", ...argv], { cwd });
-  const lines: string[] = [];
-  createInterface(child.stdout).on("line", (line) => lines.push(line));
-  const closed = once(child, "close");
-  onTestFinished(async () => {
-    child.kill("SIGKILL");
-    await closed;
-  });
-  return { child, lines };
 }

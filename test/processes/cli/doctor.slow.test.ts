@@ -79,9 +79,10 @@ test("it finds a certificate near expiry, and plain text on a public address", a
 
 test("it names each fault of the work at another member, and forgets a singleton that recovers", async () => {
   const [agent, dataDir] = [await startPeer(), testFolder()];
-  mkdirSync(join(dataDir, "maps.bin"));
   const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
+  mkdirSync(join(dataDir, "maps.bin"));
   await sicken(app);
+  await eventually(() => expect(app.stats().mapFileFaults).toBeGreaterThan(0));
   let work = () => Promise.reject(new Error("not yet"));
   app.singleton("mail", () => work(), { onError: () => {} });
   const faults = () => agent.shardStats().filter(({ holders }) => holders[0]?.fault);
@@ -95,7 +96,7 @@ test("it names each fault of the work at another member, and forgets a singleton
       'the store "cache" has refused writes for lack of room',
       'store "cache": 64 of 64 shards have no backup',
       expect.stringContaining('shards "rooms", shard 0: the state is lost'),
-      expect.stringContaining("maps are not saved"),
+      expect.stringContaining("maps.bin cannot be written"),
     ]),
   );
   work = async () => {};

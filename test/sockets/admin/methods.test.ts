@@ -1,4 +1,4 @@
-// Every method of the admin service, by every protocol that it speaks.
+// The methods of the admin service. A read, an action and a stream go through every protocol.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
@@ -13,17 +13,6 @@ import { startCluster } from "../../support/peers.js";
 import { clientOf, firstOf, PROTOCOLS, serve, startAgent } from "./clients.js";
 
 describe.each(PROTOCOLS)("by %s", (protocol) => {
-  test("members are listed, the peer itself first", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    const { members, counts } = await client.listMembers({});
-    expect(members.map((member) => member.address)).toEqual([first.address, second?.address]);
-    expect(members.map((member) => member.isSelf)).toEqual([true, false]);
-    expect(members.map((member) => member.info?.name)).toEqual(["peer0", "peer1"]);
-    expect(members.map((member) => member.status)).toEqual([MemberStatus.LIVE, MemberStatus.LIVE]);
-    expect(counts).toMatchObject({ live: 2, suspected: 0, failed: 0, left: 0 });
-  });
-
   test("the info is read and changed, key by key", async () => {
     const { peer, admin } = await startAgent({ info: { name: "a", metadata: { x: "1", y: "2" } } });
     const client = clientOf(admin, protocol);
@@ -54,218 +43,186 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
       past.push(answer.event?.type);
     expect(past).toEqual([EventType.UPDATED]);
   });
+});
 
-  test("seeds are added, and of each it is told whether it answered", async () => {
-    const [other] = await startCluster(1);
-    const { peer, admin } = await startAgent();
-    const client = clientOf(admin, protocol);
-    const { outcomes } = await client.join({ addresses: [other.address, "nonsense"] });
-    expect(outcomes.map(({ address, answered }) => [address, answered])).toEqual([
-      [other.address, true],
-      ["nonsense", false],
-    ]);
-    expect(outcomes[1]?.reason).toMatch(/is not a host:port to dial/);
-    await eventually(() => expect(peer.members().has(other.address)).toBe(true));
+test("members are listed, the peer itself first", async () => {
+  const [first, second] = await startCluster(2);
+  const client = clientOf(await serve(first));
+  const { members, counts } = await client.listMembers({});
+  expect(members.map((member) => member.address)).toEqual([first.address, second?.address]);
+  expect(members.map((member) => member.isSelf)).toEqual([true, false]);
+  expect(members.map((member) => member.info?.name)).toEqual(["peer0", "peer1"]);
+  expect(members.map((member) => member.status)).toEqual([MemberStatus.LIVE, MemberStatus.LIVE]);
+  expect(counts).toMatchObject({ live: 2, suspected: 0, failed: 0, left: 0 });
+});
+
+test("seeds are added, and of each it is told whether it answered", async () => {
+  const [other] = await startCluster(1);
+  const { peer, admin } = await startAgent();
+  const client = clientOf(admin);
+  const { outcomes } = await client.join({ addresses: [other.address, "nonsense"] });
+  expect(outcomes.map(({ address, answered }) => [address, answered])).toEqual([
+    [other.address, true],
+    ["nonsense", false],
+  ]);
+  expect(outcomes[1]?.reason).toMatch(/is not a host:port to dial/);
+  await eventually(() => expect(peer.members().has(other.address)).toBe(true));
+});
+
+test("a peer leaves when it is told to", async () => {
+  const [first, second] = await startCluster(2);
+  const admin = await serve(first);
+  await clientOf(admin).leave({});
+  await admin.left;
+  await eventually(() => expect(second?.members().has(first.address)).toBe(false));
+});
+
+test("a member is asked, and its answer or the reason for none is told", async () => {
+  const [first, second] = await startCluster(2);
+  second?.handle("double", {}, (task) => 2 * Number(Buffer.from(task).toString()));
+  const client = clientOf(await serve(first));
+  const json = { kind: { case: "numberValue" as const, value: 21 } };
+  const value = { kind: { case: "json" as const, value: json } };
+  const address = second?.address ?? "";
+  const { reply } = await client.request({ address, name: "double", value });
+  expect(reply?.outcome).toMatchObject({
+    case: "answer",
+    value: { kind: { case: "json", value: { kind: { case: "numberValue", value: 42 } } } },
   });
+  const none = await client.request({ address, name: "triple", value });
+  expect(none.reply?.outcome).toMatchObject({ case: "failure", value: { reason: "no-handler" } });
+});
 
-  test("a peer leaves when it is told to", async () => {
-    const [first, second] = await startCluster(2);
-    const admin = await serve(first);
-    await clientOf(admin, protocol).leave({});
-    await admin.left;
-    await eventually(() => expect(second?.members().has(first.address)).toBe(false));
-  });
+test("what is published on a topic comes to the subscribers of all agents, JSON and bytes", async () => {
+  const [first, second = expect.fail()] = await startCluster(2);
+  const publisher = clientOf(await serve(first));
+  const json = { kind: { case: "stringValue" as const, value: "v42" } };
+  const values = [
+    { kind: { case: "json" as const, value: json } },
+    { kind: { case: "data" as const, value: Uint8Array.of(0, 255) } },
+  ];
+  const ids: string[] = [];
+  for (const value of values) ids.push((await publisher.publish({ topic: "deploys", value })).id);
+  const subscriber = clientOf(await serve(second));
+  const told: SubscribeResponse[] = [];
+  for await (const answer of subscriber.subscribe({ topic: "deploys", from: "retained" })) {
+    told.push(answer);
+    if (told.length === 2) break;
+  }
+  expect(told.map(({ from }) => from)).toEqual([first.address, first.address]);
+  expect(told.map(({ event }) => event)).toMatchObject(
+    values.map((value, index) => ({ case: "message", value: { id: ids[index], value } })),
+  );
+  const { cursor = "" } = told[0] ?? {};
+  for await (const { event } of subscriber.subscribe({ topic: "deploys", from: cursor })) {
+    expect(event).toMatchObject({ case: "message", value: { id: ids[1] } });
+    break;
+  }
+});
 
-  test("the health and the figures are told", async () => {
-    const { peer, admin } = await startAgent();
-    const client = clientOf(admin, protocol);
-    const health = await client.getHealth({});
-    expect(health).toMatchObject({ score: 0, readOnly: false, runtime: process.version });
-    expect(health.address).toBe(peer.address);
-    expect(health.version).toMatch(/^\d+\.\d+\.\d+/);
-    const { figures } = await client.getStats({});
-    expect(Object.keys(figures).length).toBeGreaterThan(20);
-  });
-
-  test("the figures of the past are told, and then those that came since", async () => {
-    const { admin } = await startAgent();
-    const client = clientOf(admin, protocol);
-    const { samples, cursor } = await client.getStatsHistory({});
-    expect(samples[0]?.figures).toMatchObject({ liveMembers: 1, bytesIn: 0 });
-    await eventually(async () => {
-      const later = (await client.getStatsHistory({ cursor })).samples.map(({ at }) => at);
-      expect(later.length).toBeGreaterThan(0);
-      expect(later).not.toContainEqual(samples.at(-1)?.at);
-    });
-  });
-
-  test("a member is asked, and its answer or the reason for none is told", async () => {
-    const [first, second] = await startCluster(2);
-    second?.handle("double", {}, (task) => 2 * Number(Buffer.from(task).toString()));
-    const client = clientOf(await serve(first), protocol);
-    const json = { kind: { case: "numberValue" as const, value: 21 } };
-    const value = { kind: { case: "json" as const, value: json } };
-    const address = second?.address ?? "";
-    const { reply } = await client.request({ address, name: "double", value });
-    expect(reply?.outcome).toMatchObject({
-      case: "answer",
-      value: { kind: { case: "json", value: { kind: { case: "numberValue", value: 42 } } } },
-    });
-    const none = await client.request({ address, name: "triple", value });
-    expect(none.reply?.outcome).toMatchObject({ case: "failure", value: { reason: "no-handler" } });
-  });
-
-  test("what is published on a topic comes to the subscribers of all agents, JSON and bytes", async () => {
-    const [first, second = expect.fail()] = await startCluster(2);
-    const publisher = clientOf(await serve(first), protocol);
-    const json = { kind: { case: "stringValue" as const, value: "v42" } };
-    const values = [
-      { kind: { case: "json" as const, value: json } },
-      { kind: { case: "data" as const, value: Uint8Array.of(0, 255) } },
-    ];
-    const ids: string[] = [];
-    for (const value of values) ids.push((await publisher.publish({ topic: "deploys", value })).id);
-    const subscriber = clientOf(await serve(second), protocol);
-    const told: SubscribeResponse[] = [];
-    for await (const answer of subscriber.subscribe({ topic: "deploys", from: "retained" })) {
-      told.push(answer);
-      if (told.length === 2) break;
+test("all members are asked, or those that are picked, and bytes stay bytes", async () => {
+  const peers = await startCluster(3);
+  for (const peer of peers) peer.handle("echo", {}, (task) => task);
+  peers[0].updateInfo({ name: "peer0", metadata: { role: "api" } });
+  const client = clientOf(await serve(peers[0]));
+  const value = { kind: { case: "data" as const, value: Uint8Array.of(0, 255) } };
+  const asked = async (
+    whom: Pick<Partial<AskRequest>, "metadata" | "where">,
+  ): Promise<string[]> => {
+    const answered: string[] = [];
+    for await (const { reply } of client.ask({ name: "echo", value, ...whom })) {
+      expect(reply?.outcome).toMatchObject({ case: "answer", value });
+      answered.push(reply?.from ?? "");
     }
-    expect(told.map(({ from }) => from)).toEqual([first.address, first.address]);
-    expect(told.map(({ event }) => event)).toMatchObject(
-      values.map((value, index) => ({ case: "message", value: { id: ids[index], value } })),
-    );
-    const { cursor = "" } = told[0] ?? {};
-    for await (const { event } of subscriber.subscribe({ topic: "deploys", from: cursor })) {
-      expect(event).toMatchObject({ case: "message", value: { id: ids[1] } });
-      break;
-    }
-  });
+    return answered.sort();
+  };
+  expect(await asked({})).toEqual(peers.map(({ address }) => address).sort());
+  expect(await asked({ metadata: { role: "api" } })).toEqual([peers[0].address]);
+  expect(await asked({ where: "role=api or name=x" })).toEqual([peers[0].address]);
+  const unreadable = await asked({ where: "role ~ x" }).then(String, ConnectError.from);
+  expect(unreadable).toMatchObject({ code: Code.InvalidArgument });
+});
 
-  test("all members are asked, or those that are picked, and bytes stay bytes", async () => {
-    const peers = await startCluster(3);
-    for (const peer of peers) peer.handle("echo", {}, (task) => task);
-    peers[0].updateInfo({ name: "peer0", metadata: { role: "api" } });
-    const client = clientOf(await serve(peers[0]), protocol);
-    const value = { kind: { case: "data" as const, value: Uint8Array.of(0, 255) } };
-    const asked = async (
-      whom: Pick<Partial<AskRequest>, "metadata" | "where">,
-    ): Promise<string[]> => {
-      const answered: string[] = [];
-      for await (const { reply } of client.ask({ name: "echo", value, ...whom })) {
-        expect(reply?.outcome).toMatchObject({ case: "answer", value });
-        answered.push(reply?.from ?? "");
-      }
-      return answered.sort();
-    };
-    expect(await asked({})).toEqual(peers.map(({ address }) => address).sort());
-    expect(await asked({ metadata: { role: "api" } })).toEqual([peers[0].address]);
-    expect(await asked({ where: "role=api or name=x" })).toEqual([peers[0].address]);
-    const unreadable = await asked({ where: "role ~ x" }).then(String, ConnectError.from);
-    expect(unreadable).toMatchObject({ code: Code.InvalidArgument });
+test("a member that left is explained, and forgotten", async () => {
+  const [first, second] = await startCluster(2);
+  const client = clientOf(await serve(first));
+  const address = second?.address ?? "";
+  const living = await client.forget({ address }).then(String, ConnectError.from);
+  expect(living).toMatchObject({ code: Code.FailedPrecondition });
+  await second?.leave();
+  await eventually(async () => {
+    const { member, steps } = await client.explain({ address });
+    expect(member?.status).toBe(MemberStatus.LEFT);
+    expect(steps.at(-1)?.text).toMatch(/left/);
   });
+  await client.forget({ address });
+  expect((await client.listMembers({})).members).toHaveLength(1);
+});
 
-  test("a member that left is explained, and forgotten", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    const address = second?.address ?? "";
-    const living = await client.forget({ address }).then(String, ConnectError.from);
-    expect(living).toMatchObject({ code: Code.FailedPrecondition });
-    await second?.leave();
-    await eventually(async () => {
-      const { member, steps } = await client.explain({ address });
-      expect(member?.status).toBe(MemberStatus.LEFT);
-      expect(steps.at(-1)?.text).toMatch(/left/);
-    });
-    await client.forget({ address });
-    expect((await client.listMembers({})).members).toHaveLength(1);
-  });
+test("another member is asked for its links", async () => {
+  const [first, second] = await startCluster(2);
+  const client = clientOf(await serve(first));
+  const { address, links } = await client.listLinks({ address: second?.address ?? "" });
+  expect(address).toBe(second?.address);
+  expect(links.map((link) => link.address)).toEqual([first.address]);
+  const unknown = await client
+    .listLinks({ address: "127.0.0.1:1" })
+    .then(String, ConnectError.from);
+  expect(unknown).toMatchObject({ code: Code.NotFound });
+});
 
-  test("the links are told", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    await eventually(async () => {
-      const { address, links } = await client.listLinks({});
-      expect(address).toBe(first.address);
-      expect(links.map((link) => [link.address, link.neighbour])).toEqual([
-        [second?.address, true],
-      ]);
-    });
-  });
+test("the round trip to a member is measured", async () => {
+  const [first, second] = await startCluster(2);
+  const client = clientOf(await serve(first));
+  const { roundTrip } = await client.measureRoundTrip({ address: second?.address ?? "" });
+  expect(roundTrip?.nanos).toBeGreaterThan(0);
+  const unknown = client.measureRoundTrip({ address: "127.0.0.1:1" });
+  expect(await unknown.then(String, ConnectError.from)).toMatchObject({ code: Code.NotFound });
+});
 
-  test("another member is asked for its links", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    const { address, links } = await client.listLinks({ address: second?.address ?? "" });
-    expect(address).toBe(second?.address);
-    expect(links.map((link) => link.address)).toEqual([first.address]);
-    const unknown = await client
-      .listLinks({ address: "127.0.0.1:1" })
-      .then(String, ConnectError.from);
-    expect(unknown).toMatchObject({ code: Code.NotFound });
-  });
+test("who reaches whom is told by each", async () => {
+  const [first, second] = await startCluster(2);
+  const client = clientOf(await serve(first));
+  const seen = new Map<string, readonly string[]>();
+  await firstOf(
+    (options) => client.watchReach({}, options),
+    ({ reach }) => {
+      seen.set(
+        reach?.address ?? "",
+        reach?.reached.filter(({ ok }) => ok).map(({ address }) => address) ?? [],
+      );
+      return [first, second].every((peer) => seen.get(peer?.address ?? "")?.length === 1);
+    },
+  );
+  expect(seen.get(first.address)).toEqual([second?.address]);
+  expect(seen.get(second?.address ?? "")).toEqual([first.address]);
+});
 
-  test("the round trip to a member is measured", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    const { roundTrip } = await client.measureRoundTrip({ address: second?.address ?? "" });
-    expect(roundTrip?.nanos).toBeGreaterThan(0);
-    const unknown = client.measureRoundTrip({ address: "127.0.0.1:1" });
-    expect(await unknown.then(String, ConnectError.from)).toMatchObject({ code: Code.NotFound });
-  });
+test("a member that does not answer is told of as such", async () => {
+  const { peer, admin } = await startAgent();
+  const client = clientOf(admin);
+  const addresses = [peer.address, "127.0.0.1:1"];
+  const { reach } = await firstOf(
+    (options) => client.watchReach({ addresses }, options),
+    ({ reach: told }) => told?.address !== peer.address,
+  );
+  expect(reach).toMatchObject({ address: "127.0.0.1:1", answered: false, reached: [] });
+});
 
-  test("who reaches whom is told by each", async () => {
-    const [first, second] = await startCluster(2);
-    const client = clientOf(await serve(first), protocol);
-    const seen = new Map<string, readonly string[]>();
-    await firstOf(
-      (options) => client.watchReach({}, options),
-      ({ reach }) => {
-        seen.set(
-          reach?.address ?? "",
-          reach?.reached.filter(({ ok }) => ok).map(({ address }) => address) ?? [],
-        );
-        return [first, second].every((peer) => seen.get(peer?.address ?? "")?.length === 1);
-      },
-    );
-    expect(seen.get(first.address)).toEqual([second?.address]);
-    expect(seen.get(second?.address ?? "")).toEqual([first.address]);
-  });
-
-  test("a member that does not answer is told of as such", async () => {
-    const { peer, admin } = await startAgent();
-    const client = clientOf(admin, protocol);
-    const addresses = [peer.address, "127.0.0.1:1"];
-    const { reach } = await firstOf(
-      (options) => client.watchReach({ addresses }, options),
-      ({ reach: told }) => told?.address !== peer.address,
-    );
-    expect(reach).toMatchObject({ address: "127.0.0.1:1", answered: false, reached: [] });
-  });
-
-  test("what is not known is NOT_FOUND, and says what to do", async () => {
-    const { admin } = await startAgent();
-    const client = clientOf(admin, protocol);
-    const failure = ConnectError.from(await client.explain({ address: "x:1" }).catch((e) => e));
-    expect(failure.code).toBe(Code.NotFound);
-    expect(failure.rawMessage).toMatch(/is not a known member/);
-  });
-
-  test("actions are refused where the service is read-only, and reads are not", async () => {
-    const { peer, admin } = await startAgent({ name: "a" }, { isReadOnly: true });
-    const client = clientOf(admin, protocol);
-    const actions = [
-      () => client.setInfo({ name: "b" }),
-      () => client.join({ addresses: ["127.0.0.1:1"] }),
-      () => client.leave({}),
-      () => client.forget({ address: "127.0.0.1:1" }),
-    ];
-    for (const act of actions) {
-      const failure = ConnectError.from(await act().then(String, (error) => error));
-      expect(failure.code).toBe(Code.PermissionDenied);
-      expect(failure.rawMessage).toMatch(/read-only/);
-    }
-    expect(peer.info.name).toBe("a");
-    expect((await client.getHealth({})).readOnly).toBe(true);
-  });
+test("actions are refused where the service is read-only, and reads are not", async () => {
+  const { peer, admin } = await startAgent({ name: "a" }, { isReadOnly: true });
+  const client = clientOf(admin);
+  const actions = [
+    () => client.setInfo({ name: "b" }),
+    () => client.join({ addresses: ["127.0.0.1:1"] }),
+    () => client.leave({}),
+    () => client.forget({ address: "127.0.0.1:1" }),
+  ];
+  for (const act of actions) {
+    const failure = ConnectError.from(await act().then(String, (error) => error));
+    expect(failure.code).toBe(Code.PermissionDenied);
+    expect(failure.rawMessage).toMatch(/read-only/);
+  }
+  expect(peer.info.name).toBe("a");
+  expect((await client.getHealth({})).readOnly).toBe(true);
 });

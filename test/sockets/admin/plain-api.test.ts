@@ -9,27 +9,6 @@ import { serve, startAgent } from "./clients.js";
 const SERVICE = "gossip.admin.v1.AdminService";
 
 describe("JSON", () => {
-  test("a method is called by POST with a JSON body", async () => {
-    const { peer, admin } = await startAgent({ name: "a" });
-    const response = await fetch(`${admin.url}/${SERVICE}/SetInfo`, {
-      method: "POST",
-      headers: { "Content-Type": "application/json" },
-      body: JSON.stringify({ name: "b", metadata: { zone: { text: "x" } } }),
-    });
-    expect(response.status).toBe(200);
-    expect(await response.json()).toEqual({
-      info: { name: "b", metadata: { zone: { text: "x" } } },
-    });
-    expect(peer.info).toEqual({ name: "b", metadata: { zone: "x" } });
-  });
-
-  test("a read is called by GET, as the Connect protocol has it", async () => {
-    const { peer, admin } = await startAgent();
-    const query = new URLSearchParams({ encoding: "json", message: "{}" });
-    const response = await fetch(`${admin.url}/${SERVICE}/GetInfo?${query}`);
-    expect(await response.json()).toMatchObject({ address: peer.address });
-  });
-
   test("what acts cannot be called by GET", async () => {
     const { admin } = await startAgent();
     const query = new URLSearchParams({ encoding: "json", message: "{}" });

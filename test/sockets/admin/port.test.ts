@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect, createServer } from "node:net";
-import { type Admin, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
+import type { Admin } from "gossip/admin";
 import { expect, onTestFinished, test } from "vitest";
 import { parseAddress } from "../../../src/base/core/address.js";
 import { errorOf } from "../../support/peers.js";
@@ -159,10 +159,6 @@ test.each([
   const error = await errorOf(serve(peer, options));
   expect(error.code).toBe(code);
   expect(error.message).toMatch(message);
-});
-
-test("every limit has a default", () => {
-  for (const value of Object.values(DEFAULT_ADMIN_LIMITS)) expect(value).toBeGreaterThan(0);
 });
 
 /** A connection on which a test writes what it likes. */

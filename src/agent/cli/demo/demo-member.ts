@@ -8,7 +8,7 @@ import * as v from "valibot";
 import { startAdmin } from "../../admin/start-admin.js";
 
 const ANY_FREE_PORT = "127.0.0.1:0";
-const LOOK_PERIOD_MS = 5;
+const MAX_LOOK_PERIOD_MS = 100;
 /** As long as the story waits for a step. */
 const PATIENCE = { timeoutMs: 60_000 };
 
@@ -58,8 +58,9 @@ const flags = peer.map("flags", text);
 const billing = setup.isCandidate ? peer.singleton("billing", () => {}) : undefined;
 peer.handle("who", {}, () => setup.name);
 
-async function until(isTrue: () => unknown): Promise<void> {
-  while (!(await isTrue())) await sleep(LOOK_PERIOD_MS);
+/** Looks less often as time passes, to spare a busy machine. */
+async function until(isTrue: () => boolean): Promise<void> {
+  for (let looks = 1; !isTrue(); looks++) await sleep(Math.min(2 * looks, MAX_LOOK_PERIOD_MS));
 }
 
 /** Each resolves once what it names is true at this process. */

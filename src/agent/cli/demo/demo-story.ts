@@ -9,7 +9,7 @@ import type { Tell } from "./demo-output.js";
 
 /** A step takes a second or two on an idle machine. The first timeout ends the demo. */
 const STEP_TIMEOUT_MS = 60_000;
-const LOOK_PERIOD_MS = 5;
+const LOOK_PERIOD_MS = 20;
 const SESSIONS = 200;
 
 /** The processes, output and pace of the story. */

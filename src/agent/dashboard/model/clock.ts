@@ -22,10 +22,9 @@ export function onAgentDate(date: string | null): void {
   leadMs = Math.abs(told) > NEAR_MS ? told : 0;
 }
 
-/** Runs the clock until `stop` aborts. */
-export function startClock(stop: AbortSignal): void {
-  const timer = setInterval(() => {
+/** Starts the clock. */
+export function startClock(): void {
+  setInterval(() => {
     if (!document.hidden) nowMs.value = agentNowMs();
   }, TICK_MS);
-  stop.addEventListener("abort", () => clearInterval(timer));
 }

@@ -18,33 +18,25 @@ export const connection = signal<Connection>({ type: "connecting" });
 /** The agent's latest health response. */
 export const health = signal<GetHealthResponse | undefined>(undefined);
 
-/** Polls until `stop` aborts. */
-export async function keepAskingForHealth(stop: AbortSignal): Promise<void> {
-  while (!stop.aborted) {
-    await askForHealth(stop);
+/** Polls for as long as the page is open. */
+export async function keepAskingForHealth(): Promise<never> {
+  for (;;) {
+    await askForHealth();
     const isLost = connection.value.type !== "connected";
-    await pause(isLost ? LOST_HEALTH_PERIOD_MS : HEALTH_PERIOD_MS, stop);
+    await pause(isLost ? LOST_HEALTH_PERIOD_MS : HEALTH_PERIOD_MS);
   }
 }
 
 /** Requests the health once, for example after an action that changes it. */
-export async function askForHealth(stop?: AbortSignal): Promise<void> {
+export async function askForHealth(): Promise<void> {
   try {
-    const options = {
-      timeoutMs: HEALTH_TIMEOUT_MS,
-      ...(stop === undefined ? {} : { signal: stop }),
-    };
-    health.value = await admin.getHealth({}, options);
+    health.value = await admin.getHealth({}, { timeoutMs: HEALTH_TIMEOUT_MS });
     const wasLost = connection.value.type === "lost";
     if (connection.value.type !== "connected") connection.value = { type: "connected" };
     if (wasLost) wakeAll();
   } catch (error) {
-    if (stop?.aborted !== true) onLost(error);
+    const before = connection.value;
+    const sinceMs = before.type === "lost" ? before.sinceMs : Date.now();
+    connection.value = { type: "lost", sinceMs, reason: reasonOf(error) };
   }
-}
-
-function onLost(error: unknown): void {
-  const before = connection.value;
-  const sinceMs = before.type === "lost" ? before.sinceMs : Date.now();
-  connection.value = { type: "lost", sinceMs, reason: reasonOf(error) };
 }

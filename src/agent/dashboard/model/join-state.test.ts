@@ -21,7 +21,7 @@ describe("an agent", () => {
     [{ counts: { live: 1, failed: 2 } }, "last"],
     [{ joined: false, counts: { live: 1 } }, "not-joined"],
   ])("that says %o stands %s", (of, type) => {
-    expect(joinStateOf(health(of)).type).toBe(type);
+    expect(joinStateOf(health(of))).toBe(type);
   });
 });
 

@@ -4,40 +4,23 @@ import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/a
 import { epochMs } from "./member-view.js";
 
 /** An agent's relation to its cluster. */
-export type JoinState =
-  /** The cluster has other members. */
-  | { readonly type: "among-others" }
-  /** The agent has no seeds, and no member has joined yet. */
-  | { readonly type: "first" }
-  /** The agent has no seeds, and all other members are dead. */
-  | { readonly type: "last" }
-  /** The agent should be part of a cluster, but is not. */
-  | { readonly type: "not-joined"; readonly reason: string };
+type JoinState = keyof typeof JOIN_STATE_WORDS;
 
 /** Derives the join state from the agent's health. */
-export function joinStateOf({ joined, reason, counts }: GetHealthResponse): JoinState {
-  if (!joined) return { type: "not-joined", reason };
+export function joinStateOf({ joined, counts }: GetHealthResponse): JoinState {
+  if (!joined) return "not-joined";
   const { live = 0, suspected = 0, failed = 0, left = 0 } = counts ?? {};
-  if (counts === undefined || live + suspected > 1) return { type: "among-others" };
-  return { type: failed + left === 0 ? "first" : "last" };
+  if (counts === undefined || live + suspected > 1) return "among-others";
+  return failed + left === 0 ? "first" : "last";
 }
 
-/** A short description of the join state, for the agent's card. */
-export function joinStateWords(joinState: JoinState): string {
-  switch (joinState.type) {
-    case "among-others":
-      return "Part of the cluster";
-    case "first":
-      return "Alone: nobody has joined yet";
-    case "last":
-      return "Alone: the others are dead";
-    case "not-joined":
-      return "Not joined";
-    default:
-      joinState satisfies never;
-      return "";
-  }
-}
+/** A short description of each join state, for the agent's card. */
+export const JOIN_STATE_WORDS = {
+  "among-others": "Part of the cluster",
+  first: "Alone: nobody has joined yet",
+  last: "Alone: the others are dead",
+  "not-joined": "Not joined",
+};
 
 /** Plain words for the system's connection errors. */
 const PLAIN_WORDS: readonly (readonly [RegExp, string])[] = [

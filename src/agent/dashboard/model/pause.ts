@@ -3,18 +3,18 @@
 const waiting = new Set<() => void>();
 
 /** Resolves after `forMs`, or earlier when `signal` aborts or {@link wakeAll} is called. */
-export function pause(forMs: number, signal: AbortSignal): Promise<void> {
+export function pause(forMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);
       waiting.delete(done);
-      signal.removeEventListener("abort", done);
+      signal?.removeEventListener("abort", done);
       resolve();
     };
     const timer = setTimeout(done, forMs);
     waiting.add(done);
-    signal.addEventListener("abort", done);
-    if (signal.aborted) done();
+    signal?.addEventListener("abort", done);
+    if (signal?.aborted) done();
   });
 }
 

@@ -34,40 +34,26 @@ const events: Following<WatchEventsResponse> = {
   pause,
 };
 
-/** Opens and closes the member and event streams. */
-class Streams {
-  #stop: AbortController | undefined;
-
-  /** Opens the streams, unless they are open. */
-  start(): void {
-    if (this.#stop !== undefined) return;
-    this.#stop = new AbortController();
-    void follow(members, this.#stop.signal);
-    void follow(events, this.#stop.signal);
-  }
-
-  stop(): void {
-    this.#stop?.abort();
-    this.#stop = undefined;
-  }
-}
-
 /** Starts the clock, the streams and the health polling, for as long as the page is open. */
 export function startSession(): void {
-  const streams = new Streams();
-  const stop = new AbortController().signal;
+  let streams: AbortController | undefined;
   let hiding: ReturnType<typeof setTimeout> | undefined;
-  const onVisibility = (): void => {
+  const open = (): void => {
+    if (streams?.signal.aborted === false) return;
+    streams = new AbortController();
+    void follow(members, streams.signal);
+    void follow(events, streams.signal);
+  };
+  document.addEventListener("visibilitychange", () => {
     clearTimeout(hiding);
     if (document.hidden) {
-      hiding = setTimeout(() => streams.stop(), HIDDEN_GRACE_MS);
+      hiding = setTimeout(() => streams?.abort(), HIDDEN_GRACE_MS);
       return;
     }
-    streams.start();
-    void askForHealth(stop);
-  };
-  document.addEventListener("visibilitychange", onVisibility);
-  startClock(stop);
-  streams.start();
-  void keepAskingForHealth(stop);
+    open();
+    void askForHealth();
+  });
+  startClock();
+  open();
+  void keepAskingForHealth();
 }

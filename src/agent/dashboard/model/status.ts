@@ -25,11 +25,7 @@ export function statusFrom(status: MemberStatus): Status {
       return "failed";
     case MemberStatus.LEFT:
       return "left";
-    case MemberStatus.LIVE:
-    case MemberStatus.UNSPECIFIED:
-      return "live";
     default:
-      status satisfies never;
       return "live";
   }
 }

@@ -22,8 +22,6 @@ const PATHS = {
   lock: "M7 11V8a5 5 0 0 1 10 0v3M5 11h14v9H5z",
   alert: "M12 4 3 20h18zM12 10v4m0 3v.01",
   check: "M5 13l4 4L19 7",
-  dot: "M12 9a3 3 0 1 1 0 6 3 3 0 0 1 0-6",
-  cross: "M6 6l12 12M18 6 6 18",
   columns: "M4 5h16v14H4zM10 5v14m5-14v14",
   pulse: "M3 12h4l3-7 4 14 3-7h4",
 } as const;

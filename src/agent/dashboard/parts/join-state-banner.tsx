@@ -3,7 +3,7 @@
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { nowMs } from "../model/clock.js";
 import { health } from "../model/connection.js";
-import { type JoinState, joinStateOf, nextTryWords, seedWords } from "../model/join-state.js";
+import { joinStateOf, nextTryWords, seedWords } from "../model/join-state.js";
 import { Icon } from "./icon.js";
 
 /** The banner. Its live region always exists, so that screen readers announce a change. */
@@ -11,7 +11,7 @@ export function JoinStateBanner() {
   const its = health.value;
   return (
     <div role="status" aria-live="polite">
-      {its === undefined ? null : <Alone its={its} joinState={joinStateOf(its)} />}
+      {its && (its.joined ? <Alone its={its} /> : <NotJoined its={its} />)}
       {its?.warnings.map((warning) => (
         <p key={warning} class="banner is-mild">
           <Icon name="alert" />
@@ -22,40 +22,20 @@ export function JoinStateBanner() {
   );
 }
 
-interface AloneProps {
-  readonly its: GetHealthResponse;
-  readonly joinState: JoinState;
+function Alone({ its }: { readonly its: GetHealthResponse }) {
+  if (joinStateOf(its) !== "first") return null;
+  return (
+    <p class="banner is-plain">
+      <Icon name="members" />
+      <span>
+        <strong>This agent is alone: nobody has joined yet.</strong> It was given no seeds. Others
+        join it with <code>--seed {its.address}</code>
+      </span>
+    </p>
+  );
 }
 
-function Alone({ its, joinState }: AloneProps) {
-  switch (joinState.type) {
-    case "among-others":
-    case "last":
-      return null;
-    case "first":
-      return (
-        <p class="banner is-plain">
-          <Icon name="members" />
-          <span>
-            <strong>This agent is alone: nobody has joined yet.</strong> It was given no seeds.
-            Others join it with <code>--seed {its.address}</code>
-          </span>
-        </p>
-      );
-    case "not-joined":
-      return <NotJoined reason={joinState.reason} seeds={its.seeds} />;
-    default:
-      joinState satisfies never;
-      return null;
-  }
-}
-
-interface NotJoinedProps {
-  readonly reason: string;
-  readonly seeds: readonly SeedAttempt[];
-}
-
-function NotJoined({ reason, seeds }: NotJoinedProps) {
+function NotJoined({ its: { reason, seeds } }: { readonly its: GetHealthResponse }) {
   return (
     <div class="banner is-mild">
       <Icon name="alert" />

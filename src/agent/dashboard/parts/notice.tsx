@@ -7,15 +7,14 @@ const SHOWN_FOR_MS = 6_000;
 interface Notice {
   readonly id: number;
   readonly text: string;
-  readonly isFailure: boolean;
 }
 
 const notices = signal<readonly Notice[]>([]);
 let nextId = 1;
 
 /** Shows a notice. */
-export function tell(text: string, isFailure = false): void {
-  const notice = { id: nextId++, text, isFailure };
+export function tell(text: string): void {
+  const notice = { id: nextId++, text };
   notices.value = [...notices.value, notice];
   setTimeout(() => {
     notices.value = notices.value.filter(({ id }) => id !== notice.id);
@@ -26,8 +25,8 @@ export function tell(text: string, isFailure = false): void {
 export function Notices() {
   return (
     <div class="notices" role="status" aria-live="polite">
-      {notices.value.map(({ id, text, isFailure }) => (
-        <p key={id} class={isFailure ? "notice is-failure" : "notice"}>
+      {notices.value.map(({ id, text }) => (
+        <p key={id} class="notice">
           {text}
         </p>
       ))}

@@ -3,7 +3,7 @@
 import { connection, health } from "../model/connection.js";
 import { diagnosis, toneOf } from "../model/diagnosis.js";
 import { counted } from "../model/format.js";
-import { joinStateOf, joinStateWords } from "../model/join-state.js";
+import { JOIN_STATE_WORDS, joinStateOf } from "../model/join-state.js";
 import { self } from "../model/member-snapshot.js";
 import { hrefTo, type Route, route } from "../model/route.js";
 import { healthName } from "../model/status.js";
@@ -96,7 +96,7 @@ function AgentCard() {
     <section class="agent-card" aria-label="This agent">
       <p class="agent-title">{own?.title ?? its.address}</p>
       {own?.name === "" ? null : <p class="address">{its.address}</p>}
-      <p class="muted">{joinStateWords(joinStateOf(its))}</p>
+      <p class="muted">{JOIN_STATE_WORDS[joinStateOf(its)]}</p>
       {own !== undefined && own.health !== "serving" && (
         <p class="muted">{healthName(own.health)}</p>
       )}

@@ -111,7 +111,7 @@ async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | und
  * agent has just answered.
  */
 async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
-  await askForHealth(closing);
+  await askForHealth();
   if (closing.aborted || connection.peek().type !== "connected") return undefined;
   return await import("./graph-scene.js").catch(() => undefined);
 }

@@ -6,8 +6,8 @@ import { graphModel, isOneWay } from "../model/graph-model.js";
 import { lookAtLinks, lookAtReach } from "../model/looking.js";
 import { self, table } from "../model/member-snapshot.js";
 import { reachMap } from "../model/reach.js";
-import { conditionOf } from "../model/status.js";
-import { StatusBadge } from "../parts/badge.js";
+import { conditionOf, STATUSES } from "../model/status.js";
+import { Badge, StatusBadge } from "../parts/badge.js";
 import { MetadataChips } from "../parts/metadata-chips.js";
 import { useLooking } from "../parts/use-looking.js";
 import { View } from "../parts/view.js";
@@ -71,21 +71,10 @@ function HoverCard({ address }: { readonly address: string | undefined }) {
 function Legend() {
   return (
     <div class="legend">
-      <span class="badge is-live">
-        <span class="badge-mark" /> Live
-      </span>
-      <span class="badge is-unavailable">
-        <span class="badge-mark" /> No work
-      </span>
-      <span class="badge is-suspected">
-        <span class="badge-mark" /> Suspected
-      </span>
-      <span class="badge is-failed">
-        <span class="badge-mark" /> Failed
-      </span>
-      <span class="badge is-left">
-        <span class="badge-mark" /> Left
-      </span>
+      {STATUSES.map((status) => (
+        <StatusBadge key={status} status={status} />
+      ))}
+      <Badge type="unavailable" label="No work" />
       <span class="legend-note">
         The large one is this agent. Sparks show how a change gets round, slowed down.
       </span>

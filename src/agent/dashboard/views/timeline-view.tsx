@@ -10,7 +10,7 @@ import {
   type HappeningType,
   happenings,
 } from "../model/happening.js";
-import { HappeningBadge } from "../parts/badge.js";
+import { Badge } from "../parts/badge.js";
 import { MemberLink } from "../parts/member-link.js";
 import { NamedText } from "../parts/named-text.js";
 import { isNarrow } from "../parts/narrow.js";
@@ -113,7 +113,7 @@ function EventRow({ event, index }: EventRowProps) {
         <time>{timeOfDay(event.atMs)}</time>
       </td>
       <td>
-        <HappeningBadge type={event.type} label={event.label} />
+        <Badge type={event.type} label={event.label} />
       </td>
       <td class="column-member">
         {event.address === "" ? null : <MemberLink address={event.address} />}
