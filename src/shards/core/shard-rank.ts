@@ -20,7 +20,7 @@ export function compareCopies(a: Copy, b: Copy): number {
   if (first === undefined || second === undefined) return 0;
   const hasFailed = ({ claim }: Copy): number => Number(claim.state === "failed");
   if (hasFailed(a) !== hasFailed(b)) return hasFailed(b) - hasFailed(a);
-  if (first.atMs === second.atMs) return 0;
+  if (first.atMs === second.atMs) return Number(first.isMajority) - Number(second.isMajority);
   if (first.atMs < second.atMs) return -compareCopies(b, a);
   return first.isMajority || b.holder?.isStalled === true ? 1 : -1;
 }
