@@ -300,6 +300,17 @@ test("two crashes at once report the number of lost shards", async () => {
   expect(errors[0].message).toContain(`${sum("lostShards")} of its ${SHARDS} shards`);
 });
 
+test("a backup that was replaced waits for its successor when the holder crashes", async () => {
+  const { sim, stores, run } = await cluster(4);
+  const keys = range(100).map(String);
+  const [holder, replaced, successor] = sim.peers;
+  sim.partition([replaced], [holder, successor]);
+  await run(Promise.all(keys.map((key) => stores[3].set(key, 1))));
+  sim.crash(holder);
+  const values = await run(Promise.all(keys.map((key) => stores[3].get(key))));
+  expect(values).toEqual(keys.map(() => 1));
+});
+
 test("a backup is in another zone, so the loss of a zone loses nothing", async () => {
   const { sim, store, run } = await cluster(4, {}, (index) => (index < 2 ? "a" : "b"));
   await run(Promise.all(range(100).map((index) => store.set(`k${index}`, index))));

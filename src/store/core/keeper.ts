@@ -56,12 +56,12 @@ export class Keeper {
 
   /** A new holder finds the copies in the registry, so a copy is announced before a write to it is acknowledged. */
   announce(kept: Kept, now: number): void {
-    const { copy, term, isCurrent, listed } = kept;
+    const { copy, term, round, isCurrent, listed } = kept;
     const earlier = copy.isComplete ? "whole" : "partial";
     const state = isCurrent ? "current" : earlier;
     if (listed === undefined && state === "partial" && copy.size === 0) return;
-    if (listed?.term === term && listed.state === state) return;
-    kept.listed = { term, state };
+    if (listed?.term === term && listed.round === round && listed.state === state) return;
+    kept.listed = { term, round, state };
     this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(kept.listed), now);
   }
 

@@ -6,6 +6,7 @@ import type { Keeper, Kept } from "./keeper.js";
 import type { ShardJobs } from "./shard-jobs.js";
 import type { StoreContext } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
+import type { Listing } from "./store-directory.js";
 import type { FrameBody, Summary } from "./store-frames.js";
 import type { Transfer } from "./transfer.js";
 import { Arrival, sendCopy } from "./transfer.js";
@@ -29,6 +30,8 @@ interface Replica {
   mergedRound: number | undefined;
   /** The term under which the registry lists its copy. */
   listedTerm: number | undefined;
+  /** Its latest listing under another term than ours. */
+  earlier: Listing | undefined;
   /** It may have writes that we lack, so calls wait for it. */
   hasNews: boolean;
   /** It has refused us, and is asked again at the next tick. */
@@ -60,8 +63,8 @@ export class ShardReplicas {
   readonly #parts: ReplicasParts;
   readonly #term: number;
   readonly #replicas = new Map<string, Replica>();
-  /** The terms of which we have a whole copy. A silent member of such a term is not waited for. */
-  readonly #wholeTerms = new Set<number | undefined>();
+  /** By term: the latest adoption of which we have a whole copy. */
+  readonly #wholeRounds = new Map<number, number>();
   #rounds = 0;
   #backup: Replica | undefined;
   #target: Replica | "alone" | undefined;
@@ -70,7 +73,7 @@ export class ShardReplicas {
     const { context, keeper, kept } = parts;
     this.#parts = parts;
     this.#term = newId(context);
-    if (kept.isCurrent) this.#wholeTerms.add(kept.term);
+    if (kept.isCurrent) this.#noteWhole(kept);
     keeper.adopt(kept, { term: this.#term, round: 0, channel: undefined }, now);
   }
 
@@ -104,8 +107,8 @@ export class ShardReplicas {
     // One at a time, because the others then often turn out to be equal.
     for (const replica of all)
       if (replica.stage === "known") this.#pull(replica, all.some(isPulling), now);
-    const isNeeded = ({ hasNews, address, listedTerm }: Replica): boolean =>
-      hasNews && !(isSilent(address) && (kept.isCurrent || this.#wholeTerms.has(listedTerm)));
+    const isNeeded = ({ hasNews, address, earlier }: Replica): boolean =>
+      hasNews && !(isSilent(address) && (kept.isCurrent || this.#covers(earlier)));
     this.isServing = !all.some(isNeeded);
     if (this.isServing && !kept.isCurrent) {
       if (!kept.copy.isComplete) this.#beginEmpty(now);
@@ -163,6 +166,7 @@ export class ShardReplicas {
     for (const replica of this.#replicas.values()) {
       const { address, stage, channel, listedTerm } = replica;
       replica.listedTerm = listed.get(address)?.term;
+      if (replica.listedTerm !== this.#term) replica.earlier = listed.get(address);
       const isAdopted = ["merged", "filling", "filled"].includes(stage);
       const isLinked = channel === context.channelTo(address);
       if (!listed.has(address) && !wanted.includes(address) && !(isAdopted && isLinked))
@@ -185,6 +189,7 @@ export class ShardReplicas {
       round: 0,
       mergedRound: undefined,
       listedTerm: undefined,
+      earlier: undefined,
       hasNews: false,
       isResting: false,
       digest: 0,
@@ -241,11 +246,21 @@ export class ShardReplicas {
   }
 
   #onMerged(replica: Replica, summary: Summary | undefined): void {
-    if (summary?.isComplete === true) this.#wholeTerms.add(replica.listedTerm);
+    if (summary?.isComplete === true && replica.earlier) this.#noteWhole(replica.earlier);
     replica.stage = "merged";
     replica.mergedRound = replica.round;
     replica.hasNews = false;
     replica.transfer = undefined;
+  }
+
+  /** The holder of a term, whose round is 0, has all of it. */
+  #noteWhole({ term, round }: Pick<Listing, "term" | "round">): void {
+    this.#wholeRounds.set(term, Math.max(round || Infinity, this.#wholeRounds.get(term) ?? 0));
+  }
+
+  /** Whether we have all that this copy has. A backup that was replaced lacks what its successor got. */
+  #covers(listing: Listing | undefined): boolean {
+    return listing !== undefined && (this.#wholeRounds.get(listing.term) ?? -1) >= listing.round;
   }
 
   #isEqual({ digest }: Replica): boolean {

@@ -24,6 +24,8 @@ const COPY_STATES = ["partial", "whole", "current"] as const;
 export interface Listing {
   /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
   readonly term: number;
+  /** Rises with each adoption in a term; 0 at the holder. */
+  readonly round: number;
   readonly state: (typeof COPY_STATES)[number];
 }
 
@@ -41,14 +43,15 @@ export interface DirectorySources {
   zoneOf(address: string): string | undefined;
 }
 
-export function encodeListing({ term, state }: Listing): Uint8Array {
-  return encodeFields([term, state]);
+export function encodeListing({ term, state, round }: Listing): Uint8Array {
+  return encodeFields([term, state, round]);
 }
 
 function decodeListing(text: string): Listing {
-  const [term, state] = fieldsIn(text);
+  const [term, state, round] = fieldsIn(text);
   return {
     term: typeof term === "number" ? term : 0,
+    round: typeof round === "number" ? round : 0,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
   };
 }
