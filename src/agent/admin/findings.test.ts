@@ -1,6 +1,7 @@
+import { BLOCKED_REASON } from "gossip/internal/peer.js";
 import { expect, test } from "vitest";
 import { memberDetail } from "../../../test/support/member-detail.js";
-import { BLOCKED_REASON } from "../../routing/core/working-members.js";
+
 import { findingsOf } from "./findings.js";
 
 const DAY_MS = 86_400_000;

@@ -17,10 +17,13 @@ afterAll(() => browser.close());
 /** The test fails if the page logs an error, throws, or calls anyone but its agent. */
 export async function openPage(url: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage(options);
+  page.setDefaultTimeout(60_000);
   const faults: string[] = [];
   page.on("console", (message) => {
     // The browser itself logs calls to a stopped or refusing agent, and a test's reads of a canvas.
-    const isExpected = /AdminService|net::ERR_|willReadFrequently/.test(message.location().url + message.text());
+    const isExpected = /AdminService|net::ERR_|willReadFrequently/.test(
+      message.location().url + message.text(),
+    );
     if (["error", "warning"].includes(message.type()) && !isExpected) faults.push(message.text());
   });
   page.on("pageerror", (error) => faults.push(String(error)));

@@ -20,7 +20,7 @@ interface DemoFlags {
 /** The command, to be added to the program. */
 export function demoCommand(): Command {
   const command = new Command("demo")
-    .description("run a cluster of five processes, and show it on the dashboard")
+    .description("run five processes, and show them on the dashboard")
     .option("--once", "run once, without pauses; the default without a terminal, or with CI set")
     .option("--json", "print JSON, a line for each step")
     .action((flags: DemoFlags) => demo(flags));
