@@ -1,17 +1,15 @@
-// The adapters beside what they replace: socket.io on Redis, and direct gRPC and HTTP calls.
+// The socket.io adapter beside the one for Redis.
 // Needs redis-server, which it starts on loopback. Each figure is a median of the rounds.
-//   --only socket.io|calls   --rounds 3   --broadcasts 30000
+//   --rounds 3   --broadcasts 30000
 
 import { parseArgs } from "node:util";
 import { median } from "../src/simulator/experiments/statistics.js";
 import { fork } from "../test/support/child.js";
-import { callRows } from "./adapters/calls.js";
 import { startBroker } from "./messages/brokers.js";
 import { printTable } from "./support/report.js";
 
 const { values: flags } = parseArgs({
   options: {
-    only: { type: "string" },
     rounds: { type: "string", default: "3" },
     broadcasts: { type: "string", default: "30000" },
   },
@@ -65,12 +63,9 @@ async function socketRows(): Promise<[string, number, number][]> {
   });
 }
 
-const rows = [
-  ...(flags.only === "calls" ? [] : await socketRows()),
-  ...(flags.only === "socket.io" ? [] : await callRows()),
-];
+const rows = await socketRows();
 const text = (value: number) => value.toLocaleString("en", { maximumSignificantDigits: 3 });
 printTable(
-  ["", "Gossip", "Redis, or direct", "ratio"],
+  ["", "Gossip", "Redis", "ratio"],
   rows.map(([row, ours, theirs]) => [row, text(ours), text(theirs), (ours / theirs).toFixed(2)]),
 );

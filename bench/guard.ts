@@ -4,6 +4,7 @@
 //   --with HEAD^   --runs 3   --peers 100
 
 import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { buildRevision, ROOT } from "../scripts/revision.js";
 import { median } from "../src/simulator/experiments/statistics.js";
@@ -64,6 +65,7 @@ async function measure(checkout: string): Promise<Run> {
 
 /** The inverse of the messages a second, so that less is better, as in every other row. */
 function messageUsOf(checkout: string): number {
+  if (!existsSync(`${checkout}/bench/messages.ts`)) return Number.POSITIVE_INFINITY;
   const flags = "--only topics --systems gossip --processes 3 --values bytes --rounds 1".split(" ");
   const argv = ["--import", "tsx", `${checkout}/bench/messages.ts`, ...flags];
   const table = execFileSync(process.execPath, argv, { encoding: "utf8" });

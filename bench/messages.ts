@@ -1,6 +1,7 @@
 // Topics and requests beside NATS and Redis, with one client a process and payloads of 100 bytes.
-// Needs nats-server and redis-server, which it starts on loopback. Each figure is a median of the rounds.
-//   --only topics|requests   --systems gossip,gossip-unretained,nats,redis   --processes 3,8
+// `http2` is a bare echo over node:http2. Needs nats-server and redis-server, which it starts on loopback.
+// Each figure is a median of the rounds.
+//   --only topics|requests   --systems gossip,gossip-unretained,nats,redis,http2   --processes 3,8
 //   --values bytes,json   --rounds 3   --messages 200000   --profile FOLDER (writes CPU profiles of our processes)
 
 import { parseArgs } from "node:util";
@@ -12,7 +13,7 @@ import { printTable } from "./support/report.js";
 const { values: flags } = parseArgs({
   options: {
     only: { type: "string" },
-    systems: { type: "string", default: "gossip,gossip-unretained,nats,redis" },
+    systems: { type: "string", default: "gossip,gossip-unretained,nats,redis,http2" },
     processes: { type: "string", default: "3,8" },
     values: { type: "string", default: "bytes,json" },
     rounds: { type: "string", default: "3" },
@@ -23,6 +24,7 @@ const { values: flags } = parseArgs({
 const SYSTEMS = flags.systems.split(",");
 const MESSAGES = Number(flags.messages);
 const REQUESTS = 5_000;
+const ONE_REQUEST = "time of one request, µs";
 
 /** By row and system: the figure of each round. */
 const figures = new Map<string, Map<string, number[]>>();
@@ -81,9 +83,11 @@ async function measureRequests(system: string): Promise<void> {
     const address = await handler?.call("handle");
     const ask = (count: number, inFlight: number) =>
       asker.call<{ medianUs: number; perSecond: number }>("request", address, count, inFlight);
+    await ask(1_000, 1);
+    record("time of requests 1,000 to 3,000, µs", system, (await ask(2_000, 1)).medianUs);
     await ask(4 * REQUESTS, 64);
     await ask(REQUESTS, 1);
-    record("time of one request, µs", system, (await ask(REQUESTS, 1)).medianUs);
+    record(ONE_REQUEST, system, (await ask(REQUESTS, 1)).medianUs);
     record("requests a second, 64 in flight", system, (await ask(10 * REQUESTS, 64)).perSecond);
   });
 }
@@ -91,10 +95,11 @@ async function measureRequests(system: string): Promise<void> {
 for (let round = 0; round < Number(flags.rounds); round += 1) {
   for (const count of flags.only === "requests" ? [] : flags.processes.split(",")) {
     for (const values of flags.values.split(","))
-      for (const system of SYSTEMS) await measureTopics(system, values, Number(count));
+      for (const system of SYSTEMS)
+        if (system !== "http2") await measureTopics(system, values, Number(count));
   }
   for (const system of flags.only === "topics" ? [] : SYSTEMS) {
-    if (system === "gossip" || system === "nats") await measureRequests(system);
+    if (["gossip", "nats", "http2"].includes(system)) await measureRequests(system);
   }
 }
 
@@ -113,3 +118,7 @@ printTable(
     return [row, ...cells];
   }),
 );
+const [ours, echo] = ["gossip", "http2"].map((system) =>
+  median(figures.get(ONE_REQUEST)?.get(system) ?? []),
+);
+if (ours && echo) console.log(`Time of one request, over the echo: ${(ours / echo).toFixed(2)}`);

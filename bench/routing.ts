@@ -1,11 +1,10 @@
-// How soon clients avoid a sick member, the cost of an owner lookup, and duplicate cron runs.
+// How soon clients avoid a sick member, and duplicate cron runs.
 //
-//   --only owners|faults|cron   --rounds 3 (faults)   --runs 10000 (cron)
+//   --only faults|cron   --rounds 3 (faults)   --runs 10000 (cron)
 
 import { parseArgs } from "node:util";
 import { cronRows } from "./routing/cron.js";
 import { faultRows } from "./routing/faults.js";
-import { ownerRows } from "./routing/owners.js";
 import type { Row } from "./routing/row.js";
 import { printTable } from "./support/report.js";
 
@@ -18,7 +17,6 @@ const { values } = parseArgs({
 });
 
 const PARTS: Readonly<Record<string, () => Promise<Row[]> | Row[]>> = {
-  owners: ownerRows,
   faults: () => faultRows(Number(values.rounds)),
   cron: () => cronRows(Number(values.runs)),
 };

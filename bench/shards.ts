@@ -1,4 +1,4 @@
-// Shards between processes on loopback: request rate, pause in a move, takeover after kill -9, and idle traffic.
+// Shards between processes on loopback: request rate, pause in a move, and takeover after kill -9.
 //   --only transfer   runs only the move of 128 MB
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,27 +9,13 @@ import { printColumns } from "./support/report.js";
 
 const COUNT = 1_024;
 const STATE_BYTES = 100_000;
-const IDLE_MS = 10_000;
 const LARGE = { count: 128, stateBytes: 1_000_000 };
 
 const { values: flags } = parseArgs({ options: { only: { type: "string" } } });
 
 type Load = Record<"cpuMs" | "lateMs", number>;
-type Sent = Record<"bytes" | "probes", number>;
 
 const start = (): Child => fork(new URL("shards/member.ts", import.meta.url), []);
-
-/** All bytes for each probe. Bytes a second would depend on whether one more probe falls into the window. */
-async function idleBytes(first: Child, second: Child): Promise<number> {
-  await sleep(3_000);
-  await Promise.all([first, second].map((member) => member.call("sentSinceLast")));
-  await sleep(IDLE_MS);
-  const [a, b] = [
-    await first.call<Sent>("sentSinceLast"),
-    await second.call<Sent>("sentSinceLast"),
-  ];
-  return (a.bytes + b.bytes) / (a.probes + b.probes);
-}
 
 async function untilAllAt(member: Child, count = COUNT): Promise<void> {
   while ((await member.call("open")) !== count + 1) await sleep(20);
@@ -42,10 +28,8 @@ async function measureRequestsAndMoves(): Promise<void> {
   const address = await first.call("start", []);
   for (const member of [second, client]) await member.call("start", [address]);
 
-  const idleWithout = await idleBytes(first, second);
   await first.call("hold", COUNT, STATE_BYTES);
   await untilAllAt(first);
-  const idleWith = await idleBytes(first, second);
 
   const ratios: number[] = [];
   for (let round = 0; round < 9; round += 1) {
@@ -79,7 +63,6 @@ async function measureRequestsAndMoves(): Promise<void> {
       "a caller's longest wait in a move, median ms": median(pauses),
       "a caller's longest wait in a move, p99 ms": quantile(pauses, 0.99),
       "kill -9 until all shards and the singleton run, ms": takeoverMs,
-      "idle bytes, over no shards": idleWith / idleWithout,
     },
   });
 }

@@ -1,8 +1,7 @@
-// Maps and presence beside Redis and NATS KV, with five processes and values of 100 bytes.
+// Maps beside Redis and NATS KV, with five processes and values of 100 bytes.
 // Needs nats-server and redis-server, which it starts on loopback.
-//   --systems gossip,nats,redis   --only stores|presence   --newcomers 3
+//   --systems gossip,nats,redis   --newcomers 3
 
-import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { median } from "../src/simulator/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
@@ -12,7 +11,6 @@ import { printTable } from "./support/report.js";
 const { values: flags } = parseArgs({
   options: {
     systems: { type: "string", default: "gossip,nats,redis" },
-    only: { type: "string" },
     newcomers: { type: "string", default: "3" },
   },
 });
@@ -21,7 +19,7 @@ const KEYS = 10_000;
 const WRITES = 2_000;
 /** Of a key and its value. */
 const ENTRY_BYTES = 110;
-const IDLE_MS = 5_000;
+const SEEN = "a write seen by all, median, ms";
 
 const figures = new Map<string, Map<string, number | undefined>>();
 
@@ -78,7 +76,7 @@ function measureStore(system: string): Promise<void> {
     // A write that was coalesced with a later one counts as seen with that one.
     const seenMs = (at: number) => arrivals.map((all) => all.slice(at).find(Boolean) ?? Infinity);
     const durationsMs = startsMs.map((startMs, at) => Math.max(...seenMs(at)) - startMs);
-    record("a write seen by all, median, ms", system, median(durationsMs.slice(WRITES / 2)));
+    record(SEEN, system, median(durationsMs.slice(WRITES / 2)));
     const before = await readers[0].call<number>("memory");
     for (const keys of system === "gossip" ? [KEYS, 10 * KEYS] : [KEYS]) {
       await writer.call("fill", keys);
@@ -95,35 +93,10 @@ function measureStore(system: string): Promise<void> {
   });
 }
 
-function measurePresence(): Promise<void> {
-  return withHosts("gossip", async (_, owner, others) => {
-    const memory = () => Promise.all([owner, others[0]].map((host) => host.call<number>("memory")));
-    const idleBytes = async (): Promise<number> => {
-      await setTimeout(2_000);
-      const counts = [owner, ...others].map((host) => host.call<number>("idleBytes", IDLE_MS));
-      return (await Promise.all(counts)).reduce((sum, bytes) => sum + bytes);
-    };
-    const empty = await idleBytes();
-    await owner.call("churnPresence", 20_000);
-    const warm = await memory();
-    await owner.call("churnPresence", 500_000);
-    const churned = await memory();
-    const growth = Math.max(...churned.map((bytes, at) => bytes - (warm[at] ?? 0)));
-    record("growth after a million presence sets and deletes, kB", "gossip", growth / 1_000);
-    await owner.call("setPresence", KEYS);
-    const bytes = (((await memory())[1] ?? 0) - (churned[1] ?? 0)) / KEYS - ENTRY_BYTES;
-    record("bytes for a presence entry, beyond key and value", "gossip", bytes);
-    await owner.call("fill", KEYS);
-    record("idle traffic with both held, to that with none", "gossip", (await idleBytes()) / empty);
-    const cleared = Promise.all(others.map((host) => host.call<number>("presenceCleared")));
-    const killedMs = await others[0].call<number>("nowMs");
-    await owner.stop();
-    record("presence cleared after kill -9, ms", "gossip", Math.max(...(await cleared)) - killedMs);
-  });
-}
-
-for (const system of flags.only === "presence" ? [] : SYSTEMS) await measureStore(system);
-if (flags.only !== "stores") await measurePresence();
+for (const system of SYSTEMS) await measureStore(system);
+const seenMs = figures.get(SEEN);
+for (const [system, ms = 0] of seenMs ?? [])
+  record("the write, over NATS KV's", system, ms / Number(seenMs?.get("nats")));
 
 printTable(
   ["", ...SYSTEMS],

@@ -1,5 +1,8 @@
 // One client of each system, at default options, behind one interface.
 
+import { once } from "node:events";
+import { type ClientHttp2Stream, connect, createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
 import * as v from "valibot";
 
 const TOPIC = "prices";
@@ -22,8 +25,8 @@ export interface Client {
   /** Where the other clients connect. */
   readonly address: string;
   waitFor?(members: number): Promise<unknown>;
-  subscribe(onMessage: (value: unknown) => void): Promise<unknown>;
-  publish(count: number): Promise<void>;
+  subscribe?(onMessage: (value: unknown) => void): Promise<unknown>;
+  publish?(count: number): Promise<void>;
   handle?(): unknown;
   request?(address: string, payload: Buffer): Promise<unknown>;
 }
@@ -33,6 +36,7 @@ export const CLIENTS: Readonly<Record<string, (address: string) => Promise<Clien
   "gossip-unretained": (seed) => gossipClient(seed, { retain: false }),
   nats: natsClient,
   redis: redisClient,
+  http2: echoClient,
 };
 
 async function gossipClient(
@@ -68,8 +72,7 @@ async function gossipClient(
 }
 
 async function natsClient(address: string): Promise<Client> {
-  const { connect } = await import("@nats-io/transport-node");
-  const nats = await connect({ servers: address });
+  const nats = await (await import("@nats-io/transport-node")).connect({ servers: address });
   return {
     address,
     subscribe: (onMessage) => {
@@ -113,6 +116,30 @@ async function redisClient(address: string): Promise<Client> {
           batch.publish(TOPIC, encoded());
         await batch.exec();
       }
+    },
+  };
+}
+
+/** The least that a request can cost over HTTP/2: bytes come back on one open stream. */
+async function echoClient(): Promise<Client> {
+  const server = createServer().on("stream", (stream) => {
+    stream.respond();
+    stream.on("error", () => {}).pipe(stream);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const waiting: ((value: undefined) => void)[] = [];
+  let stream: ClientHttp2Stream | undefined;
+  let bytes = 0;
+  const onData = ({ length }: Buffer): void => {
+    for (bytes += length; bytes >= PAYLOAD.length; bytes -= PAYLOAD.length)
+      waiting.shift()?.(undefined);
+  };
+  return {
+    address: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    request: (address, payload) => {
+      stream ??= connect(address).request({ ":method": "POST" }).on("data", onData);
+      stream.write(payload);
+      return new Promise((resolve) => waiting.push(resolve));
     },
   };
 }

@@ -26,7 +26,7 @@ serve({
     await client.waitFor?.(count);
   },
   async subscribe() {
-    await client.subscribe((value) => {
+    await client.subscribe?.((value) => {
       if (value !== undefined) received += 1;
       if (received === expected) onReceived(nowMs());
     });
@@ -42,7 +42,7 @@ serve({
   /** Resolves with the time of the first message. */
   async publish(count: number) {
     const startMs = nowMs();
-    await client.publish(count);
+    await client.publish?.(count);
     return startMs;
   },
   async handle() {

@@ -9,7 +9,6 @@ const now = (): number => performance.timeOrigin + performance.now();
 let peer: Peer;
 let shards: Shards<Uint8Array>;
 let lastOpenAt = 0;
-let sent = { bytes: 0, probes: 0 };
 const delays = monitorEventLoopDelay({ resolution: 1 });
 let cpu = process.cpuUsage();
 let isCalling = false;
@@ -80,12 +79,5 @@ serve({
     delays.reset();
     delays.enable();
     return load;
-  },
-  sentSinceLast() {
-    const { bytesOut, framesOut } = peer.stats();
-    const last = sent;
-    const bytes = Object.values(bytesOut).reduce((sum, each) => sum + each, 0);
-    sent = { bytes, probes: framesOut.probe + framesOut["probe-answer"] };
-    return { bytes: sent.bytes - last.bytes, probes: sent.probes - last.probes };
   },
 });

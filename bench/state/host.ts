@@ -1,8 +1,7 @@
 // One process of the state benchmark. It runs with --expose-gc.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { setImmediate, setTimeout } from "node:timers/promises";
-import type { Peer } from "gossip";
+import { setTimeout } from "node:timers/promises";
 import { serve } from "../../test/support/child.js";
 import { STORES, type Store } from "./stores.js";
 
@@ -14,7 +13,6 @@ if (connect === undefined) throw new Error(`The systems are ${Object.keys(STORES
 let store: Store;
 const arrivalsMs: number[] = [];
 
-const peer = (): Peer => (store as Store & { peer: Peer }).peer;
 const keysUpTo = (count: number) => Array.from({ length: count }, (_, at) => `key-${1e5 + at}`);
 
 /** The monotonic clock is the same in all processes of a machine. */
@@ -33,7 +31,6 @@ async function memory(): Promise<number> {
 
 serve({
   memory,
-  nowMs,
   close: () => store.close().then(() => {}),
   async connect(address?: string) {
     store = await connect(address);
@@ -73,31 +70,5 @@ serve({
     delay.disable();
     const delayMs = delay.percentile(99) / 1e6;
     return { size, totalMs: endMs - startMs, loadMs: endMs - connectedMs, delayMs };
-  },
-  async setPresence(count: number) {
-    const online = peer().presence("online");
-    for (const key of keysUpTo(count)) online.set(key, VALUE);
-    await online.ready();
-  },
-  /** Resolves with the time at which no presence entry is left. */
-  async presenceCleared() {
-    while (peer().presence("online").size > 0) await setTimeout(1);
-    return nowMs();
-  },
-  async churnPresence(count: number) {
-    const sessions = peer().presence("sessions");
-    for (let at = 0; at < count; at += 1) {
-      sessions.set(`key-${at}`, VALUE);
-      sessions.delete(`key-${at - 1_000}`);
-      if (at % 1_000 === 0) await setImmediate();
-    }
-    for (const key of sessions.keys()) sessions.delete(key);
-    await sessions.ready();
-  },
-  async idleBytes(durationMs: number) {
-    const sent = () => Object.values(peer().stats().bytesOut).reduce((sum, bytes) => sum + bytes);
-    const before = sent();
-    await setTimeout(durationMs);
-    return sent() - before;
   },
 });

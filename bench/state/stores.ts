@@ -25,7 +25,6 @@ export const STORES: Readonly<
       const peer = await Peer.start({ address: "127.0.0.1:0", seeds: seed ? [seed] : [] });
       const map = peer.map(NAME);
       return {
-        peer,
         address: peer.address,
         set: (key, value) => map.set(key, value),
         fill: (keys, value) => {
