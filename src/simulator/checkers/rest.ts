@@ -17,6 +17,8 @@ const DIALS_PER_SECOND = 0.5;
 const DIALS_MORE = 8;
 /** A peer with more dead members than this also dials that many of the latest, every two seconds. */
 const RECENTLY_LOST = 4;
+/** A seed that has gone is redialled at least once a second, so that it is found when it restarts. */
+const GONE_SEED_DIALS_PER_SECOND = 2;
 
 /** One peer's activity counters. */
 interface Done {
@@ -71,7 +73,9 @@ export class RestWatch {
     };
     tell(is.messages - was.messages, "messages", messages);
     const redials = peer.peer.stats().deadMembers > RECENTLY_LOST ? RECENTLY_LOST : 0;
-    tell(is.dials - was.dials, "dials", dials + (redials * watchedMs) / 2_000);
+    const goneSeeds = peer.seedAddresses.filter((at) => this.#sim.peerAt(at)?.isRunning === false);
+    const perSecond = redials / 2 + goneSeeds.length * GONE_SEED_DIALS_PER_SECOND;
+    tell(is.dials - was.dials, "dials", dials + (perSecond * watchedMs) / 1_000);
     tell(is.suspicions - was.suspicions, "suspicions", suspicions);
     tell(is.records - was.records, "changes of its list", records);
   }

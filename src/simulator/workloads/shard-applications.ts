@@ -114,8 +114,10 @@ export class ShardApplications implements StepObserver {
     if (type === "member-failed") application?.failed.add(member.address);
     if (type === "member-failed" && this.#standbys.delete(observer.peer))
       observer.host.work(0, () => this.#uncordon(observer));
-    if (type === "member-joined" && application?.failed.has(member.address) === true)
-      application.metAtMs.set(member.address, this.#context.sim.nowMs);
+    // A member that has started since the verdict did not know of the failed one either.
+    const wasFailed = ({ failed }: Application): boolean => failed.has(member.address);
+    if (type === "member-joined" && [...this.#applications.values()].some(wasFailed))
+      application?.metAtMs.set(member.address, this.#context.sim.nowMs);
   }
 
   /** A hand-over needs promises, which do not settle while the checks of membership run. */
