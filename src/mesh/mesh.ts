@@ -198,11 +198,9 @@ export class Mesh implements MessageSide {
     try {
       while (this.#isStepDue && !this.#isStopped) {
         this.#isStepDue = false;
-        const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        // The updates have had nothing to do, and sending changes no service: another step would find the same.
-        this.#isStepDue ||= effects.length > effectCount || !effects.every(isSend);
+        this.#isStepDue ||= effects.length > 0;
         // What a tunnel takes here needs another step.
         if (!this.#isStepDue) this.#streams.flush();
       }
@@ -244,8 +242,4 @@ export class Mesh implements MessageSide {
     sent?.cancel();
     sent?.onSent();
   }
-}
-
-function isSend({ type }: MeshEffect): boolean {
-  return type === "send";
 }

@@ -6,7 +6,7 @@ describe("messages over a link", () => {
   test("arrive unchanged, however they are split", () => {
     const messages = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 20 });
     fc.assert(
-      fc.property(messages, fc.integer({ min: 4, max: 400 }), (sent, pieceBytes) => {
+      fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, pieceBytes) => {
         const outbox = new MessageOutbox();
         const inbox = new MessageInbox();
         for (const message of sent) outbox.add(message);

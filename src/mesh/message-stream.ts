@@ -1,56 +1,55 @@
 // Streams messages over one link, each prefixed with its length. Small ones are batched; large ones are split,
 // so that other frames can go between the pieces.
 
-import { LinkedQueue } from "../base/core/linked-queue.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
-import { ByteWriter, varintSize } from "../base/protobuf/byte-writer.js";
+import { ByteWriter } from "../base/protobuf/byte-writer.js";
 
 /** An application's payload may be 1 MiB, and the envelope adds to that. */
 export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 
 /** A longer length prefix would exceed the message size limit. */
 const MAX_LENGTH_BYTES = 4;
+const LENGTHS = new ByteWriter();
 const NOTHING = new Uint8Array(0);
 /** All pieces are put together here: to allocate a buffer costs more than to fill it. */
-const PIECE = new ByteWriter();
+let scratch = NOTHING;
 
 /** The sending side. */
 export class MessageOutbox {
-  readonly #messages = new LinkedQueue<Uint8Array>();
-  /** Bytes of the first message that have been sent; undefined until its length has been. */
-  #sent: number | undefined;
+  /** The length of each message, and then its bytes. */
+  #chunks: Uint8Array[] = [];
+  /** Bytes of the first chunk that have been sent. */
+  #sent = 0;
   /** Queued bytes. */
   byteLength = 0;
 
   add(message: Uint8Array): void {
-    this.#messages.push(message);
-    this.byteLength += varintSize(message.length) + message.length;
+    const length = lengthOf(message);
+    this.#chunks.push(length, message);
+    this.byteLength += length.length + message.length;
   }
 
-  /** The next piece, of at most `maxBytes`, which must hold a length. It is valid until any outbox is asked for another. */
+  /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
   take(maxBytes: number): Uint8Array {
-    PIECE.reset();
-    for (let message = this.#messages.first; message; message = this.#messages.first) {
-      const { length } = message;
-      if (this.#sent === undefined) {
-        // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
-        const size = varintSize(length) + length;
-        if (
-          PIECE.length > 0 &&
-          PIECE.length + (size <= maxBytes ? size : MAX_LENGTH_BYTES) > maxBytes
-        )
-          break;
-        PIECE.varint(length);
-        this.#sent = 0;
-      }
-      const end = Math.min(length, this.#sent + maxBytes - PIECE.length);
-      PIECE.fields(end - this.#sent === length ? message : message.subarray(this.#sent, end));
-      this.#sent = end < length ? end : undefined;
-      if (end < length) break;
-      this.#messages.shift();
+    if (scratch.length < maxBytes) scratch = new Uint8Array(maxBytes);
+    let filled = 0;
+    let index = 0;
+    for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[index]) {
+      // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
+      const size = chunk.length + (this.#chunks[index + 1]?.length ?? 0);
+      const isLength = (this.#chunks.length - index) % 2 === 0;
+      if (isLength && size <= maxBytes && filled + size > maxBytes) break;
+      const some = chunk.subarray(this.#sent, this.#sent + maxBytes - filled);
+      scratch.set(some, filled);
+      filled += some.length;
+      this.#sent += some.length;
+      if (this.#sent < chunk.length) break;
+      this.#sent = 0;
+      index += 1;
     }
-    this.byteLength -= PIECE.length;
-    return PIECE.since(0);
+    if (index > 0) this.#chunks = this.#chunks.slice(index);
+    this.byteLength -= filled;
+    return scratch.subarray(0, filled);
   }
 }
 
@@ -101,6 +100,13 @@ export class MessageInbox {
     this.#byteLength = byteLength;
     return this.#memory.subarray(0, byteLength);
   }
+}
+
+/** Encodes a message's length as a varint. */
+function lengthOf({ length }: Uint8Array): Uint8Array {
+  LENGTHS.reset();
+  LENGTHS.varint(length);
+  return LENGTHS.kept();
 }
 
 /** The bounds of the message whose length prefix is at `position`; undefined while the prefix is incomplete. */
