@@ -113,8 +113,9 @@ export class Tenure {
         // Our own name is there after an earlier tenure, or if a write took effect without an answer.
         const isHeld = stored !== undefined && stored.holder !== "" && stored.holder !== holder;
         if (isHeld && now - seen.atMs < stored.durationMs) return;
-        const token = Math.max(stored?.token ?? 0, lastToken) + 1;
-        await this.#write(holder, token, stored?.revision, each);
+        // From here on the lease must be released, because a write may take effect without an answer.
+        this.#token = Math.max(stored?.token ?? 0, lastToken) + 1;
+        await this.#write(holder, stored?.revision, each);
       });
       const now = environment.now();
       if (now < this.#validUntilMs) return;
@@ -160,7 +161,7 @@ export class Tenure {
 
   /** Returns false if the lease is no longer ours. A failed comparison may be due to our own unanswered write. */
   async #rewrite(holder: string, signal: AbortSignal): Promise<boolean> {
-    while (!(await this.#write(holder, this.#token, this.#revision, signal))) {
+    while (!(await this.#write(holder, this.#revision, signal))) {
       const stored = await this.#read(signal);
       if (stored?.holder !== this.#context.holder) return false;
       if (stored.revision === this.#revision)
@@ -180,18 +181,16 @@ export class Tenure {
 
   async #write(
     holder: string,
-    token: number,
     revision: string | undefined,
     signal: AbortSignal,
   ): Promise<boolean> {
     const { lease, name, environment } = this.#context;
-    const durationMs = this.#durationMs;
+    const [token, durationMs] = [this.#token, this.#durationMs];
     // The time counts from before the write, because a contender may see the record before we get the answer.
     const sentAtMs = environment.now();
     const written = await lease.write(name, { holder, token, durationMs }, revision, signal);
     signal.throwIfAborted();
     if (written === undefined) return false;
-    this.#token = token;
     this.#revision = written;
     this.#validUntilMs = sentAtMs + durationMs * VALID_SHARE;
     return true;

@@ -187,6 +187,19 @@ describe("a singleton leaves the member", () => {
   });
 });
 
+test("a lease whose acquisition got no answer is released too", async () => {
+  const sim = new Simulator({ seed: 1, peers: 1 });
+  const records = new Map();
+  const sound = memoryLease(records);
+  const write = (name, record, ...rest) =>
+    sound.write(name, record, ...rest).then((revision) => (record.holder ? never() : revision));
+  const lease = { ...sound, durationMs: 60_000, write };
+  const job = sim.peer(0).peer.singleton("job", never, { lease });
+  await sim.runForAsync(5_000);
+  await settle(sim, job.stop());
+  expect([...records.values()]).toMatchObject([{ holder: "", token: 1 }]);
+});
+
 test("a runner's tokens rise even if the record of its lease is deleted", async () => {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const [records, tokens] = [new Map(), []];
