@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { json } from "../../src/index.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
+import { unusedAddress } from "../support/hosts.js";
 import { errorCodeOf, errorOf, startCluster, startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
@@ -133,14 +134,13 @@ test("bad keys, values and options change nothing", async () => {
 });
 
 test("seenBy fails while the peer has not joined, and the write stays", async () => {
-  const gone = await startPeer();
-  await gone.stop();
-  const map = flags(await startPeer({ seeds: [gone.address] }));
+  const gone = await unusedAddress();
+  const map = flags(await startPeer({ seeds: [gone] }));
   const error = await errorOf(map.set("k", "v", { ...ALL, timeoutMs: 100 }));
   expect(error).toMatchObject({ code: "NOT_READY", message: expect.stringContaining("joined") });
   expect(map.get("k")).toBe("v");
   await eventually(async () => {
-    expect((await errorOf(map.ready({ timeoutMs: 0 }))).message).toContain(gone.address);
+    expect((await errorOf(map.ready({ timeoutMs: 0 }))).message).toContain(gone);
   });
 });
 

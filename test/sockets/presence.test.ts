@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
+import { unusedAddress } from "../support/hosts.js";
 import { errorCodeOf, restartPeer, startCluster, startPeer } from "../support/peers.js";
 
 const schema = v.object({ room: v.string() });
@@ -90,9 +91,8 @@ test("a value of another schema is reported and left out", async () => {
 });
 
 test("ready() does not resolve before the peer has joined", async () => {
-  const gone = await startPeer();
-  await gone.stop();
-  const peer = await startPeer({ seeds: [gone.address] });
+  const gone = await unusedAddress();
+  const peer = await startPeer({ seeds: [gone] });
   expect(await errorCodeOf(online(peer).ready({ timeoutMs: 100 }))).toBe("NOT_READY");
   const waits = [online(peer).ready(), peer.map("flags").ready()];
   await peer.stop();

@@ -3,6 +3,7 @@
 import { getEventListeners } from "node:events";
 import type { Subscription, TopicEvent } from "gossip";
 import { describe, expect, test } from "vitest";
+import { unusedAddress } from "../support/hosts.js";
 import { startCluster, startPeer } from "../support/peers.js";
 
 const ONE = Uint8Array.of(1);
@@ -80,12 +81,11 @@ describe.each([true, false])("with retain: %s", (retain) => {
 });
 
 test("a leave that cannot deliver says how much, and resolves", async () => {
-  const gone = await startPeer();
-  await gone.stop();
+  const gone = await unusedAddress();
   const warnings: string[] = [];
   const warn = (_: unknown, message: string) => void warnings.push(message);
   const logger = { debug() {}, info() {}, warn, error: warn };
-  const job = await startPeer({ seeds: [gone.address], leaveTimeoutMs: 100, logger });
+  const job = await startPeer({ seeds: [gone], leaveTimeoutMs: 100, logger });
   job.topic("deploys").publish(ONE);
   await expect(job.flush({ timeoutMs: 10 })).rejects.toEqual(withCode("NOT_READY"));
   await job.leave();
