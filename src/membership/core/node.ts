@@ -15,20 +15,22 @@ import { wholeRecord, writeInfo } from "./table/own-member.js";
 import { type Wiring, wire } from "./wiring.js";
 
 const SETTLED: Fact = { type: "settled" };
+/** A frame is recent for this share of a probe's timeout, which is far shorter than any silence that counts. */
+const FRESH_SHARE = 1 / 10;
 
 /** One peer's knowledge of its cluster, and what it does next. */
 export class Node extends NodeView {
   readonly #parts: Wiring;
   readonly #dispatcher: Dispatcher;
   /** The modules that have timers. */
-  readonly #timed: readonly Module[];
+  readonly #timed: readonly Timers[];
 
   constructor(options: NodeOptions, now: number) {
     const parts = wire(options, now);
     super(parts);
     this.#parts = parts;
     this.#dispatcher = new Dispatcher(parts.modules, parts.outbox);
-    this.#timed = parts.modules.filter((module) => module.nextAtMs !== undefined);
+    this.#timed = parts.modules.filter((module) => module.nextAtMs !== undefined).map(timersOf);
   }
 
   // Inputs from the application.
@@ -163,10 +165,26 @@ export class Node extends NodeView {
     for (const rejection of rejections.take()) outbox.emit({ type: "rejected", rejection });
   }
 
+  /**
+   * Takes note of messages on a link that brought a frame a moment ago. They tell the modules nothing new, so the
+   * driver hands them on without a step. Returns false if they must go through {@link handle}.
+   */
+  passMessages(linkId: number, now: number): boolean {
+    const { links, silentLinks, timing } = this.#parts;
+    const link = links.get(linkId);
+    if (link === undefined || !link.isReady || link.missed > 0) return false;
+    if (now - link.handledAtMs >= timing.probeTimeoutMs * FRESH_SHARE) return false;
+    link.heardAtMs = now;
+    link.usedAtMs = now;
+    silentLinks.onHeard(link);
+    return true;
+  }
+
   #onFrame(linkId: number, frame: Frame, now: number): void {
     const link = this.#parts.links.get(linkId);
     if (link === undefined) return;
     link.heardAtMs = now;
+    link.handledAtMs = now;
     link.missed = 0;
     this.#dispatcher.onFact({ type: "heard", link, frame }, now);
     if (this.#parts.control.admits(link, frame, now)) this.#dispatcher.onFrame(link, frame, now);
@@ -177,8 +195,7 @@ export class Node extends NodeView {
   /** When {@link onTimeout} has something to do; undefined for never. A call before is a no-op. */
   nextTimeoutMs(now: number): number | undefined {
     let dueAtMs = Number.POSITIVE_INFINITY;
-    for (const module of this.#running())
-      dueAtMs = Math.min(dueAtMs, module.nextAtMs?.(now) ?? dueAtMs);
+    for (const { nextAtMs } of this.#running()) dueAtMs = Math.min(dueAtMs, nextAtMs(now));
     this.#parts.stalls.dueAtMs = dueAtMs;
     return this.hasLeft ? undefined : dueAtMs;
   }
@@ -187,8 +204,8 @@ export class Node extends NodeView {
   onTimeout(now: number): void {
     if (this.hasLeft) return;
     this.#enter(now);
-    for (const module of this.#running()) {
-      module.onTimeout?.(now);
+    for (const { onTimeout } of this.#running()) {
+      onTimeout?.(now);
       this.#dispatcher.drain(now);
     }
     this.#dispatcher.onFact(SETTLED, now);
@@ -203,10 +220,10 @@ export class Node extends NodeView {
   }
 
   /** The modules whose timers run. */
-  #running(): readonly Module[] {
+  #running(): readonly Timers[] {
     const { state, rumorSender, leave, selfCorrection } = this.#parts;
-    if (state.isLeaving) return this.hasLeft ? [] : [rumorSender, leave];
-    return state.hasYielded ? [selfCorrection] : this.#timed;
+    if (state.isLeaving) return this.hasLeft ? [] : [rumorSender, leave].map(timersOf);
+    return state.hasYielded ? [timersOf(selfCorrection)] : this.#timed;
   }
 
   /** Every input passes here, so that the peer notices its own stalls. */
@@ -215,4 +232,12 @@ export class Node extends NodeView {
     this.#parts.stalls.onInput(now);
     this.#dispatcher.drain(now);
   }
+}
+
+type Timers = ReturnType<typeof timersOf>;
+
+/** Bound once, because they run after every input, and a look-up on so many classes is slow. */
+function timersOf(module: Module) {
+  const nextAtMs = module.nextAtMs?.bind(module) ?? (() => Number.POSITIVE_INFINITY);
+  return { nextAtMs, onTimeout: module.onTimeout?.bind(module) };
 }

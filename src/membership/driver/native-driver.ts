@@ -211,6 +211,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
           held.hasSaidHello = true;
         }
         this.traffic.onReceived(frame.type, bytes.length);
+        if (this.#passMessages(linkId, frame)) return;
         this.#logReceived(frame, held.partner);
         if (frame.type === "hello" && this.#isRefused(linkId, frame.address)) return;
         if (!this.#isAffordable(frame, held)) return;
@@ -226,6 +227,16 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
         this.#onLinkEnd(linkId, end);
       },
     };
+  }
+
+  /** The short way for messages on a busy link. Returns false if the core must see the frame. */
+  #passMessages(linkId: number, frame: Frame): boolean {
+    if (frame.type !== "messages") return false;
+    this.checkClock();
+    if (this.#isDrainDue || !this.#core.passMessages(linkId, this.now())) return false;
+    this.messages.onData(linkId, frame.data);
+    this.messages.drain();
+    return true;
   }
 
   /** Charges a request to its caller's share. Returns false if the share is used up. */

@@ -38,6 +38,8 @@ export interface LinkState {
   usedAtMs: number;
   /** When it last received a frame. */
   heardAtMs: number;
+  /** When the modules were last told of one. */
+  handledAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
   /** When a new link to the same process became ready while this one brought no answer. */
@@ -230,6 +232,7 @@ export class LinkTable {
       isMerging: false,
       usedAtMs: now,
       heardAtMs: now,
+      handledAtMs: now,
       missed: 0,
       bypassedAtMs: Number.NEGATIVE_INFINITY,
       linksToldAtMs: Number.NEGATIVE_INFINITY,
