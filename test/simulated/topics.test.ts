@@ -117,3 +117,19 @@ test("a subscriber that takes nothing holds up only its busy topic", async () =>
   await sim.runForAsync(200);
   expect([sent, chat]).toEqual([{ feed: 11, bulk: 40, chat: 1 }, [0]]);
 });
+
+test("a position that is read late gives no gap for a message from before the subscription", async () => {
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
+  const [publisher, subscriber] = sim.peers;
+  await sim.runForAsync(6_000);
+  publisher.peer.topic("room.a", { retain: false }).publish(Uint8Array.of(1));
+  await sim.runForAsync(10);
+  const got = read(subscriber, "room.a");
+  await sim.runForAsync(2_000);
+  sim.pause(subscriber);
+  sim.leave(publisher);
+  await sim.runForAsync(300);
+  sim.resume(subscriber);
+  await sim.runForAsync(5_000);
+  expect(got).toEqual([]);
+});

@@ -15,6 +15,17 @@ import { HEAD_KEPT_MS } from "./topic-timing.js";
 const HEIRS = 2;
 /** The positions of other publishers that are kept. */
 const MAX_INHERITED = 65_536;
+/** The allowance for a position's time in queues. It is shorter than the detection of a failure. */
+const TRANSIT_MS = 1_000;
+
+/**
+ * A position looks younger by its time in queues, so a message from just before a subscription would count as missed.
+ * A publisher's own position can safely be made older: it overlooks only subscribers that were declared failed.
+ */
+export function backdated(run: DirectRun): DirectRun {
+  const isPosition = run.batch === undefined && run.missed === 0;
+  return isPosition ? { ...run, lostAgeMs: run.lostAgeMs + TRANSIT_MS } : run;
+}
 
 /** The positions of this peer as a publisher, and of publishers that have left. */
 export class DirectPositions {

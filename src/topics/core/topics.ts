@@ -5,7 +5,7 @@ import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
 import { DeliveryChecks } from "./delivery-checks.js";
-import { DirectPositions } from "./direct-positions.js";
+import { backdated, DirectPositions } from "./direct-positions.js";
 import { HybridClock } from "./hybrid-clock.js";
 import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
@@ -75,7 +75,9 @@ export class Topics implements Service<TopicFrame> {
     "topic-direct": this.#handler(({ address }, { runs, queries, farewell }, now) => {
       for (const run of runs) {
         const origin = run.origin ?? address;
-        this.#onDirect(origin, run, now);
+        if (origin === address) this.#onDirect(origin, backdated(run), now);
+        // A leaving member has already told us the positions that it inherited.
+        else if (farewell === undefined) this.#onDirect(origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
       for (const topic of queries) this.#answerQuery(address, topic, now);
