@@ -15,3 +15,7 @@ test("a number too large for 32 bits is refused as such", () => {
     "32 bits",
   );
 });
+
+test.each([0, 2 ** 32 + 16])("a field with the tag %d is refused", (tag) => {
+  expect(() => new ByteReader(Uint8Array.of(0)).skip(tag)).toThrow("out of range");
+});

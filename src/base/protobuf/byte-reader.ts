@@ -109,7 +109,7 @@ export class ByteReader {
   /** Skips the content of an unknown field. */
   skip(tag: number): void {
     const wireType = tag & 7;
-    if (tag < 8) throw new Error("A field has the number 0.");
+    if (tag < 8 || tag > MAX_UINT32) throw new Error("A field's number is out of range.");
     if (wireType === 0) this.number();
     else if (wireType === 1) this.#advance(8);
     else if (wireType === 2) this.#advance(this.size());
