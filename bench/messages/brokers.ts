@@ -24,9 +24,9 @@ export async function startBroker(
           HOST,
           "--port",
           `${port}`,
-          ...(hasStore ? storeFlags() : []),
+          ...(hasStore ? ["-js", "--store_dir", newFolder()] : []),
         ])
-      : start("redis-server", ["--bind", HOST, "--port", `${port}`, "--save", ""]);
+      : start("redis-server", ["--bind", HOST, "--port", `${port}`, "--save", "", "--dir", newFolder()]);
   while (!(await isListening(port))) {
     if (server.hasEnded)
       throw new Error(`${system}-server did not start. Install it.\n${server.stderr}`);
@@ -35,11 +35,11 @@ export async function startBroker(
   return { server, address: `${HOST}:${port}` };
 }
 
-/** Turns on JetStream, in a folder that is removed at the exit. */
-function storeFlags(): string[] {
-  const folder = mkdtempSync(join(tmpdir(), "gossip-nats-"));
+/** A folder that is removed at the exit. */
+function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-broker-"));
   process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  return ["-js", "--store_dir", folder];
+  return folder;
 }
 
 async function freePort(): Promise<number> {
