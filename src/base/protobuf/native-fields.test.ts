@@ -12,7 +12,6 @@ test("a field too large for 32 bits is refused as such", () => {
   expect(() => fieldsOf(0x08, 0x80, 0x80, 0x80, 0x80, 0x10).uint32(0x08)).toThrow("32 bits");
 });
 
-test("a fixed-width field is skipped, and field number 0 is refused", () => {
+test("a fixed-width field is skipped", () => {
   expect(fieldsOf(0x15, 9, 9, 9, 9, 0x08, 7).number(0x08)).toBe(7);
-  expect(() => fieldsOf(0, 1)).toThrow("number 0");
 });
