@@ -2,6 +2,7 @@
 
 import { AsyncResource } from "node:async_hooks";
 import { knownOptions } from "../base/call-options.js";
+import { BusyMap } from "../base/core/busy-map.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
@@ -151,7 +152,7 @@ export class Handlers {
   readonly #context: HandlersContext;
   readonly #core: IncomingRequests;
   readonly #handlers = new Map<string, Handler>();
-  readonly #running = new Map<number, RunningRequest>();
+  readonly #running = new BusyMap<number, RunningRequest>();
   #starting: ServedRequest[] = [];
   readonly #onSettled: (() => void)[] = [];
 
@@ -304,7 +305,7 @@ export class Handlers {
 
   #end(serveId: number, outcome: Outcome): void {
     this.counts[outcome.type === "answered" ? "answered" : "failed"] += 1;
-    this.#running.delete(serveId);
+    this.#running.take(serveId);
     this.#context.mesh.run((now) => this.#core.onAnswered(serveId, outcome, now));
     if (this.#onSettled.length === 0 || this.isWorking) return;
     // Later, because the core may have just started a waiting request.

@@ -1,6 +1,7 @@
 // The application's requests: it checks and encodes them for the core, and turns replies into answers or errors.
 
 import { onAbort } from "../base/abort-listeners.js";
+import { BusyMap } from "../base/core/busy-map.js";
 import { type FailureReason, GossipError } from "../base/core/errors.js";
 import type { QueueFill } from "../base/core/limits.js";
 import type { Payload } from "../base/core/payload.js";
@@ -136,7 +137,7 @@ export class Requests implements Feature {
   readonly handlers: Handlers;
   readonly #context: HandlersContext;
   readonly #core: RequestsCore;
-  readonly #asked = new Map<number, Asked>();
+  readonly #asked = new BusyMap<number, Asked>();
   readonly #sent = { ...NONE_SENT };
   #isDraining = false;
   #stopped: GossipError | undefined;
@@ -269,10 +270,7 @@ export class Requests implements Feature {
     this.#stopped = error;
     this.#isDraining = false;
     this.handlers.abortAll(error);
-    for (const [id, { listener }] of [...this.#asked]) {
-      this.#end(id);
-      listener.onGivenUp(error);
-    }
+    for (const id of this.#asked.keys()) this.#end(id)?.listener.onGivenUp(error);
   }
 
   #onReply(id: number, reply: Reply): void {
@@ -284,13 +282,13 @@ export class Requests implements Feature {
     asked.listener.onReply(reply);
   }
 
-  /** False if the question has ended already. */
-  #end(id: number): boolean {
-    const asked = this.#asked.get(id);
-    if (asked === undefined) return false;
+  /** Undefined if the question has ended already. */
+  #end(id: number): Asked | undefined {
+    const asked = this.#asked.take(id);
+    if (asked === undefined) return undefined;
     asked.stopListening();
     this.#sent.cancelled += asked.left;
-    return this.#asked.delete(id);
+    return asked;
   }
 }
 

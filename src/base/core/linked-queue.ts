@@ -35,7 +35,11 @@ export class LinkedQueue<Value> {
   }
 
   /** The node must be in this queue. */
-  remove({ previous, next }: QueueNode<Value>): void {
+  remove(node: QueueNode<Value>): void {
+    const { previous, next } = node;
+    // A dead node in the old generation would keep all later ones alive until a full collection.
+    node.previous = undefined;
+    node.next = undefined;
     if (previous === undefined) this.#first = next;
     else previous.next = next;
     if (next === undefined) this.#last = previous;
@@ -43,6 +47,7 @@ export class LinkedQueue<Value> {
     this.size -= 1;
   }
 
+  /** Remove no node meanwhile. */
   *[Symbol.iterator](): Generator<Value> {
     for (let node = this.#first; node !== undefined; node = node.next) yield node.value;
   }

@@ -1,6 +1,7 @@
 // The answering side of requests. Each request runs once, however often it arrives, in the order and with the
 // concurrency that its handler allows.
 
+import { BusyMap } from "../../base/core/busy-map.js";
 import { setLatest } from "../../base/core/latest-entries.js";
 import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -89,7 +90,7 @@ export class IncomingRequests {
   hasServed = false;
   readonly #context: IncomingContext;
   readonly #handlers = new Map<string, Handler>();
-  readonly #held = new Map<Owner, Map<number, Incoming>>();
+  readonly #held = new Map<Owner, BusyMap<number, Incoming>>();
   /** The number of open requests of each asker. */
   readonly #openOf = new Map<string, number>();
   /** Requests that have an outcome, oldest first, by the member that brought them. */
@@ -97,7 +98,7 @@ export class IncomingRequests {
   readonly #kept = new LinkedQueue<Incoming>();
   /** The latest refusals by id: a second copy must not run after the asker was told that nothing ran. */
   readonly #refusals = new Map<number, { readonly owner: Owner; readonly outcome: Outcome }>();
-  readonly #running = new Map<number, Incoming>();
+  readonly #running = new BusyMap<number, Incoming>();
   /** The number of open and remembered requests. */
   size = 0;
   #keptBytes = 0;
@@ -142,9 +143,8 @@ export class IncomingRequests {
 
   /** The application has answered. */
   onAnswered(serveId: number, outcome: Outcome, now: number): void {
-    const incoming = this.#running.get(serveId);
+    const incoming = this.#running.take(serveId);
     if (incoming === undefined) return;
-    this.#running.delete(serveId);
     incoming.handler.running -= 1;
     incoming.handler.bytes -= incoming.bytes;
     if (incoming.outcome === undefined) this.#end(incoming, outcome, now);
@@ -219,7 +219,8 @@ export class IncomingRequests {
       forgetAtMs: Number.POSITIVE_INFINITY,
     };
     const held = this.#held.get(owner);
-    if (held === undefined) this.#held.set(owner, new Map([[request.id, incoming]]));
+    if (held === undefined)
+      this.#held.set(owner, new BusyMap<number, Incoming>().set(request.id, incoming));
     else held.set(request.id, incoming);
     add(this.#openOf, asker, 1);
     this.size += 1;
@@ -317,7 +318,7 @@ export class IncomingRequests {
   #abort(incoming: Incoming, reason: string, now: number): void {
     if (incoming.outcome !== undefined) return;
     this.#close(incoming, NOT_KEPT, now);
-    if (this.#running.has(incoming.serveId)) this.#context.abort(incoming.serveId, reason);
+    if (this.#running.get(incoming.serveId)) this.#context.abort(incoming.serveId, reason);
   }
 
   #close(incoming: Incoming, outcome: Outcome, now: number): void {
@@ -352,7 +353,7 @@ export class IncomingRequests {
     incoming.node = undefined;
     this.#dropAnswer(incoming);
     const held = this.#held.get(incoming.owner);
-    held?.delete(incoming.id);
+    held?.take(incoming.id);
     // The sweep removes empty tables, unless forged process numbers pile them up faster.
     if (held?.size === 0 && this.#held.size > this.size + 1) this.#held.delete(incoming.owner);
     this.size -= 1;

@@ -1,6 +1,7 @@
 // The asking side of requests. Tracks each question until every recipient has answered, failed or left, or
 // until it times out.
 
+import { BusyMap } from "../../base/core/busy-map.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
@@ -49,7 +50,7 @@ export const OLDER_RELEASE_WINDOW = 1_024;
 /** The questions of this peer that are under way. */
 export class OutgoingRequests {
   readonly #context: OutgoingContext;
-  readonly #asked = new Map<number, Asked>();
+  readonly #asked = new BusyMap<number, Asked>();
   readonly #windows: RequestWindows<Target>;
   readonly #detours: Detours;
   readonly #acks = new AnswerAcks();
@@ -420,7 +421,7 @@ export class OutgoingRequests {
       this.#windows.release(slot);
     }
     if (asked.targets.size > 0) return;
-    this.#asked.delete(asked.id);
+    this.#asked.take(asked.id);
     this.#bytes -= bytesOf(asked.question);
     if (asked.firstHops.length === 0) return;
     // A member that was bypassed may still wait for an answer that came another way.

@@ -1,6 +1,7 @@
 // The calls of this member to one store. Each goes to its shard's holder, and is sent again in its order whenever the
 // holder, its claim or the link changes.
 
+import { BusyMap } from "../../base/core/busy-map.js";
 import type { QueueNode } from "../../base/core/linked-queue.js";
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Channel } from "./channel.js";
@@ -35,7 +36,7 @@ export class Calls {
   readonly #timeoutMs: number;
   /** Oldest first, which is also the order of their deadlines. */
   readonly #pending = new LinkedQueue<Pending>();
-  readonly #byId = new Map<number, QueueNode<Pending>>();
+  readonly #byId = new BusyMap<number, QueueNode<Pending>>();
   readonly #routes = new Map<number, Route | undefined>();
   readonly #caller: number;
   #areRoutesStale = false;
@@ -150,7 +151,7 @@ export class Calls {
   #end(node: QueueNode<Pending>, answer: Answer | undefined, now: number): void {
     this.#leaveRoute(node.value);
     this.#pending.remove(node);
-    this.#byId.delete(node.value.id);
+    this.#byId.take(node.value.id);
     node.value.onAnswer(answer, now);
   }
 }
