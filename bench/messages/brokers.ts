@@ -26,7 +26,16 @@ export async function startBroker(
           `${port}`,
           ...(hasStore ? ["-js", "--store_dir", newFolder()] : []),
         ])
-      : start("redis-server", ["--bind", HOST, "--port", `${port}`, "--save", "", "--dir", newFolder()]);
+      : start("redis-server", [
+          "--bind",
+          HOST,
+          "--port",
+          `${port}`,
+          "--save",
+          "",
+          "--dir",
+          newFolder(),
+        ]);
   while (!(await isListening(port))) {
     if (server.hasEnded)
       throw new Error(`${system}-server did not start. Install it.\n${server.stderr}`);

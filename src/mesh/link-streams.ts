@@ -13,7 +13,7 @@ import { MESSAGE_FRAMES_FACTOR } from "../membership/driver/message-links.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { Message } from "./core/service.js";
 import type { MessageCodec } from "./message-codec.js";
-import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
+import { MessageInbox, MessageOutbox } from "./message-stream.js";
 
 /** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
 const WINDOW_BYTES = 65_536;
@@ -25,10 +25,6 @@ const FRAMES_PART = 1 / 2;
 const MAX_UNREAD = 64;
 /** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
-/** With more than this encoded for a link, further messages go to its backlog. */
-const MAX_ENCODED_BYTES = 1_048_576;
-/** The approximate memory of a message beside its values. */
-const MESSAGE_BYTES = 256;
 
 /** The links and tunnels, as streams use them. */
 export type StreamLinks = Omit<MessageLinks, "checkClock" | "use" | "onSettled">;
@@ -48,12 +44,11 @@ export interface LinkStreamsContext {
 
 /** The message streams of one link, in both directions. */
 interface MessageStream {
-  readonly outbox: MessageOutbox;
+  readonly outbox: MessageOutbox<Message>;
   readonly inbox: MessageInbox;
-  /** Messages that wait unencoded while the outbox is full, so that a burst of answers is in memory only once. */
-  readonly backlog: LinkedQueue<Message>;
-  backlogBytes: number;
   rate: RateLimit;
+  /** Whether it has messages that no flush has seen. */
+  isUnsent: boolean;
   /** Whether data is waiting that the link cannot take yet. */
   isFull: boolean;
   cancelTimer: () => void;
@@ -69,7 +64,7 @@ export class LinkStreams {
   readonly #windowBytes: number;
   readonly #streams = new Map<number, MessageStream>();
   /** The links with new messages to send. */
-  readonly #unsent = new Set<number>();
+  readonly #unsent = new LinkedQueue<number>();
 
   constructor(context: LinkStreamsContext) {
     const { limits } = context;
@@ -129,16 +124,14 @@ export class LinkStreams {
   add(linkId: number, message: Message): void {
     if (!this.#context.links.isOpen(linkId)) return;
     const stream = this.#streamOf(linkId);
-    stream.backlog.push(message);
-    stream.backlogBytes += MESSAGE_BYTES + this.#context.codec.heldBytes(message);
-    this.#encode(stream);
-    this.#unsent.add(linkId);
+    stream.outbox.add(message);
+    if (!stream.isUnsent) this.#unsent.push(linkId);
+    stream.isUnsent = true;
   }
 
   flush(): void {
-    if (this.#unsent.size === 0) return;
-    for (const linkId of this.#unsent) this.onDrained(linkId);
-    this.#unsent.clear();
+    for (let linkId = this.#unsent.shift(); linkId !== undefined; linkId = this.#unsent.shift())
+      this.onDrained(linkId);
   }
 
   stop(): void {
@@ -150,27 +143,14 @@ export class LinkStreams {
     this.#context.links.close(linkId, fault);
   }
 
-  #encode(stream: MessageStream): void {
-    const { outbox, backlog } = stream;
-    while (outbox.byteLength < MAX_ENCODED_BYTES) {
-      const message = backlog.shift();
-      if (message === undefined) return;
-      stream.backlogBytes -= MESSAGE_BYTES + this.#context.codec.heldBytes(message);
-      const bytes = this.#context.codec.encode(message);
-      // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
-      if (bytes.length <= MAX_MESSAGE_STREAM_BYTES) outbox.add(bytes);
-    }
-  }
-
   #streamOf(linkId: number): MessageStream {
     const held = this.#streams.get(linkId);
     if (held !== undefined) return held;
     const stream: MessageStream = {
-      outbox: new MessageOutbox(),
+      outbox: new MessageOutbox(this.#context.codec),
       inbox: new MessageInbox(),
-      backlog: new LinkedQueue(),
-      backlogBytes: 0,
       rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
+      isUnsent: false,
       isFull: false,
       cancelTimer: () => {},
     };
@@ -181,6 +161,7 @@ export class LinkStreams {
   #sendWaiting(linkId: number, stream: MessageStream): void {
     const { outbox, rate } = stream;
     stream.cancelTimer();
+    stream.isUnsent = false;
     while (outbox.byteLength > 0 && this.#context.links.unsentBytes(linkId) < this.#windowBytes) {
       const now = this.#context.environment.now();
       if (!rate.take(now)) {
@@ -190,7 +171,6 @@ export class LinkStreams {
         break;
       }
       this.#context.links.send(linkId, outbox.take(this.#pieceBytes));
-      this.#encode(stream);
     }
     this.#context.links.onHeld(linkId, heldBytesOf(stream));
     const isFull = outbox.byteLength > 0;
@@ -200,6 +180,6 @@ export class LinkStreams {
   }
 }
 
-function heldBytesOf({ outbox, inbox, backlogBytes }: MessageStream): number {
-  return outbox.byteLength + inbox.byteLength + backlogBytes;
+function heldBytesOf({ outbox, inbox }: MessageStream): number {
+  return outbox.byteLength + inbox.byteLength;
 }

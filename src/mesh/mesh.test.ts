@@ -66,10 +66,9 @@ test("a member that requests one answer a thousand times and reads none is dropp
       mostBytes = Math.max(mostBytes, bytes);
     },
   });
-  const request = wholeCodec().encode(requestOf(1));
   for (const copies of [1, 1_000]) {
-    const stream = new MessageOutbox();
-    for (let copy = 0; copy < copies; copy += 1) stream.add(request);
+    const stream = new MessageOutbox(wholeCodec());
+    for (let copy = 0; copy < copies; copy += 1) stream.add(requestOf(1));
     mesh.onData(1, stream.take(stream.byteLength));
     mesh.drain();
   }

@@ -198,9 +198,11 @@ export class Mesh implements MessageSide {
     try {
       while (this.#isStepDue && !this.#isStopped) {
         this.#isStepDue = false;
+        const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        this.#isStepDue ||= effects.length > 0;
+        // If the updates had nothing to do, another step would find the same: a callback that uses a service says so.
+        this.#isStepDue ||= effects.length > effectCount || this.#core.effectCount > 0;
         // What a tunnel takes here needs another step.
         if (!this.#isStepDue) this.#streams.flush();
       }

@@ -5,7 +5,7 @@ import type { Limits } from "../base/core/limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
-import { ByteWriter } from "../base/protobuf/byte-writer.js";
+import type { ByteWriter } from "../base/protobuf/byte-writer.js";
 import type { Message } from "./core/service.js";
 
 /** The {@link Limits} that codecs enforce, and the addresses that they accept. */
@@ -47,7 +47,6 @@ interface Field {
 export class MessageCodec {
   readonly #byType = new Map<string, Field>();
   readonly #byTag = new Map<number, Field>();
-  readonly #writer = new ByteWriter();
 
   add<Frame extends Message>(codec: FrameCodec<Frame>): this {
     for (const [type, tag] of Object.entries<number>(codec.tags)) {
@@ -62,14 +61,11 @@ export class MessageCodec {
     return this.#fieldOf(message).codec.heldBytes?.(message) ?? 0;
   }
 
-  encode(message: Message): Uint8Array {
+  write(writer: ByteWriter, message: Message): void {
     const { tag, codec } = this.#fieldOf(message);
-    const writer = this.#writer;
-    writer.reset();
     const start = writer.open(tag);
     codec.write(writer, message);
     writer.close(start);
-    return writer.taken();
   }
 
   /** Returns undefined, and adds a rejection, if the message is malformed or of an unknown kind. */

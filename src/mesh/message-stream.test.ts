@@ -1,13 +1,16 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { ByteWriter } from "../base/protobuf/byte-writer.js";
 import { MAX_MESSAGE_STREAM_BYTES, MessageInbox, MessageOutbox } from "./message-stream.js";
+
+const AS_BYTES = { write: (writer, bytes) => writer.fields(bytes), heldBytes: () => 0 };
 
 describe("messages over a link", () => {
   test("arrive unchanged, however they are split", () => {
     const messages = fc.array(fc.uint8Array({ minLength: 1, maxLength: 300 }), { maxLength: 20 });
     fc.assert(
       fc.property(messages, fc.integer({ min: 1, max: 400 }), (sent, pieceBytes) => {
-        const outbox = new MessageOutbox();
+        const outbox = new MessageOutbox(AS_BYTES);
         const inbox = new MessageInbox();
         for (const message of sent) outbox.add(message);
         const received: Uint8Array[] = [];
@@ -23,15 +26,21 @@ describe("messages over a link", () => {
   });
 
   test("share a piece if they fit", () => {
-    const outbox = new MessageOutbox();
+    const outbox = new MessageOutbox(AS_BYTES);
     for (let count = 0; count < 10; count += 1) outbox.add(new Uint8Array(9));
     expect(new MessageInbox().add(outbox.take(1_000))).toHaveLength(10);
   });
 
+  test("are left out if the receiver would refuse their length", () => {
+    const outbox = new MessageOutbox(AS_BYTES);
+    for (const size of [1, MAX_MESSAGE_STREAM_BYTES + 1, 2]) outbox.add(new Uint8Array(size));
+    expect(new MessageInbox().add(outbox.take(10)).map(({ length }) => length)).toEqual([1, 2]);
+  });
+
   test("are refused by their length prefix if they are too long", () => {
-    const outbox = new MessageOutbox();
-    outbox.add(new Uint8Array(MAX_MESSAGE_STREAM_BYTES + 1));
-    expect(() => new MessageInbox().add(outbox.take(10))).toThrow("too long");
+    const prefix = new ByteWriter();
+    prefix.varint(MAX_MESSAGE_STREAM_BYTES + 1);
+    expect(() => new MessageInbox().add(prefix.kept())).toThrow("too long");
     expect(() => new MessageInbox().add(new Uint8Array(10).fill(0xff))).toThrow("too long");
   });
 });

@@ -1,6 +1,7 @@
 // Streams messages over one link, each prefixed with its length. Small ones are batched; large ones are split,
 // so that other frames can go between the pieces.
 
+import { LinkedQueue } from "../base/core/linked-queue.js";
 import { ByteReader } from "../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
 
@@ -9,47 +10,74 @@ export const MAX_MESSAGE_STREAM_BYTES = 2 * 1_024 * 1_024;
 
 /** A longer length prefix would exceed the message size limit. */
 const MAX_LENGTH_BYTES = 4;
-const LENGTHS = new ByteWriter();
 const NOTHING = new Uint8Array(0);
+/** The approximate memory of a waiting message beside its values. */
+const MESSAGE_BYTES = 256;
 /** All pieces are put together here: to allocate a buffer costs more than to fill it. */
-let scratch = NOTHING;
+const PIECE = new ByteWriter(262_144);
 
-/** The sending side. */
-export class MessageOutbox {
-  /** The length of each message, and then its bytes. */
-  #chunks: Uint8Array[] = [];
-  /** Bytes of the first chunk that have been sent. */
-  #sent = 0;
-  /** Queued bytes. */
-  byteLength = 0;
+/** How an outbox encodes its messages. */
+export interface MessageWriter<Message> {
+  write(writer: ByteWriter, message: Message): void;
+  /** The bytes of values that a message keeps in memory while it waits. */
+  heldBytes(message: Message): number;
+}
 
-  add(message: Uint8Array): void {
-    const length = lengthOf(message);
-    this.#chunks.push(length, message);
-    this.byteLength += length.length + message.length;
+/** The sending side. Messages wait unencoded, so that a burst of answers is in memory only once. */
+export class MessageOutbox<Message> {
+  readonly #codec: MessageWriter<Message>;
+  readonly #messages = new LinkedQueue<Message>();
+  #messageBytes = 0;
+  /** The encoded bytes that did not fit the last piece. */
+  #rest: Uint8Array = NOTHING;
+
+  constructor(codec: MessageWriter<Message>) {
+    this.#codec = codec;
+  }
+
+  /** The approximate memory of what waits. */
+  get byteLength(): number {
+    return this.#messageBytes + this.#rest.length;
+  }
+
+  add(message: Message): void {
+    this.#messages.push(message);
+    this.#messageBytes += MESSAGE_BYTES + this.#codec.heldBytes(message);
   }
 
   /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
   take(maxBytes: number): Uint8Array {
-    if (scratch.length < maxBytes) scratch = new Uint8Array(maxBytes);
-    let filled = 0;
-    let index = 0;
-    for (let chunk = this.#chunks[0]; chunk !== undefined; chunk = this.#chunks[index]) {
-      // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
-      const size = chunk.length + (this.#chunks[index + 1]?.length ?? 0);
-      const isLength = (this.#chunks.length - index) % 2 === 0;
-      if (isLength && size <= maxBytes && filled + size > maxBytes) break;
-      const some = chunk.subarray(this.#sent, this.#sent + maxBytes - filled);
-      scratch.set(some, filled);
-      filled += some.length;
-      this.#sent += some.length;
-      if (this.#sent < chunk.length) break;
-      this.#sent = 0;
-      index += 1;
+    const rest = this.#rest;
+    if (rest.length > maxBytes) return this.#split(rest, maxBytes);
+    PIECE.reset();
+    if (rest.length > 0) PIECE.fields(rest);
+    this.#rest = NOTHING;
+    while (this.#messages.size > 0) {
+      const start = PIECE.length;
+      this.#writeNext();
+      if (PIECE.length <= maxBytes) continue;
+      if (start === 0) return this.#split(PIECE.taken(), maxBytes);
+      // The receiver has to copy a message that is split, so it waits for a piece of its own.
+      this.#rest = PIECE.taken(start);
+      PIECE.rewind(start);
+      break;
     }
-    if (index > 0) this.#chunks = this.#chunks.slice(index);
-    this.byteLength -= filled;
-    return scratch.subarray(0, filled);
+    return PIECE.since(0);
+  }
+
+  #split(bytes: Uint8Array, maxBytes: number): Uint8Array {
+    this.#rest = bytes.subarray(maxBytes);
+    return bytes.subarray(0, maxBytes);
+  }
+
+  #writeNext(): void {
+    const message = this.#messages.shift() as Message;
+    this.#messageBytes -= MESSAGE_BYTES + this.#codec.heldBytes(message);
+    const start = PIECE.open();
+    this.#codec.write(PIECE, message);
+    // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
+    if (PIECE.length - start > MAX_MESSAGE_STREAM_BYTES) PIECE.rewind(start - 1);
+    else PIECE.close(start);
   }
 }
 
@@ -100,13 +128,6 @@ export class MessageInbox {
     this.#byteLength = byteLength;
     return this.#memory.subarray(0, byteLength);
   }
-}
-
-/** Encodes a message's length as a varint. */
-function lengthOf({ length }: Uint8Array): Uint8Array {
-  LENGTHS.reset();
-  LENGTHS.varint(length);
-  return LENGTHS.kept();
 }
 
 /** The bounds of the message whose length prefix is at `position`; undefined while the prefix is incomplete. */

@@ -4,7 +4,7 @@ import { create, fromBinary, type MessageInitShape, toBinary } from "@bufbuild/p
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MessageSchema, type PayloadSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
-import { wholeCodec } from "../../test/support/mesh-core.js";
+import { encodeMessage, wholeCodec } from "../../test/support/mesh-core.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
 import type { Payload } from "../base/core/payload.js";
 import { ENCODINGS } from "../base/core/payload.js";
@@ -125,7 +125,7 @@ describe("a message", () => {
   test("is encoded to the same bytes as by the generated code, and decoded from them", () => {
     fc.assert(
       fc.property(messages, (message) => {
-        const bytes = wholeCodec().encode(message);
+        const bytes = encodeMessage(message);
         expect(Buffer.from(bytes)).toEqual(Buffer.from(theirs(message)));
         expect(decode(bytes)).toEqual({ message, reasons: [] });
       }),
@@ -144,15 +144,15 @@ describe("a message", () => {
 
   test("is refused if it has an invalid address or too many addresses", () => {
     const request = requestTo(ADDRESS, OTHER);
-    const bytes = wholeCodec().encode(request);
+    const bytes = encodeMessage(request);
     expect(decode(bytes, { maxMembers: 2 }).message).toEqual(request);
     expect(decode(bytes, { maxMembers: 1 })).toEqual({ reasons: ["too-many-records"] });
-    const nameless = wholeCodec().encode({ ...request, id: 2, asker: "nobody" });
+    const nameless = encodeMessage({ ...request, id: 2, asker: "nobody" });
     expect(decode(nameless).reasons).toEqual(["address-malformed"]);
   });
 
   test("is refused if it would make a relay send far more than it received", () => {
-    const taken = (message: RequestMessage) => decode(wholeCodec().encode(message)).message;
+    const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(requestTo(ADDRESS, OTHER, ADDRESS))).toBe(undefined);
     expect(taken({ ...requestTo(ADDRESS), name: "t".repeat(257) })).toBe(undefined);
     const payload = { encoding: "bytes" as const, data: new Uint8Array(MAX_PAYLOAD_BYTES + 1) };
@@ -161,7 +161,7 @@ describe("a message", () => {
 
   test("for one member is accepted only from its asker, with a timeout of at most an hour", () => {
     const request = { ...requestTo(ADDRESS), timeoutMs: 2 ** 32 - 1 };
-    const taken = (message: RequestMessage) => decode(wholeCodec().encode(message)).message;
+    const taken = (message: RequestMessage) => decode(encodeMessage(message)).message;
     expect(taken(request)).toMatchObject({ timeoutMs: MAX_REQUEST_TIMEOUT_MS });
     expect(taken({ ...request, asker: OTHER })).toBe(undefined);
     expect(taken({ ...request, asker: OTHER, id: 2 })).not.toBe(undefined);
@@ -170,7 +170,7 @@ describe("a message", () => {
   test("has its error code and reason truncated to a handler's limits", () => {
     const outcome = { type: "refused", code: "c".repeat(99), reason: "r".repeat(9_999) } as const;
     const answers = [{ address: "", outcome }];
-    const bytes = wholeCodec().encode({ type: "answers", process: 1, id: 1, answers });
+    const bytes = encodeMessage({ type: "answers", process: 1, id: 1, answers });
     const told = { ...outcome, code: "c".repeat(64), reason: "r".repeat(1_024) };
     expect(decode(bytes).message).toMatchObject({ answers: [{ outcome: told }] });
   });

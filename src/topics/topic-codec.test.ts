@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { MessageSchema } from "../../test/gen/gossip/v1/gossip_pb.js";
 import { runOf } from "../../test/support/lone-messages-core.js";
-import { wholeCodec } from "../../test/support/mesh-core.js";
+import { encodeMessage, wholeCodec } from "../../test/support/mesh-core.js";
 import { MAX_PAYLOAD_BYTES } from "../base/core/limits.js";
 import { MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import { RejectionCounter } from "../base/core/rejection.js";
@@ -156,7 +156,7 @@ function theirKind(frame: TopicFrame): TheirKind {
 it("the codec and the generated code read each other's frames", () => {
   fc.assert(
     fc.property(frames, (frame) => {
-      const bytes = new Uint8Array(wholeCodec().encode(frame));
+      const bytes = new Uint8Array(encodeMessage(frame));
       const theirs = create(MessageSchema, { kind: theirKind(frame) });
       expect(fromBinary(MessageSchema, bytes)).toEqual(theirs);
       const rejections = new RejectionCounter();
@@ -178,7 +178,7 @@ function rejectionOf(run: {
   const { first = 1, base: lowest = 1 } = run;
   const rejections = new RejectionCounter();
   const frame = wholeCodec().decode(
-    wholeCodec().encode({
+    encodeMessage({
       type: "topic-messages",
       runs: [
         runOf({
@@ -216,7 +216,7 @@ it("a head whose base is beyond its next sequence number is rejected", () => {
   const head = { topic: "t", origin: "10.0.0.1:7946", generation: 1, lostAgeMs: 0, bornAgeMs: 0 };
   const heads = [8, 9].map((lowest) => ({ ...head, head: 7, base: lowest }));
   const frame = { type: "topic-heads", heads, isUrgent: false, isAsking: false } as const;
-  expect(wholeCodec().decode(wholeCodec().encode(frame), rejections)).toMatchObject({
+  expect(wholeCodec().decode(encodeMessage(frame), rejections)).toMatchObject({
     heads: [{ base: 8 }],
   });
   expect(rejections.take()).toMatchObject([{ reason: "sequence-out-of-range", count: 1 }]);
@@ -229,7 +229,7 @@ it("an excessive age is capped at the largest one that can be relayed", () => {
     ...{ lostAgeMs: ageMs, bornAgeMs: ageMs, retention: { messages: 1, bytes: 1, forMs: 1 } },
     messages: [{ clock: 1, ageMs, encoding: "bytes" as const, payload: Uint8Array.of(1) }],
   };
-  const bytes = wholeCodec().encode({ type: "topic-messages", runs: [runOf(run)] });
+  const bytes = encodeMessage({ type: "topic-messages", runs: [runOf(run)] });
   const most = 2 ** 40;
   expect(wholeCodec().decode(bytes, new RejectionCounter())).toMatchObject({
     runs: [{ lostAgeMs: most, bornAgeMs: most, batches: [{ ageMs: most }] }],
@@ -245,7 +245,7 @@ it("messages are written separately and without headers for release 070bc21, and
   } as const;
   const messages = [5, 7, 3].map((clock) => ({ ...sent, clock }));
   const bytes = new Uint8Array(
-    wholeCodec().encode({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
+    encodeMessage({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] }),
   );
   expect(fromBinary(MessageSchema, bytes).kind.value).toMatchObject({
     runs: [
@@ -272,7 +272,7 @@ it("a batch whose last message is truncated is refused", () => {
   }));
   const rejections = new RejectionCounter();
   wholeCodec().decode(
-    wholeCodec().encode({ type: "topic-messages", runs: [{ ...run, batches }] }),
+    encodeMessage({ type: "topic-messages", runs: [{ ...run, batches }] }),
     rejections,
   );
   expect(rejections.take()).toMatchObject([{ reason: "undecodable" }]);
@@ -280,7 +280,7 @@ it("a batch whose last message is truncated is refused", () => {
 
 it("at most 1,024 logs of a frame are read", () => {
   const rejections = new RejectionCounter();
-  const bytes = wholeCodec().encode({
+  const bytes = encodeMessage({
     type: "topic-prune",
     logs: Array.from({ length: 1_025 }, () => runOf()),
   });

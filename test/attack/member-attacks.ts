@@ -6,7 +6,6 @@ import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import type { RecordStatus } from "../../src/membership/core/table/member-record.js";
 import { ringPositions } from "../../src/membership/core/table/rings.js";
-import { MessageOutbox } from "../../src/mesh/message-stream.js";
 import type { Attack, Round } from "./attack.js";
 import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./hostile-link.js";
 
@@ -247,15 +246,16 @@ export const MEMBER_ATTACKS = {
     (one, { random }, step) => {
       // Fields 4, 5 and 40 of `Message`: the registry, which carries the shards; maps; stores.
       const writer = new ByteWriter();
+      const message = writer.open();
       const start = writer.open([0x22, 0x2a, 0x142][step % 3] ?? 0);
       writer.number(0x08, 1 + Math.floor(random() * 5));
       // Up to 3 MB of empty heads, entries, changes or records, each of which would be an object.
       const tag = [0x12, 0x1a, 0x22, 0x2a, 0x5a, 0x6a][Math.floor(random() * 6)] ?? 0;
       for (let left = 1.5e6 * random(); left > 0; left -= 1) writer.presentText(tag, "");
       writer.close(start);
-      const outbox = new MessageOutbox();
-      outbox.add(writer.kept());
-      while (outbox.byteLength > 0) one.says({ type: "messages", data: outbox.take(60_000) });
+      writer.close(message);
+      for (let rest = writer.kept(); rest.length > 0; rest = rest.subarray(60_000))
+        one.says({ type: "messages", data: rest.subarray(0, 60_000) });
     },
     0,
     { hello: { capabilities: OWN_CAPABILITIES } },

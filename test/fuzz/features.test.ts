@@ -11,6 +11,7 @@ import { Simulator } from "../../src/simulator/index.js";
 import { MAX_TIMEOUT_MS } from "../../src/store/core/receipts.js";
 import { pagesIn } from "../../src/store/store-files.js";
 import { settle } from "../simulated/support/settle.js";
+import { encodeMessage } from "../support/mesh-core.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "./fuzz-run.js";
 
@@ -20,7 +21,7 @@ const NUMBERS = [0, 1, 2, 3, SHARDS, 65_536, 2 ** 32 - 1, 2 ** 42, 2 ** 51, 2 **
 
 /** Three members that have used each feature, and the frames that they sent. */
 async function cluster() {
-  const encode = vi.spyOn(MessageCodec.prototype, "encode");
+  const write = vi.spyOn(MessageCodec.prototype, "write");
   const sim = new Simulator({ seed: 1, peers: 3 });
   const onError = () => {};
   const members = sim.peers.map(({ peer }) => ({
@@ -40,13 +41,13 @@ async function cluster() {
     members[2].peer[move]();
     await sim.runForAsync(300);
   }
-  const [codec] = encode.mock.contexts;
+  const [codec] = write.mock.contexts;
   const byKind = new Map();
-  for (const [frame] of encode.mock.calls) {
+  for (const [, frame] of write.mock.calls) {
     const kind = frame.kind ?? frame.type;
     byKind.set(kind, [...(byKind.get(kind) ?? []), frame]);
   }
-  encode.mockRestore();
+  write.mockRestore();
   return { sim, members, use, codec, frames: [...byKind.values()] };
 }
 
@@ -74,9 +75,9 @@ vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
 test("a damaged frame is counted, or is a frame that can be sent on", () => {
   tryOften(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
     const rejections = new RejectionCounter();
-    const read = codec.decode(damaged(codec.encode(frame), damages), rejections);
+    const read = codec.decode(damaged(encodeMessage(frame, codec), damages), rejections);
     if (read === undefined) expect(rejections.take()).not.toEqual([]);
-    else expect(codec.decode(codec.encode(read).slice(), rejections)?.type).toBe(read.type);
+    else expect(codec.decode(encodeMessage(read, codec).slice(), rejections)?.type).toBe(read.type);
   });
 });
 
@@ -87,7 +88,7 @@ test("a file with a right checksum and damaged content is read, or refused with 
   const drawn = fc.tuple(ofStores, pages("map-push"), drawnDamage);
   tryOften(1_000, drawn, ([ofStore, ofMaps, damages]) => {
     const content = (some) =>
-      damaged(Buffer.concat(some.map((f) => codec.encode(f).slice())), damages);
+      damaged(Buffer.concat(some.map((f) => encodeMessage(f, codec).slice())), damages);
     try {
       for (const { shard } of pagesIn(content(ofStore), SHARDS)) expect(shard).toBeLessThan(SHARDS);
     } catch (error) {

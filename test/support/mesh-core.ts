@@ -1,6 +1,7 @@
 // The services of all features in one core, without a driver.
 
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
+import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { Maps } from "../../src/maps/core/maps.js";
 import { mapCodec } from "../../src/maps/map-codec.js";
 import { MeshCore } from "../../src/mesh/core/mesh-core.js";
@@ -41,6 +42,12 @@ export class WholeCore extends MeshCore {
   effects(now) {
     return this.step(now).map((effect) => (effect.type === "call" ? effect.call() : effect));
   }
+}
+
+export function encodeMessage(message, codec = wholeCodec()) {
+  const writer = new ByteWriter();
+  codec.write(writer, message);
+  return writer.taken();
 }
 
 /** The codec of all features. */

@@ -6,7 +6,7 @@ import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
 import { RejectionCounter } from "../../src/base/core/rejection.js";
 import { Schedule } from "../../src/simulator/world/schedule.js";
 import { DEFAULT_RETENTION } from "../../src/topics/core/topic-log.js";
-import { WholeCore, wholeCodec } from "./mesh-core.js";
+import { encodeMessage, WholeCore, wholeCodec } from "./mesh-core.js";
 import { seededRandom } from "./seeded-random.js";
 
 const CODEC = wholeCodec();
@@ -219,7 +219,7 @@ export class MessagesNet {
   #send(node, { linkId, message }) {
     const [to, pipe] = [...node.pipes].find(([, each]) => each.linkId === linkId) ?? [];
     if (pipe === undefined) return;
-    const bytes = CODEC.encode(message);
+    const bytes = encodeMessage(message, CODEC);
     this.frames.push(message);
     this.bytes += bytes.length;
     const lateMs = this.#random() < this.#loss ? RETRANSMISSION_MS : 0;

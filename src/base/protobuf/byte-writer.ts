@@ -4,8 +4,6 @@
 import { utf8Length } from "./utf8.js";
 
 const FIRST_BYTES = 1_024;
-/** A larger buffer, grown for one large message, is not kept. */
-const MAX_KEPT_BYTES = 65_536;
 /** Up to this length, a loop over the characters is faster than calling the encoder. */
 const MAX_SHORT_TEXT = 64;
 /** Up to this length, a loop over the bytes is faster than allocating a view. */
@@ -21,6 +19,12 @@ export class ByteWriter {
   /** The same memory, as Node writes text into it. */
   #text: Buffer | undefined;
   #position = 0;
+  readonly #maxKeptBytes: number;
+
+  /** A buffer that has grown beyond `maxKeptBytes` for one large message is not kept. */
+  constructor(maxKeptBytes = 65_536) {
+    this.#maxKeptBytes = maxKeptBytes;
+  }
 
   /** Bytes written so far. */
   get length(): number {
@@ -29,17 +33,17 @@ export class ByteWriter {
 
   reset(): void {
     this.#position = 0;
-    if (this.#buffer.length > MAX_KEPT_BYTES) this.#buffer = new Uint8Array(FIRST_BYTES);
+    if (this.#buffer.length > this.#maxKeptBytes) this.#buffer = new Uint8Array(FIRST_BYTES);
   }
 
-  /** The written bytes for short-term use: a copy in Node's pool, or a large buffer that {@link reset} gives up. */
-  taken(): Uint8Array {
-    const length = this.#position;
+  /** The bytes from `start` on, for short-term use: a copy in Node's pool, or a large buffer that {@link reset} gives up. */
+  taken(start = 0): Uint8Array {
+    const length = this.#position - start;
     const buffer = this.#buffer;
-    if (buffer.length > MAX_KEPT_BYTES) return buffer.subarray(0, length);
+    if (buffer.length > this.#maxKeptBytes) return this.since(start);
     const bytes = Buffer.allocUnsafe(length);
-    if (length > MAX_SHORT_BYTES) bytes.set(buffer.subarray(0, length));
-    else for (let index = 0; index < length; index += 1) bytes[index] = buffer[index] ?? 0;
+    if (length > MAX_SHORT_BYTES) bytes.set(this.since(start));
+    else for (let index = 0; index < length; index += 1) bytes[index] = buffer[start + index] ?? 0;
     return bytes;
   }
 
@@ -112,10 +116,10 @@ export class ByteWriter {
     this.#position += encoded.length;
   }
 
-  /** Begins a field whose content is written next; its length is filled in by {@link close}. */
-  open(tag: number): number {
+  /** Begins a field, or without a tag a message, whose content is written next. {@link close} fills in its length. */
+  open(tag?: number): number {
     this.#reserve(MAX_HEAD_BYTES);
-    this.#varint(tag);
+    if (tag !== undefined) this.#varint(tag);
     this.#position += 1;
     return this.#position;
   }

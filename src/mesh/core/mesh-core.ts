@@ -112,6 +112,10 @@ export class MeshCore {
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
+  get effectCount(): number {
+    return this.#effects.length;
+  }
+
   /** Updates the services, and returns their effects since the last step, in order. */
   step(now: number): readonly MeshEffect[] {
     for (const update of this.#updates) update(now);

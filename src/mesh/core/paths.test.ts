@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, OTHER, OWN } from "../../../test/support/lone-messages-core.js";
+import { encodeMessage } from "../../../test/support/mesh-core.js";
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
 import { MessageCodec } from "../message-codec.js";
@@ -61,7 +62,7 @@ test("a relay closes a tunnel for which it has no link, or too large a backlog",
 
 test("the codec keeps a frame, and rejects a route of more than 16 members", () => {
   const codec = new MessageCodec().add(TUNNEL_CODEC);
-  const copyOf = (frame) => codec.decode(codec.encode(frame), new RejectionCounter());
+  const copyOf = (frame) => codec.decode(encodeMessage(frame, codec), new RejectionCounter());
   const frame = {
     type: "tunnel-data",
     id: 2 ** 52,
