@@ -36,7 +36,10 @@ export class ExchangeSide {
       limits,
       views: new MemberViews(this.table, new PeerStatistics(0)),
       absence: { isLong: () => false },
-      control: { send: (_: unknown, frame: Frame) => void this.sent.push(frame) },
+      control: {
+        send: (_: unknown, frame: Frame) => void this.sent.push(frame),
+        sendRecord: (_, record) => void this.sent.push({ type: "rumors", records: [record] }),
+      },
       dials: { suggest: () => {} },
     };
     this.exchanges = new Exchanges(context, 0);

@@ -207,12 +207,23 @@ describe("a busy peer", () => {
     const types = [1, 2, 3, 4].map(() => ask(NOW).comparison.type);
     expect(types).toEqual(["whole-list", "whole-list", "whole-list", "busy"]);
     pair.one.receive(ask(NOW), NOW);
+    expect(pair.one.sent).toEqual([{ type: "rumors", records: [ONE] }]);
     const named = pair.one.named ?? [];
     expect(new Set(named).size).toBe(8);
     for (const address of named) expect(pair.two.table.live(address)).toBeDefined();
     expect(named).not.toContain(TWO.address);
     expect(pair.one.exchanges.isBusy(pair.one.link, NOW)).toBe(false);
     expect(ask(NOW + 1_000).comparison.type).toBe("whole-list");
+  });
+
+  test("serves 200 newcomers at once if records hold only capabilities", () => {
+    const { two } = newPair();
+    const metadata = { "gossip.caps": "2047" };
+    for (let index = 2; index < 202; index += 1) {
+      two.table.merge(nativeRecord(addressOf(index), { metadata }));
+      two.receive({ type: "records-request", seq: 1, hashes: [], all: true }, NOW);
+    }
+    expect(two.counters.wholeListsSent).toBe(200);
   });
 
   test("limits the list bytes that it sends per second, even for requests for all records", () => {

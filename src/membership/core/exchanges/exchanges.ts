@@ -23,7 +23,7 @@ import type {
 } from "../replication/exchange-frames.js";
 import { frameBatches } from "../replication/frame-batches.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { hashOf } from "../table/record-hash.js";
+import { hashOf, KEY_COST_BYTES } from "../table/record-hash.js";
 import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch.js";
 import { KEPT_SYMBOLS } from "../table/table-digest.js";
 
@@ -123,7 +123,7 @@ export class Exchanges implements Module {
       case "same":
         break;
       case "busy":
-        this.#onBusy(comparison.addresses, now);
+        this.#onBusy(link, comparison.addresses, now);
         break;
       case "whole-list":
         this.#begin(link, seq, now);
@@ -184,9 +184,11 @@ export class Exchanges implements Module {
   }
 
   /** Dials one of the members that a busy peer suggested. */
-  #onBusy(addresses: readonly string[], now: number): void {
+  #onBusy(link: LinkState, addresses: readonly string[], now: number): void {
     const usable = addresses.filter((address) => parseAddress(address) !== undefined);
-    const { address: own, table, dials, random } = this.#context;
+    const { address: own, table, dials, random, control } = this.#context;
+    // In a mass join only the seed spreads new members, so it needs our record although we get its list elsewhere.
+    if (usable.length > 0) control.sendRecord(link, table.own);
     const address = usable[randomIndex(usable.length, random)] ?? own;
     if (address !== own && !table.live(address)) dials.suggest(address, now);
   }
@@ -214,7 +216,8 @@ export class Exchanges implements Module {
     const { fingerprint, payloadBytes } = this.#context.table;
     if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
     this.#listRate.use(fingerprint.count, now);
-    this.#listByteRate.use(payloadBytes, now);
+    // Every record has one key, for its capabilities, which the rate of records covers.
+    this.#listByteRate.use(Math.max(0, payloadBytes - fingerprint.count * KEY_COST_BYTES), now);
     return true;
   }
 
