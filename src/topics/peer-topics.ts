@@ -72,7 +72,7 @@ export class PeerTopics implements Feature {
       this.#isLeaving = true;
       this.#parts.publisher.release();
       this.#parts.publisher.close();
-      this.#commit();
+      queue.listenAtMostUntil(this.#commit());
       const handOver = (): void => mesh.run((now) => this.core.positions.handOver(now));
       if (queue.length === 0) {
         handOver();
@@ -157,7 +157,12 @@ export class PeerTopics implements Feature {
       this.#waits.lookSoon();
     };
     this.#parts.publisher.release();
-    const cancel = this.#context.mesh.run(() => this.core.queue.flush("all", onDone));
+    const cancel = this.#context.mesh.run((now) => {
+      // A signal may stand for any timeout.
+      const { signal, timeoutMs = Infinity } = options;
+      this.core.queue.listenAtMostUntil(signal === undefined ? now + timeoutMs / 2 : now);
+      return this.core.queue.flush("all", onDone);
+    });
     try {
       await this.#waits.until(
         () => isDone,

@@ -18,6 +18,11 @@ function host({ peer }: SimPeer, opens = { empty: 0 }) {
   return shards;
 }
 
+function publishAndFlush({ peer }: SimPeer, options = {}) {
+  peer.topic("room", { retain: false }).publish(text("hello"));
+  return peer.flush(options);
+}
+
 describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (awayMs) => {
   test.each([
     [2, "leave"],
@@ -48,6 +53,18 @@ describe.each([0, 300, 3_000, 11_000, 60_000])("the seed returns after %i ms", (
     expect(seed.peer.stats().shardsOpen).toBeGreaterThan(0);
     if (how === "leave") expect(opens.empty).toBe(0);
   });
+});
+
+test.each([2, 5])("a restarted seed among %i delivers its first room message", async (peers) => {
+  const sim = new Simulator({ seed: 1, peers });
+  const seed = sim.peer(0);
+  const rooms = sim.peers.slice(1).map(({ peer }) => peer.subscribe("room"));
+  await sim.runForAsync(5_000);
+  sim.crash(seed);
+  await sim.runForAsync(3_000);
+  sim.restart(seed);
+  await settle(sim, publishAndFlush(seed));
+  for (const room of rooms) expect((await settle(sim, room.next())).value.type).toBe("message");
 });
 
 test("a seed and another member that restart together wait for the one that kept running", async () => {
@@ -95,12 +112,21 @@ describe("a peer on a fixed port without seeds", () => {
     expect([peer.health().stage, peer.stats().shardsOpen]).toEqual(["alone", 8]);
   });
 
+  test("refuses no burst of room messages while it listens", () => {
+    const options = { limits: { maxPublishQueueBytes: 2 ** 20 } };
+    const { peer } = new Simulator({ seed: 1, peers: 1, options }).peer(0);
+    const room = peer.topic("room", { retain: false });
+    for (let sent = 0; sent < 100; sent += 1) room.publish(new Uint8Array(50_000));
+    expect(peer.stats().rejected.undelivered).toBe(0);
+  });
+
   describe.each([1, 2])("among %i", (peers) => {
     const wait = { timeoutMs: 100 };
     test.each<[string, (sim: SimPeer) => Promise<unknown>]>([
       ["a map's ready()", ({ peer }) => peer.map("flags").ready(wait)],
       ["a write", ({ peer }) => peer.map("flags").set("a", text("b"), { seenBy: "all", ...wait })],
       ["presence's ready()", ({ peer }) => peer.presence("users").ready(wait)],
+      ["a flush", (sim) => publishAndFlush(sim, wait)],
       ["a request to a shard", (sim) => host(sim).request("key", "get", text(""), wait)],
     ])("does not fail %s with a short timeout", async (_, call) => {
       const sim = new Simulator({ seed: 1, peers });

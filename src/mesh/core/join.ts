@@ -78,6 +78,11 @@ export class Join implements Service {
     return stage === "seeking" || (stage === "met" && this.#facts.leadsToOthers());
   }
 
+  /** Whether members that remember this peer may still be about to find it. */
+  get mayBeFound(): boolean {
+    return this.#listensUntilMs !== Infinity && this.stage !== "agreed";
+  }
+
   /** What the peer waits for; undefined if nothing. */
   get waitsFor(): string | undefined {
     switch (this.stage) {

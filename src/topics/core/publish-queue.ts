@@ -76,6 +76,7 @@ export class PublishQueue {
   #registry: "unread" | "reading" | "read" = "unread";
   /** When messages began to wait for the join, and when that wait next needs a decision. */
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
+  #listensUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(context: PublishQueueContext) {
     this.#context = context;
@@ -158,6 +159,11 @@ export class PublishQueue {
     return () => void this.#flushes.delete(flush);
   }
 
+  /** Ends the wait for members that may find this peer. It is only a precaution, which must not fail a call. */
+  listenAtMostUntil(atMs: number): void {
+    this.#listensUntilMs = Math.min(this.#listensUntilMs, atMs);
+  }
+
   onConfirm(address: string, id: number, now: number): void {
     const channel = this.channels.get(address);
     if (channel === undefined) return;
@@ -215,8 +221,9 @@ export class PublishQueue {
 
   /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
   #knowsSubscribers(now: number): boolean {
-    const { membership, registry, isJoining, joinedAtMs } = this.#context;
+    const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
     if (isJoining(now)) return false;
+    if (join.mayBeFound && now < this.#listensUntilMs && !this.isPressed) return false;
     if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
     if (membership.liveMembers().size === 0) return true;
     if (this.#registry === "reading") return false;
@@ -258,7 +265,11 @@ export class PublishQueue {
   /** A peer whose seeds do not answer keeps working: a full queue is given up, and counted. */
   #keepHeld(now: number): void {
     const sinceMs = this.#hold?.sinceMs ?? now;
-    const deadlinesMs = [this.#context.joinedAtMs() + JOIN_MS, sinceMs + STALL_MS];
+    const deadlinesMs = [
+      this.#context.joinedAtMs() + JOIN_MS,
+      sinceMs + STALL_MS,
+      this.#listensUntilMs,
+    ];
     this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
     if (!this.isPressed || now < sinceMs + STALL_MS) return;
     // The flushes that wait begin in the next step.
