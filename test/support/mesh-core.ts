@@ -50,7 +50,7 @@ export function encodeMessage(message, codec = wholeCodec()) {
   return writer.taken();
 }
 
-/** The codec of all features. */
+/** The codec of these services. */
 export function wholeCodec(limits = {}) {
   const all = { ...DEFAULT_LIMITS, ...limits };
   const codecs = [registryCodec, requestCodec, topicCodec, mapCodec];
