@@ -106,10 +106,12 @@ class Counters {
     );
   }
 
-  /** A window that has ended meanwhile must not begin again below zero. */
+  /** A counter must not stay below zero if its window has ended meanwhile, or other refunds came first. */
   async refund(key: string): Promise<Hits> {
     const hits = await this.read(key);
-    return hits.current > 0 ? await this.add(key, 1, -1) : hits;
+    if (hits.current <= 0) return hits;
+    const left = await this.add(key, 1, -1);
+    return left.current < 0 ? await this.add(key, 1) : left;
   }
 }
 

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
+import { expressRateLimitStore } from "../../src/adapters/rate-limit.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
 
@@ -81,6 +82,14 @@ describe.each([1, 3])("among %i", (peers) => {
     await run(store.clear());
     await sim.runForAsync(610_000);
     expect(sum("bytes")).toBe(0);
+  });
+
+  test("concurrent refunds leave no rate limit below zero", async () => {
+    const sim = new Simulator({ seed: 1, peers: 1 });
+    const limiter = expressRateLimitStore(sim.peer(0).peer);
+    await settle(sim, limiter.increment("ada"));
+    await settle(sim, Promise.all([1, 2, 3].map(() => limiter.decrement("ada"))));
+    expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
   });
 
   test("keys and clear select by prefix, over many pages", async () => {
