@@ -40,14 +40,38 @@ export class SessionStore extends EventEmitter {
 
   /** Saves a session until its cookie expires. */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    const set = async (key: string, ttlMs: number | undefined): Promise<boolean> =>
-      await this.store.set(key, JSON.parse(JSON.stringify(session)), { ttlMs });
-    return this.#write(id, session, set, callback);
+    return callBack(
+      this.#save(id, session).then(() => {}),
+      callback,
+    );
+  }
+
+  /** For @fastify/session: saves a session unless it was destroyed or regenerated. Then the code is `ENOENT`. */
+  compareAndSet(
+    id: string,
+    generation: string,
+    session: HostObject,
+    callback?: SessionCallback,
+  ): Promise<void> {
+    const replace = async (): Promise<void> => {
+      const entry: HostObject = await this.store.entry(fittingKey(id));
+      const stored = entry && (entry.value.__fastifySessionMetadata?.generation ?? id);
+      if (entry === undefined || stored !== generation) {
+        const message = "the session was destroyed or regenerated, so this change is not saved";
+        throw Object.assign(new Error(message), { code: "ENOENT" });
+      }
+      if (!(await this.#save(id, session, entry.version))) await replace();
+    };
+    return callBack(replace(), callback);
   }
 
   /** Extends a session. It never brings back one that has ended. */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    return this.#write(id, session, (key, ttlMs) => this.store.touch(key, ttlMs), callback);
+    const touched = this.#write(id, session, (key, ttlMs) => this.store.touch(key, ttlMs));
+    return callBack(
+      touched.then(() => {}),
+      callback,
+    );
   }
 
   /** Ends a session. */
@@ -131,19 +155,22 @@ export class SessionStore extends EventEmitter {
     return this.#classes;
   }
 
-  #write(
+  #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
+    return this.#write(id, session, (key, ttlMs) =>
+      this.store.set(key, JSON.parse(JSON.stringify(session)), { ttlMs, ifVersion }),
+    );
+  }
+
+  /** Deletes the session instead if its cookie has expired. */
+  async #write(
     id: string,
     session: HostObject,
     write: (key: string, ttlMs: number | undefined) => Promise<boolean>,
-    callback: SessionCallback | undefined,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const expires = session?.cookie?.expires;
     const ttlMs = expires ? new Date(expires).getTime() - Date.now() : undefined;
-    if (ttlMs !== undefined && ttlMs <= 0) return this.destroy(id, callback);
-    return callBack(
-      write(fittingKey(id), ttlMs).then(() => {}),
-      callback,
-    );
+    if (ttlMs !== undefined && ttlMs <= 0) return await this.store.delete(fittingKey(id));
+    return await write(fittingKey(id), ttlMs);
   }
 }
 

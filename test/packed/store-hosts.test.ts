@@ -136,6 +136,8 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
   test("@fastify/session", async () => {
     const seen = await compare(async (isOurs, options) => {
       const store = isOurs ? sessionStore(peer, options) : redisSessions();
+      // connect-redis lacks it, and this script has no concurrent requests.
+      if (!isOurs) store.compareAndSet = (id, _, ...rest) => store.set(id, ...rest);
       const app = load("fastify")().register(load("@fastify/cookie"));
       app.register(load("@fastify/session"), { store, secret: SECRET, cookie: COOKIE });
       app.get("/:step", (request) => sessionStep(request, store));

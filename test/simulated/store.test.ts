@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { describe, expect, test } from "vitest";
+import { sessionStore } from "../../src/adapters/express-session.js";
 import { expressRateLimitStore } from "../../src/adapters/rate-limit.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
@@ -90,6 +91,22 @@ describe.each([1, 3])("among %i", (peers) => {
     await settle(sim, limiter.increment("ada"));
     await settle(sim, Promise.all([1, 2, 3].map(() => limiter.decrement("ada"))));
     expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
+  });
+
+  test("a session's compareAndSet passes other saves, but no logout or new generation", async () => {
+    const sim = new Simulator({ seed: 1, peers: 1 });
+    const sessions = sessionStore(sim.peer(0).peer);
+    const save = (generation) =>
+      sessions.compareAndSet("id", generation, {}).then(
+        () => "saved",
+        ({ code }) => code,
+      );
+    const outcomes = (...calls) => settle(sim, Promise.all(calls));
+    await settle(sim, sessions.set("id", {}));
+    expect(await outcomes(save("id"), save("id"))).toEqual(["saved", "saved"]);
+    expect(await outcomes(save("id"), sessions.destroy("id"))).toEqual(["ENOENT", undefined]);
+    await settle(sim, sessions.set("id", { __fastifySessionMetadata: { generation: "new" } }));
+    expect(await outcomes(save("id"), save("new"))).toEqual(["ENOENT", "saved"]);
   });
 
   test("keys and clear select by prefix, over many pages", async () => {
