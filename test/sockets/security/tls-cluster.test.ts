@@ -38,9 +38,9 @@ test("the authority is replaced without losing a member", async () => {
     const lost = logger.messages.filter((message) => /^(deleted|suspect)/.test(message));
     expect(lost.filter(isOfThese)).toEqual([]);
   }
-  // But for those to the newcomers, each link was made anew once, when its certificate counted no more.
+  // Only the last step renews links. If both ends dial at once, a probe on the surplus link causes a second dial.
   const more = opened().map((count, index) => count - (before[index] ?? 0));
-  expect(Math.max(...more)).toBeLessThanOrEqual(steps.length + peers.length - 1);
+  expect(Math.max(...more)).toBeLessThanOrEqual(steps.length + 2 * (peers.length - 1));
   const late = await startTlsPeer(await authority.issue({}, [authority, next]));
   await errorOf(late.peer.addSeed(peers[0]?.address ?? ""));
   await eventually(() => expect(peers[0]?.stats().tlsRefused.untrusted).toBeGreaterThan(0));
