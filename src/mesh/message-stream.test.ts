@@ -17,7 +17,7 @@ describe("messages over a link", () => {
         while (outbox.byteLength > 0) {
           const piece = outbox.take(pieceBytes);
           expect(piece.length).toBeLessThanOrEqual(pieceBytes);
-          received.push(...inbox.add(piece).map((bytes) => bytes.slice()));
+          received.push(...inbox.add(piece).map((bytes) => Uint8Array.from(bytes)));
         }
         expect(received).toEqual(sent);
         expect(inbox.byteLength).toBe(0);
@@ -29,6 +29,12 @@ describe("messages over a link", () => {
     const outbox = new MessageOutbox(AS_BYTES);
     for (let count = 0; count < 10; count += 1) outbox.add(new Uint8Array(9));
     expect(new MessageInbox().add(outbox.take(1_000))).toHaveLength(10);
+  });
+
+  test("fill their pieces if they must be split anyway", () => {
+    const outbox = new MessageOutbox(AS_BYTES);
+    for (const size of [11, 11]) outbox.add(new Uint8Array(size));
+    expect([1, 2, 3].map(() => outbox.take(10).length)).toEqual([10, 10, 4]);
   });
 
   test("are left out if the receiver would refuse their length", () => {

@@ -56,8 +56,8 @@ export class MessageOutbox<Message> {
       const start = PIECE.length;
       this.#writeNext();
       if (PIECE.length <= maxBytes) continue;
-      if (start === 0) return this.#split(PIECE.taken(), maxBytes);
-      // The receiver has to copy a message that is split, so it waits for a piece of its own.
+      if (PIECE.length - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
+      // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
       this.#rest = PIECE.taken(start);
       PIECE.rewind(start);
       break;
