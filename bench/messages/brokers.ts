@@ -9,6 +9,8 @@ import { setTimeout } from "node:timers/promises";
 import { type Child, start } from "../../test/support/child.js";
 
 const HOST = "127.0.0.1";
+const FOLDER = mkdtempSync(join(tmpdir(), "gossip-brokers-"));
+process.once("exit", () => rmSync(FOLDER, { recursive: true, force: true }));
 
 /** Undefined for a system that needs no server. */
 export async function startBroker(
@@ -44,11 +46,8 @@ export async function startBroker(
   return { server, address: `${HOST}:${port}` };
 }
 
-/** A folder that is removed at the exit. */
 function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "gossip-broker-"));
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  return mkdtempSync(join(FOLDER, "server-"));
 }
 
 async function freePort(): Promise<number> {
