@@ -201,7 +201,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       if (isClosed()) throw stopped();
       checkKey(key);
       const value = encode();
-      mesh.run((now) => maps.write(this.#id, key, value, now));
+      mesh.run((now) => maps.write(this.#id, key, value, now), maps);
     };
     if (options === undefined) return write();
     const writeAndWait = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LoneMessagesCore, OTHER, requestOf } from "../../test/support/lone-messages-core.js";
 import { wholeCodec } from "../../test/support/mesh-core.js";
 import { UNREACHABLE_TRANSPORT } from "../../test/support/unreachable-transport.js";
@@ -74,4 +74,24 @@ test("a member that requests one answer a thousand times and reads none is dropp
   }
   expect(mostBytes).toBeGreaterThan(DEFAULT_LIMITS.maxUnsentBytes);
   expect(mostBytes).toBeLessThan(4 * DEFAULT_LIMITS.maxUnsentBytes);
+});
+
+test("a call that names its service updates the others only if they are due or concerned", () => {
+  const { mesh } = meshOn({});
+  const named = { update: vi.fn() };
+  const other = { update: vi.fn(), nextAtMs: vi.fn(() => Infinity) };
+  for (const service of [other, named]) mesh.add(service);
+  const updatedBy = (call) => {
+    mesh.drain();
+    vi.clearAllMocks();
+    mesh.run(call, named);
+    mesh.drainData();
+    return [named, other].filter(({ update }) => update.mock.calls.length > 0);
+  };
+  expect(updatedBy(() => {})).toEqual([named]);
+  expect(updatedBy(() => mesh.onMemberDead(OTHER, "left"))).toEqual([named, other]);
+  const changeInUpdate = () => named.update.mockImplementationOnce(mesh.context.updateAll);
+  expect(updatedBy(changeInUpdate)).toEqual([named, other]);
+  other.nextAtMs.mockReturnValue(0);
+  expect(updatedBy(() => {})).toEqual([named, other]);
 });

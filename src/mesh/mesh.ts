@@ -8,7 +8,7 @@ import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { MessageLinks, MessageSide } from "../membership/driver/message-links.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { Membership } from "./core/member-lookup.js";
-import type { MeshEffect } from "./core/mesh-core.js";
+import type { AnyService, MeshEffect } from "./core/mesh-core.js";
 import { MeshCore } from "./core/mesh-core.js";
 import { Paths } from "./core/paths.js";
 import type { Message, Service, ServiceContext } from "./core/service.js";
@@ -88,9 +88,10 @@ export class Mesh implements MessageSide {
 
   /**
    * Calls a service with the present time. Its effects are carried out at the end of this tick, so that what the
-   * application does in one tick travels together.
+   * application does in one tick travels together. A frequent call names its `service`, to spare the others an update.
    */
-  run<Result>(call: (now: number) => Result): Result {
+  run<Result>(call: (now: number) => Result, service?: AnyService): Result {
+    this.#core.concern(service);
     if (this.#isDraining) this.#isStepDue = true;
     else if (!this.#isDrainDue && !this.#isStopped) {
       // The machine may just have slept.
@@ -161,6 +162,11 @@ export class Mesh implements MessageSide {
   }
 
   drain(): void {
+    this.#core.concern();
+    this.drainData();
+  }
+
+  drainData(): void {
     this.#runServices();
     if (this.#isDraining || this.#isStopped) return;
     this.#wakeUp.set(this.#core.nextTimeoutMs());
@@ -235,7 +241,7 @@ export class Mesh implements MessageSide {
 
   readonly #drainNow = (): void => {
     this.#isDrainDue = false;
-    this.drain();
+    this.drainData();
   };
 
   #endSent(): void {

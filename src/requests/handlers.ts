@@ -15,7 +15,7 @@ import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
-import type { IncomingRequests, ServedRequest } from "./core/incoming-requests.js";
+import type { ServedRequest } from "./core/incoming-requests.js";
 import {
   type FailedOutcome,
   MAX_CODE_LENGTH,
@@ -23,6 +23,7 @@ import {
   type Outcome,
   type RequestOwnership,
 } from "./core/message.js";
+import type { RequestsCore } from "./core/requests-core.js";
 import { HandlerDirectory } from "./handler-directory.js";
 import {
   type AnyDefinition,
@@ -150,13 +151,13 @@ export class Handlers {
   readonly counts = { answered: 0, failed: 0 };
   readonly directory: HandlerDirectory;
   readonly #context: HandlersContext;
-  readonly #core: IncomingRequests;
+  readonly #core: RequestsCore;
   readonly #handlers = new Map<string, Handler>();
   readonly #running = new BusyMap<number, RunningRequest>();
   #starting: ServedRequest[] = [];
   readonly #onSettled: (() => void)[] = [];
 
-  constructor(context: HandlersContext, core: IncomingRequests) {
+  constructor(context: HandlersContext, core: RequestsCore) {
     this.directory = new HandlerDirectory(context.registry);
     this.#context = context;
     this.#core = core;
@@ -190,7 +191,7 @@ export class Handlers {
       throw new GossipError("INVALID_OPTION", message);
     }
     this.directory.announce(name);
-    this.#core.addHandler(name, { concurrency, maxWaiting });
+    this.#core.incoming.addHandler(name, { concurrency, maxWaiting });
     const subject = `the answer to "${name}"`;
     const answerUse = { subject, schema: definition.answer, logger: this.#context.logger };
     const handler = { definition, answerUse, guard, run };
@@ -199,7 +200,7 @@ export class Handlers {
       if (this.#handlers.get(name) !== handler) return;
       this.#handlers.delete(name);
       this.directory.withdraw(name);
-      this.#context.mesh.run((now) => this.#core.deleteHandler(name, now));
+      this.#context.mesh.run((now) => this.#core.incoming.deleteHandler(name, now));
     };
     return Object.assign(remove, { [Symbol.dispose]: remove });
   }
@@ -306,10 +307,11 @@ export class Handlers {
   #end(serveId: number, outcome: Outcome): void {
     this.counts[outcome.type === "answered" ? "answered" : "failed"] += 1;
     this.#running.take(serveId);
-    this.#context.mesh.run((now) => this.#core.onAnswered(serveId, outcome, now));
+    const { mesh } = this.#context;
+    mesh.run((now) => this.#core.incoming.onAnswered(serveId, outcome, now), this.#core);
     if (this.#onSettled.length === 0 || this.isWorking) return;
     // Later, because the core may have just started a waiting request.
-    for (const resolve of this.#onSettled.splice(0)) this.#context.mesh.context.later(resolve);
+    for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
 }
 

@@ -163,7 +163,7 @@ export class Requests implements Feature {
       onAbort: (serveId, reason) => this.handlers.onAbort(serveId, reason),
       onReply: (id, reply) => this.#onReply(id, reply),
     });
-    this.handlers = new Handlers(context, this.#core.incoming);
+    this.handlers = new Handlers(context, this.#core);
     mesh.add(this.#core, requestCodec);
   }
 
@@ -223,7 +223,7 @@ export class Requests implements Feature {
     const { mesh, join } = this.#context;
     const awaitsMembers = join.isSeeking;
     const question = { name, payload, headers, ownership, targets, timeoutMs, awaitsMembers };
-    const id = mesh.run((now) => this.#core.outgoing.ask(question, now));
+    const id = mesh.run((now) => this.#core.outgoing.ask(question, now), this.#core);
     const giveUp = (): void => {
       if (this.#end(id)) mesh.run((now) => this.#core.outgoing.cancel(id, now));
     };

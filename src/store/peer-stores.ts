@@ -20,7 +20,7 @@ import type { StoreFrame } from "./core/store-frames.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
 import { storeCodec } from "./store-codec.js";
-import type { StoreShare, StoresContext } from "./store-member.js";
+import type { MemberContext, StoreShare, StoresContext } from "./store-member.js";
 import { StoreMember } from "./store-member.js";
 import { invalidOption, settingsOf } from "./store-options.js";
 import { StoreValues } from "./store-values.js";
@@ -57,7 +57,7 @@ export interface StoreStats {
 /** The stores that this peer has opened. */
 export class PeerStores implements Feature, Service<StoreFrame> {
   readonly members = new Map<string, StoreMember>();
-  readonly #context: StoresContext;
+  readonly #context: MemberContext;
 
   readonly frames: ServiceFrames<StoreFrame> = {
     store: (link, frame, now) => this.members.get(frame.name)?.core.onFrame(link, frame, now),
@@ -82,7 +82,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   };
 
   constructor(context: StoresContext) {
-    this.#context = context;
+    this.#context = { ...context, service: this };
     context.mesh.add(this, storeCodec);
   }
 

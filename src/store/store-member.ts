@@ -9,6 +9,7 @@ import { isTraced, traced } from "../base/traces.js";
 import type { WaitOptions } from "../base/waits.js";
 import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
+import type { AnyService } from "../mesh/core/mesh-core.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { groupText } from "../shards/shard-faults.js";
@@ -35,6 +36,11 @@ export interface StoresContext extends FeatureContext {
   readonly shards: ShardGroups;
   readonly storeFiles: StoreFiles | undefined;
   zoneOf(address: string): string | undefined;
+}
+
+/** The same, with the service that runs the cores of all stores. */
+export interface MemberContext extends StoresContext {
+  readonly service: AnyService;
 }
 
 /** What one member has of a store, and has done with it. */
@@ -70,7 +76,7 @@ export class StoreMember {
   /** Why the holders' options differ, while they do. */
   warning: string | undefined;
   onError: ((error: GossipError) => void) | undefined;
-  readonly #context: StoresContext;
+  readonly #context: MemberContext;
   readonly #waits: Waits;
   #host: ShardHost | undefined;
   #isHolding = false;
@@ -80,7 +86,7 @@ export class StoreMember {
   #misses = 0;
 
   constructor(
-    context: StoresContext,
+    context: MemberContext,
     directory: StoreDirectory,
     rules: StoreSettings,
     shardCount: number,
@@ -105,7 +111,7 @@ export class StoreMember {
       silenceMs: Math.max(SILENCE_MS, shards.context.stallMs),
       isPaused: (shard, now) => this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => shards.context.standing().mayTakeOver,
-      afterInput: (call) => afterInput(environment, () => mesh.run(call)),
+      afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => mesh.context.later(() => this.report(code, message)),
     };
     this.core = new StoreCore(host, rules.timeoutMs);
@@ -174,7 +180,8 @@ export class StoreMember {
         }
         if (this.#isClosed) this.#waits.lookSoon();
       };
-      this.#context.mesh.run((now) => this.core.calls.add(operation, onAnswer, now));
+      const { mesh, service } = this.#context;
+      mesh.run((now) => this.core.calls.add(operation, onAnswer, now), service);
     });
   }
 

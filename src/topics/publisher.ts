@@ -125,10 +125,9 @@ export class Publisher {
   #admit(topic: string): number {
     const { limits, mesh } = this.#context;
     if (this.#isClosed) throw stopped();
-    return mesh.run((now) => {
-      if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
-      return now;
-    });
+    const now = mesh.run((at) => at, this.#topics);
+    if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
+    return now;
   }
 
   get #allWaiting(): WaitingSend[] {

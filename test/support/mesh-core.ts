@@ -40,6 +40,7 @@ export class WholeCore extends MeshCore {
 
   /** What requests report to the application stands among the other effects. */
   effects(now) {
+    this.concern();
     return this.step(now).map((effect) => (effect.type === "call" ? effect.call() : effect));
   }
 }

@@ -208,6 +208,7 @@ export class MessagesNet {
     }
     if (node.timer !== undefined) this.#schedule.cancel(node.timer);
     node.timer = undefined;
+    core.concern();
     const atMs = core.nextTimeoutMs();
     if (atMs === undefined) return;
     node.timer = this.#schedule.add(Math.max(atMs, this.now), () => {

@@ -39,4 +39,6 @@ export interface MessageSide {
   onMemberDead(address: string, status: "failed" | "left"): void;
   onClockStep(stepMs: number): void;
   drain(): void;
+  /** The same when membership has not changed. */
+  drainData(): void;
 }

@@ -193,8 +193,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     const { maxFramesPerSecond } = this.#options.limits;
     const rate = new RateLimit(maxFramesPerSecond, this.now());
     const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
-    const isWithinRate = (frame: Frame | undefined): boolean =>
-      (frame?.type === "messages" ? messageRate : rate).take(this.now());
+    const rateOf = (frame: Frame | undefined): RateLimit =>
+      frame?.type === "messages" ? messageRate : rate;
     const caller = this.links.get(linkId)?.caller ?? "";
     const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
     return {
@@ -203,7 +203,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
         if (this.isStopped || held === undefined) return;
         const rejections = new RejectionCounter();
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
-        if (!isWithinRate(frame)) return this.#onTooFast(linkId, held.partner);
+        const now = this.now();
+        if (!rateOf(frame).take(now)) return this.#onTooFast(linkId, held.partner);
         for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {
@@ -211,7 +212,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
           held.hasSaidHello = true;
         }
         this.traffic.onReceived(frame.type, bytes.length);
-        if (this.#passMessages(linkId, frame)) return;
+        if (this.#passMessages(linkId, frame, now)) return;
         this.#logReceived(frame, held.partner);
         if (frame.type === "hello" && this.#isRefused(linkId, frame.address)) return;
         if (!this.#isAffordable(frame, held)) return;
@@ -230,12 +231,12 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   /** The short way for messages on a busy link. Returns false if the core must see the frame. */
-  #passMessages(linkId: number, frame: Frame): boolean {
+  #passMessages(linkId: number, frame: Frame, now: number): boolean {
     if (frame.type !== "messages") return false;
     this.checkClock();
-    if (this.#isDrainDue || !this.#core.passMessages(linkId, this.now())) return false;
+    if (this.#isDrainDue || !this.#core.passMessages(linkId, now)) return false;
     this.messages.onData(linkId, frame.data);
-    this.messages.drain();
+    this.messages.drainData();
     return true;
   }
 

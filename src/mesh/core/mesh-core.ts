@@ -13,20 +13,30 @@ export type MeshEffect =
   | { readonly type: "rejected"; readonly rejection: Rejection }
   | { readonly type: "call"; readonly call: () => void };
 
-type AnyService = Omit<Service, "frames">;
+export type AnyService = Omit<Service, "frames">;
 
 interface FrameRoute {
   readonly service: AnyService;
   readonly handle: (link: ReadyLink, frame: never, now: number) => void;
 }
 
+/** A service's methods are bound once, because a look-up on so many classes is slow. */
+interface Runner {
+  readonly update: ((now: number) => void) | undefined;
+  readonly nextAtMs: (() => number) | undefined;
+  /** Its deadline when it was last asked. */
+  atMs: number;
+}
+
 /** The services of one peer, as one pure state machine. */
 export class MeshCore {
   readonly context: ServiceContext;
   readonly #services: AnyService[] = [];
-  /** Bound once, because they run after every input, and a look-up on so many classes is slow. */
-  readonly #updates: ((now: number) => void)[] = [];
-  readonly #deadlines: (() => number)[] = [];
+  readonly #all: Runner[] = [];
+  readonly #alone = new Map<AnyService | undefined, readonly Runner[]>();
+  /** The services that an input has concerned since {@link nextTimeoutMs}: none, one or all. */
+  #concerned: readonly Runner[] | undefined;
+  #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();
   readonly #blocked = new Set<string>();
@@ -47,6 +57,7 @@ export class MeshCore {
       report: (fact, now) => this.onFact(fact, now),
       reject: (reason, example, count = 1) =>
         this.#effects.push({ type: "rejected", rejection: { reason, count, example } }),
+      updateAll: () => this.concern(),
       later: (call) => this.#effects.push({ type: "call", call }),
     };
     this.add(links);
@@ -55,11 +66,24 @@ export class MeshCore {
   /** Services are called in the order in which they were added. */
   add<Frame extends Message>(service: Service<Frame>): void {
     this.#services.push(service);
-    if (service.update !== undefined) this.#updates.push(service.update.bind(service));
-    if (service.nextAtMs !== undefined) this.#deadlines.push(service.nextAtMs.bind(service));
+    const runner = {
+      update: service.update?.bind(service),
+      nextAtMs: service.nextAtMs?.bind(service),
+      atMs: Number.POSITIVE_INFINITY,
+    };
+    this.#all.push(runner);
+    this.#alone.set(service, [runner]);
+    this.concern();
     for (const [type, handle] of Object.entries<FrameRoute["handle"]>(service.frames ?? {})) {
       this.#routes.set(type, { service, handle });
     }
+  }
+
+  /** Includes a service in the next steps; by default, all of them. */
+  concern(service?: AnyService): void {
+    const runners = this.#alone.get(service) ?? this.#all;
+    const isFirst = this.#concerned === undefined || this.#concerned === runners;
+    this.#concerned = isFirst ? runners : this.#all;
   }
 
   onLinkReady(link: ReadyLink, now: number): void {
@@ -69,6 +93,7 @@ export class MeshCore {
 
   /** The send queue of a link has filled up, or has room again. */
   onLinkFull(linkId: number, isFull: boolean, now: number): void {
+    this.concern();
     if (isFull) return void this.#fullLinks.add(linkId);
     this.#fullLinks.delete(linkId);
     const link = this.context.links.get(linkId);
@@ -85,6 +110,7 @@ export class MeshCore {
     const link = this.context.links.get(linkId);
     const route = this.#routes.get(message.type);
     if (link === undefined || route === undefined || !isServedOn(link, route.service)) return;
+    this.concern(route.service);
     route.handle(link, message as never, now);
   }
 
@@ -95,6 +121,7 @@ export class MeshCore {
   }
 
   onFact(fact: MeshFact, now: number): void {
+    this.concern();
     for (const service of this.#services) {
       if ("link" in fact && !isServedOn(fact.link, service)) continue;
       service.facts?.[fact.type]?.(fact as never, now);
@@ -107,8 +134,12 @@ export class MeshCore {
 
   /** When {@link onTimeout} has something to do; undefined for never. */
   nextTimeoutMs(): number | undefined {
-    let atMs = Number.POSITIVE_INFINITY;
-    for (const nextAtMs of this.#deadlines) atMs = Math.min(atMs, nextAtMs());
+    for (const runner of this.#concerned ?? []) runner.atMs = runner.nextAtMs?.() ?? Infinity;
+    this.#concerned = undefined;
+    // Any service may have asked for a link.
+    let atMs = this.context.links.nextAtMs();
+    for (const runner of this.#all) atMs = Math.min(atMs, runner.atMs);
+    this.#dueAtMs = atMs;
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
@@ -116,9 +147,13 @@ export class MeshCore {
     return this.#effects.length;
   }
 
-  /** Updates the services, and returns their effects since the last step, in order. */
+  /** Updates the concerned services, and returns their effects since the last step, in order. */
   step(now: number): readonly MeshEffect[] {
-    for (const update of this.#updates) update(now);
+    // After a stall, shards must notice it before a request reaches them.
+    if (now >= this.#dueAtMs) this.concern();
+    const runners = this.#concerned;
+    for (const { update } of runners ?? []) update?.(now);
+    if (this.#concerned !== runners) return this.step(now);
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return effects;

@@ -48,7 +48,7 @@ export interface Service<Frame extends Message = never> {
   readonly capability?: number;
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
-  /** Called after each input and each call of the application. The members may have changed. */
+  /** Called after each input, except the frames and calls of one other service. The members may have changed. */
   update?(now: number): void;
   /** When {@link onTimeout} or {@link update} has something to do; Infinity for never. */
   nextAtMs?(): number;
@@ -73,6 +73,8 @@ export interface ServiceContext {
   report(fact: MeshFact, now: number): void;
   /** Counts and logs input that the service has dropped. */
   reject(reason: RejectionReason, example: string, count?: number): void;
+  /** Has all services updated, because they read what the caller has changed. */
+  updateAll(): void;
   /** Calls back after the current step, when the callee may use the service again. */
   later(call: () => void): void;
 }

@@ -17,7 +17,7 @@ export interface WorkerSetup {
 /** The notices that the worker sends. */
 export interface WorkerNotices
   extends Omit<EngineListener, "onTried" | "onCoreChanged">,
-    Omit<MessageSide, "onDrained" | "drain"> {
+    Omit<MessageSide, "onDrained" | "drain" | "drainData"> {
   onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;
   /** The network has accepted `bytes` more bytes of messages on this link. */

@@ -224,6 +224,7 @@ export class WorkerHost {
       onClockStep: (stepMs) => channel.notify("onClockStep", stepMs),
       // The other thread drains after each notice.
       drain: () => {},
+      drainData: () => {},
     };
   }
 }

@@ -15,5 +15,6 @@ export interface RegistryContext {
   wallMs(now: number): number;
   hasRoom(linkId: number): boolean;
   send(linkId: number, frame: RegistryFrame): void;
+  updateAll(): void;
   reject(reason: RejectionReason, example: string): void;
 }

@@ -168,6 +168,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   #activate(now: number): void {
+    this.#context.updateAll();
     const wasActive = this.#isActive;
     this.#isActive = true;
     this.#followMembers(now);
@@ -189,6 +190,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
 
   #write(change: Change, now: number): void {
     if (!this.#own.write(change)) return;
+    this.#context.updateAll();
     if (!this.#isActive) this.#activate(now);
     if (this.#unsent.push(change) === 1) this.#writtenAtMs = now;
     if (this.#unsent.length >= MAX_UNSENT) this.#commit();

@@ -125,7 +125,7 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "5a4d1d8e9a842b91 after 12733 steps, suspicion: seed 1",
+        "3a8c397f728fbb9e after 12734 steps, suspicion: seed 1",
         "16810a7a822d47d6 after 3038 steps, suspicion: seed 2",
         "42555151af7aa920 after 10749 steps, suspicion: seed 3",
         "b76caf171688b1a2 after 118182 steps, suspicion: seed 17",
