@@ -227,10 +227,9 @@ export class PeerRuntime {
       isListComplete: () => this.engine.isListComplete,
       oldestAgeMs: (now) => {
         const { liveMembers, wallMs } = this.mesh.context.membership;
-        let ageMs = 0;
-        for (const { generation } of liveMembers().values())
-          ageMs = Math.max(ageMs, wallMs(now) - generation);
-        return ageMs;
+        let oldest = Infinity;
+        for (const { generation } of liveMembers().values()) oldest = Math.min(oldest, generation);
+        return Math.max(0, wallMs(now) - oldest);
       },
       seedFaults: () => this.seeds.faults,
     };

@@ -8,9 +8,26 @@ import { type ReadEntry, readEntry } from "./metadata-entry.js";
 import type { NativeLimits } from "./native-limits.js";
 import { packed } from "./packed-metadata.js";
 
-/** Most records have none, and share this one. */
 const NO_METADATA: ReadonlyMap<string, MetadataEntry> = new Map();
 const NO_KEYS: readonly string[] = [];
+
+let latest = NO_METADATA;
+
+/** The replicas of a service have the same metadata, if only their capabilities, so their records share it. */
+function shared(entries: ReadonlyMap<string, MetadataEntry>): ReadonlyMap<string, MetadataEntry> {
+  if (!isLatest(entries)) latest = entries;
+  return latest;
+}
+
+/** The order of keys counts. Bytes are never the same, so an application that changes them changes one record. */
+function isLatest(entries: ReadonlyMap<string, MetadataEntry>): boolean {
+  const keys = latest.keys();
+  for (const [key, { value, version }] of entries) {
+    const entry = keys.next().value === key ? latest.get(key) : undefined;
+    if (entry?.value !== value || entry.version !== version) return false;
+  }
+  return entries.size === latest.size;
+}
 
 /** Collects the entries of one record until one of them is bad. */
 export class MetadataReader {
@@ -29,7 +46,7 @@ export class MetadataReader {
   }
 
   get entries(): ReadonlyMap<string, MetadataEntry> {
-    return this.#entries === undefined ? NO_METADATA : packed(this.#entries);
+    return this.#entries === undefined ? NO_METADATA : packed(shared(this.#entries));
   }
 
   get deletedKeys(): readonly string[] {

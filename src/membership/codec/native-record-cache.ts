@@ -41,7 +41,7 @@ export class NativeRecordCache {
 
   /** A whole record as a field with `tag`. */
   write(writer: ByteWriter, tag: number, record: MemberRecord): void {
-    if (record.metadata.size === 0) {
+    if (record.metadata.size <= 1) {
       // Writing such a record is as fast as looking it up.
       const start = writer.open(tag);
       writeWhole(writer, record);

@@ -80,11 +80,12 @@ async function firstService(requests: AsyncIterable<Uint8Array>): Promise<string
 }
 
 function reflectionServices(): readonly StreamService[] {
-  const reflection = new ServerReflection(CONTRACTS);
+  let reflection: ServerReflection | undefined;
   return REFLECTION_METHODS.map((method) => ({
     method,
     async *serve(requests) {
       for await (const request of requests) {
+        reflection ??= new ServerReflection(CONTRACTS);
         const answer = reflection.answer(request);
         if (answer === undefined) return MALFORMED;
         yield answer;
