@@ -7,7 +7,7 @@ import { RateLimit } from "../base/core/rate-limit.js";
 import { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
-import { FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
+import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
 import type { MessageLinks } from "../membership/driver/message-links.js";
 import { MESSAGE_FRAMES_FACTOR } from "../membership/driver/message-links.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -16,7 +16,9 @@ import type { MessageCodec } from "./message-codec.js";
 import { MessageInbox, MessageOutbox } from "./message-stream.js";
 
 /** The limit on message bytes in one frame, and on those queued before the next, so that probes can go in between. */
-const WINDOW_BYTES = 65_536;
+const WINDOW_BYTES = LONG_FRAME_BYTES;
+/** A link that takes more gets long frames, which cost less. On a slow link they would look like silence. */
+const FAST_BYTES_PER_SECOND = 4 * 1_024 * 1_024;
 /** The overhead of a frame beside its piece. */
 const FRAME_HEAD_BYTES = 16;
 /** Messages may use this fraction of a link's frame rate. Beyond it they share frames. */
@@ -47,6 +49,8 @@ interface MessageStream {
   readonly outbox: MessageOutbox<Message>;
   readonly inbox: MessageInbox;
   rate: RateLimit;
+  /** A bucket that stays low while the link is fast. Undefined if the other end takes no long frames. */
+  slowBytes: RateLimit | undefined;
   /** Whether it has messages that no flush has seen. */
   isUnsent: boolean;
   /** Whether data is waiting that the link cannot take yet. */
@@ -58,8 +62,6 @@ interface MessageStream {
 export class LinkStreams {
   readonly #context: LinkStreamsContext;
   readonly #framesPerSecond: number;
-  /** The piece size of a frame, which every link accepts. */
-  readonly #pieceBytes: number;
   /** Messages wait while more than this is unsent on the link. */
   readonly #windowBytes: number;
   readonly #streams = new Map<number, MessageStream>();
@@ -70,7 +72,6 @@ export class LinkStreams {
     const { limits } = context;
     this.#context = context;
     this.#windowBytes = Math.min(WINDOW_BYTES, limits.maxUnsentBytes / 4);
-    this.#pieceBytes = Math.min(this.#windowBytes, FRAME_BYTES) - FRAME_HEAD_BYTES;
     this.#framesPerSecond = Math.max(1, limits.maxFramesPerSecond * FRAMES_PART);
   }
 
@@ -80,9 +81,12 @@ export class LinkStreams {
   }
 
   onLinkReady({ linkId, capabilities }: ReadyLink): void {
-    if ((capabilities & CAPABILITIES.requestHeaders) === 0) return;
-    const perSecond = this.#framesPerSecond * MESSAGE_FRAMES_FACTOR;
-    this.#streamOf(linkId).rate = new RateLimit(perSecond, this.#context.environment.now());
+    const stream = this.#streamOf(linkId);
+    const now = this.#context.environment.now();
+    if ((capabilities & CAPABILITIES.requestHeaders) !== 0)
+      stream.rate = new RateLimit(this.#framesPerSecond * MESSAGE_FRAMES_FACTOR, now);
+    if ((capabilities & CAPABILITIES.longFrames) !== 0)
+      stream.slowBytes = new RateLimit(FAST_BYTES_PER_SECOND, now);
   }
 
   onLinkOver(linkId: number): void {
@@ -150,12 +154,21 @@ export class LinkStreams {
       outbox: new MessageOutbox(this.#context.codec),
       inbox: new MessageInbox(),
       rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
+      slowBytes: undefined,
       isUnsent: false,
       isFull: false,
       cancelTimer: () => {},
     };
     this.#streams.set(linkId, stream);
     return stream;
+  }
+
+  #nextPiece({ outbox, slowBytes }: MessageStream, now: number): Uint8Array {
+    const isFast = slowBytes !== undefined && slowBytes.left(now) < FAST_BYTES_PER_SECOND / 2;
+    const frameBytes = Math.min(this.#windowBytes, isFast ? LONG_FRAME_BYTES : FRAME_BYTES);
+    const piece = outbox.take(frameBytes - FRAME_HEAD_BYTES);
+    slowBytes?.take(now, piece.length);
+    return piece;
   }
 
   #sendWaiting(linkId: number, stream: MessageStream): void {
@@ -170,7 +183,7 @@ export class LinkStreams {
         stream.cancelTimer = this.#context.environment.setTimer(onTime, delayMs);
         break;
       }
-      this.#context.links.send(linkId, outbox.take(this.#pieceBytes));
+      this.#context.links.send(linkId, this.#nextPiece(stream, now));
     }
     this.#context.links.onHeld(linkId, heldBytesOf(stream));
     const isFull = outbox.byteLength > 0;

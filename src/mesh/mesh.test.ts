@@ -2,8 +2,9 @@ import { expect, test, vi } from "vitest";
 import { LoneMessagesCore, OTHER, requestOf } from "../../test/support/lone-messages-core.js";
 import { wholeCodec } from "../../test/support/mesh-core.js";
 import { UNREACHABLE_TRANSPORT } from "../../test/support/unreachable-transport.js";
+import { CAPABILITIES, OWN_CAPABILITIES } from "../base/core/capabilities.js";
 import { DEFAULT_LIMITS } from "../base/core/limits.js";
-import { FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
+import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/frame-batches.js";
 import { RequestsCore } from "../requests/core/requests-core.js";
 import { requestCodec } from "../requests/request-codec.js";
 import { realEnvironment } from "../transport/host/environment.js";
@@ -35,14 +36,20 @@ function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   return { mesh, ask };
 }
 
-test("no piece of a message exceeds the frame size that every link accepts", () => {
-  const lengths = [];
-  const { mesh, ask } = meshOn({ send: (_linkId, data) => lengths.push(data.length) });
-  ask();
-  mesh.drain();
-  const bytes = lengths.reduce((sum, length) => sum + length, 0);
-  expect(bytes).toBeGreaterThan(DEFAULT_LIMITS.maxPayloadBytes);
-  expect(Math.max(...lengths)).toBeLessThanOrEqual(FRAME_BYTES);
+test("only a fast link to a peer that accepts them gets long frames", () => {
+  const longestFrame = (capabilities, frameMs) => {
+    const lengths = [];
+    using _ = vi.spyOn(ENVIRONMENT, "now").mockImplementation(() => lengths.length * frameMs);
+    const { mesh, ask } = meshOn({ send: (_linkId, data) => lengths.push(data.length) });
+    mesh.onLinkReady({ linkId: 2, address: OTHER, process: 2, capabilities });
+    for (let count = 0; count < 64; count += 1) ask();
+    mesh.drain();
+    return Math.max(...lengths);
+  };
+  expect(longestFrame(OWN_CAPABILITIES, 1)).toBeGreaterThan(FRAME_BYTES);
+  expect(longestFrame(OWN_CAPABILITIES, 1)).toBeLessThan(LONG_FRAME_BYTES);
+  expect(longestFrame(OWN_CAPABILITIES, 10)).toBeLessThan(FRAME_BYTES);
+  expect(longestFrame(OWN_CAPABILITIES - CAPABILITIES.longFrames, 1)).toBeLessThan(FRAME_BYTES);
 });
 
 test("a burst stays below even the lowest maxUnsentBytes", () => {

@@ -55,7 +55,9 @@ export class MessageOutbox<Message> {
     while (this.#messages.size > 0) {
       const start = PIECE.length;
       this.#writeNext();
-      if (PIECE.length <= maxBytes) continue;
+      // Another message of this size would not fit, and would have to be copied for the next piece.
+      if (2 * PIECE.length - start <= maxBytes) continue;
+      if (PIECE.length <= maxBytes) break;
       if (PIECE.length - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
       // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
       this.#rest = PIECE.taken(start);

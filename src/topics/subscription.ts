@@ -4,7 +4,7 @@ import type { AsyncItems } from "../base/async-items.js";
 import { thrownText } from "../base/core/thrown.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import { decodeHeaders } from "../base/values/headers.js";
-import { type Codec, sentValue } from "../base/values/payload-encoding.js";
+import { type Codec, jsonIn, sentValue } from "../base/values/payload-encoding.js";
 import {
   issuesText,
   type SchemaResult,
@@ -129,18 +129,23 @@ export class TopicSubscription implements Subscription<unknown> {
     }
   }
 
-  #complete(event: OpenMessage, { log, message }: MessagesItem): Result | Promise<Result> {
+  #valueOf({ log, batch, message }: MessagesItem): unknown {
     const { schema, codec } = this.#parts;
-    const { headers, encoding } = message;
+    const { encoding, end } = message;
+    if (codec === undefined && schema !== undefined && encoding === "json")
+      return jsonIn(batch.bytes, end - message.payloadLength, end);
+    // The batch is shared, so the application gets a copy. Programs of release 070bc21 may take `value.buffer` for it.
+    const mayBeView = codec !== undefined || log.isDirect === true;
+    const data = mayBeView ? message.viewOfCopy() : message.copyPayload();
+    const isRaw = schema === undefined && codec === undefined;
+    return isRaw ? data : sentValue({ encoding, data }, codec);
+  }
+
+  #complete(event: OpenMessage, item: MessagesItem): Result | Promise<Result> {
+    const { schema } = this.#parts;
+    const { headers } = item.message;
     if (headers !== undefined) event.headers = decodeHeaders(headers);
-    // The batch is shared, so the application gets a copy. JSON is only parsed.
-    let data: Uint8Array;
-    if (codec === undefined && schema !== undefined && encoding === "json") data = message.payload;
-    else if (codec !== undefined || log.isDirect === true) data = message.viewOfCopy();
-    // Programs of release 070bc21 may take `value.buffer` for the value.
-    else data = message.copyPayload();
-    if (schema === undefined && codec === undefined) return accepted(event, data);
-    const value = sentValue({ encoding, data }, codec);
+    const value = this.#valueOf(item);
     if (schema === undefined) return accepted(event, value);
     const result = validate(schema, value);
     if (!("then" in result)) return validated(event, result);

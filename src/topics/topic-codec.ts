@@ -209,7 +209,7 @@ function readTexts(fields: NativeFields, tag: number): string[] {
   return texts;
 }
 
-/** The entries are views of the frame: the core copies those that are new. */
+/** The entries are views of the frame: the core compacts those that are new. */
 function readBatches(run: NativeFields, tag: number): SentBatch[] {
   const batches: SentBatch[] = [];
   run.each(tag, (reader, end) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { LoneMessagesCore, runOf } from "../../test/support/lone-messages-core.js";
-import { openMessage } from "./topic-events.js";
+import { messageId, openMessage } from "./topic-events.js";
 
 test("headersLost is set only on a message whose headers an older relay dropped", () => {
   const lone = new LoneMessagesCore();
@@ -16,4 +16,8 @@ test("headersLost is set only on a message whose headers an older relay dropped"
   lone.hear({ type: "topic-messages", runs: [runOf({ messages, isPacked: false })] });
   const lost = messages.map(() => openMessage(reader.take(), reader.cursor).headersLost);
   expect(lost).toEqual([true, undefined]);
+});
+
+test.each([1, 99, 100, 105, 1_000, 2 ** 53 - 1])("an id ends in its number %d", (sequence) => {
+  expect(messageId({ origin: "a:1", generation: 36 }, sequence)).toBe(`a:1/10/${sequence}`);
 });

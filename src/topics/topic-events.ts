@@ -71,6 +71,8 @@ const MAX_GENERATION_TEXTS = 1_024;
 const GENERATION_TEXTS = new Map<number, string>();
 let latestLog: LogId | undefined;
 let latestPrefix = "";
+/** V8 caches the text of each number, so that it survives a collection. Ids take their last digits from here. */
+const LAST_DIGITS = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, "0"));
 
 /** The id of a message. */
 export function messageId(log: LogId, sequence: number): string {
@@ -81,7 +83,8 @@ export function messageId(log: LogId, sequence: number): string {
     latestLog = log;
     latestPrefix = `${log.origin}/${generation}${log.isDirect === true ? "-direct" : ""}/`;
   }
-  return latestPrefix + sequence;
+  if (sequence < 100) return latestPrefix + sequence;
+  return latestPrefix + Math.floor(sequence / 100) + LAST_DIGITS[sequence % 100];
 }
 
 const PLACE = Symbol("place");

@@ -15,6 +15,8 @@ export const CAPABILITIES = {
   tunnels: 128,
   /** The positions of a publisher that has left, from other members. */
   topicFarewells: 1_024,
+  /** Frames of messages of up to 64 KiB, however low the limits are. */
+  longFrames: 2_048,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

@@ -125,8 +125,8 @@ export interface Limits {
   /** Bytes of one metadata key in UTF-8. Default 256. */
   readonly maxMetadataKeyBytes: number;
   /**
-   * Bytes of one gRPC message, also after decompression. Default 4 MiB. A link always accepts 32
-   * KiB and the longest record.
+   * Bytes of one gRPC message, also after decompression. Default 4 MiB. A link always accepts 64
+   * KiB, and the longest record.
    */
   readonly maxMessageBytes: number;
   /** Concurrent inbound calls on one connection. Default 100. Further calls wait at the caller. */

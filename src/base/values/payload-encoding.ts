@@ -84,6 +84,18 @@ export function sentValue({ encoding, data, json }: BorrowedPayload, codec?: Cod
   return encoding === "bytes" ? data : JSON.parse(json ?? FROM_UTF8.decode(data));
 }
 
+/** The same bytes as a Buffer, which the messages of one batch share. */
+let latest: { readonly bytes: Uint8Array; readonly buffer: Buffer } | undefined;
+
+/** Parses the JSON in a part of the bytes, without a view of that part. Throws if it is malformed. */
+export function jsonIn(bytes: Uint8Array, start: number, end: number): unknown {
+  if (latest?.bytes !== bytes)
+    latest = { bytes, buffer: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) };
+  const text = latest.buffer.toString(undefined, start, end);
+  // Only the slower decoder tells malformed UTF-8 from a replacement character that was sent.
+  return JSON.parse(text.includes("\ufffd") ? FROM_UTF8.decode(bytes.subarray(start, end)) : text);
+}
+
 /** Decodes a payload and returns the schema's output. Rejects with the schema's issues. */
 export async function checkedValue(
   payload: Payload,

@@ -32,10 +32,11 @@ export interface Batch extends Entries {
 }
 
 /** A batch is closed at either of these sizes. */
-const FULL_BYTES = 30_000;
+const FULL_BYTES = 60_000;
 const FULL_COUNT = 1_024;
 /** The approximate memory of a batch beside its bytes. */
 const BATCH_OVERHEAD_BYTES = 320;
+const MIN_BUFFER_SHARE = 0.98;
 /** Three varints. */
 const MAX_ENTRY_HEAD_BYTES = 16;
 const MAX_CLOCK_OFFSET = 2 ** 28 - 1;
@@ -78,9 +79,11 @@ export function batchFrom(batch: Batch, first: number): Batch {
   return { ...batch, bytes: batch.bytes.subarray(reader.end), count, payloadBytes, first };
 }
 
-/** A batch with bytes of its own: a view would keep the whole frame or batch alive. */
-export function copyOf(batch: Batch): Batch {
-  const entries = { ...batch, bytes: new Uint8Array(batch.bytes) };
+/** A batch that may be kept. Its bytes are copied if they would keep much more of a frame or batch alive. */
+export function compacted(batch: Batch): Batch {
+  const { bytes } = batch;
+  if (bytes.length >= MIN_BUFFER_SHARE * bytes.buffer.byteLength) return batch;
+  const entries = { ...batch, bytes: new Uint8Array(bytes) };
   return batchOf(entries, batch.first, batch.publishedAtMs, batch.arrivedAtMs);
 }
 

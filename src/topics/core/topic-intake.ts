@@ -1,7 +1,7 @@
 // Takes in the runs and heads of retained logs from neighbours, and prunes the links that only bring duplicates.
 
 import type { HeldLog } from "./log-table.js";
-import { type Batch, batchOf } from "./message-batch.js";
+import { type Batch, batchOf, compacted } from "./message-batch.js";
 import type { PartsContext } from "./parts-context.js";
 import type { LogBase, LogId, Retention, TopicHead, TopicRun } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
@@ -92,7 +92,7 @@ export class TopicIntake {
   }
 
   onRuns(link: TopicLink, runs: readonly TopicRun[], now: number): void {
-    const isBurst = runs.reduce((sum, run) => sum + bytesOf(run), 0) > RUN_BYTES / 4;
+    const isBurst = runs.reduce((sum, run) => sum + bytesOf(run), 0) > RUN_BYTES / 8;
     const pruned = runs.filter((run) => this.#onRun(link, run, isBurst, now));
     if (pruned.length > 0) this.#context.send(link.id, { type: "topic-prune", logs: pruned });
   }
@@ -160,7 +160,7 @@ export class TopicIntake {
     this.#context.deliver(held.id, updates, now);
   }
 
-  /** Copies of the batches that end above `head`: a view would keep its whole frame alive. */
+  /** The batches that end above `head`. */
   #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
     const batches: Batch[] = [];
     const isStripping = !run.isPacked && this.#sendsHeaders(run);
@@ -168,8 +168,7 @@ export class TopicIntake {
     for (const { entries, ageMs } of run.batches) {
       if (first + entries.count > head + 1) {
         const isStripped = isStripping || entries.isStripped;
-        const copy = { ...entries, bytes: new Uint8Array(entries.bytes), isStripped };
-        batches.push(batchOf(copy, first, now - ageMs, now));
+        batches.push(compacted(batchOf({ ...entries, isStripped }, first, now - ageMs, now)));
       }
       first += entries.count;
     }

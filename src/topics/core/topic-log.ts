@@ -1,7 +1,7 @@
 // One publisher's messages on one topic, as far as this peer has them: a tail without holes, and the batches that
 // came early. The result does not depend on the order or repetition in which batches arrive.
 
-import { type Batch, BatchReader, batchFrom, copyOf, heldBytesOf } from "./message-batch.js";
+import { type Batch, BatchReader, batchFrom, compacted, heldBytesOf } from "./message-batch.js";
 import type { Retention } from "./topic-frames.js";
 import { LAG_MS, REPAIR_MS } from "./topic-timing.js";
 
@@ -201,7 +201,7 @@ export class TopicLog {
   }
 
   #cut(oldest: Batch, first: number): void {
-    const rest = copyOf(batchFrom(oldest, first));
+    const rest = compacted(batchFrom(oldest, first));
     this.#count(oldest, -1);
     this.#count(rest, 1);
     this.#batches?.fill(rest, this.#start, this.#start + 1);

@@ -3,7 +3,7 @@
 /** The pause between two pushes over one link: small messages that come in between travel together. */
 export const PUSH_PERIOD_MS = 5;
 /** The bytes of messages in one frame, unless a single batch has more. */
-export const RUN_BYTES = 32_768;
+export const RUN_BYTES = 64_000;
 /** The bytes that go over a link before it is asked whether it takes more. */
 export const PUSH_BYTES = 262_144;
 /** The pause before a full link is tried again. */

@@ -10,7 +10,7 @@ import { HybridClock } from "./hybrid-clock.js";
 import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
 import { positionOf } from "./member-channel.js";
-import { BatchWriter, batchOf, copyOf, type MessageContent } from "./message-batch.js";
+import { BatchWriter, batchOf, compacted, type MessageContent } from "./message-batch.js";
 import { type DirectLog, OwnLogs } from "./own-logs.js";
 import type { PartsContext } from "./parts-context.js";
 import { PublishQueue } from "./publish-queue.js";
@@ -309,7 +309,7 @@ export class Topics implements Service<TopicFrame> {
             publishedAtMs: now - lostAgeMs,
             bornAtMs: bornAgeMs === undefined ? undefined : now - bornAgeMs,
           }
-        : copyOf(batchOf(batch.entries, first, now - batch.ageMs, now));
+        : compacted(batchOf(batch.entries, first, now - batch.ageMs, now));
     this.#deliver(id, [update], now);
   }
 

@@ -41,14 +41,16 @@ export function writeFramed(
   messages: readonly Uint8Array[],
   onSent?: () => void,
 ): boolean {
-  const [first = NOTHING] = messages;
-  if (messages.length > 1 || first.byteLength < MIN_UNCOPIED_BYTES)
+  if (messages.every(({ byteLength }) => byteLength < MIN_UNCOPIED_BYTES))
     return stream.write(framed(messages), onSent);
-  const header = Buffer.allocUnsafe(HEADER_BYTES).fill(0);
-  header.writeUInt32BE(first.byteLength, 1);
+  let hasRoom = true;
   stream.cork();
-  stream.write(header);
-  const hasRoom = stream.write(first, onSent);
+  for (const [index, message] of messages.entries()) {
+    const header = Buffer.allocUnsafe(HEADER_BYTES).fill(0);
+    header.writeUInt32BE(message.byteLength, 1);
+    stream.write(header);
+    hasRoom = stream.write(message, index === messages.length - 1 ? onSent : undefined);
+  }
   stream.uncork();
   return hasRoom;
 }

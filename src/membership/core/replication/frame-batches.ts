@@ -9,6 +9,8 @@ import type { MemberRecord } from "../table/member-record.js";
  * `linkMessageBytes`), and small frames let other frames go in between.
  */
 export const FRAME_BYTES = 32_768;
+/** What a receiver with the capability `longFrames` accepts. */
+export const LONG_FRAME_BYTES = 65_536;
 
 /** A stretch of a list that goes in one frame. */
 export interface FrameBatch {
@@ -64,7 +66,11 @@ export function mostBytesOf(
 export function linkMessageBytes(
   limits: Pick<Limits, "maxMessageBytes" | "maxMetadataBytes" | "maxMetadataKeys" | "maxNameBytes">,
 ): number {
-  return Math.max(limits.maxMessageBytes, FRAME_BYTES + longestRecordBytes(limits));
+  return Math.max(
+    limits.maxMessageBytes,
+    LONG_FRAME_BYTES,
+    FRAME_BYTES + longestRecordBytes(limits),
+  );
 }
 
 /** An upper bound on the size of the longest record that these limits allow. */
