@@ -27,8 +27,9 @@ export interface ValueOptions<
 
 /** @throws GossipError INVALID_OPTION */
 export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
-  const bytes = typeof name === "string" ? Buffer.byteLength(name) : 0;
-  if (bytes < 1 || bytes > maxBytes)
+  // A UTF-16 unit takes at most three bytes, so most names need not be measured.
+  const isLong = (): boolean => 3 * name.length > maxBytes && Buffer.byteLength(name) > maxBytes;
+  if (typeof name !== "string" || name === "" || isLong())
     throw new GossipError("INVALID_OPTION", `${what} must have 1 to ${maxBytes} bytes in UTF-8`);
   // UTF-8 would replace half a character, and other members would see another name.
   if (/\p{Surrogate}/u.test(name))

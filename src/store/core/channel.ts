@@ -10,7 +10,7 @@ const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
 
-/** How long calls and writes wait at most for the answer to the frame before, so that they share a frame. */
+/** How long items wait at most to share a frame: calls and writes for the reply to the frame before, answers for more. */
 const GATHER_MS = 5;
 
 type Gathered = "calls" | "answers" | "writes";
@@ -56,6 +56,8 @@ export class Channel {
   };
   #awaitsAnswers = false;
   #awaitsAck = false;
+  /** The frames that carry this member's writes to the backups. */
+  readonly #replicating = new Set<Batch>();
   #burstBytes = 0;
 
   constructor(address: string, context: ChannelContext) {
@@ -70,7 +72,7 @@ export class Channel {
   /** After how long {@link onRested} has something to send. */
   get restMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
-    return this.#open.calls || this.#open.writes ? GATHER_MS : Infinity;
+    return this.#open.calls || this.#open.writes || this.#open.answers ? GATHER_MS : Infinity;
   }
 
   /** Sends a frame of its own, behind the writes so far. */
@@ -88,7 +90,16 @@ export class Channel {
     batch.bytes += sizeOf(call.operation);
   }
 
-  addAnswer(answer: Answer): void {
+  /** A write of this member is on its way to a backup. The answers to its other writes wait for it. */
+  onReplicating(batch: Batch): void {
+    this.#replicating.add(batch);
+  }
+
+  /** `acknowledged` has carried the call's write. Any other answer goes at once. */
+  addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
+    if (acknowledged !== undefined) this.#replicating.delete(acknowledged);
+    else if (this.#replicating.size > 0) this.#replicating.clear();
+    this.#context.onDue(this);
     const batch =
       this.#roomIn("answers") ?? this.#begin("answers", { kind: "answers", answers: [] });
     batch.body.answers?.push(answer);
@@ -128,11 +139,12 @@ export class Channel {
   onRested(): void {
     this.#awaitsAnswers = false;
     this.#awaitsAck = false;
+    this.#replicating.clear();
     this.endBurst();
   }
 
   flush(now: number): void {
-    this.#close("answers");
+    if (this.#replicating.size === 0) this.#close("answers");
     this.#awaitsAnswers ||= this.#close("calls");
     this.#awaitsAck ||= this.#close("writes");
     while (this.#burstBytes < BURST_BYTES && this.#unsent.size > 0 && this.#context.hasRoom()) {

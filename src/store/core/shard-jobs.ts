@@ -162,7 +162,10 @@ export class ShardJobs implements ShardView, AckListener {
       const isLast = record === effect.records.at(-1);
       job.batch = target.addWrite(record, isLast ? this.#receiptOf(job, effect) : undefined);
     }
-    job.batch?.listeners?.add(this);
+    if (job.batch === undefined) return;
+    job.batch.listeners?.add(this);
+    const isRemote = job.channel.address !== this.#context.mesh.membership.address;
+    if (isRemote) job.channel.onReplicating(job.batch);
   }
 
   #receiptOf({ from }: Job, { answer }: Effect): Receipt {
@@ -176,7 +179,7 @@ export class ShardJobs implements ShardView, AckListener {
       if (this.#overlay.get(record.key) === record) this.#overlay.delete(record.key);
     }
     if (answer.outcome === "done") this.#room.onUsed(job.call.operation);
-    job.channel.addAnswer(answer);
+    job.channel.addAnswer(answer, job.batch);
     this.#end(job);
   }
 
