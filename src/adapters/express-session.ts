@@ -40,10 +40,7 @@ export class SessionStore extends EventEmitter {
 
   /** Saves a session until its cookie expires. */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    return callBack(
-      this.#save(id, session).then(() => {}),
-      callback,
-    );
+    return callBack(this.#save(id, session).then(dropResult), callback);
   }
 
   /** For @fastify/session: saves a session unless it was destroyed or regenerated. Then the code is `ENOENT`. */
@@ -68,18 +65,12 @@ export class SessionStore extends EventEmitter {
   /** Extends a session. It never brings back one that has ended. */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     const touched = this.#write(id, session, (key, ttlMs) => this.store.touch(key, ttlMs));
-    return callBack(
-      touched.then(() => {}),
-      callback,
-    );
+    return callBack(touched.then(dropResult), callback);
   }
 
   /** Ends a session. */
   destroy(id: string, callback?: SessionCallback): Promise<void> {
-    return callBack(
-      this.store.delete(fittingKey(id)).then(() => {}),
-      callback,
-    );
+    return callBack(this.store.delete(fittingKey(id)).then(dropResult), callback);
   }
 
   /** Ends all sessions. */
@@ -183,3 +174,5 @@ export class SessionStore extends EventEmitter {
 export function sessionStore(peer: Peer, options: StoreAdapterOptions = {}): SessionStore {
   return new SessionStore(openStore(peer, { name: "sessions", ttlMs: DEFAULT_TTL_MS }, options));
 }
+
+function dropResult(): void {}

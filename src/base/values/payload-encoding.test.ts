@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { describe, expect, it, vi } from "vitest";
 import { SILENT_LOGGER } from "../logger.js";
 import { decodeHeaders, encodeHeaders } from "./headers.js";
-import { checkCodec, payloadOf, sentValue } from "./payload-encoding.js";
+import { checkCodec, jsonIn, payloadOf, sentValue } from "./payload-encoding.js";
 import type { StandardSchema } from "./standard-schema.js";
 
 const LIMIT = 1_000;
@@ -114,4 +114,10 @@ describe("headers", () => {
   it.each(["{", "[]", "null", '{"a":1}'])("are refused when a member sends %s", (text) => {
     expect(() => decodeHeaders(Buffer.from(text))).toThrow(invalid("INVALID_VALUE", "headers"));
   });
+});
+
+it("JSON in a part of the bytes may have any character, but no malformed UTF-8", () => {
+  const bytes = Buffer.from('1"é\ufffd"2');
+  expect(jsonIn(bytes, 1, bytes.length - 1)).toBe("é\ufffd");
+  expect(() => jsonIn(Uint8Array.of(0x22, 0xff, 0x22), 0, 3)).toThrow("utf-8");
 });

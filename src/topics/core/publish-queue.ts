@@ -159,7 +159,10 @@ export class PublishQueue {
     return () => void this.#flushes.delete(flush);
   }
 
-  /** Ends the wait for members that may find this peer. It is only a precaution, which must not fail a call. */
+  /**
+   * Ends the wait for members that may find this peer. It is only a precaution, which must not fail a call. The join
+   * keeps its own wait, or a short flush would let shards open empty.
+   */
   listenAtMostUntil(atMs: number): void {
     this.#listensUntilMs = Math.min(this.#listensUntilMs, atMs);
   }

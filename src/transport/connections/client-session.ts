@@ -8,13 +8,13 @@ import { holderOf, TlsDial, type TlsTarget } from "../tls/tls-dial.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import type { Connecting } from "./dial.js";
-import { FLOW_SETTINGS, WINDOW_BYTES } from "./flow-control.js";
+import { WINDOW_BYTES } from "./flow-control.js";
 import { forgetOnceClosed } from "./session-end.js";
 
 /** Only the scheme matters: the socket decides where we connect, and each request sets its own authority. */
 const ORIGIN = "http://peer";
 const SETTINGS = {
-  settings: { enablePush: false, ...FLOW_SETTINGS },
+  settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
   // The senders count and limit their own queued data.
   maxSessionMemory: Number.MAX_SAFE_INTEGER,
 } as const;

@@ -3,6 +3,3 @@
 
 /** Reserves no memory: incoming data is read in this turn or the next, unless a tool's call is slow. */
 export const WINDOW_BYTES = 1_048_576;
-
-/** With the default frame size of 16 KiB, every full message of a link would arrive in pieces, and be copied. */
-export const FLOW_SETTINGS = { initialWindowSize: WINDOW_BYTES, maxFrameSize: 65_536 } as const;

@@ -15,7 +15,7 @@ import type { CallerShares } from "../../base/core/caller-shares.js";
 import { monotonicMs } from "../../base/platform-timers.js";
 import type { AddressFilter } from "../connections/address-filter.js";
 import { ConnectionSlot } from "../connections/connection-slot.js";
-import { FLOW_SETTINGS, WINDOW_BYTES } from "../connections/flow-control.js";
+import { WINDOW_BYTES } from "../connections/flow-control.js";
 import { InboundConnection, type InboundPatience } from "../connections/inbound-connection.js";
 import { listenAt } from "../connections/listening.js";
 import type { NameResolver } from "../dns/name-resolver.js";
@@ -121,7 +121,7 @@ export class GrpcServer {
     const secrets = tls ?? options.keys;
     if (secrets !== undefined) this.#acceptor = this.#makeDoor(secrets, options.maxHandshakes);
     this.#http2 = createHttp2Server({
-      settings: { maxConcurrentStreams: maxCallsPerConnection, ...FLOW_SETTINGS },
+      settings: { maxConcurrentStreams: maxCallsPerConnection, initialWindowSize: WINDOW_BYTES },
       // Flow control limits what a caller sends, and our senders limit their own queued data.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     });
