@@ -44,6 +44,8 @@ test("only a fast link to a peer that accepts them gets long frames", () => {
     mesh.onLinkReady({ linkId: 2, address: OTHER, process: 2, capabilities });
     for (let count = 0; count < 64; count += 1) ask();
     mesh.drain();
+    const bytes = lengths.reduce((sum, length) => sum + length, 0);
+    expect(bytes).toBeGreaterThan(64 * DEFAULT_LIMITS.maxPayloadBytes);
     return Math.max(...lengths);
   };
   expect(longestFrame(OWN_CAPABILITIES, 1)).toBeGreaterThan(FRAME_BYTES);
