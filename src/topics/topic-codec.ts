@@ -7,7 +7,7 @@ import { ENCODINGS, MAX_TOPIC_BYTES } from "../base/core/payload.js";
 import type { RejectionCounter, RejectionReason } from "../base/core/rejection.js";
 import type { ByteReader } from "../base/protobuf/byte-reader.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
-import { utf8Length } from "../base/protobuf/utf8.js";
+import { isTooLong } from "../base/protobuf/utf8.js";
 import type { FrameCodec } from "../mesh/message-codec.js";
 import { BatchWriter, checkedEntries } from "./core/message-batch.js";
 import type {
@@ -141,9 +141,7 @@ class TopicFrameReader {
 }
 
 function topicFault(topic: string): RejectionReason | undefined {
-  // No UTF-16 unit takes more than three bytes.
-  const isLong = 3 * topic.length > MAX_TOPIC_BYTES && utf8Length(topic) > MAX_TOPIC_BYTES;
-  return topic === "" || isLong ? "topic-malformed" : undefined;
+  return topic === "" || isTooLong(topic, MAX_TOPIC_BYTES) ? "topic-malformed" : undefined;
 }
 
 function readRun(

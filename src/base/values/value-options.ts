@@ -2,6 +2,7 @@
 
 import { GossipError } from "../core/errors.js";
 import { MAX_TOPIC_BYTES } from "../core/payload.js";
+import { isTooLong } from "../protobuf/utf8.js";
 import type { Codec } from "./payload-encoding.js";
 import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
 
@@ -27,9 +28,7 @@ export interface ValueOptions<
 
 /** @throws GossipError INVALID_OPTION */
 export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
-  // A UTF-16 unit takes at most three bytes, so most names need not be measured.
-  const isLong = (): boolean => 3 * name.length > maxBytes && Buffer.byteLength(name) > maxBytes;
-  if (typeof name !== "string" || name === "" || isLong())
+  if (typeof name !== "string" || name === "" || isTooLong(name, maxBytes))
     throw new GossipError("INVALID_OPTION", `${what} must have 1 to ${maxBytes} bytes in UTF-8`);
   // UTF-8 would replace half a character, and other members would see another name.
   if (/\p{Surrogate}/u.test(name))

@@ -4,7 +4,7 @@ import { addressRejection } from "../../base/core/address-limits.js";
 import type { RejectionCounter, RejectionReason } from "../../base/core/rejection.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
-import { utf8Length } from "../../base/protobuf/utf8.js";
+import { isTooLong } from "../../base/protobuf/utf8.js";
 import {
   agreedMetadata,
   type MemberRecord,
@@ -185,9 +185,4 @@ function areVersionsInRange(read: ReadRecord, { maxVersion }: NativeLimits): boo
   const { version, incarnation, sinceVersion, metadata } = read;
   if (version > maxVersion || incarnation > maxVersion) return false;
   return sinceVersion <= version && metadata.highestVersion <= version;
-}
-
-function isTooLong(text: string, maxBytes: number): boolean {
-  // A UTF-16 unit takes at most three bytes, so most names need not be measured.
-  return text.length * 3 > maxBytes && utf8Length(text) > maxBytes;
 }
