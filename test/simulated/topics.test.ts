@@ -133,3 +133,32 @@ test("a position that is read late gives no gap for a message from before the su
   await sim.runForAsync(5_000);
   expect(got).toEqual([]);
 });
+
+test.each([2, 3])(
+  "a retained burst among %i peers survives a reset of slow links",
+  async (peers) => {
+    const network = { bytesPerMs: 200 };
+    const sim = new Simulator({ seed: 1, peers, start: "converged", network });
+    const [publisher, subscriber] = sim.peers;
+    const got = read(subscriber, "news");
+    await sim.runForAsync(6_000);
+    const topic = publisher.peer.topic("news");
+    for (let step = 0; step < 300; step += 1) {
+      if (step === 100) sim.resetConnections(publisher);
+      for (let count = 0; count < 20; count += 1) topic.publish(new Uint8Array(1_000));
+      await sim.runForAsync(10);
+    }
+    await sim.runForAsync(180_000);
+    expect([new Set(got), got.length]).toEqual([new Set([0]), 6_000]);
+  },
+);
+
+test("a publisher is within its retained bytes again once a burst is confirmed", async () => {
+  const options = { limits: { maxRetainedBytes: 1_048_576 } };
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged", options });
+  const { peer } = sim.peer(0);
+  sim.runFor(6_000);
+  for (let count = 0; count < 200; count += 1) peer.topic("news").publish(new Uint8Array(10_000));
+  await sim.runForAsync(2_000);
+  expect(peer.topicStats()[0].retainedBytes).toBeLessThan(1_048_576);
+});

@@ -3,6 +3,7 @@
 import type { Member, MemberEvent } from "../../membership/core/table/member.js";
 import type { ExplainedStep } from "../../peer/engine/explained-step.js";
 import type { QueueName } from "../../peer/engine/stats.js";
+import { heldBytesOf } from "../../topics/core/message-batch.js";
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
 import type { SimPeer } from "../world/sim-peer.js";
@@ -125,7 +126,8 @@ export class TruthChecker implements StepObserver {
       this.#tell(peer, `${peer.address} counts ${deadMembers} dead members, and holds ${dead}`);
     }
     for (const [name, { length, limit }] of Object.entries(queues)) {
-      if (length <= limit || MAY_BE_MORE.has(name)) continue;
+      const extra = name === "retainedBytes" ? unconfirmedBytesOf(peer) : 0;
+      if (length <= limit + extra || MAY_BE_MORE.has(name)) continue;
       const message = `${peer.address} holds ${length} in ${name}, and may hold ${limit}`;
       this.#context.violate("limits", message, { observer: peer.address });
     }
@@ -182,4 +184,11 @@ function tellsOf({ status }: Member, steps: readonly ExplainedStep[]): boolean {
   const last = steps.findLast(({ type }) => ENDS.has(type));
   if (last?.type === "changed") return last.status === status;
   return last !== undefined && status === "failed";
+}
+
+/** A publisher keeps its messages until they are confirmed, whatever `maxRetainedBytes` says. */
+function unconfirmedBytesOf(peer: SimPeer): number {
+  return peer.topicLogs
+    .flatMap(({ log }) => [...log.from(log.pinnedFrom ?? log.head + 1)])
+    .reduce((sum, batch) => sum + heldBytesOf(batch), 0);
 }

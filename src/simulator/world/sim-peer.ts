@@ -209,7 +209,7 @@ export class SimPeer {
    *
    * @internal
    */
-  get topicLogs(): Iterable<HeldLog> {
+  get topicLogs(): readonly HeldLog[] {
     return this.#parts?.peer.runtime.features.topics.core.table.all() ?? [];
   }
 

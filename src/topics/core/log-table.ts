@@ -22,6 +22,8 @@ export interface Publisher {
   parent: number | undefined;
   /** When the parent last delivered a part of a burst. */
   burstAtMs: number;
+  /** When our link to the publisher last ended during a repair. */
+  unlinkedAtMs: number;
   /** The log that grew last. */
   latest: HeldLog | undefined;
 }
@@ -182,6 +184,12 @@ export class LogTable {
     }
   }
 
+  /** Our own messages were confirmed, so they no longer keep the table above its limit. */
+  onUnpinned(now: number): void {
+    this.#makeRoomAtBytes = 0;
+    if (this.byteLength > this.#context.limits.maxRetainedBytes) this.#makeRoom(now);
+  }
+
   trimLog({ log }: HeldLog, now: number): void {
     this.#messageBytes -= log.byteLength;
     log.trim(now);
@@ -207,7 +215,6 @@ export class LogTable {
       else if (this.#context.isFollowed(held)) nextAtMs = Math.min(nextAtMs, now + IDLE_LOG_MS);
       else this.#drop(held);
     }
-    this.#makeRoomAtBytes = 0;
     this.trimAtMs = Math.max(nextAtMs, now + TRIM_PERIOD_MS);
   }
 
@@ -312,8 +319,14 @@ export class LogTable {
 }
 
 function newPublisher(address: string): Publisher {
-  const burstAtMs = Number.NEGATIVE_INFINITY;
-  return { address, logs: new Map(), parent: undefined, burstAtMs, latest: undefined };
+  return {
+    address,
+    logs: new Map(),
+    parent: undefined,
+    burstAtMs: Number.NEGATIVE_INFINITY,
+    unlinkedAtMs: Number.NEGATIVE_INFINITY,
+    latest: undefined,
+  };
 }
 
 function isEmpty({ log }: HeldLog): boolean {

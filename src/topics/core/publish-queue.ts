@@ -322,6 +322,7 @@ export class PublishQueue {
         log.pinnedFrom = log.head > head && log.pinnedFrom !== undefined ? head + 1 : undefined;
         this.unjoinedLogs.delete(held);
       }
+      this.#context.table.onUnpinned(now);
       this.#confirmed = {
         bytes: round.bytes,
         retainedBytes: round.retainedBytes,

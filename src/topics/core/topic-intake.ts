@@ -42,6 +42,7 @@ export class TopicIntake {
     this.#onGrown = onGrown;
     this.repair = new TopicRepair({
       links,
+      membership: context.membership,
       send: context.send,
       lose: (held, end, lostAtMs, now) => {
         const { head, byteLength } = held.log;
@@ -116,6 +117,7 @@ export class TopicIntake {
     const isFromOrigin = link.address === run.origin;
     if (isNew) this.#add(link, held, run, askedAtMs !== undefined, now);
     else noteLevel(link, held, last);
+    if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
     // A publisher sends its neighbours everything, so a relay that overtakes its burst only doubles the load.
     const isFirst = isNew && !this.#isFedByOrigin(held, now);

@@ -9,14 +9,17 @@ import {
   LATE_TIMER_MS,
   LOSS_DELAY_MS,
   MAX_UNANSWERED,
+  MAX_UNANSWERED_BY_PUBLISHER,
+  PUBLISHER_RELINK_MS,
   RELINK_MS,
 } from "./topic-timing.js";
+import type { TopicsContext } from "./topics-context.js";
 
 /** Passes over the incomplete logs are this far apart for each of them, so that they take little of our time. */
 const PASS_PAUSE_MS_PER_LOG = 0.005;
 
 /** The dependencies of {@link TopicRepair}. */
-export interface RepairContext {
+export interface RepairContext extends Pick<TopicsContext, "membership"> {
   readonly links: ReadonlyMap<number, TopicLink>;
   send(linkId: number, request: TopicRequest): void;
   /** Gives up the missing messages below `end`, of which the latest was published at `lostAtMs`. */
@@ -36,8 +39,8 @@ interface Repair {
   askAtMs: number;
   /** Nothing is given up before this time. */
   keptUntilMs: number;
-  /** The neighbour that was asked, and when it was asked or last gave something. */
-  asked: { readonly link: TopicLink; atMs: number } | undefined;
+  /** The neighbour that was asked, when it was asked or last gave something, and its latest duplicate. */
+  asked: { readonly link: TopicLink; atMs: number; repeated: number } | undefined;
 }
 
 /** The logs of which messages are missing. */
@@ -93,6 +96,14 @@ export class TopicRepair {
     progress.unanswered = 0;
   }
 
+  /** A publisher that is working through a repeated request will get to the missing messages. */
+  onRepeated(held: HeldLog, link: TopicLink, last: number, now: number): void {
+    const asked = this.#repairs.get(held)?.asked;
+    if (asked?.link !== link) return;
+    if (last > asked.repeated) asked.atMs = now;
+    asked.repeated = last;
+  }
+
   /** Ends the repair if the log is complete. */
   onProgress(held: HeldLog): void {
     if (!this.#repairs.has(held)) return;
@@ -113,7 +124,10 @@ export class TopicRepair {
     this.#wanted.delete(link);
     for (const [held, repair] of this.#repairs) {
       // Its claim has gone with it, and comes back on the next link.
-      if (link.logs.has(held)) repair.keptUntilMs = now + RELINK_MS;
+      if (link.logs.has(held)) {
+        repair.keptUntilMs = now + RELINK_MS;
+        if (link.address === held.id.origin) held.publisher.unlinkedAtMs = now;
+      }
       if (repair.asked?.link !== link) continue;
       repair.asked = undefined;
       repair.askAtMs = now;
@@ -149,32 +163,37 @@ export class TopicRepair {
   #repair(held: HeldLog, repair: Repair, now: number): void {
     const { log, publisher } = held;
     const { asked } = repair;
-    const claims = this.#claims(held);
     // A neighbour that is working through our requests, or through a burst, gets more time: a second sender would
     // double the load. The parent's own claim shows a hole that its burst will not fill.
-    const isHole = claims.some(({ link }) => link.id === publisher.parent);
+    const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
     const heardAtMs = Math.max(
       asked === undefined
         ? Number.NEGATIVE_INFINITY
         : Math.max(asked.atMs, asked.link.answeredAtMs),
       isHole ? Number.NEGATIVE_INFINITY : publisher.burstAtMs,
     );
-    const timeoutMs = now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS;
+    const silent = asked?.link.logs.get(held);
+    // On a slow link the answer waits behind earlier messages, and each request makes the sender start again.
+    const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
+    const timeoutMs = Math.max(
+      ANSWER_TIMEOUT_MS * 2 ** doublings,
+      now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : 0,
+    );
     if (now < heardAtMs + timeoutMs) {
       repair.askAtMs = heardAtMs + timeoutMs;
       return;
     }
-    const silent = asked?.link.logs.get(held);
     if (silent !== undefined) silent.unanswered += 1;
     repair.asked = undefined;
-    const credible = claims.filter(({ progress }) => progress.unanswered < MAX_UNANSWERED);
+    const credible = this.#claims(held);
     const giver = giverOf(credible, held);
     if (giver !== undefined) {
       this.#ask(held, giver.link);
-      repair.asked = { link: giver.link, atMs: now };
+      repair.asked = { link: giver.link, atMs: now, repeated: 0 };
       repair.askAtMs = now + ANSWER_TIMEOUT_MS;
     } else if (credible.length === 0 && log.firstEarly === undefined) this.forget(held);
     else if (now < repair.keptUntilMs) repair.askAtMs = repair.keptUntilMs;
+    else if (this.#awaitsPublisher(held, credible, now)) repair.askAtMs = now + LOSS_DELAY_MS;
     else if (!log.isFresh && now < repair.sinceMs + LOSS_DELAY_MS) {
       repair.askAtMs = repair.sinceMs + LOSS_DELAY_MS;
     } else {
@@ -182,6 +201,14 @@ export class TopicRepair {
       repair.askAtMs = now;
       this.#lose(held, credible, now);
     }
+  }
+
+  /** A publisher keeps what we have not confirmed, and offers it again over its next link. */
+  #awaitsPublisher({ id, publisher }: HeldLog, claims: readonly Claim[], now: number): boolean {
+    const { statusOf, generationOf } = this.#context.membership;
+    if (now >= publisher.unlinkedAtMs + PUBLISHER_RELINK_MS) return false;
+    const isRunning = statusOf(id.origin) === "live" && generationOf(id.origin) <= id.generation;
+    return isRunning && !claims.some(({ link }) => link.address === id.origin);
   }
 
   /** No neighbour has the next message, so the log continues with the first that exists. */
@@ -200,7 +227,8 @@ export class TopicRepair {
     for (const link of this.#context.links.values()) {
       const progress = link.logs.get(held);
       if (progress === undefined || progress.has <= held.log.head) continue;
-      if (progress.unanswered < MAX_UNANSWERED) claims.push({ link, progress });
+      const most = link.address === held.id.origin ? MAX_UNANSWERED_BY_PUBLISHER : MAX_UNANSWERED;
+      if (progress.unanswered < most) claims.push({ link, progress });
     }
     return claims;
   }

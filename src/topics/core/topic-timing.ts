@@ -21,10 +21,14 @@ export const LATE_TIMER_MS = 50;
 export const BUSY_ANSWER_TIMEOUT_MS = 2_000;
 /** After this many unanswered requests, a neighbour's claim is no longer believed. */
 export const MAX_UNANSWERED = 3;
+/** The same for the publisher, which can hold up only its own log. That many take a minute. */
+export const MAX_UNANSWERED_BY_PUBLISHER = 7;
 /** The time that other neighbours have to offer a message that one lacks, before it counts as lost. */
 export const LOSS_DELAY_MS = 250;
 /** The time that a neighbour has to offer its messages again after its link has ended. */
 export const RELINK_MS = 2_000;
+/** The same for a live publisher, whose new link may have to compete with its burst. */
+export const PUBLISHER_RELINK_MS = 15_000;
 /** A link that carried a publisher's messages for this long without a prune belongs to its tree. */
 export const SETTLED_MS = 250;
 /** Messages up to this size go to all neighbours at once while they are few. */
