@@ -172,8 +172,8 @@ export interface Limits {
    */
   readonly maxPublishers: number;
   /**
-   * Memory of all retained messages and of their logs. Default 128 MiB. At least 1 MiB. The largest
-   * logs lose their oldest messages first.
+   * Memory of all retained messages and of their logs; the publish queue may come on top. Default
+   * 128 MiB. At least 1 MiB. The largest logs lose their oldest messages first.
    */
   readonly maxRetainedBytes: number;
   /**

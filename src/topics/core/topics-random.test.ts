@@ -4,6 +4,7 @@
 import { expect, it } from "vitest";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
+import { PUBLISHER_RELINK_MS } from "./topic-timing.js";
 
 const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
 const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);
@@ -60,7 +61,7 @@ function run(seed: number): string[] {
     net.run(random() < 0.1 ? random() * 20_000 : random() * 50);
   }
   for (let index = 1; index < lasting; index += 1) net.link(index, index - 1);
-  net.run(5_000);
+  net.run(PUBLISHER_RELINK_MS + 5_000);
   const problems: string[] = [];
   for (const [index, reader] of readers.entries()) {
     const heard = heardBy(reader);
