@@ -13,13 +13,11 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 import { checkTimeout, type Requests } from "../requests/requests.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardDirectory } from "./core/shard-directory.js";
-import type { GroupId, GroupKind } from "./core/shard-entries.js";
-import { isStore } from "./core/shard-entries.js";
+import type { GroupId } from "./core/shard-entries.js";
 import { FailedMembers } from "./failed-members.js";
 import { PIECE_REQUEST, PIECE_SCHEMA, type PieceRequest } from "./hand-over.js";
-import type { ShardLifecycle } from "./open-shards.js";
 import { groupText } from "./shard-faults.js";
-import { ShardHost } from "./shard-host.js";
+import { type HostedGroup, ShardHost } from "./shard-host.js";
 import { type ShardStats, statsOf } from "./shard-stats.js";
 
 const MAX_NAME_LENGTH = 128;
@@ -96,7 +94,7 @@ export class ShardGroups implements Feature, Service {
   readonly leave: LeaveSteps = {
     handOver: (onDone) => {
       this.#isLeaving = true;
-      if ([...this.#hosts.keys()].every(isStore) && this.#requestCount === 0) onDone();
+      if (this.#publicHosts.length === 0 && this.#requestCount === 0) onDone();
       else void this.#handOver().then(onDone);
     },
   };
@@ -129,7 +127,7 @@ export class ShardGroups implements Feature, Service {
 
   get figures(): ShardFigures {
     let shardsOpen = 0;
-    for (const [group, host] of this.#hosts) shardsOpen += isStore(group) ? 0 : host.shards.size;
+    for (const [, host] of this.#publicHosts) shardsOpen += host.shards.size;
     const counts = { shardFaults: this.#faults, stateLosses: this.#losses };
     return { shardsOpen, shardMoves: this.directory.moves, ...counts };
   }
@@ -146,14 +144,12 @@ export class ShardGroups implements Feature, Service {
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([group, view]) => {
         const count = this.directory.countOf(group);
-        return count === undefined || isStore(group)
-          ? []
-          : statsOf(group, view, count, wallOffsetMs);
+        return count === undefined ? [] : (statsOf(group, view, count, wallOffsetMs) ?? []);
       });
   }
 
   /** @throws GossipError INVALID_OPTION */
-  groupOf(kind: GroupKind, name: string): GroupId {
+  groupOf(kind: string, name: string): GroupId {
     const isName = typeof name === "string" && name !== "" && name.length <= MAX_NAME_LENGTH;
     if (isName && name.isWellFormed()) return `${kind}/${name}`;
     throw new GossipError(
@@ -171,7 +167,7 @@ export class ShardGroups implements Feature, Service {
     group: GroupId,
     count: number,
     { timeoutMs = DEFAULT_TIMEOUT_MS, onError }: HoldingOptions,
-    lifecycle: Omit<ShardLifecycle<State>, "timeoutMs">,
+    lifecycle: Omit<HostedGroup<State>, "group" | "count" | "timeoutMs" | "report">,
   ): ShardHost<State> {
     checkTimeout(timeoutMs);
     if (onError !== undefined) checkFunction("onError", onError);
@@ -239,10 +235,9 @@ export class ShardGroups implements Feature, Service {
     for (const host of this.#hosts.values()) host.shards.abandonHandlers(reason);
   }
 
-  /** Stores go on, because the application may need them until it has ended. */
+  /** Internal groups go on, because the application may need them until it has ended. */
   async endAll(): Promise<void> {
-    const hosts = [...this.#hosts].filter(([group]) => !isStore(group));
-    await Promise.all(hosts.map(([group, host]) => this.end(group, host)));
+    await Promise.all(this.#publicHosts.map(([group, host]) => this.end(group, host)));
   }
 
   report(error: GossipError, onError: HoldingOptions["onError"]): void {
@@ -272,6 +267,10 @@ export class ShardGroups implements Feature, Service {
     this.#stopped.abort(stopped());
     this.waits.stop();
     for (const host of this.#hosts.values()) host.stop(this.#stopped.signal.reason);
+  }
+
+  get #publicHosts(): [GroupId, ShardHost][] {
+    return [...this.#hosts].filter(([, host]) => !host.isInternal);
   }
 
   /** Afterwards no request to a shard is on its way to this peer. Never rejects. */

@@ -40,6 +40,8 @@ export interface HostContext extends FeatureContext {
 export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly group: GroupId;
   readonly count: number;
+  /** Another feature owns the group: it retires the host in a leave, and counts the open shards. */
+  readonly isInternal?: boolean;
   report(error: GossipError): void;
 }
 
@@ -47,6 +49,7 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
 export class ShardHost<State = unknown> {
   /** When {@link update} is due without an input. */
   nextAtMs = Number.POSITIVE_INFINITY;
+  readonly isInternal: boolean;
   readonly faults: ShardFaults;
   readonly shards: OpenShards<State>;
   readonly #context: HostContext;
@@ -71,6 +74,7 @@ export class ShardHost<State = unknown> {
     const { address, environment, directory, failed, mesh } = context;
     const { group, count } = hosted;
     const registry = context.registry.core;
+    this.isInternal = hosted.isInternal === true;
     this.#context = context;
     this.#group = group;
     this.#timeoutMs = hosted.timeoutMs;

@@ -1,7 +1,7 @@
 // What a peer can tell about all shards and singletons of its cluster.
 
 import type { GroupView } from "./core/shard-directory.js";
-import type { GroupId } from "./core/shard-entries.js";
+import { type GroupId, publicKindOf } from "./core/shard-entries.js";
 
 /** A member that holds a shard or a singleton. */
 export interface ShardHolder {
@@ -57,7 +57,9 @@ export function statsOf(
   view: GroupView,
   count: number,
   wallOffsetMs: number,
-): ShardStats {
+): ShardStats | undefined {
+  const kind = publicKindOf(group);
+  if (kind === undefined) return undefined;
   const holders = [...view.claims].flatMap(([shard, claims]) =>
     [...claims].flatMap(([address, { state, fault }]) =>
       state === "wanted"
@@ -66,7 +68,7 @@ export function statsOf(
     ),
   );
   return {
-    kind: group.startsWith("shards/") ? "shards" : "singleton",
+    kind,
     name: group.slice(group.indexOf("/") + 1),
     count,
     candidates: [...view.candidates.keys()].sort(),

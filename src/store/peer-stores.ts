@@ -7,12 +7,7 @@ import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
 import { STORES_QUESTION } from "../requests/core/message.js";
-import {
-  CANDIDATES_TABLE,
-  CLAIMS_TABLE,
-  isStore,
-  readClaimKey,
-} from "../shards/core/shard-entries.js";
+import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { COPIES_TABLE, HOLDERS_TABLE, StoreDirectory } from "./core/store-directory.js";
@@ -158,12 +153,12 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   #observe(): void {
-    this.#context.shards.context.requests.handlers.add(STORES_QUESTION, {}, () =>
+    this.#context.requests.handlers.add(STORES_QUESTION, {}, () =>
       Array.from(this.members.values(), ({ name, share }) => ({ name, ...share })),
     );
     const { core: registry } = this.#context.registry;
     const memberOf = (group = ""): StoreMember | undefined =>
-      isStore(group) ? this.members.get(group.slice("store/".length)) : undefined;
+      group.startsWith("store/") ? this.members.get(group.slice("store/".length)) : undefined;
     registry.observe(HOLDERS_TABLE, (name) => this.members.get(name)?.onHoldersChanged());
     registry.observe(CANDIDATES_TABLE, (group) => memberOf(group)?.onHoldersChanged());
     registry.observe(CLAIMS_TABLE, (key, _owner, _value, now) => {

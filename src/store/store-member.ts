@@ -12,6 +12,8 @@ import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { AnyService } from "../mesh/core/mesh-core.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
+import type { Requests } from "../requests/requests.js";
+import type { Standing } from "../shards/core/shard-candidate.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { ShardHost } from "../shards/shard-host.js";
@@ -33,8 +35,12 @@ const SILENCE_MS = 500;
 /** What stores need from their peer. */
 export interface StoresContext extends FeatureContext {
   readonly registry: PeerRegistry;
-  readonly shards: ShardGroups;
+  readonly requests: Requests;
+  readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
   readonly storeFiles: StoreFiles | undefined;
+  /** Others cannot declare this peer failed after a shorter stall. */
+  readonly stallMs: number;
+  standing(): Standing;
   zoneOf(address: string): string | undefined;
 }
 
@@ -91,7 +97,7 @@ export class StoreMember {
     rules: StoreSettings,
     shardCount: number,
   ) {
-    const { mesh, registry, shards, environment, logger } = context;
+    const { mesh, registry, environment, logger } = context;
     this.name = directory.name;
     this.rules = rules;
     this.shardCount = shardCount;
@@ -108,9 +114,9 @@ export class StoreMember {
         set: (...entry) => this.#announce(() => registry.core.set(...entry)),
         delete: (...entry) => registry.core.delete(...entry),
       },
-      silenceMs: Math.max(SILENCE_MS, shards.context.stallMs),
+      silenceMs: Math.max(SILENCE_MS, context.stallMs),
       isPaused: (shard, now) => this.#host?.isPaused(shard, now) !== false,
-      mayWriteAlone: () => shards.context.standing().mayTakeOver,
+      mayWriteAlone: () => context.standing().mayTakeOver,
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => mesh.context.later(() => this.report(code, message)),
     };
@@ -307,7 +313,7 @@ export class StoreMember {
       this.directory.group,
       this.shardCount,
       { onError },
-      { open: () => {} },
+      { open: () => {}, isInternal: true },
     );
   }
 

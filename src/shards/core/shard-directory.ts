@@ -11,7 +11,7 @@ import {
   decodeClaim,
   type GroupId,
   isGroupId,
-  isStore,
+  publicKindOf,
   readClaimKey,
 } from "./shard-entries.js";
 import { compareCopies } from "./shard-rank.js";
@@ -136,7 +136,7 @@ export class ShardDirectory {
     if (claim?.state !== "open") return;
     const from = view.lastCopies.get(shard)?.address ?? owner;
     view.lastCopies.set(shard, { address: owner, origin: claim.origin });
-    if (from === owner || isStore(group)) return;
+    if (from === owner || publicKindOf(group) === undefined) return;
     view.moves += 1;
     this.#moves += 1;
     view.recentMoves.push({ shard, from, to: owner, atMs: now });

@@ -11,10 +11,11 @@ export const CLAIMS_TABLE = "shard-claims";
 export const MAX_SHARD_COUNT = 65_536;
 const MAX_FAULT_LENGTH = 200;
 
-/** A singleton is a group of one shard that stays with its holder. A store moves its state itself. */
-export type GroupKind = "shards" | "singleton" | "store";
-/** The kind and the name of a group. */
-export type GroupId = `${GroupKind}/${string}`;
+/** The kinds that applications define. A singleton is a group of one shard that stays with its holder. */
+const PUBLIC_KINDS = ["shards", "singleton"] as const;
+type PublicKind = (typeof PUBLIC_KINDS)[number];
+/** The kind and the name of a group. A feature that builds on shards uses a kind of its own. */
+export type GroupId = `${string}/${string}`;
 
 /** What a candidate announces about itself. */
 export interface Candidacy {
@@ -87,11 +88,12 @@ export function readClaimKey(key: string): { group: GroupId; shard: number } | u
 }
 
 export function isGroupId(text: string): text is GroupId {
-  return text.startsWith("shards/") || text.startsWith("singleton/") || isStore(text);
+  return text.includes("/");
 }
 
-export function isStore(group: string): boolean {
-  return group.startsWith("store/");
+/** Undefined for the group of another feature, which reports its own figures. */
+export function publicKindOf(group: GroupId): PublicKind | undefined {
+  return PUBLIC_KINDS.find((kind) => group.startsWith(`${kind}/`));
 }
 
 /** Decides the order of the candidates for a shard. */
