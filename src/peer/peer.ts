@@ -24,7 +24,6 @@ import type {
   AnswerOf,
   RequestDefinition,
   ResultOf,
-  SendArguments,
   TaskOf,
 } from "../requests/request-definition.js";
 import {
@@ -290,7 +289,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     to: string | Pick<Member, "address">,
     name: string | RequestDefinition<Task, Result, unknown>,
-    ...[value, options = {}]: SendArguments<Task, RequestOptions<Result>>
+    value?: ResultOf<Task>,
+    options: RequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const address = typeof to === "string" ? to : to.address;
     let answer: Promise<AnswerOf<Result>>;
@@ -319,7 +319,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    ...[value, options = {}]: SendArguments<Task, AnyRequestOptions<Result>>
+    value?: ResultOf<Task>,
+    options: AnyRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<unknown> => {
       const { features, anyRequests } = this.#asking;
@@ -343,7 +344,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   >(
     key: string,
     name: string | RequestDefinition<Task, Result, unknown>,
-    ...[value, options = {}]: SendArguments<Task, OwnerRequestOptions<Result>>
+    value?: ResultOf<Task>,
+    options: OwnerRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     const send = async (): Promise<AnswerOf<Result>> => {
       const { ownership, watchers } = this.#asking;
@@ -381,7 +383,8 @@ export class Peer extends PeerView implements AsyncDisposable {
     Task extends StandardSchema | undefined = undefined,
   >(
     name: string | RequestDefinition<Task, Result, unknown>,
-    ...[value, options = {}]: SendArguments<Task, AskOptions<Result>>
+    value?: ResultOf<Task>,
+    options: AskOptions<Result> = {},
   ): AsyncItems<QuestionReply<AnswerOf<Result>>> {
     const { features, members } = this.#asking;
     const { requests } = features;

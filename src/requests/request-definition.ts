@@ -20,33 +20,6 @@ export type ResultOf<Schema> = Schema extends StandardSchema ? SchemaInput<Schem
 /** The type of an answer under the asker's schema. */
 export type AnswerOf<Schema> = Schema extends StandardSchema ? SchemaOutput<Schema> : unknown;
 
-/** The value and the options of a request. The value may be left out only if the schema accepts undefined. */
-export type SendArguments<Task, Options> =
-  | [value: ResultOf<Task> | undefined, options?: Options | undefined]
-  | (undefined extends ResultOf<Task> ? [] : never);
-/** `unknown` if some value of the type `Value` could match `Input` as JSON, and otherwise `never`. */
-export type MayMatch<Value, Input> = unknown extends Value
-  ? unknown
-  : Value extends Input | { toJSON(): unknown }
-    ? unknown
-    : Input extends Value
-      ? unknown
-      : [Value, Input] extends [readonly (infer Item)[], readonly (infer Wanted)[]]
-        ? MayMatch<Item, Wanted>
-        : [Value, Input] extends [object, object]
-          ? [MismatchedKeys<Value, Input>] extends [never]
-            ? unknown
-            : never
-          : never;
-type MismatchedKeys<Value, Input> = {
-  [Key in keyof Input]-?: unknown extends MayMatch<
-    Key extends keyof Value ? Value[Key] : undefined,
-    Input[Key]
-  >
-    ? never
-    : Key;
-}[keyof Input];
-
 /** How the task and the answer of a request are validated and encoded. */
 export interface RequestFormat<
   Task extends StandardSchema | undefined = undefined,

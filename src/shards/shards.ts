@@ -12,7 +12,6 @@ import type {
   RequestContext,
   RunningRequest,
 } from "../requests/handlers.js";
-import type { MayMatch, SendArguments } from "../requests/request-definition.js";
 import {
   type AnswerOf,
   type AnyDefinition,
@@ -221,12 +220,8 @@ export class Shards<State = unknown> implements AsyncDisposable {
   >(
     key: string,
     request: string | RequestDefinition<Task, Result, unknown>,
-    ...[value, options = {}]:
-      | SendArguments<Task, ShardRequestOptions<Result>>
-      | [
-          value: Value & MayMatch<Value, ResultOf<Task>>,
-          options?: ShardRequestOptions<Result> | undefined,
-        ]
+    value?: Value | ResultOf<Task>,
+    options: ShardRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
     return kept(this.#request(key, request, value, options));
   }
