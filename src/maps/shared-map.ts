@@ -176,7 +176,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
-    this.#parts.join.fitInto(options.timeoutMs);
+    this.#parts.join.fitInto(options.timeoutMs, options.signal !== undefined);
     return kept(this.#parts.waits.mapArrived(this.#id, options));
   }
 
@@ -215,7 +215,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       }
       signal?.throwIfAborted();
       write();
-      this.#parts.join.fitInto(timeoutMs);
+      this.#parts.join.fitInto(timeoutMs, signal !== undefined);
       await waits.writesSeen(this.#id, { timeoutMs, signal });
     };
     return kept(writeAndWait());

@@ -268,6 +268,7 @@ export class PeerRuntime {
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       standing: () => ({
         isJoined: join.hasJoined() && !readiness.isJoining,
+        isListening: !join.hasJoined() && join.stage === "agreed" && !readiness.isJoining,
         mayTakeOver: this.#isListed && this.ownership.hasMinMembers,
         id: options.ownerId,
         weight: readiness.isTakingWork ? weightOf(this) : 0,

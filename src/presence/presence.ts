@@ -161,7 +161,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.#parts.logger);
     const { registry, join } = this.#parts;
-    join.fitInto(options.timeoutMs);
+    join.fitInto(options.timeoutMs, options.signal !== undefined);
     return kept(
       registry.confirmed(options, { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED }),
     );

@@ -6,12 +6,19 @@ import { thrownCode, thrownText } from "../base/core/thrown.js";
 import type { PreparedRequest } from "../requests/requests.js";
 import type { OwnerSource } from "../routing/owner-request.js";
 import { askOwner } from "../routing/owner-request.js";
-import type { GroupId } from "./core/shard-entries.js";
+import type { Candidacy, GroupId } from "./core/shard-entries.js";
 import { refText } from "./core/shard-entries.js";
 import { KeyOrder } from "./key-order.js";
 import { groupText } from "./shard-faults.js";
 import { NEED_REQUEST, type Need, type ShardGroups } from "./shard-groups.js";
 import { NOT_HELD, notHeld } from "./shard-handlers.js";
+
+/** How long a request can wait. */
+interface Deadline {
+  readonly endsAtMs: number;
+  /** Its signal may end it earlier. */
+  readonly hasSignal: boolean;
+}
 
 /** The requests of this peer to one set of shards. */
 export class ShardCaller {
@@ -20,7 +27,7 @@ export class ShardCaller {
   readonly #count: number;
   readonly #order: KeyOrder;
   /** By shard: the claim that was last told of a waiting request, and that request's deadline. */
-  readonly #needs = new Map<number, { readonly claim: string; readonly endsAtMs: number }>();
+  readonly #needs = new Map<number, Deadline & { readonly claim: string }>();
 
   constructor(groups: ShardGroups, group: GroupId, count: number) {
     this.#groups = groups;
@@ -61,14 +68,15 @@ export class ShardCaller {
       }
     };
     try {
-      return await askOwner(this.#sourceOf(shard, endsAtMs), { ...prepared, idempotent }, ask);
+      const source = this.#sourceOf(shard, { endsAtMs, hasSignal: prepared.signal !== undefined });
+      return await askOwner(source, { ...prepared, idempotent }, ask);
     } finally {
       order.end(ticket);
       this.#groups.onRequestEnd();
     }
   }
 
-  #sourceOf(shard: number, endsAtMs: number): OwnerSource {
+  #sourceOf(shard: number, deadline: Deadline): OwnerSource {
     const { directory, waits, context } = this.#groups;
     return {
       owner: () => this.#holderOf(shard),
@@ -81,12 +89,14 @@ export class ShardCaller {
         const candidates = [...directory.candidatesOf(this.#group).values()];
         if (candidates.length === 0)
           return `${subject}: there is no candidate; pass open at one member or more, of a release that has shards`;
+        if (candidates.some(isListening))
+          return `${subject}: its candidates have just started, and wait for older members to find them`;
         if (candidates.some(({ weight }) => weight > 0))
           return `${subject}: it is moving, or too few members answer`;
         return `${subject}: every candidate is cordoned, not ready or not serving`;
       },
       waitFor: (isReached, options) => {
-        this.#announceNeed(shard, endsAtMs);
+        this.#announceNeed(shard, deadline);
         return waits.until(isReached, options, String);
       },
       now: () => context.environment.now(),
@@ -94,22 +104,36 @@ export class ShardCaller {
   }
 
   /** Tells the member that is about to open the shard how long a request can wait. */
-  #announceNeed(shard: number, endsAtMs: number): void {
-    const { directory, context } = this.#groups;
+  #announceNeed(shard: number, { endsAtMs, hasSignal }: Deadline): void {
+    const { requests, environment } = this.#groups.context;
+    const opener = this.#openerOf(shard);
+    if (opener === undefined) return;
+    const { address, claim } = opener;
+    const last = this.#needs.get(shard);
+    const told = last?.claim === claim ? last : { endsAtMs: Infinity, hasSignal: false };
+    if (told.endsAtMs <= endsAtMs && (told.hasSignal || !hasSignal)) return;
+    this.#needs.set(shard, {
+      claim,
+      endsAtMs: Math.min(endsAtMs, told.endsAtMs),
+      hasSignal: hasSignal || told.hasSignal,
+    });
+    const withinMs = endsAtMs - environment.now();
+    const need: Need = { group: this.#group, shard, withinMs, hasSignal };
+    void kept(requests.request(address, requests.prepare(NEED_REQUEST, need, {})));
+  }
+
+  /** The sole claimant of a shard that is not open yet, or else a candidate that still listens. */
+  #openerOf(shard: number): { address: string; claim: string } | undefined {
+    const { directory } = this.#groups;
     const [only, other] = directory.claimsOf(this.#group, shard);
-    if (only === undefined || other !== undefined) return;
+    if (only === undefined) {
+      const candidates = [...directory.candidatesOf(this.#group)];
+      const [address] = candidates.find(([, candidacy]) => isListening(candidacy)) ?? [];
+      return address === undefined ? undefined : { address, claim: `listening ${address}` };
+    }
     const [address, { state, id }] = only;
-    if (state !== "wanted" && state !== "opening") return;
-    const claim = `${state} ${refText(address, id)}`;
-    const told = this.#needs.get(shard);
-    if (told?.claim === claim && told.endsAtMs <= endsAtMs) return;
-    this.#needs.set(shard, { claim, endsAtMs });
-    const need: Need = {
-      group: this.#group,
-      shard,
-      withinMs: endsAtMs - context.environment.now(),
-    };
-    void kept(context.requests.request(address, context.requests.prepare(NEED_REQUEST, need, {})));
+    if (other !== undefined || (state !== "wanted" && state !== "opening")) return undefined;
+    return { address, claim: `${state} ${refText(address, id)}` };
   }
 
   #holderOf(shard: number): string | undefined {
@@ -125,6 +149,10 @@ export class ShardCaller {
     const message = `count of ${groupText(this.#group)} is ${this.#count} here and ${count} at its holders: use one count`;
     throw new GossipError("INVALID_OPTION", message);
   }
+}
+
+function isListening({ isAdmitted, reserveWeight }: Candidacy): boolean {
+  return !isAdmitted && reserveWeight > 0;
 }
 
 /** A request that has only waited did not run, so it may be sent again. */

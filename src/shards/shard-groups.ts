@@ -30,12 +30,14 @@ const NEED_SCHEMA: StandardSchema<Need> = v.object({
   group: v.string(),
   shard: v.number(),
   withinMs: v.number(),
+  hasSignal: v.optional(v.boolean()),
 });
 
 export interface Need {
   readonly group: string;
   readonly shard: number;
   readonly withinMs: number;
+  readonly hasSignal?: boolean | undefined;
 }
 
 /** Options that {@link Peer.shards} and {@link Peer.singleton} share. */
@@ -289,9 +291,10 @@ export class ShardGroups implements Feature, Service {
       (request: PieceRequest, { from, signal }) =>
         this.#hosts.get(request.group as GroupId)?.give(from, request, signal),
     );
-    this.context.requests.handlers.add(NEED_REQUEST, { schema: NEED_SCHEMA }, (need: Need) =>
-      this.#hosts.get(need.group as GroupId)?.onNeeded(need.shard, need.withinMs),
-    );
+    this.context.requests.handlers.add(NEED_REQUEST, { schema: NEED_SCHEMA }, (need: Need) => {
+      this.context.join.fitSafelyInto(need.hasSignal === true ? 0 : need.withinMs);
+      this.#hosts.get(need.group as GroupId)?.onNeeded(need.shard, need.withinMs);
+    });
   }
 }
 

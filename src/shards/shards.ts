@@ -250,7 +250,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
       const message = `a key must be well-formed text of at most ${MAX_OWNERSHIP_TEXT_LENGTH} characters`;
       throw new GossipError("INVALID_OPTION", message);
     }
-    this.#groups.context.join.fitInto(options.timeoutMs);
+    this.#groups.context.join.fitInto(options.timeoutMs, options.signal !== undefined);
     const known = knownOptions("shards.request", options, REQUEST_OPTIONS, logger);
     const prepared = requests.prepare(this.#named(request), value, known);
     return (await this.#caller.request(key, shard, prepared, known.idempotent)) as AnswerOf<Result>;

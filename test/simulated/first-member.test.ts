@@ -18,6 +18,12 @@ function host({ peer }: SimPeer, opens = { empty: 0 }) {
   return shards;
 }
 
+function abortAfter(sim: Simulator, delayMs: number): AbortSignal {
+  const controller = new AbortController();
+  sim.after(delayMs, () => controller.abort());
+  return controller.signal;
+}
+
 function publishAndFlush({ peer }: SimPeer, options = {}) {
   peer.topic("room", { retain: false }).publish(text("hello"));
   return peer.flush(options);
@@ -83,6 +89,26 @@ test("a seed and another member that restart together wait for the one that kept
   expect(sim.peer(0).peer.stats().shardsOpen).toBeGreaterThan(0);
 });
 
+test.each([3_000, 3_300, 3_600])(
+  "no signal or remote call makes a seed open empty after %i ms away",
+  async (awayMs) => {
+    const sim = new Simulator({ seed: 1, peers: 3 });
+    const [seed, caller] = [sim.peer(0), sim.peer(2)];
+    host(sim.peer(1));
+    await sim.runForAsync(5_000);
+    for (const { peer } of [seed, caller]) await settle(sim, peer.leave());
+    await sim.runForAsync(awayMs);
+    for (const peer of [seed, caller]) sim.restart(peer);
+    const opens = { empty: 0 };
+    void caller.peer
+      .shards("carts", { count: 8 })
+      .request("key", "get", text(""), { timeoutMs: 100 });
+    const signal = abortAfter(sim, 1_500);
+    await settle(sim, host(seed, opens).request("key", "get", text(""), { signal }));
+    expect(opens.empty).toBe(0);
+  },
+);
+
 test("a seed that has gone is redialled every second for five minutes, and then less often", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   sim.runFor(5_000);
@@ -121,17 +147,49 @@ describe("a peer on a fixed port without seeds", () => {
   });
 
   describe.each([1, 2])("among %i", (peers) => {
-    const wait = { timeoutMs: 100 };
-    test.each<[string, (sim: SimPeer) => Promise<unknown>]>([
-      ["a map's ready()", ({ peer }) => peer.map("flags").ready(wait)],
-      ["a write", ({ peer }) => peer.map("flags").set("a", text("b"), { seenBy: "all", ...wait })],
-      ["presence's ready()", ({ peer }) => peer.presence("users").ready(wait)],
-      ["a flush", (sim) => publishAndFlush(sim, wait)],
-      ["a request to a shard", (sim) => host(sim).request("key", "get", text(""), wait)],
-    ])("does not fail %s with a short timeout", async (_, call) => {
+    const calls: [string, (sim: SimPeer, wait: object) => Promise<unknown>][] = [
+      ["a map's ready()", ({ peer }, wait) => peer.map("flags").ready(wait)],
+      [
+        "a write",
+        ({ peer }, wait) => peer.map("flags").set("a", text("b"), { seenBy: "all", ...wait }),
+      ],
+      ["presence's ready()", ({ peer }, wait) => peer.presence("users").ready(wait)],
+      ["a flush", (sim, wait) => publishAndFlush(sim, wait)],
+      ["a request to a shard", (sim, wait) => host(sim).request("key", "get", text(""), wait)],
+    ];
+
+    test.each(calls)("does not fail %s with a short timeout", async (_, call) => {
       const sim = new Simulator({ seed: 1, peers });
-      await settle(sim, call(sim.peer(0)));
+      await settle(sim, call(sim.peer(0), { timeoutMs: 100 }));
     });
+
+    test.each(calls)("does not fail %s with a signal", async (_, call) => {
+      const sim = new Simulator({ seed: 1, peers });
+      await settle(sim, call(sim.peer(0), { signal: abortAfter(sim, 1_200) }));
+    });
+  });
+
+  describe.each([1, 3])("as one of %i candidates", (candidates) => {
+    test.each(["timeout", "signal"])("answers another member within its %s", async (limit) => {
+      const sim = new Simulator({ seed: 1, peers: candidates + 1 });
+      for (const peer of sim.peers.slice(0, candidates)) host(peer);
+      const wait = limit === "signal" ? { signal: abortAfter(sim, 1_200) } : { timeoutMs: 1_200 };
+      const carts = sim.peer(candidates).peer.shards("carts", { count: 8 });
+      await settle(sim, carts.request("key", "get", text(""), wait));
+    });
+  });
+
+  test.each([0, 200])("hands its shards to a successor that was ready %i ms ago", async (agoMs) => {
+    const sim = new Simulator({ seed: 1, peers: 2, start: "stopped", options: { ready: "auto" } });
+    const [first, second] = [sim.peer(0), sim.peer(1)];
+    const opens = { empty: 0 };
+    first.start();
+    await settle(sim, host(first).request("key", "get", text(""), { timeoutMs: 100 }));
+    second.start();
+    host(second, opens);
+    void second.peer.ready().then(() => sim.after(agoMs, () => void first.peer.leave()));
+    await sim.runForAsync(1_000);
+    expect([second.peer.stats().shardsOpen, opens.empty]).toEqual([8, 0]);
   });
 });
 

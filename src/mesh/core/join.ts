@@ -29,6 +29,10 @@ export type FoundBy = "fixed-port" | "saved-members";
 
 /** How long it listens. Members redial a seed that has gone once a second, and it dials saved members itself. */
 const LISTEN_MS: Record<FoundBy, number> = { "fixed-port": 2_000, "saved-members": 3_000 };
+/** Just over one period of that redial: the shortest wait in which a restarted seed is found. */
+const SHORT_LISTEN_MS = 1_100;
+/** A process that was busy with its start needs this long to greet the members that have dialled it. */
+const GREETING_MS = 200;
 
 interface JoinContext extends Pick<ServiceContext, "later"> {
   /** Calls back with the present time, and has the services updated afterwards. */
@@ -41,6 +45,7 @@ export class Join implements Service {
   readonly #facts: JoinFacts;
   readonly #foundBy: FoundBy | undefined;
   readonly #observers: (() => void)[] = [];
+  readonly #startedAtMs: number;
   /** Infinity once the peer has stopped listening. */
   #listensUntilMs: number;
   /** When a call with a short timeout needs the precaution to end. */
@@ -53,6 +58,7 @@ export class Join implements Service {
     this.#context = context;
     this.#facts = facts;
     this.#foundBy = foundBy;
+    this.#startedAtMs = now;
     this.#listensUntilMs = foundBy === undefined ? Infinity : now + LISTEN_MS[foundBy];
   }
 
@@ -117,14 +123,19 @@ export class Join implements Service {
 
   /**
    * A call that needs the join has this timeout. Listening on a fixed port is only a precaution, which must not make
-   * the call fail: it takes at most half of the time.
+   * the call fail: it takes at most half of the time. A signal may stand for any timeout or none, so it leaves the
+   * shortest safe wait.
    */
-  fitInto(timeoutMs: number | undefined): void {
-    if (this.#listensUntilMs === Infinity || timeoutMs === undefined || !(timeoutMs >= 0)) return;
-    this.#context.run((now) => {
-      this.#neededAtMs = Math.min(this.#neededAtMs, now + Math.floor(timeoutMs / 2));
-      this.update(now);
-    });
+  fitInto(timeoutMs: number | undefined, hasSignal = false): void {
+    if (hasSignal) this.fitSafelyInto(0);
+    if (timeoutMs !== undefined && timeoutMs >= 0)
+      this.#listenAtMostUntil((now) => now + Math.floor(timeoutMs / 2));
+  }
+
+  /** Like {@link fitInto}, but always leaves the time in which a restarted seed is found. */
+  fitSafelyInto(timeoutMs: number): void {
+    const waitMs = Math.max(Math.floor(timeoutMs / 2), GREETING_MS);
+    this.#listenAtMostUntil((now) => Math.max(now + waitMs, this.#startedAtMs + SHORT_LISTEN_MS));
   }
 
   update(now: number): void {
@@ -150,6 +161,14 @@ export class Join implements Service {
 
   get #isCautious(): boolean {
     return this.#listensUntilMs !== Infinity && (this.#foundBy === "fixed-port" || this.#hasAgreed);
+  }
+
+  #listenAtMostUntil(endOf: (now: number) => number): void {
+    if (this.#listensUntilMs === Infinity) return;
+    this.#context.run((now) => {
+      this.#neededAtMs = Math.min(this.#neededAtMs, endOf(now));
+      this.update(now);
+    });
   }
 
   /** Members that have all just begun may be a restarted seed and its newcomers, which the others have yet to find. */

@@ -32,6 +32,8 @@ export interface CandidateContext {
 export interface Standing {
   /** Its member list is complete. */
   readonly isJoined: boolean;
+  /** It has not joined only because older members may still find its new cluster. */
+  readonly isListening?: boolean;
   /** It may open shards that nobody hands over. */
   readonly mayTakeOver: boolean;
   readonly id?: string | undefined;
@@ -96,19 +98,24 @@ export class ShardCandidate {
 
   /** Reads the other candidacies and publishes ours. It stays while we have claims, so that others can judge them. */
   update(standing: Standing, hasClaims: boolean, now: number): void {
-    const { count, isMerging } = this.#context;
-    const { isJoined, id, isBroken } = standing;
+    const { count, isMerging, directory, group } = this.#context;
+    const { isJoined, isListening = false, id, isBroken = false } = standing;
+    // A listening member is announced as a reserve, so that callers and a leaving holder know of it. Once another
+    // member has opened the group, waiting protects nothing.
+    const isWaiting = isListening && !directory.hasOpened(group);
     const isUncontested = this.#checkCounts();
-    if (!hasClaims && (!isJoined || this.#isOutvoted)) {
+    if (!hasClaims && (!(isJoined || isListening) || this.#isOutvoted)) {
       this.#isAdmitted = false;
       this.#admissionRound = undefined;
       this.#publish(undefined, now);
     } else {
-      this.#admissionRound ??= this.nextRound();
-      this.#isAdmitted ||= isUncontested && this.#admissionRound <= this.#rounds.confirmed;
+      if (!isWaiting) {
+        this.#admissionRound ??= this.nextRound();
+        this.#isAdmitted ||= isUncontested && this.#admissionRound <= this.#rounds.confirmed;
+      }
       const flags = { isAdmitted: this.#isAdmitted, isStalled: this.isStalled };
       const own = this.#isOutvoted ? 0 : standing.weight;
-      const [weight, reserveWeight] = isBroken === true ? [0, own] : [own, 0];
+      const [weight, reserveWeight] = isBroken || isWaiting ? [0, own] : [own, 0];
       this.#publish({ count, id, weight, reserveWeight, isMerging, ...flags }, now);
     }
     const addresses = [...this.#candidates.keys()];

@@ -195,7 +195,9 @@ export class ShardClaims {
     this.#wasStalled = candidate.endStall();
     this.#isAllDirty ||= standing.mayTakeOver !== this.#standing.mayTakeOver || this.#wasStalled;
     this.#standing =
-      this.#endRound === undefined ? standing : { ...standing, isJoined: false, weight: 0 };
+      this.#endRound === undefined
+        ? standing
+        : { ...standing, isJoined: false, isListening: false, weight: 0 };
     candidate.update(this.#standing, this.#slots.all.size > 0, now);
     this.#markDue(now);
     this.#reconcileDirty(now);

@@ -111,6 +111,11 @@ export class ShardDirectory {
     return this.#groups.get(group)?.lastCopies.get(shard);
   }
 
+  /** Whether any shard of the group has been open. */
+  hasOpened(group: GroupId): boolean {
+    return (this.#groups.get(group)?.lastCopies.size ?? 0) > 0;
+  }
+
   /** The count of the admitted candidates. If they disagree after a split, the lowest wins. */
   countOf(group: GroupId): number | undefined {
     let lowest: number | undefined;

@@ -27,7 +27,7 @@ export interface Candidacy {
   readonly isAdmitted: boolean;
   /** It has woken from a stall, and has not checked its claims yet. */
   readonly isStalled: boolean;
-  /** While it steps aside because its application fails: the weight that counts if no other candidate has one. */
+  /** While it steps aside or still listens: the weight that counts if no other candidate has one. */
   readonly reserveWeight: number;
   /** It takes the loser's bytes after a conflict. */
   readonly isMerging: boolean;

@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "8cc44ab488a78fb3 after 12733 steps, suspicion: seed 1",
+        "522ca2117f7678e5 after 12816 steps, suspicion: seed 1",
         "16810a7a822d47d6 after 3038 steps, suspicion: seed 2",
         "42555151af7aa920 after 10749 steps, suspicion: seed 3",
         "c326aafcaae4a31f after 118182 steps, suspicion: seed 17",
-        "e167843279f04ac2 after 30411 steps, suspicion: seed 119",
+        "cde70b689a189c72 after 30759 steps, suspicion: seed 119",
         "e467863419f60581 after 10724 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
