@@ -1,4 +1,4 @@
-// A shop with sessions, a rate limit, a cache, live news and one job, in any number of processes and without Redis.
+// A shop with sessions, a rate limit, a cache, live news and one job, in several processes and without Redis.
 // It reads PORT, SESSION_SECRET and the GOSSIP_* variables.
 
 import { createServer } from "node:http";
