@@ -5,7 +5,8 @@ import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSy
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { buildSync } from "esbuild";
 import { npm } from "../../scripts/npm.js";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { type Child, startNode } from "../support/child.js";
@@ -66,6 +67,14 @@ export function entriesOf(build: BuiltRevision): Map<string, { types: string; ur
 /** Imports an entry point of a build. */
 export function load(build: BuiltRevision, specifier: string) {
   return import(entriesOf(build).get(specifier)?.url ?? "");
+}
+
+/** Compiles a member's program once, because loading tsx in each process would cost more than the peer. */
+export function bundled(file: string, folder: string): string {
+  const outfile = join(folder, "member.mjs");
+  const entryPoints = [fileURLToPath(new URL(file, import.meta.url))];
+  buildSync({ entryPoints, outfile, bundle: true, platform: "node", format: "esm" });
+  return outfile;
 }
 
 /** The value of each setting of an agent that was given none. */

@@ -9,8 +9,9 @@ import { buildRevision } from "../../scripts/revision.js";
 import { entriesOf, packCheckout } from "./build.js";
 import { keepDefaults } from "./defaults.js";
 import { shareOwnership } from "./ownership.js";
-import { runApplications, runPrograms } from "./programs.js";
+import { compileTypeUses, runApplications, runPrograms, typeUsesOf } from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
+import { reopenStore, rollStore } from "./store.js";
 import { openStored, resumeCursor } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
@@ -47,6 +48,9 @@ async function checkReleases(): Promise<void> {
         if (missing.length > 0) throw new Error(`These names are gone:\n${missing.join("\n")}`);
       },
       "README programs and examples": () => runPrograms(release, build),
+      ...(existsSync(typeUsesOf(release)) && {
+        "generic wrappers and own interfaces": () => compileTypeUses(release, build),
+      }),
       ...(!SUPERSEDED.includes(release.name) && { defaults: () => keepDefaults(release, build) }),
       ...(existsSync(join(release.source, "test/applications")) && {
         applications: () => runApplications(release, build),
@@ -59,6 +63,12 @@ async function checkReleases(): Promise<void> {
       "shards, maps and owners beside it": () => shareOwnership(release, build),
       "upgrade and rollback in place": () => upgrade(release, build, true),
       "upgrade at new addresses": () => upgrade(release, build, false),
+      ...(existsSync(join(release.source, "src/store")) && {
+        "store under writes, with leaves": () => rollStore(release, build, "leave"),
+        "store under writes, with crashes": () => rollStore(release, build, "crash"),
+        "store files of one holder, both ways": () => reopenStore(release, build, 1),
+        "store files of three holders, both ways": () => reopenStore(release, build, 3),
+      }),
       ...(entriesOf(release).has("gossip/socket.io") && {
         "socket.io servers of both": () => mixSocketServers(release, build),
       }),

@@ -54,6 +54,7 @@ export async function runPrograms(release: BuiltRevision, build: BuiltRevision):
 /** Returns the output. Programs that need a cluster get an agent of their own. */
 async function run(folder: string, file: string, build: BuiltRevision): Promise<string> {
   const path = join(folder, file);
+  if (file.endsWith("shop.js")) return await visitShop(path);
   const isPython = file.endsWith(".py");
   if (!isPython && !readFileSync(path, "utf8").includes("process.argv[2]"))
     return await outputOf(startNode([path]));
@@ -67,6 +68,22 @@ async function run(folder: string, file: string, build: BuiltRevision): Promise<
   return program.hasEnded ? await outputOf(program) : program.stdout;
 }
 
+/** The shop is a server, so its output is its answers to one customer. */
+async function visitShop(path: string): Promise<string> {
+  const env = { PORT: "0", HOST: "127.0.0.1", GOSSIP_LISTEN: "127.0.0.1:0" };
+  await using shop = startNode([path], { env });
+  const line = await shop.lines.next((text) => text.startsWith("listening on port"));
+  const origin = `http://127.0.0.1:${/\d+/.exec(line)}`;
+  const answers: string[] = [];
+  let cookie = "";
+  for (const route of ["/login/ada", "/cart/tea", "/cart/milk", "/logout", "/cart/jam"]) {
+    const response = await fetch(origin + route, { method: "POST", headers: { cookie } });
+    cookie = response.headers.get("set-cookie")?.split(";")[0] ?? cookie;
+    answers.push(`${route} ${response.status} ${await response.text()}`);
+  }
+  return answers.join("\n");
+}
+
 function linesOf(output: string): string[] {
   const steady = VARYING.reduce((text, pattern) => text.replace(pattern, ""), output);
   // A printed object may gain fields.
@@ -75,7 +92,7 @@ function linesOf(output: string): string[] {
 
 /** Runs the release's own `test/applications`, where `gossip` is the other build. */
 export async function runApplications(release: BuiltRevision, build: BuiltRevision): Promise<void> {
-  for (const path of ["test/applications", "test/support"]) {
+  for (const path of ["test/applications", "test/support", "examples"]) {
     cpSync(join(release.source, path), join(build.source, path), { recursive: true });
   }
   // The applications' loader reads this file. The release's own maps `gossip` to its source.
@@ -92,6 +109,20 @@ export async function runApplications(release: BuiltRevision, build: BuiltRevisi
   const { code, stdout, stderr } = await startNode([vitest, "run"], { cwd: build.source }).ended;
   rmSync(join(build.source, "test"), { recursive: true });
   if (code !== 0) throw new Error(stdout + stderr);
+}
+
+/** The uses of a release's types in types/, if it has any. */
+export function typeUsesOf({ name }: BuiltRevision): string {
+  return join(import.meta.dirname, "types", `${name}.ts`);
+}
+
+/** They must compile against the release too, or they would prove nothing. */
+export async function compileTypeUses(release: BuiltRevision, build: BuiltRevision): Promise<void> {
+  for (const { source } of [release, build]) {
+    const folder = join(source, `types-${release.name}`);
+    cpSync(typeUsesOf(release), join(folder, "uses.ts"));
+    await compile(folder, release);
+  }
 }
 
 /** With the compiler options of the release. */

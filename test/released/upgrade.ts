@@ -4,12 +4,10 @@ import { equal } from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { buildSync } from "esbuild";
 import type { BuiltRevision } from "../../scripts/revision.js";
 import { atExit } from "../support/at-exit.js";
 import { type Child, fork } from "../support/child.js";
-import { entriesOf, settle } from "./build.js";
+import { bundled, entriesOf, settle } from "./build.js";
 import type { View } from "./member.js";
 
 const SIZE = 8;
@@ -28,10 +26,7 @@ interface Member {
 export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPlace: boolean) {
   const folder = mkdtempSync(join(tmpdir(), "gossip-"));
   atExit(() => rmSync(folder, { recursive: true, force: true }));
-  // Compiled once: loading tsx in each process would cost more than the peer.
-  const outfile = join(folder, "member.mjs");
-  const entryPoints = [fileURLToPath(new URL("member.ts", import.meta.url))];
-  buildSync({ entryPoints, outfile, bundle: true, platform: "node", format: "esm" });
+  const program = bundled("member.ts", folder);
   const members = new Set<Member>();
   const stopped = new Set<string>();
 
@@ -46,7 +41,7 @@ export async function upgrade(release: BuiltRevision, build: BuiltRevision, inPl
       ...(inPlace && { dataDir: join(folder, String(index % SIZE)) }),
     };
     const argv = [entriesOf(of).get("gossip")?.url ?? "", JSON.stringify(options)];
-    const child = fork(outfile, argv);
+    const child = fork(program, argv);
     const member = { name, child, address: await child.call<string>("address") };
     members.add(member);
     return member;
