@@ -12,6 +12,8 @@ const WATCH_MS = 1_500;
 
 /** Output that differs between two runs, or that no release promises. */
 const VARYING = [
+  // The ids of traces, spans and messages.
+  /\b[\da-f]{16,}\b|(?<= id: ).*/g,
   // Ports, times and sizes of heaps; and the owner of a key, which depends on the ports.
   /\d{5,}|(?<=belongs to ).*/g,
   // The log.
