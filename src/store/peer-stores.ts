@@ -159,14 +159,18 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const { core: registry } = this.#context.registry;
     const memberOf = (group = ""): StoreMember | undefined =>
       group.startsWith("store/") ? this.members.get(group.slice("store/".length)) : undefined;
-    registry.observe(HOLDERS_TABLE, (name) => this.members.get(name)?.onHoldersChanged());
+    registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
+      if (value === undefined) this.members.get(name)?.onUnlisted(owner, now);
+      this.members.get(name)?.onHoldersChanged();
+    });
     registry.observe(CANDIDATES_TABLE, (group) => memberOf(group)?.onHoldersChanged());
     registry.observe(CLAIMS_TABLE, (key, _owner, _value, now) => {
       const { group, shard = 0 } = readClaimKey(key) ?? {};
       memberOf(group)?.onClaimChanged(shard, now);
     });
-    registry.observe(COPIES_TABLE, (key) => {
+    registry.observe(COPIES_TABLE, (key, owner, value, now) => {
       const { group, shard = 0 } = readClaimKey(key) ?? {};
+      if (value === undefined) memberOf(group)?.onUnlisted(owner, now);
       memberOf(group)?.onCopiesChanged(shard);
     });
   }

@@ -2,7 +2,7 @@
 // such a file: see test/released/store-1.bin.
 //
 // It is a sealed file whose content is the pages of the copies, each as `Message.store`. Their expiries are times of
-// day, in milliseconds since 1970.
+// day, in milliseconds since 1970. The terms stand in fields that release 0.3.0 skips, so it opens the file too.
 
 import { createHash } from "node:crypto";
 import { rename, unlink } from "node:fs/promises";
@@ -16,10 +16,12 @@ import { readRegularFile, replaceRegularFile } from "../base/regular-file.js";
 import type { FileFormat } from "../base/sealed-file.js";
 import { sealed, unsealed } from "../base/sealed-file.js";
 import { withTimeout } from "../base/timeouts.js";
+import { Merge } from "./core/merge.js";
+import { forOlderRelease } from "./core/older-release.js";
 import type { StoreCore } from "./core/store-core.js";
-import type { StoreFrame } from "./core/store-frames.js";
-import { clockAt, FRAME_BYTES, shifted } from "./core/store-frames.js";
-import { Arrival, pagesOf } from "./core/transfer.js";
+import type { Page } from "./core/store-frames.js";
+import { clockAt, FRAME_BYTES, shiftedFrame } from "./core/store-frames.js";
+import { pagesOf } from "./core/transfer.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "./store-codec.js";
 
 const FORMAT: FileFormat = { magic: "GOSSIPSTORE", version: 1, noun: "a store file" };
@@ -61,7 +63,7 @@ export class StoreFiles {
       // Every page is checked before any is merged.
       for (const _ of pagesIn(content, store.shardCount)) await this.#clock.nextTurn?.();
       await this.#merge(store, pagesIn(content, store.shardCount));
-      if (store.core.hasOverflowed) throw new Error("holds more than twice maxBytes");
+      if (store.core.usage.isOverflowing) throw new Error("holds more than twice maxBytes");
       return true;
     } catch (error) {
       if (["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) return false;
@@ -85,9 +87,9 @@ export class StoreFiles {
   /** The store must have stopped. */
   save(store: SavedStore): void {
     const { name, core } = store;
-    if (core.keeper.all.size === 0) return this.remove(name);
+    if (core.copies.all.size === 0) return this.remove(name);
     const path = this.#pathOf(name);
-    const timeoutMs = Math.ceil(LEAST_SAVE_MS + core.usage.all / SAVED_BYTES_PER_MS);
+    const timeoutMs = Math.ceil(LEAST_SAVE_MS + core.usage.recordBytes / SAVED_BYTES_PER_MS);
     const write = (signal: AbortSignal): Promise<boolean> =>
       replaceRegularFile(path, sealed(FORMAT, this.#chunksOf(store)), FILE_MODE, () =>
         signal.throwIfAborted(),
@@ -107,12 +109,12 @@ export class StoreFiles {
     return this.#work;
   }
 
-  async #merge({ core }: SavedStore, pages: Iterable<StoreFrame>): Promise<void> {
-    let arrival: Arrival | undefined;
+  async #merge({ core }: SavedStore, pages: Iterable<Page>): Promise<void> {
+    let merge: Merge | undefined;
     for (const page of pages) {
       const now = this.#clock.now();
-      if (page.isFirst === true) arrival = new Arrival(core.keeper.of(page.shard ?? 0).copy);
-      arrival?.add(core.admitted(page, clockAt(now) - Math.floor(this.#clock.wallClockMs())), now);
+      if (page.isFirst) merge = new Merge(core.copies.of(page.shard).copy, page.summary);
+      merge?.add(shiftedFrame(page, clockAt(now) - Math.floor(this.#clock.wallClockMs())), now);
       await this.#clock.nextTurn?.();
     }
   }
@@ -121,11 +123,16 @@ export class StoreFiles {
     const writer = new ByteWriter();
     const clock = { ms: clockAt(this.#clock.now()) };
     const clockMs = Math.floor(this.#clock.wallClockMs());
-    for (const { copy } of core.keeper.all.values()) {
-      for (const { body } of pagesOf(copy, clock)) {
-        const records = (body.records ?? []).map((record) => shifted(record, clockMs - clock.ms));
+    for (const { copy } of core.copies.all.values()) {
+      for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, clock)) {
+        const body = forOlderRelease({ ...page, kind: "page", round: 0, receipts: [] }, clock.ms);
         const start = writer.open(STORE_TAG);
-        writeStoreFrame(writer, { ...body, type: "store", name, clockMs, records, receipts: [] });
+        writeStoreFrame(writer, {
+          ...shiftedFrame(body, clockMs - clock.ms),
+          type: "store",
+          name,
+          clockMs,
+        });
         writer.close(start);
         if (writer.length < FRAME_BYTES) continue;
         yield writer.kept();
@@ -145,13 +152,13 @@ export class StoreFiles {
 }
 
 /** Throws if the content is malformed. */
-export function* pagesIn(content: Uint8Array, shardCount: number): Generator<StoreFrame> {
+export function* pagesIn(content: Uint8Array, shardCount: number): Generator<Page> {
   const reader = new ByteReader(content);
   while (reader.position < content.length) {
     if (reader.number() !== STORE_TAG) throw new Error("has an unknown field");
     const end = reader.size() + reader.position;
     const page = readStoreFrame(reader, end);
-    if ((page.shard ?? 0) >= shardCount) throw new Error("has an unknown shard");
+    if (page.kind !== "page" || page.shard >= shardCount) throw new Error("has an unknown page");
     reader.position = end;
     yield page;
   }

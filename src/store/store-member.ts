@@ -18,9 +18,9 @@ import { groupText } from "../shards/shard-faults.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
-import type { OnAnswer } from "./core/calls.js";
-import type { Kept } from "./core/keeper.js";
-import type { StoreHost, StoreRules } from "./core/store-context.js";
+import type { CallResult, OnResult } from "./core/calls.js";
+import type { LocalCopy } from "./core/local-copies.js";
+import type { StoreHost } from "./core/store-context.js";
 import { StoreCore } from "./core/store-core.js";
 import type { StoreDirectory } from "./core/store-directory.js";
 import { HOLDERS_TABLE } from "./core/store-directory.js";
@@ -28,6 +28,7 @@ import type { Answer, Operation } from "./core/store-frames.js";
 import { clockAt } from "./core/store-frames.js";
 import type { StoreFiles } from "./store-files.js";
 import type { StoreSettings } from "./store-options.js";
+import { rulesIn, textOfRules } from "./store-options.js";
 
 /** A backup that owes an answer for this long is replaced, unless probes are allowed longer. */
 const SILENCE_MS = 500;
@@ -128,14 +129,14 @@ export class StoreMember {
     const { holder, usage } = this.core;
     return {
       keys: holder?.keyCount ?? 0,
-      bytes: usage.all,
+      bytes: usage.recordBytes + usage.receiptBytes,
       maxBytes: this.rules.maxBytes,
       heldShards: holder?.shardCount ?? 0,
       hits: this.#hits,
       misses: this.#misses,
-      evictions: holder?.room.evictions ?? 0,
-      refusedWrites: holder?.room.refusals ?? 0,
-      lostShards: holder?.lostShards ?? 0,
+      evictions: holder?.budget.evictions ?? 0,
+      refusedWrites: holder?.budget.refusals ?? 0,
+      lostShards: holder?.losses.shards ?? 0,
     };
   }
 
@@ -178,16 +179,16 @@ export class StoreMember {
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
-      const onAnswer: OnAnswer = (answer, now) => {
+      const onResult: OnResult = (result, now) => {
         try {
-          resolve(read(this.#checked(operation, answer), now));
+          resolve(read(this.#checked(operation, result), now));
         } catch (error) {
           reject(error);
         }
         if (this.#isClosed) this.#waits.lookSoon();
       };
       const { mesh, service } = this.#context;
-      mesh.run((now) => this.core.calls.add(operation, onAnswer, now), service);
+      mesh.run((now) => this.core.calls.add(operation, onResult, now), service);
     });
   }
 
@@ -237,20 +238,27 @@ export class StoreMember {
     this.#waits.lookSoon();
   }
 
+  /** A member's entry as a holder, or one of its copies, is no longer listed. */
+  onUnlisted(address: string, now: number): void {
+    const status = this.#context.mesh.context.membership.statusOf(address);
+    if (status !== "live" && status !== "left") this.core.missing.onFailed(address, now);
+  }
+
   onHoldersChanged(): void {
     const { holder } = this.core;
     this.#waits.lookSoon();
     if (holder === undefined) return;
     if (this.directory.onHoldersChanged()) holder.onMemberChanged();
-    const own = optionsText(this.rules);
-    const all = Array.from(this.directory.holders, ([address, text]) => ({ address, text }));
-    holder.room.mayEvict = [own, ...all.map(({ text }) => text)].every((text) =>
-      text.includes("evict"),
-    );
-    const other = all.find(({ text }) => text !== own);
+    const own = textOfRules(this.rules);
+    const all = Array.from(this.directory.holders, ([address, text]) => ({
+      address,
+      ...rulesIn(text),
+    }));
+    holder.budget.mayEvict = [this.rules, ...all].every(({ whenFull }) => whenFull === "evict");
+    const other = all.find((rules) => textOfRules(rules) !== own);
     const fault =
       other &&
-      `it has ${own} here, and ${other.text.slice(0, 100).replace(/[^\w ,.]/g, "?")} at ${other.address}. Give all holders the same options`;
+      `it has ${own} here, and ${textOfRules(other)} at ${other.address}. Give all holders the same options`;
     if (fault && this.warning === undefined)
       this.#context.mesh.context.later(() => this.report("INVALID_OPTION", fault));
     this.warning = fault && `${this.#subject}: ${fault}`;
@@ -265,10 +273,10 @@ export class StoreMember {
 
   /** The last step of a leave: waits for its own calls, and for as long as the new holders take over copies. */
   async flush(): Promise<void> {
-    const { calls, keeper } = this.core;
+    const { calls, copies } = this.core;
     this.#isClosed = true;
-    const copies = (): number => [...keeper.all.values()].filter(({ listed }) => listed).length;
-    const left = (): number => calls.size + (this.directory.hasTaker ? copies() : 0);
+    const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
+    const left = (): number => calls.size + (this.directory.hasTaker ? listed() : 0);
     const wait = { timeoutMs: this.#context.leaveTimeoutMs };
     try {
       for (let before = left(); before > 0; before = left())
@@ -306,7 +314,7 @@ export class StoreMember {
     if (shards.isLeaving || this.#isStopped) return;
     mesh.run((now) => this.core.hold(now));
     this.#announce(() =>
-      registry.set(HOLDERS_TABLE, this.name, Buffer.from(optionsText(this.rules))),
+      registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );
     const onError = (error: GossipError): void => shards.report(error, this.onError);
     this.#host = shards.host(
@@ -317,8 +325,12 @@ export class StoreMember {
     );
   }
 
-  #checked({ name, shard }: Operation, answer: Answer | undefined): Answer {
-    if (answer === undefined) throw this.#isStopped ? stopped() : this.#timedOut(shard);
+  #checked({ name, shard }: Operation, answer: CallResult): Answer {
+    if (answer === "timed-out") throw this.#isStopped ? stopped() : this.#timedOut(shard);
+    if (answer === "unsupported") {
+      const message = `${this.#subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
+      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
+    }
     if (answer.outcome === "full") {
       const message = `${this.#subject} is full: raise maxBytes, give keys a lifetime, or set whenFull to "evict"`;
       throw new GossipError("STORE_FULL", message);
@@ -352,9 +364,9 @@ export class StoreMember {
   }
 
   #reportLastCopies(): void {
-    const isLast = ({ copy }: Kept): boolean =>
-      copy.keyCount > 0 && this.directory.copiesOf(copy.shard).size === 1;
-    const count = [...this.core.keeper.all.values()].filter(isLast).length;
+    const isLast = ({ copy }: LocalCopy): boolean =>
+      copy.records.valueCount > 0 && this.directory.copiesOf(copy.shard).size === 1;
+    const count = [...this.core.copies.all.values()].filter(isLast).length;
     const message = `the keys of ${count} shards are lost, because this member has left with their last copies. Give it a dataDir`;
     // The last member of a cluster is expected to take its memory along.
     if (count > 0 && this.directory.holders.size > 0) this.report("STATE_LOST", message);
@@ -368,8 +380,4 @@ export class StoreMember {
       this.#context.mesh.context.later(() => this.report("REGISTRY_FULL", thrownText(error)));
     }
   }
-}
-
-function optionsText({ maxBytes, whenFull, ttlMs }: StoreRules): string {
-  return `maxBytes ${maxBytes}, whenFull ${whenFull} and ttlMs ${ttlMs ?? Infinity}`;
 }

@@ -61,6 +61,22 @@ export function lifetimeOf(ttlMs: number): number {
   );
 }
 
+/** What a holder announces. Release 0.3.0 compares this text with its own, so it must not change. */
+export function textOfRules({ maxBytes, whenFull, ttlMs }: StoreRules): string {
+  return `maxBytes ${maxBytes}, whenFull ${whenFull} and ttlMs ${ttlMs ?? Infinity}`;
+}
+
+/** Reads another holder's announcement. A malformed one counts as refusing. */
+export function rulesIn(text: string): StoreRules {
+  const [, maxBytes, whenFull, ttlMs] =
+    /^maxBytes (\S+), whenFull (\w+) and ttlMs (\S+)$/.exec(text) ?? [];
+  return {
+    maxBytes: Number(maxBytes),
+    whenFull: whenFull === "evict" ? "evict" : "refuse",
+    ttlMs: Number(ttlMs),
+  };
+}
+
 export function invalidOption(message: string): GossipError {
   return new GossipError("INVALID_OPTION", message);
 }

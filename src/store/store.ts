@@ -5,6 +5,7 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import { warnOnce } from "../base/logger.js";
 import { json } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { KeyFilter } from "../base/values/state-values.js";
@@ -118,8 +119,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   ): Promise<boolean> {
     return this.#member.call(() => {
       const { ttlMs, ifVersion } = this.#known("set", options, ["ttlMs", "ifVersion"]);
-      if (ifVersion !== undefined && !(Number.isSafeInteger(ifVersion + 1) && ifVersion >= 0))
-        throw invalidOption(`ifVersion is ${ifVersion}: give the version of an entry, or 0`);
+      if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("set", key, this.#values.encode(value), ttlMs, ifVersion);
     }, isDone);
   }
@@ -157,11 +157,33 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /** Resolves with true if the key was there. */
-  delete(key: string): Promise<boolean> {
+  delete(key: string): Promise<boolean>;
+  delete(key: string, options?: unknown): Promise<boolean> {
+    // `keys.forEach(store.delete)` passes a number, which is no mistake.
+    if (typeof options === "object" && Object.keys(options ?? {}).length > 0) {
+      const warning = "store.delete ignores its options: to delete only one version, use deleteIf";
+      warnOnce(this.#member.logger, warning);
+    }
     return this.#member.call(() => this.#operation("delete", key), isDone);
   }
 
-  /** Deletes all keys, or those with a prefix, one shard after the other. */
+  /** Deletes a key only if it still has the version that {@link entry} gave. Otherwise it resolves with false. */
+  deleteIf(key: string, version: number): Promise<boolean> {
+    return this.#member.call(() => {
+      checkVersion("the version", version);
+      return this.#operation("deleteIf", key, undefined, undefined, version);
+    }, isDone);
+  }
+
+  /** Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value. */
+  take(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
+    return this.#member.call(
+      () => this.#operation("take", key),
+      ({ value }) => this.#decode(key, value),
+    );
+  }
+
+  /** Deletes all keys, or those with a prefix. It is not atomic: each shard is cleared by itself. */
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
       const prefix = this.#prefixOf("clear", options);
@@ -186,7 +208,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         for (;;) {
           const keys = fieldsIn(page.value ?? "").map(String);
           yield* keys;
-          if (isDone(page) || keys.length === 0) break;
+          if (page.outcome !== "more-keys" || keys.length === 0) break;
           page = await this.#scan("keys", shards[index] ?? 0, prefix, fieldsText(keys.slice(-1)));
         }
       }
@@ -257,6 +279,11 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       ? undefined
       : (this.#values.decode(key, text) as ReceivedValue<Schema, Value>);
   }
+}
+
+function checkVersion(what: string, version: number): void {
+  if (!(Number.isSafeInteger(version + 1) && version >= 0))
+    throw invalidOption(`${what} is ${String(version)}: give the version of an entry, or 0`);
 }
 
 function isDone({ outcome }: Answer): boolean {

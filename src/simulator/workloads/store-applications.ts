@@ -190,7 +190,7 @@ export class StoreApplications implements StepObserver {
   #checkCopies(key: string, startMs: number): void {
     const shard = keyHashOf(key) % SHARD_COUNT;
     const keepers = [...this.#applications.values()].filter(({ member }) =>
-      member.core.keeper.all.get(shard)?.copy.get(key, 0),
+      member.core.copies.all.get(shard)?.copy.records.get(key),
     );
     const mayBeAlone = keepers.some(({ aloneAtMs }) => aloneAtMs >= startMs);
     if (keepers.length < 2 && !mayBeAlone && this.#endedAtMs < startMs)
@@ -199,14 +199,14 @@ export class StoreApplications implements StepObserver {
 
   /** The fence: an adopted copy gets no write that its holder does not know. */
   #checkFence({ sim, member }: Application): void {
-    for (const [shard, { copy, channel, term, round }] of member.core.keeper.all) {
+    for (const [shard, { copy, channel, tenure, round }] of member.core.copies.all) {
       const before = this.#stamps.get(copy);
       this.#stamps.set(copy, { round, stamp: copy.highestStamp });
       if (channel === undefined || before?.round !== round || before.stamp === copy.highestStamp)
         continue;
       for (const other of this.#applications.values()) {
-        const held = other.member.core.keeper.all.get(shard);
-        if (held?.term === term && !held.channel && held.copy.highestStamp < copy.highestStamp)
+        const held = other.member.core.copies.all.get(shard);
+        if (held?.tenure === tenure && !held.channel && held.copy.highestStamp < copy.highestStamp)
           this.#report(`${sim.address} has taken a write behind the back of its holder`);
       }
     }
@@ -222,10 +222,10 @@ export class StoreApplications implements StepObserver {
       const isExcused = this.#nowMs - stoodStillAtMs < HEALED_MS;
       if (isStill(sim) && stoodStillAtMs > Number.NEGATIVE_INFINITY)
         application.stoodStillAtMs = this.#nowMs;
-      if (member.core.keeper.all.size === 0 || isExcused || (isStill(sim) && stoodStillAtMs > 0))
+      if (member.core.copies.all.size === 0 || isExcused || (isStill(sim) && stoodStillAtMs > 0))
         continue;
       const overlooks = (other: Application): boolean =>
-        other.member.core.keeper.all.size > 0 && !other.sim.peer.members().has(sim.address);
+        other.member.core.copies.all.size > 0 && !other.sim.peer.members().has(sim.address);
       if (all.some(overlooks)) this.#splitAtMs = this.#nowMs;
     }
     if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs))
@@ -241,9 +241,9 @@ export class StoreApplications implements StepObserver {
     const all = [...this.#applications.values()];
     if (all.some((each) => each !== beside && isStill(each.sim))) return false;
     return Array.from({ length: SHARD_COUNT }).every((_, shard) => {
-      const copies = all.flatMap(({ member }) => member.core.keeper.all.get(shard) ?? []);
-      const term = copies.find(({ channel }) => channel === undefined)?.term;
-      return copies.filter((kept) => kept.isCurrent && kept.term === term).length > 1;
+      const copies = all.flatMap(({ member }) => member.core.copies.all.get(shard) ?? []);
+      const tenure = copies.find(({ channel }) => channel === undefined)?.tenure;
+      return copies.filter((local) => local.isCurrent && local.tenure === tenure).length > 1;
     });
   }
 

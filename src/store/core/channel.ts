@@ -1,9 +1,24 @@
 // One store's traffic over one link. It gathers items into frames, and sends them as fast as the link takes them.
+//
+// Invariant: writes and the frames of `send` leave in their order, and each acknowledgement is for the oldest frame
+// that awaits one.
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import { TransferWindow } from "../../mesh/core/transfer-window.js";
-import type { Answer, Call, Caller, FrameBody, Receipt, StoreRecord } from "./store-frames.js";
-import { FRAME_BYTES, ITEM_BYTES, sizeOf } from "./store-frames.js";
+import { sizeOfReceipt } from "./receipts.js";
+import type {
+  Answer,
+  AnswersFrame,
+  Call,
+  Caller,
+  CallsFrame,
+  FrameBody,
+  Receipt,
+  WritesFrame,
+} from "./store-frames.js";
+import { FRAME_BYTES } from "./store-frames.js";
+import type { StoreRecord } from "./store-record.js";
+import { ITEM_BYTES, sizeOf } from "./store-record.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
@@ -13,11 +28,16 @@ const BURST_BYTES = 256 * 1_024;
 /** How long items wait at most to share a frame: calls and writes for the reply to the frame before, answers for more. */
 const GATHER_MS = 5;
 
-type Gathered = "calls" | "answers" | "writes";
+/** The frames that take further items. */
+interface OpenBatches {
+  calls: Batch<CallsFrame> | undefined;
+  answers: Batch<AnswersFrame> | undefined;
+  writes: Batch<WritesFrame> | undefined;
+}
 
 /** A frame that waits to be sent, or to be acknowledged. */
-export interface Batch {
-  readonly body: FrameBody;
+export interface Batch<Body extends FrameBody = FrameBody> {
+  readonly body: Body;
   bytes: number;
   /** Called at the acknowledgement. Undefined for a frame that gets none. */
   readonly listeners: Set<AckListener> | undefined;
@@ -48,12 +68,7 @@ export class Channel {
   readonly #context: ChannelContext;
   readonly #unsent = new LinkedQueue<Batch>();
   readonly #unacknowledged = new LinkedQueue<Batch>();
-  /** The frames that take further items. */
-  readonly #open: Record<Gathered, Batch | undefined> = {
-    calls: undefined,
-    answers: undefined,
-    writes: undefined,
-  };
+  readonly #open: OpenBatches = { calls: undefined, answers: undefined, writes: undefined };
   #awaitsAnswers = false;
   #awaitsAck = false;
   /** The frames that carry this member's writes to the backups. */
@@ -85,9 +100,10 @@ export class Channel {
   }
 
   addCall(call: Call, from: Caller): void {
-    const batch = this.#roomIn("calls") ?? this.#begin("calls", { kind: "calls", from, calls: [] });
-    batch.body.calls?.push(call);
-    batch.bytes += sizeOf(call.operation);
+    this.#closeIfFull("calls");
+    this.#open.calls ??= this.#begin<CallsFrame>({ kind: "calls", from, calls: [] });
+    this.#open.calls.body.calls.push(call);
+    this.#open.calls.bytes += sizeOf(call.operation);
   }
 
   /** A write of this member is on its way to a backup. The answers to its other writes wait for it. */
@@ -100,20 +116,20 @@ export class Channel {
     if (acknowledged !== undefined) this.#replicating.delete(acknowledged);
     else if (this.#replicating.size > 0) this.#replicating.clear();
     this.#context.onDue(this);
-    const batch =
-      this.#roomIn("answers") ?? this.#begin("answers", { kind: "answers", answers: [] });
-    batch.body.answers?.push(answer);
-    batch.bytes += ITEM_BYTES + (answer.value?.length ?? 0);
+    this.#closeIfFull("answers");
+    this.#open.answers ??= this.#begin<AnswersFrame>({ kind: "answers", answers: [] });
+    this.#open.answers.body.answers.push(answer);
+    this.#open.answers.bytes += ITEM_BYTES + (answer.value?.length ?? 0);
   }
 
-  /** Returns the frame that carries the record. */
-  addWrite(record: StoreRecord, receipt?: Receipt): Batch {
-    const batch =
-      this.#roomIn("writes") ??
-      this.#begin("writes", { kind: "writes", records: [], receipts: [] });
-    batch.body.records?.push(record);
-    if (receipt !== undefined) batch.body.receipts?.push(receipt);
-    batch.bytes += sizeOf(record);
+  /** Returns the one frame that carries both. */
+  addWrite(record: StoreRecord | undefined, receipt?: Receipt): Batch {
+    this.#closeIfFull("writes");
+    this.#open.writes ??= this.#begin<WritesFrame>({ kind: "writes", records: [], receipts: [] });
+    const batch = this.#open.writes;
+    if (record !== undefined) batch.body.records.push(record);
+    if (receipt !== undefined) batch.body.receipts.push(receipt);
+    batch.bytes += (record ? sizeOf(record) : 0) + (receipt ? sizeOfReceipt(receipt) : 0);
     return batch;
   }
 
@@ -155,20 +171,18 @@ export class Channel {
     }
   }
 
-  #roomIn(kind: Gathered): Batch | undefined {
+  #closeIfFull(kind: keyof OpenBatches): void {
     if ((this.#open[kind]?.bytes ?? 0) >= FRAME_BYTES) this.#close(kind);
-    return this.#open[kind];
   }
 
-  #begin(kind: Gathered, body: FrameBody): Batch {
-    const listeners = kind === "writes" ? new Set<AckListener>() : undefined;
-    this.#open[kind] = { body, bytes: 0, listeners, isAcknowledged: false };
+  #begin<Body extends FrameBody>(body: Body): Batch<Body> {
+    const listeners = body.kind === "writes" ? new Set<AckListener>() : undefined;
     this.#context.onDue(this);
-    return this.#open[kind];
+    return { body, bytes: 0, listeners, isAcknowledged: false };
   }
 
   /** Queues the open frame of that kind. Returns false if there is none. */
-  #close(kind: Gathered): boolean {
+  #close(kind: keyof OpenBatches): boolean {
     const batch = this.#open[kind];
     if (batch === undefined) return false;
     this.#open[kind] = undefined;

@@ -1,25 +1,34 @@
 // The shards of one store that this member holds. It follows its own claims, which the shards' protocol decides.
+//
+// Invariant: a call runs only under the claim that it names, while that claim is open, all needed copies are merged,
+// and this process has not stood still unchecked.
 
+import { CallAdmission } from "./call-admission.js";
 import type { Channel } from "./channel.js";
-import type { Keeper } from "./keeper.js";
-import type { RoomyShard } from "./room.js";
-import { Room } from "./room.js";
+import type { Copy } from "./copy.js";
+import type { LocalCopies } from "./local-copies.js";
+import { Losses } from "./losses.js";
+import { MemoryBudget } from "./memory-budget.js";
+import { MAX_RECEIPT_BYTES } from "./receipts.js";
+import type { Job } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
-import type { ReplicasParts } from "./shard-replicas.js";
+import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
 import { Silence, TICKS_UNTIL_SILENT } from "./silence.js";
 import type { StoreContext } from "./store-context.js";
-import type { FrameBody } from "./store-frames.js";
+import type { CallsFrame } from "./store-frames.js";
 import { clockAt } from "./store-frames.js";
 
-/** Callers keep within a window, so only a faulty one reaches this. */
+/** With this many frames waiting for a link, its calls wait too. */
+const MAX_BACKLOG = 1_024;
 const MAX_QUEUED_BYTES = 128 * 1_024 * 1_024;
 const SWEEP_PERIOD_MS = 1_000;
 /** One sweep looks at about this many records. If more are due, the next follows sooner. */
 const SWEPT_RECORDS = 20_000;
 
 /** A shard, from its first open to the end of its claim. */
-interface Held extends RoomyShard {
+interface HeldShard {
+  readonly copy: Copy;
   readonly claimId: number;
   readonly jobs: ShardJobs;
   /** Undefined while the shard is closed. */
@@ -28,47 +37,52 @@ interface Held extends RoomyShard {
 
 /** This member as a holder of one store. */
 export class Holder {
-  readonly room: Room;
-  /** The shards that opened empty here although they had had a whole copy. */
-  lostShards = 0;
+  readonly budget: MemoryBudget;
+  readonly losses: Losses;
+  readonly #admission: CallAdmission;
   readonly #context: StoreContext;
-  readonly #keeper: Keeper;
+  readonly #copies: LocalCopies;
   readonly #silence: Silence;
-  readonly #held = new Map<number, Held>();
-  readonly #open = new Map<number, Held>();
+  readonly #held = new Map<number, HeldShard>();
+  readonly #open = new Map<number, HeldShard>();
   readonly #dirty = new Set<number>();
   /** The shards that the next tick looks at. */
   readonly #busy = new Set<number>();
-  /** The shards of which this member has seen a whole copy. */
-  readonly #existing = new Set<number>();
-  #unreportedLosses = 0;
   #tickAtMs = Infinity;
   #sweepAtMs = 0;
   #sweptShard = 0;
 
-  constructor(context: StoreContext, keeper: Keeper) {
+  constructor(context: StoreContext, copies: LocalCopies) {
     this.#context = context;
-    this.#keeper = keeper;
-    this.room = new Room(context, this.#open);
+    this.#copies = copies;
+    this.budget = new MemoryBudget(context, this.#open);
     this.#silence = new Silence(context.mesh.links, (address) => this.onMemberChanged(address));
-    for (let shard = 0; shard < context.shardCount; shard += 1) this.onCopiesChanged(shard);
+    this.losses = new Losses(context);
+    this.#admission = new CallAdmission({
+      hasRoom: ({ backlog }) =>
+        backlog <= MAX_BACKLOG &&
+        this.budget.queuedBytes <= MAX_QUEUED_BYTES &&
+        context.usage.receiptBytes <= MAX_RECEIPT_BYTES,
+      admit: (job, now) => this.#admit(job, now),
+      onOverflow: ({ channel }) => context.mesh.reject("store-overloaded", channel.address),
+    });
   }
 
   get keyCount(): number {
-    return [...this.#open.values()].reduce((sum, { copy }) => sum + copy.keyCount, 0);
+    return [...this.#open.values()].reduce((sum, { copy }) => sum + copy.records.valueCount, 0);
   }
 
   get shardCount(): number {
     return this.#open.size;
   }
 
-  /** A term ends at once, so that no frame meets a shard that has closed. */
+  /** A tenure ends at once, so that no frame meets a shard that has closed. */
   onClaimChanged(shard: number, now: number): void {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
-      this.#close(shard, held);
+      this.#close(shard, held, now);
       // A claim may open again, and its callers may not have seen it close.
       if (claim?.id !== held.claimId) {
         held.jobs.dropTimedOut(Infinity);
@@ -80,9 +94,7 @@ export class Holder {
 
   onCopiesChanged(shard: number): void {
     if (this.#open.has(shard)) this.#dirty.add(shard);
-    if (this.#existing.has(shard)) return;
-    const copies = [...this.#context.directory.copiesOf(shard).values()];
-    if (copies.some(({ state }) => state !== "partial")) this.#existing.add(shard);
+    this.losses.onCopiesChanged(shard);
   }
 
   /** For a change of one member's link or silence, or without an address of any holder. */
@@ -95,22 +107,15 @@ export class Holder {
     this.#silence.onHeard(address);
   }
 
-  onCalls(channel: Channel, { calls = [], from }: FrameBody, now: number): void {
-    if (from === undefined) return;
-    if (this.room.queuedBytes > MAX_QUEUED_BYTES)
-      return this.#context.mesh.reject("store-overloaded", channel.address, calls.length);
-    for (const call of calls) {
-      const { shard } = call.operation;
-      const held = this.#held.get(shard);
-      if (held?.claimId !== call.claimId) continue;
-      const endsAtMs = now + call.timeoutMs;
-      held.jobs.add({ call, from, channel, endsAtMs, effect: undefined, batch: undefined });
-      if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
-    }
+  onCalls(channel: Channel, { calls, from }: CallsFrame, now: number): void {
+    const { caller } = from;
+    if (calls.length === 0) for (const { jobs } of this.#open.values()) jobs.releaseReceipts(from);
+    for (const call of calls)
+      this.#admission.add({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
   }
 
-  onReplicaFrame(channel: Channel, frame: FrameBody, now: number): void {
-    this.#open.get(frame.shard ?? 0)?.replicas?.onFrame(channel, frame, now);
+  onReplicaFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
+    this.#open.get(frame.shard)?.replicas?.onFrame(channel, frame, now);
   }
 
   update(now: number): void {
@@ -122,6 +127,7 @@ export class Holder {
       this.#serve(shard, held, now);
       this.#watch(shard, now);
     }
+    this.#admission.update(now);
   }
 
   nextAtMs(): number {
@@ -133,43 +139,52 @@ export class Holder {
     if (now >= this.#sweepAtMs) this.#sweep(now);
   }
 
+  #admit(job: Job, now: number): void {
+    const { shard } = job.call.operation;
+    const held = this.#held.get(shard);
+    if (held?.claimId !== job.call.claimId) return;
+    held.jobs.add(job);
+    if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
+  }
+
   #begin(shard: number, claimId: number, now: number): void {
-    const [context, keeper, room] = [this.#context, this.#keeper, this.room];
-    const kept = keeper.of(shard);
-    const { copy } = kept;
+    const [context, copies, budget] = [this.#context, this.#copies, this.budget];
+    const local = copies.of(shard);
+    const { copy } = local;
     const before = this.#held.get(shard);
-    const jobs = before?.copy === copy ? before.jobs : new ShardJobs(context, copy, room);
-    if (before?.jobs !== jobs) before?.jobs.dropTimedOut(Infinity);
-    const held: Held = { claimId, copy, jobs, replicas: undefined };
+    const jobs = before?.copy === copy ? before.jobs : new ShardJobs(context, copy, budget);
+    if (before?.jobs !== jobs) before?.jobs.moveTo(jobs);
+    const held: HeldShard = { claimId, copy, jobs, replicas: undefined };
     const parts: ReplicasParts = {
       context,
-      keeper,
-      kept,
+      copies,
+      local,
       jobs,
       isSilent: (address) => this.#silence.isSilent(address),
       onDue: () => this.#dirty.add(shard),
-      onMerged: () => room.onKeysAdded(copy),
-      onOpenedEmpty: () => {
-        if (this.#existing.has(shard)) this.#unreportedLosses += 1;
+      onMerged: ({ doubtedKeys }) => {
+        budget.onKeysAdded(copy);
+        this.losses.onKeysDoubted(doubtedKeys);
       },
+      beginEmpty: (now) => this.losses.beginEmpty(copy, now),
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
-    room.onKeysAdded(copy);
+    budget.onKeysAdded(copy);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
     this.#dirty.add(shard);
   }
 
-  #close(shard: number, held: Held): void {
+  #close(shard: number, held: HeldShard, now: number): void {
     if (!this.#open.delete(shard)) return;
-    held.replicas?.end();
+    held.replicas?.end(now);
     held.replicas = undefined;
     held.copy.setHeld(false);
-    this.room.onKeysGone(held.copy.keys());
+    this.budget.onClosed(held.copy);
   }
 
-  #serve(shard: number, { jobs, replicas }: Held, now: number): void {
+  #serve(shard: number, { jobs, replicas }: HeldShard, now: number): void {
     if (jobs.isIdle) return;
     if (replicas?.isServing === true && !this.#context.isPaused(shard, now)) jobs.run(now);
     if (!jobs.isIdle) this.#watch(shard, now);
@@ -189,7 +204,7 @@ export class Holder {
     for (const shard of shards) {
       const held = this.#held.get(shard);
       if (held === undefined) continue;
-      const owing = [...(held.replicas?.awaited() ?? [])];
+      const owing = held.replicas?.awaited() ?? [];
       for (const address of owing) awaited.add(address);
       if (held.replicas?.onTick() === true) this.#dirty.add(shard);
       if (owing.length > 0) this.#watch(shard, now);
@@ -203,29 +218,19 @@ export class Holder {
 
   #sweep(now: number): void {
     const clockMs = clockAt(now);
-    const { shardCount } = this.#context;
+    const { shardCount, missing } = this.#context;
+    missing.prune(now);
     let swept = 0;
     for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
       this.#sweptShard = (this.#sweptShard + 1) % shardCount;
-      const copy = this.#keeper.all.get(this.#sweptShard)?.copy;
+      const copy = this.#copies.all.get(this.#sweptShard)?.copy;
       const held = this.#open.get(this.#sweptShard);
       copy?.receipts.dropIdle(now);
-      if (copy?.isDue(clockMs, held ? clockMs : 0) !== true) continue;
-      swept += copy.size;
-      if (held === undefined) copy.sweep(clockMs, 0);
-      else this.room.sweep(held, clockMs, clockMs);
+      swept += copy?.records.expire(clockMs) ?? 0;
+      if (held !== undefined && !this.#dirty.has(this.#sweptShard))
+        swept += this.budget.sweep(held, now);
     }
     this.#sweepAtMs = now + SWEEP_PERIOD_MS / (swept < SWEPT_RECORDS ? 1 : 10);
-    this.#reportLosses();
-  }
-
-  #reportLosses(): void {
-    const count = this.#unreportedLosses;
-    if (count === 0) return;
-    this.#unreportedLosses = 0;
-    this.lostShards += count;
-    const { report, shardCount } = this.#context;
-    const message = `${count} of its ${shardCount} shards opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them`;
-    report("STATE_LOST", message);
+    this.losses.report();
   }
 }

@@ -1,18 +1,24 @@
 // What each operation does to a shard: its answer, and the records that it writes.
+//
+// Invariant: each record that an operation writes has a new stamp of the present term, in rising order.
 
 import { fieldsIn, fieldsText } from "../../base/core/json-fields.js";
 import { ENCODINGS } from "../../base/core/payload.js";
 import { pageAt } from "../../mesh/core/transfer-window.js";
-import { TOMBSTONE_MS } from "./copy.js";
-import type { Answer, Call, Operation, StoreRecord } from "./store-frames.js";
-import { clockAt, FRAME_BYTES, sizeOf } from "./store-frames.js";
+import type { Answer, Call, Operation } from "./store-frames.js";
+import { clockAt, FRAME_BYTES } from "./store-frames.js";
+import type { StoreRecord } from "./store-record.js";
+import { keyOfPrefix, sizeOf, TOMBSTONE_MS } from "./store-record.js";
 
 /** The first byte of a value in JSON. */
 export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
-const NO_RECORDS: readonly StoreRecord[] = [];
+export const NO_RECORDS: readonly StoreRecord[] = [];
 
 /** A shard with the writes that are not acknowledged yet. */
 export interface ShardView {
+  readonly term: number;
+  /** The stamp at which the copy opened empty. */
+  readonly since: number;
   read(key: string, clockMs: number): StoreRecord | undefined;
   keys(): Iterable<string>;
   nextStamp(now: number): number;
@@ -22,74 +28,126 @@ export interface ShardView {
 export interface Effect {
   readonly answer: Answer;
   readonly records: readonly StoreRecord[];
-  readonly isRepeat?: true;
 }
 
-/** A repeated write takes no effect. But its first attempt may have reached only this member, so its keys are sent again. */
-export function repeat(
-  { name, key }: Operation,
-  answer: Answer,
-  view: ShardView,
-  now: number,
-): Effect {
-  const keys = name === "clear" ? [...view.keys()].filter((each) => each.startsWith(key)) : [key];
-  const records = keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
-  return { answer, records, isRepeat: true };
+export function isWrite({ name }: Operation): boolean {
+  return name !== "get" && name !== "keys";
+}
+
+/** The present records of the keys that a write concerns. */
+export function recordsOf({ name, key }: Operation, view: ShardView, now: number): StoreRecord[] {
+  const keys =
+    name === "clear"
+      ? [...[...view.keys()].filter((each) => each.startsWith(key)), keyOfPrefix(key)]
+      : [key];
+  return keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
+}
+
+export function read(id: number, key: string, view: ShardView, now: number): Answer {
+  const record = view.read(key, clockAt(now));
+  return record?.kind === "value" ? answerOf(id, "done", record) : answerOf(id, "absent");
 }
 
 export function execute(call: Call, view: ShardView, now: number): Effect {
   const { id, operation } = call;
-  const { name, shard, key } = operation;
-  if (name === "keys" || name === "clear") return scan(id, operation, view, now);
-  const found = view.read(key, clockAt(now));
-  const old = found?.value === undefined ? undefined : found;
-  if (name === "set" || name === "increment") return put(call, old, view, now);
-  const outcome = old === undefined ? "absent" : "done";
-  if (name === "get") return reading(id, outcome, old);
-  const { answer } = reading(id, outcome);
-  // Also for an absent key, which another copy may have.
-  if (name === "delete") return { answer, records: [tombstoneOf(shard, key, view, now)] };
-  if (old === undefined) return { answer, records: NO_RECORDS };
-  const expiresAtMs = expiryOf(operation, now);
-  return { answer, records: [{ ...old, touched: view.nextStamp(now), expiresAtMs }] };
-}
-
-function put(
-  { id, operation }: Call,
-  old: StoreRecord | undefined,
-  view: ShardView,
-  now: number,
-): Effect {
   const { name, shard, key, ifVersion } = operation;
-  if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0)) return reading(id, "absent");
-  let { value = JSON_MARK } = operation;
-  let expiresAtMs = expiryOf(operation, now);
-  if (name === "increment") {
-    const sum = numberIn(old?.value ?? `${JSON_MARK}0`) + Number(value);
-    if (!Number.isFinite(sum)) return reading(id, "no-number");
-    value = JSON_MARK + sum;
-    expiresAtMs = old?.expiresAtMs ?? expiresAtMs;
-  }
-  const bytes = sizeOf({ key, value });
-  if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now)) return reading(id, "full");
-  const record = { shard, key, stamp: view.nextStamp(now), touched: 0, value, expiresAtMs };
-  const { answer } = reading(id, "done", name === "increment" ? record : undefined);
-  return { answer, records: [record] };
+  if (name === "get") return unchanged(read(id, key, view, now));
+  if (name === "keys") return unchanged(listKeys(call, view, now));
+  if (name === "clear") return clear(call, view, now);
+  const found = view.read(key, clockAt(now));
+  const old = found?.kind === "value" ? found : undefined;
+  if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0))
+    return unchanged({
+      ...answerOf(id, old ? "other-version" : "absent"),
+      version: old?.stamp ?? 0,
+    });
+  if (name === "set" || name === "increment") return put(call, found, view, now);
+  const answer = answerOf(id, old ? "done" : "absent", name === "take" ? old : undefined);
+  // A plain delete also leaves a tombstone for an absent key, which another copy may have.
+  if (old === undefined && name !== "delete") return unchanged(answer);
+  if (old === undefined || name !== "touch")
+    return { answer, records: [tombstoneOf(shard, key, view, now)] };
+  const expiresAtMs = expiryOf(operation, now);
+  const touched = { ...old, touched: view.nextStamp(now), term: view.term, expiresAtMs };
+  return { answer, records: [touched] };
 }
 
-function expiryOf({ ttlMs }: Operation, now: number): number {
-  return ttlMs === 0 ? 0 : clockAt(now) + ttlMs;
-}
-
-function reading(id: number, outcome: Answer["outcome"], record?: StoreRecord): Effect {
-  const answer = {
+export function answerOf(id: number, outcome: Answer["outcome"], record?: StoreRecord): Answer {
+  return {
     id,
     outcome,
     value: record?.value,
     version: record?.stamp ?? 0,
     expiresAtMs: record?.expiresAtMs ?? 0,
   };
+}
+
+function put(
+  { id, operation }: Call,
+  found: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+): Effect {
+  const { name, shard, key, ifVersion } = operation;
+  const old = found?.kind === "value" ? found : undefined;
+  let { value = JSON_MARK } = operation;
+  let expiresAtMs = expiryOf(operation, now);
+  if (name === "increment") {
+    const sum = numberIn(old?.value ?? `${JSON_MARK}0`) + Number(value);
+    if (!Number.isFinite(sum)) return unchanged(answerOf(id, "no-number"));
+    value = JSON_MARK + sum;
+    expiresAtMs = old?.expiresAtMs ?? expiresAtMs;
+  }
+  const bytes = sizeOf({ key, value });
+  if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))
+    return unchanged(answerOf(id, "full"));
+  const reliesOnOld = name === "increment" || ifVersion !== undefined;
+  const isGuess = reliesOnOld && (found === undefined || found.guessedSince !== 0);
+  const record: StoreRecord = {
+    kind: "value",
+    shard,
+    key,
+    stamp: view.nextStamp(now),
+    touched: 0,
+    term: view.term,
+    guessedSince: isGuess ? view.since : 0,
+    value,
+    expiresAtMs,
+  };
+  const answer = answerOf(id, "done", name === "increment" ? record : undefined);
+  return { answer, records: [record] };
+}
+
+/** The tombstone of the prefix stops the keys that only other copies have. */
+function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
+  const { shard, key: prefix } = operation;
+  const keys = [...liveKeys(prefix, "", view, now), keyOfPrefix(prefix)];
+  const records = keys.map((key) => tombstoneOf(shard, key, view, now));
+  return { answer: answerOf(id, "done"), records };
+}
+
+/** A list comes in sorted pages. */
+function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
+  const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
+  const keys = liveKeys(operation.key, String(after), view, now).sort();
+  const page = pageAt(keys, 0, FRAME_BYTES, (key) => key.length + 3);
+  const outcome = page.length === keys.length ? "done" : "more-keys";
+  return { ...answerOf(id, outcome), value: fieldsText(page) };
+}
+
+function liveKeys(prefix: string, after: string, view: ShardView, now: number): string[] {
+  return [...view.keys()].filter(
+    (key) =>
+      key.startsWith(prefix) && key > after && view.read(key, clockAt(now))?.kind === "value",
+  );
+}
+
+function unchanged(answer: Answer): Effect {
   return { answer, records: NO_RECORDS };
+}
+
+function expiryOf({ ttlMs }: Operation, now: number): number {
+  return ttlMs === 0 ? 0 : clockAt(now) + ttlMs;
 }
 
 function numberIn(value: string): number {
@@ -97,25 +155,15 @@ function numberIn(value: string): number {
 }
 
 function tombstoneOf(shard: number, key: string, view: ShardView, now: number): StoreRecord {
-  const expiresAtMs = clockAt(now) + TOMBSTONE_MS;
-  return { shard, key, stamp: view.nextStamp(now), touched: 0, value: undefined, expiresAtMs };
-}
-
-/** Lists or deletes the keys with a prefix. A list comes in sorted pages, and `done` marks the last. */
-function scan(id: number, operation: Operation, view: ShardView, now: number): Effect {
-  const { name, shard, key: prefix, value } = operation;
-  const [after = ""] = value === undefined ? [] : fieldsIn(value);
-  const keys = [...view.keys()].filter(
-    (key) =>
-      key.startsWith(prefix) &&
-      key > String(after) &&
-      view.read(key, clockAt(now))?.value !== undefined,
-  );
-  if (name === "clear") {
-    const records = keys.map((key) => tombstoneOf(shard, key, view, now));
-    return { ...reading(id, "done"), records };
-  }
-  const page = pageAt(keys.sort(), 0, FRAME_BYTES, (key) => key.length + 3);
-  const { answer } = reading(id, page.length === keys.length ? "done" : "absent");
-  return { answer: { ...answer, value: fieldsText(page) }, records: NO_RECORDS };
+  return {
+    kind: "deleted",
+    shard,
+    key,
+    stamp: view.nextStamp(now),
+    touched: 0,
+    term: view.term,
+    guessedSince: 0,
+    value: undefined,
+    expiresAtMs: clockAt(now) + TOMBSTONE_MS,
+  };
 }

@@ -1,89 +1,75 @@
-// A holder's dealings with the other copies of one shard, for as long as the shard stays open there. It adopts and
-// merges every copy that the registry lists, fills the backup, and then releases the others.
+// A holder's dealings with the other copies of one shard during one tenure, which lasts while the shard stays open
+// there. It adopts and merges every copy that the registry lists, fills the backup, and then releases the others.
+//
+// Invariant: calls run only while each listed copy is merged, or is silent and not needed. A copy is released only
+// once it is merged and the backup is filled.
 
 import type { Channel } from "./channel.js";
-import type { Keeper, Kept } from "./keeper.js";
+import type { LocalCopies, LocalCopy } from "./local-copies.js";
+import { Merge } from "./merge.js";
+import { Replica } from "./replica.js";
+import { ShardBackup } from "./shard-backup.js";
 import type { ShardJobs } from "./shard-jobs.js";
 import type { StoreContext } from "./store-context.js";
-import { newId, stampAt } from "./store-context.js";
+import { newId } from "./store-context.js";
 import type { Listing } from "./store-directory.js";
-import type { FrameBody, Summary } from "./store-frames.js";
-import type { Transfer } from "./transfer.js";
-import { Arrival, sendCopy } from "./transfer.js";
-
-/**
- * - `due`: it is to be adopted, and `asked`: it has been asked to;
- * - `known`: its copy differs from ours, and `pulling`: it is sending it;
- * - `merged`: we have all that it has;
- * - `filling`, `filled`: it is the backup;
- * - `released`: it drops its copy.
- */
-type Stage = "due" | "asked" | "known" | "pulling" | "merged" | "filling" | "filled" | "released";
-
-/** Another member that has a copy, or is to get one. */
-interface Replica {
-  readonly address: string;
-  channel: Channel | undefined;
-  stage: Stage;
-  round: number;
-  /** The adoption in which we last merged its copy. */
-  mergedRound: number | undefined;
-  /** The term under which the registry lists its copy. */
-  listedTerm: number | undefined;
-  /** Its latest listing under another term than ours. */
-  earlier: Listing | undefined;
-  /** It may have writes that we lack, so calls wait for it. */
-  hasNews: boolean;
-  /** It has refused us, and is asked again at the next tick. */
-  isResting: boolean;
-  /** The digest of its copy, until it gets a write. */
-  digest: number;
-  /** Its summary while it is `known`, and then the transfer in either direction. */
-  transfer: FrameBody | Arrival | Transfer | undefined;
-}
+import type { PageFrame, RefusalFrame, SummaryFrame } from "./store-frames.js";
 
 /** What the replicas of a shard work with. */
 export interface ReplicasParts {
   readonly context: StoreContext;
-  readonly keeper: Keeper;
-  readonly kept: Kept;
+  readonly copies: LocalCopies;
+  readonly local: LocalCopy;
   readonly jobs: ShardJobs;
   isSilent(address: string): boolean;
   /** {@link ShardReplicas.update} must be called soon. */
   onDue(): void;
-  /** No whole copy was found. */
-  onOpenedEmpty(): void;
-  onMerged(): void;
+  /** No whole copy was found, so the holder's must begin a history. */
+  beginEmpty(now: number): void;
+  onMerged(merge: Merge): void;
 }
 
-/** One term of one shard. */
+/** What an adopted copy sends to its holder. */
+export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
+
+/** One tenure of one shard. */
 export class ShardReplicas {
   /** Whether calls may run. */
   isServing = false;
   readonly #parts: ReplicasParts;
-  readonly #term: number;
+  readonly #shard: number;
+  readonly #tenure: number;
   readonly #replicas = new Map<string, Replica>();
-  /** By term: the latest adoption of which we have a whole copy. */
-  readonly #wholeRounds = new Map<number, number>();
-  #rounds = 0;
-  #backup: Replica | undefined;
-  #target: Replica | "alone" | undefined;
+  readonly #backup: ShardBackup;
+  /** By earlier tenure: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
+  readonly #coveredRounds = new Map<number, number>();
+  #latestRound: number;
 
   constructor(parts: ReplicasParts, now: number) {
-    const { context, keeper, kept } = parts;
+    const { context, copies, local, jobs, onDue } = parts;
     this.#parts = parts;
-    this.#term = newId(context);
-    if (kept.isCurrent) this.#noteWhole(kept);
-    keeper.adopt(kept, { term: this.#term, round: 0, channel: undefined }, now);
+    this.#shard = local.copy.shard;
+    this.#tenure = newId(context);
+    this.#latestRound = this.#tenure;
+    this.#backup = new ShardBackup(local.copy, jobs, onDue);
+    this.#noteCovered(local.listed);
+    copies.adopt(local, { tenure: this.#tenure, round: 0, channel: undefined }, now);
+  }
+
+  /** Whether no listed copy lags behind the holder's. */
+  get isSettled(): boolean {
+    const { target, isFilled } = this.#backup;
+    return [...this.#replicas.values()].every((replica) =>
+      replica === target ? isFilled : replica.stage.name === "released",
+    );
   }
 
   /** The members that owe an answer. */
-  *awaited(): Generator<string> {
-    for (const replica of this.#replicas.values()) {
-      const isAtRest = ["merged", "filled", "released"].includes(replica.stage);
-      if (!isAtRest || (replica === this.#backup && this.#parts.jobs.hasPending))
-        yield replica.address;
-    }
+  awaited(): string[] {
+    const { target, owesAnswer } = this.#backup;
+    return [...this.#replicas.values()]
+      .filter((replica) => replica.owesAnswer || (replica === target && owesAnswer))
+      .map(({ address }) => address);
   }
 
   has(address: string): boolean {
@@ -92,235 +78,212 @@ export class ShardReplicas {
 
   /** Returns true if {@link update} has something to try again. */
   onTick(): boolean {
-    const resting = [...this.#replicas.values()].filter(({ isResting }) => isResting);
-    for (const replica of resting) replica.isResting = false;
-    return resting.length > 0 || this.#target === undefined;
+    const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
+    for (const replica of refused) replica.stage = { name: "unadopted" };
+    return refused.length > 0 || this.#backup.target === undefined;
   }
 
   update(now: number): void {
-    const { context, keeper, kept, isSilent } = this.#parts;
-    const backups = this.#follow(now);
+    const { context, local, isSilent } = this.#parts;
+    const candidates = context.directory.backupsOf(this.#shard, context.mesh.membership.address);
+    const chosen = candidates.findIndex((address) => !isSilent(address));
+    // The silent candidates before it stay, so that we notice when they answer again.
+    this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
+    const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
+    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+
     const all = [...this.#replicas.values()];
-    for (const replica of all) this.#adopt(replica);
-    const isPulling = ({ stage, address }: Replica): boolean =>
-      stage === "pulling" && !isSilent(address);
-    // One at a time, because the others then often turn out to be equal.
-    for (const replica of all)
-      if (replica.stage === "known") this.#pull(replica, all.some(isPulling), now);
-    const isNeeded = ({ hasNews, address, earlier }: Replica): boolean =>
-      hasNews && !(isSilent(address) && (kept.isCurrent || this.#covers(earlier)));
-    this.isServing = !all.some(isNeeded);
-    if (this.isServing && !kept.isCurrent) {
-      if (!kept.copy.isComplete) this.#beginEmpty(now);
-      kept.isCurrent = true;
-      keeper.announce(kept, now);
-    }
-    const isAlone = backups.length === 0 && context.mayWriteAlone();
-    this.#setTarget(isAlone ? "alone" : this.#backup);
+    for (const replica of all) this.#adopt(replica, now);
+    for (const replica of all) this.#mergeIfEqual(replica, now);
+    this.#pullNext(all);
+    this.isServing = !all.some((replica) => this.#mustWaitFor(replica));
+    if (this.isServing && !local.isCurrent) this.#beginServing(now);
+
+    this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
     if (!this.isServing) return;
-    if (this.#backup?.stage === "merged") this.#fill(this.#backup, now);
-    if (backups.length === 0 || this.#backup?.stage === "filled") this.#releaseOthers();
+    this.#backup.fillIfDue(now);
+    if (backup !== undefined && !this.#backup.isFilled) return;
+    for (const replica of all) if (replica !== backup) this.#release(replica);
   }
 
-  /** Handles `summary`, `refusal` and `page`. */
-  onFrame(channel: Channel, frame: FrameBody, now: number): void {
+  onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
-    const { kind, round, summary } = frame;
-    const isOfWrite = kind === "refusal" && !round && replica.stage !== "asked";
-    if (round !== replica.round && !isOfWrite) return;
-    if (kind === "refusal") {
-      if (replica === this.#backup) this.#parts.jobs.rollBack();
-      this.#restart(replica, true);
-      replica.isResting = true;
-    } else if (kind === "summary" && summary !== undefined && replica.stage === "asked") {
-      this.#onSummary(replica, frame, summary);
-    } else if (kind === "page" && replica.transfer instanceof Arrival) {
-      if (replica.transfer.add(frame, now)) this.#refill();
-      if (frame.isLast === true) {
-        this.#onMerged(replica, summary);
-        this.#parts.onMerged();
-      }
-    }
+    // Writes that are refused during an adoption were sent before it.
+    const isOfWrite = frame.kind === "refusal" && frame.round === 0;
+    if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
+    if (frame.kind === "refusal") this.#onRefusal(replica);
+    else if (frame.kind === "summary") this.#onSummary(replica, frame);
+    else this.#onPage(replica, frame, now);
     this.#parts.onDue();
   }
 
-  end(): void {
+  /** A copy that has only begun to arrive is listed now, so that the next holder releases it. */
+  end(now: number): void {
+    this.#parts.copies.announce(this.#parts.local, now);
     for (const replica of this.#replicas.values()) this.#remove(replica);
-    this.#setTarget(undefined);
-    this.#parts.jobs.rollBack();
+    this.#backup.rollBack();
   }
 
-  /** Takes in the listed copies, and chooses the backup. Returns the members that could be it. */
-  #follow(now: number): readonly string[] {
-    const { context, kept, isSilent } = this.#parts;
-    const { address: own } = context.mesh.membership;
-    const listed = context.directory.copiesOf(kept.copy.shard);
-    const backups = context.directory.backupsOf(kept.copy.shard, own);
-    const index = backups.findIndex((address) => !isSilent(address));
-    // Silent members stay, so that we notice when they answer again.
-    const wanted = index < 0 ? backups : backups.slice(0, index + 1);
-    listed.delete(own);
-    for (const address of [...listed.keys(), ...wanted]) this.#add(address, now);
-    this.#backup = this.#replicas.get(backups[Math.max(0, index)] ?? "");
+  /** Keeps one replica for each listed copy and each of these candidates. */
+  #track(candidates: readonly string[], now: number): void {
+    const { directory, mesh, channelTo } = this.#parts.context;
+    const listings = directory.copiesOf(this.#shard);
+    listings.delete(mesh.membership.address);
+    const needed = new Set([...listings.keys(), ...candidates]);
+    for (const address of needed) this.#add(address, now);
     for (const replica of this.#replicas.values()) {
-      const { address, stage, channel, listedTerm } = replica;
-      replica.listedTerm = listed.get(address)?.term;
-      if (replica.listedTerm !== this.#term) replica.earlier = listed.get(address);
-      const isAdopted = ["merged", "filling", "filled"].includes(stage);
-      const isLinked = channel === context.channelTo(address);
-      if (!listed.has(address) && !wanted.includes(address) && !(isAdopted && isLinked))
-        this.#remove(replica);
-      else if (![listedTerm, this.#term, undefined].includes(replica.listedTerm))
-        this.#restart(replica, true);
-      else if (!isLinked || (stage === "released" && replica === this.#backup))
-        this.#restart(replica, false);
+      const { address, stage, channel } = replica;
+      const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#tenure);
+      const hasSameLink = channel === channelTo(address);
+      const awaitsRelease = stage.name === "merged" && hasSameLink;
+      if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
+      if (!needed.has(address) && !awaitsRelease) this.#remove(replica);
+      else if (wasAdoptedByAnotherHolder || !hasSameLink) this.#restart(replica);
     }
-    return backups;
   }
 
   #add(address: string, now: number): void {
     if (this.#replicas.has(address)) return;
     this.#parts.context.mesh.links.want(address, now, "keeping");
-    this.#replicas.set(address, {
-      address,
-      channel: undefined,
-      stage: "due",
-      round: 0,
-      mergedRound: undefined,
-      listedTerm: undefined,
-      earlier: undefined,
-      hasNews: false,
-      isResting: false,
-      digest: 0,
-      transfer: undefined,
+    this.#replicas.set(address, new Replica(address));
+  }
+
+  #remove({ address }: Replica): void {
+    this.#parts.context.mesh.links.release(address, "keeping");
+    this.#replicas.delete(address);
+  }
+
+  #restart(replica: Replica): void {
+    if (replica === this.#backup.target) this.#backup.setTarget(undefined);
+    replica.channel = this.#parts.context.channelTo(replica.address);
+    replica.stage = { name: "unadopted" };
+  }
+
+  /** Writes that have no backup were made without that copy, and must not be sent on. */
+  #expectNewerWrites(replica: Replica): void {
+    const { target } = this.#backup;
+    replica.mayHaveNewerWrites = true;
+    this.isServing = false;
+    if (target === undefined || target === replica) this.#rollBackPending();
+  }
+
+  #rollBackPending(): void {
+    if (this.#parts.jobs.hasPending) this.#backup.rollBack();
+  }
+
+  #adopt(replica: Replica, now: number): void {
+    if (replica.stage.name !== "unadopted" || replica.channel === undefined) return;
+    this.#latestRound += 1;
+    replica.round = this.#latestRound;
+    replica.stage = { name: "adopting" };
+    replica.channel.send({
+      kind: "adopt",
+      shard: this.#shard,
+      round: replica.round,
+      tenure: this.#tenure,
+      missing: this.#parts.context.missing.list(now),
     });
   }
 
-  #remove(replica: Replica): void {
-    this.#parts.context.mesh.links.release(replica.address, "keeping");
-    this.#replicas.delete(replica.address);
-    replica.transfer = undefined;
+  #onRefusal(replica: Replica): void {
+    this.#expectNewerWrites(replica);
+    this.#restart(replica);
+    replica.stage = { name: "refused" };
   }
 
-  #restart(replica: Replica, hasNews: boolean): void {
-    if (replica === this.#target) this.#setTarget(undefined);
-    replica.channel = this.#parts.context.channelTo(replica.address);
-    replica.stage = "due";
-    replica.transfer = undefined;
-    replica.hasNews ||= hasNews;
-    if (replica.hasNews) this.isServing = false;
-  }
-
-  #adopt(replica: Replica): void {
-    if (replica.stage !== "due" || replica.channel === undefined || replica.isResting) return;
-    replica.stage = "asked";
-    this.#rounds += 1;
-    replica.round = this.#term + this.#rounds;
-    this.#send(replica, { kind: "adopt", reference: this.#term });
-  }
-
-  #onSummary(replica: Replica, frame: FrameBody, summary: Summary): void {
-    replica.digest = summary.digest;
+  #onSummary(replica: Replica, answer: SummaryFrame): void {
+    if (replica.stage.name !== "adopting") return;
+    const { summary, previousRound } = answer;
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
-    if (isEmpty || frame.reference === replica.mergedRound)
-      return this.#onMerged(replica, undefined);
-    if (replica === this.#backup) this.#parts.jobs.rollBack();
-    replica.stage = "known";
-    replica.hasNews = true;
-    replica.transfer = { ...frame, kind: "same", isLast: true };
-    this.isServing = false;
+    this.#parts.local.copy.raiseStamp(summary.highestStamp);
+    if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary.digest);
+    replica.stage = { name: "differing", answer };
+    this.#expectNewerWrites(replica);
   }
 
-  #pull(replica: Replica, mustWait: boolean, now: number): void {
-    const { copy } = this.#parts.kept;
-    const known = replica.transfer as FrameBody;
-    if (this.#isEqual(replica)) {
-      new Arrival(copy).add(known, now);
-      this.#onMerged(replica, known.summary);
-    } else if (!mustWait) {
-      replica.stage = "pulling";
-      replica.transfer = new Arrival(copy);
-      this.#send(replica, { kind: "pull" });
-    }
+  #mergeIfEqual(replica: Replica, now: number): void {
+    if (replica.stage.name !== "differing") return;
+    const { copy } = this.#parts.local;
+    const { summary, receipts } = replica.stage.answer;
+    if (!copy.hasDigest(summary.digest)) return;
+    copy.receipts.merge(receipts, now);
+    copy.absorb(summary);
+    this.#onMerged(replica, summary.digest);
   }
 
-  #onMerged(replica: Replica, summary: Summary | undefined): void {
-    if (summary?.isComplete === true && replica.earlier) this.#noteWhole(replica.earlier);
-    replica.stage = "merged";
-    replica.mergedRound = replica.round;
-    replica.hasNews = false;
-    replica.transfer = undefined;
+  /**
+   * One at a time, because the others then often turn out to be equal. A former holder goes first, because it has no
+   * unacknowledged write.
+   */
+  #pullNext(all: readonly Replica[]): void {
+    const { local, isSilent } = this.#parts;
+    const answering = all.filter(({ address }) => !isSilent(address));
+    const isFormerHolder = ({ formerListing, stage }: Replica): boolean =>
+      formerListing?.round === 0 && (stage.name === "adopting" || stage.name === "differing");
+    const next =
+      answering.find(({ stage }) => stage.name === "pulling") ??
+      answering.find(isFormerHolder) ??
+      all.find(({ stage }) => stage.name === "differing");
+    if (next?.stage.name !== "differing") return;
+    next.stage = { name: "pulling", merge: new Merge(local.copy, next.stage.answer.summary) };
+    next.channel?.send({ kind: "pull", shard: this.#shard, round: next.round });
+    this.#pullNext(all);
   }
 
-  /** The holder of a term, whose round is 0, has all of it. */
-  #noteWhole({ term, round }: Pick<Listing, "term" | "round">): void {
-    this.#wholeRounds.set(term, Math.max(round || Infinity, this.#wholeRounds.get(term) ?? 0));
+  #onPage(replica: Replica, page: PageFrame, now: number): void {
+    if (replica.stage.name !== "pulling") return;
+    const { merge } = replica.stage;
+    if (page.isLast) this.#rollBackPending();
+    merge.add(page, now);
+    if (!page.isLast) return;
+    if (merge.hasChanged) this.#backup.refill();
+    this.#onMerged(replica, page.summary.digest);
+    this.#parts.onMerged(merge);
   }
 
-  /** Whether we have all that this copy has. A backup that was replaced lacks what its successor got. */
-  #covers(listing: Listing | undefined): boolean {
-    return listing !== undefined && (this.#wholeRounds.get(listing.term) ?? -1) >= listing.round;
+  #onMerged(replica: Replica, digest: number): void {
+    replica.onMerged(digest);
+    this.#noteCovered(replica.formerListing);
   }
 
-  #isEqual({ digest }: Replica): boolean {
-    return digest !== 0 && digest === this.#parts.kept.copy.summary.digest;
+  #noteCovered(listing: Listing | undefined): void {
+    if (listing?.state !== "current") return;
+    const round = listing.round === 0 ? Infinity : listing.round;
+    this.#coveredRounds.set(listing.tenure, Math.max(round, this.#coveredRoundOf(listing)));
   }
 
-  #beginEmpty(now: number): void {
-    const { context, kept, onOpenedEmpty } = this.#parts;
-    const since = Math.max(stampAt(context, now), kept.copy.highestStamp);
-    kept.copy.absorb({ digest: 0, highestStamp: since, isComplete: true, since, floor: 0 });
-    onOpenedEmpty();
+  #coveredRoundOf({ tenure }: Listing): number {
+    return this.#coveredRounds.get(tenure) ?? -1;
   }
 
-  /** A backup gets writes only once it is adopted and merged. */
-  #setTarget(wanted: Replica | "alone" | undefined): void {
-    const isReady =
-      typeof wanted !== "object" || ["merged", "filling", "filled"].includes(wanted.stage);
-    const target = isReady ? wanted : undefined;
-    if (target === this.#target) return;
-    this.#refill();
-    this.#target = target;
-    this.#parts.jobs.setTarget(typeof target === "object" ? target.channel : target);
+  /** A silent copy is not needed once we serve, or if we have one that is as recent. */
+  #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
+    if (!mayHaveNewerWrites) return false;
+    const { local, isSilent } = this.#parts;
+    const isCovered = formerListing && this.#coveredRoundOf(formerListing) >= formerListing.round;
+    return !(isSilent(address) && (local.isCurrent || isCovered === true));
   }
 
-  /** The backup may lack something from now on. */
-  #refill(): void {
-    const target = this.#target;
-    if (typeof target === "object")
-      Object.assign(target, { stage: "merged", digest: 0, transfer: undefined });
-  }
-
-  #fill(backup: Replica, now: number): void {
-    const { channel, round } = backup;
-    const { copy } = this.#parts.kept;
-    if (channel === undefined) return;
-    const transfer: Transfer = {
-      kind: this.#isEqual(backup) ? "same" : "fill",
-      round,
-      copy,
-      isWanted: () => backup.transfer === transfer,
-      onArrived: () => {
-        backup.stage = "filled";
-        this.#parts.onDue();
-      },
-    };
-    Object.assign(backup, { stage: "filling", transfer, digest: 0 });
-    sendCopy(channel, transfer, now);
-  }
-
-  #releaseOthers(): void {
+  #beginServing(now: number): void {
+    const { copies, local, beginEmpty } = this.#parts;
+    const { history, records } = local.copy;
+    if (!history.isComplete) beginEmpty(now);
+    history.fold(records.all("value"));
+    local.isCurrent = true;
+    copies.announce(local, now);
+    // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.
     for (const replica of this.#replicas.values()) {
-      if (replica === this.#backup || replica.stage !== "merged") continue;
-      if (this.#parts.isSilent(replica.address)) continue;
-      replica.stage = "released";
-      replica.mergedRound = undefined;
-      this.#send(replica, { kind: "release" });
+      const listing = replica.mayHaveNewerWrites ? replica.formerListing : undefined;
+      if (listing?.state === "current" && this.#coveredRoundOf(listing) === Infinity)
+        replica.mergedRound = listing.round || undefined;
     }
   }
 
-  #send({ channel, round }: Replica, body: FrameBody): void {
-    channel?.send({ ...body, shard: this.#parts.kept.copy.shard, round });
+  #release(replica: Replica): void {
+    if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
+    replica.stage = { name: "released" };
+    replica.mergedRound = undefined;
+    replica.channel?.send({ kind: "release", shard: this.#shard, round: replica.round });
   }
 }

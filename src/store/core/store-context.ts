@@ -5,6 +5,7 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 import type { Registry } from "../../registry/core/registry.js";
 import type { Channel } from "./channel.js";
 import type { Usage } from "./copy.js";
+import type { MissingHolders } from "./missing-holders.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 /** The options that concern the holders. */
@@ -35,6 +36,7 @@ export interface StoreHost {
 /** The host, and what the store's core adds to it. */
 export interface StoreContext extends StoreHost {
   readonly usage: Usage;
+  readonly missing: MissingHolders;
   /** The channel over the present link to a member, if there is one. */
   channelTo(address: string): Channel | undefined;
 }

@@ -1,33 +1,38 @@
-// One store at one member, as a pure state machine. It connects the caller, the holder and the keeper of copies to
-// their channels.
+// One store at one member, as a pure state machine. It connects the caller, the holder and the local copies to their
+// channels.
+//
+// Invariant: a link's frames are handled in their order, and each page and each `writes` is acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { Calls } from "./calls.js";
 import { Channel } from "./channel.js";
 import type { Usage } from "./copy.js";
 import { Holder } from "./holder.js";
-import { Keeper } from "./keeper.js";
+import { LocalCopies } from "./local-copies.js";
+import { MissingHolders } from "./missing-holders.js";
+import { forOlderRelease, isOlderRelease } from "./older-release.js";
 import type { StoreContext, StoreHost } from "./store-context.js";
 import { stampAt } from "./store-context.js";
-import type { FrameBody, Receipt, StoreFrame, StoreRecord } from "./store-frames.js";
-import { clockAt, shifted } from "./store-frames.js";
+import type { FrameBody, StoreFrame } from "./store-frames.js";
+import { clockAt, shiftedFrame } from "./store-frames.js";
+import { lastChangeOf } from "./store-record.js";
 
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
 const STAMP_HEADROOM = 2 ** 50;
 /** What the copies may take beyond twice `maxBytes`, as when the other members have left. */
 const SPARE_BYTES = 8 * 1_024 * 1_024;
 /** With this many frames waiting, a member is not reading what it asks for. */
-const MAX_BACKLOG = 16_384;
+const MAX_BACKLOG = 65_536;
 
 /** The core of one store. */
 export class StoreCore {
   readonly calls: Calls;
-  readonly keeper: Keeper;
-  readonly usage: Usage = { all: 0, held: 0 };
+  readonly copies: LocalCopies;
+  readonly usage: Usage;
+  readonly missing: MissingHolders;
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
-  /** Whether the latest records were dropped for lack of room. */
-  hasOverflowed = false;
+  #hasReportedOverflow = false;
   readonly #context: StoreContext;
   readonly #own: Channel;
   /** By link id. */
@@ -43,7 +48,15 @@ export class StoreCore {
       const link = links.to(address);
       return address === membership.address ? this.#own : link && this.#channelOf(link);
     };
-    this.#context = { ...host, usage: this.usage, channelTo };
+    this.usage = {
+      recordBytes: 0,
+      heldBytes: 0,
+      receiptBytes: 0,
+      maxRecordBytes: 2 * host.rules.maxBytes + SPARE_BYTES,
+      isOverflowing: false,
+    };
+    this.missing = new MissingHolders(host.directory);
+    this.#context = { ...host, usage: this.usage, missing: this.missing, channelTo };
     this.#own = new Channel(membership.address, {
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
@@ -51,53 +64,26 @@ export class StoreCore {
       afterInput: (call) => call(),
     });
     this.calls = new Calls(this.#context, timeoutMs);
-    this.keeper = new Keeper(this.#context);
+    this.copies = new LocalCopies(this.#context);
   }
 
   /** From now on this member keeps copies, and serves the shards that it claims. */
   hold(now: number): Holder {
-    this.holder = new Holder(this.#context, this.keeper);
-    for (const kept of this.keeper.all.values()) this.keeper.announce(kept, now);
+    this.holder = new Holder(this.#context, this.copies);
+    for (const local of this.copies.all.values()) this.copies.announce(local, now);
     return this.holder;
   }
 
   onFrame(link: ReadyLink, frame: StoreFrame, now: number): void {
-    const { mesh, shardCount } = this.#context;
+    const { mesh } = this.#context;
     const channel = this.#channelOf(link);
-    const { shard = 0, summary, records = [] } = frame;
-    const highest = stampAt(this.#context, now) + STAMP_HEADROOM;
-    const isForged = ({ stamp, touched }: StoreRecord): boolean =>
-      Math.max(stamp, touched) > highest;
-    if (shard >= shardCount || (summary?.highestStamp ?? 0) > highest || records.some(isForged))
-      return mesh.reject("sequence-out-of-range", link.address);
-    if (channel.backlog > MAX_BACKLOG) return mesh.reject("store-overloaded", link.address);
+    if (this.#isForged(frame, now)) return mesh.reject("sequence-out-of-range", link.address);
+    channel.isOver ||= channel.backlog > MAX_BACKLOG;
+    if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     channel.endBurst();
     this.holder?.onHeard(link.address);
-    this.#handle(channel, this.admitted(frame, clockAt(now) - frame.clockMs), now);
-  }
-
-  /** Moves a frame onto our clock. Beyond the bound on memory its records only remove the older ones. */
-  admitted(frame: FrameBody, byMs: number): FrameBody {
-    const { rules, report } = this.#context;
-    const { records = [], answers = [], receipts = [] } = frame;
-    const isFull = this.usage.all > 2 * rules.maxBytes + SPARE_BYTES;
-    if (records.length > 0 && isFull !== this.hasOverflowed) {
-      this.hasOverflowed = isFull;
-      const message =
-        "this member drops keys that others give it, because its copies have reached twice maxBytes. Raise maxBytes, or keep more members";
-      if (isFull) report("STORE_FULL", message);
-    }
-    const admit = (record: StoreRecord): StoreRecord =>
-      isFull ? { ...record, value: undefined, expiresAtMs: 0 } : shifted(record, byMs);
-    const keep = (receipt: Receipt): Receipt => ({
-      ...receipt,
-      answer: shifted(receipt.answer, byMs),
-    });
-    return Object.assign(frame, {
-      records: records.map(admit),
-      answers: answers.map((answer) => shifted(answer, byMs)),
-      receipts: isFull ? [] : receipts.map(keep),
-    });
+    this.#handle(channel, shiftedFrame(frame, clockAt(now) - frame.clockMs), now);
+    if (this.usage.isOverflowing !== this.#hasReportedOverflow) this.#reportOverflow();
   }
 
   /** A link has become ready, has room again, or is over. */
@@ -112,14 +98,14 @@ export class StoreCore {
   }
 
   onClockStepped(): void {
-    for (const { copy } of this.keeper.all.values()) copy.isDoubtful = true;
+    for (const { copy } of this.copies.all.values()) copy.isDoubtful = true;
   }
 
   update(now: number): void {
     this.calls.update(now);
     this.holder?.update(now);
     this.#own.flush(now);
-    this.holder?.room.update(now);
+    this.holder?.budget.update(now);
     for (const channel of this.#due) {
       this.#due.delete(channel);
       if (channel.isOver) continue;
@@ -145,46 +131,66 @@ export class StoreCore {
     this.holder?.onTimeout(now);
   }
 
+  #isForged(frame: FrameBody, now: number): boolean {
+    if ("shard" in frame && frame.shard >= this.#context.shardCount) return true;
+    if (!("receipts" in frame)) return false;
+    const highest = stampAt(this.#context, now) + STAMP_HEADROOM;
+    if ("summary" in frame && frame.summary.highestStamp > highest) return true;
+    return "records" in frame && frame.records.some((record) => lastChangeOf(record) > highest);
+  }
+
+  #reportOverflow(): void {
+    const message =
+      "this member drops keys that others give it, because its copies have reached twice maxBytes. Raise maxBytes, or keep more members";
+    this.#hasReportedOverflow = this.usage.isOverflowing;
+    if (this.usage.isOverflowing) this.#context.report("STORE_FULL", message);
+  }
+
   #handle(channel: Channel, frame: FrameBody, now: number): void {
-    const { holder, keeper } = this;
-    const { kind } = frame;
-    if (kind === "answers") return this.calls.onAnswers(channel, frame, now);
+    const { holder, copies, missing } = this;
+    if (frame.kind === "answers") return this.calls.onAnswers(channel, frame, now);
     if (holder === undefined) return;
-    switch (kind) {
+    switch (frame.kind) {
       case "calls":
         return holder.onCalls(channel, frame, now);
       case "ack":
         return channel.onAck(now);
       case "adopt":
-        return keeper.onAdopt(channel, frame, now);
+        missing.onReported(frame.missing, now);
+        return copies.onAdopt(channel, frame, now);
       case "pull":
-        return keeper.onPull(channel, frame, now);
+        return copies.onPull(channel, frame, now);
       case "release":
-        return keeper.onRelease(channel, frame, now);
+        return copies.onRelease(channel, frame, now);
       case "summary":
+        missing.onReported(frame.missing, now);
+        return holder.onReplicaFrame(channel, frame, now);
       case "refusal":
         return holder.onReplicaFrame(channel, frame, now);
       case "page":
         holder.onReplicaFrame(channel, frame, now);
         break;
       case "writes":
-        keeper.onWrites(channel, frame, now);
+        copies.onWrites(channel, frame, now);
         break;
       default:
-        keeper.onFill(channel, frame, now);
+        copies.onFill(channel, frame, now);
     }
     channel.send({ kind: "ack" });
   }
 
-  #channelOf({ linkId, address }: ReadyLink): Channel {
+  #channelOf({ linkId, address, capabilities }: ReadyLink): Channel {
     const known = this.#channels.get(linkId);
     if (known !== undefined) return known;
     const { mesh, directory } = this.#context;
     const { name } = directory;
     const channel = new Channel(address, {
       hasRoom: () => mesh.hasRoom(linkId),
-      send: (body, now) =>
-        mesh.send(linkId, Object.assign(body, { type: "store", name, clockMs: clockAt(now) })),
+      send: (body, now) => {
+        const clockMs = clockAt(now);
+        const readable = isOlderRelease(capabilities) ? forOlderRelease(body, clockMs) : body;
+        mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
+      },
       onDue: (due) => this.#due.add(due),
       afterInput: this.#context.afterInput,
     });

@@ -16,15 +16,15 @@ export const COPIES_TABLE = "store-copies";
 /**
  * - `partial`: the copy has only some of the records;
  * - `whole`: it once had all;
- * - `current`: it has all records of its term.
+ * - `current`: it has all records of its tenure.
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
 /** What a member announces about one of its copies. */
 export interface Listing {
   /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
-  readonly term: number;
-  /** Rises with each adoption in a term; 0 at the holder. */
+  readonly tenure: number;
+  /** Rises with each adoption in a tenure; 0 at the holder. */
   readonly round: number;
   readonly state: (typeof COPY_STATES)[number];
 }
@@ -43,14 +43,14 @@ export interface DirectorySources {
   zoneOf(address: string): string | undefined;
 }
 
-export function encodeListing({ term, state, round }: Listing): Uint8Array {
-  return encodeFields([term, state, round]);
+export function encodeListing({ tenure, state, round }: Listing): Uint8Array {
+  return encodeFields([tenure, state, round]);
 }
 
 function decodeListing(text: string): Listing {
-  const [term, state, round] = fieldsIn(text);
+  const [tenure, state, round] = fieldsIn(text);
   return {
-    term: typeof term === "number" ? term : 0,
+    tenure: typeof tenure === "number" ? tenure : 0,
     round: typeof round === "number" ? round : 0,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
   };
@@ -101,7 +101,7 @@ export class StoreDirectory {
     const own = copies.get(this.holderOf(shard) ?? "");
     if (own?.state !== "current") return "closed";
     const all = [...copies.values()];
-    const current = all.filter(({ term, state }) => term === own.term && state === "current");
+    const current = all.filter(({ tenure, state }) => tenure === own.tenure && state === "current");
     return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
   }
 

@@ -1,29 +1,25 @@
 // What the members of a store send to each other. Times are on the sender's clock, which each frame carries, so the
 // receiver gets remaining lifetimes.
 
+import type { StoreRecord } from "./store-record.js";
+
 export const MAX_VALUE_BYTES = 1_048_576;
 /** A hundred years. */
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
 /** A frame takes no more items once it has this size. */
 export const FRAME_BYTES = 60_000;
-/** The memory of an item beside its key and value. */
-export const ITEM_BYTES = 100;
 
-/** One version of a key. */
-export interface StoreRecord {
-  readonly shard: number;
-  readonly key: string;
-  /** Orders the writes of a key: the time of day in microseconds, raised above all earlier stamps of the shard. */
-  readonly stamp: number;
-  /** The stamp of the latest `touch`, or 0. It orders only records of one write, so it cannot undo a delete. */
-  readonly touched: number;
-  /** Bytes as Latin-1 text, the first of which names the encoding. Undefined for a tombstone. */
-  readonly value: string | undefined;
-  /** When a value expires, or a tombstone is forgotten. 0 is never for a value, and at once for a tombstone. */
-  readonly expiresAtMs: number;
-}
-
-export const OPERATIONS = ["get", "set", "increment", "touch", "delete", "clear", "keys"] as const;
+export const OPERATIONS = [
+  "get",
+  "set",
+  "increment",
+  "touch",
+  "delete",
+  "clear",
+  "keys",
+  "take",
+  "deleteIf",
+] as const;
 
 /** What a caller asks for. */
 export interface Operation {
@@ -46,15 +42,19 @@ export interface Call {
   /** The holder's claim. A call that outlives it is dropped, because its caller has turned to the next holder. */
   readonly claimId: number;
   readonly timeoutMs: number;
+  /** The lowest id for which the caller still waits at this shard. */
+  readonly oldestId: number;
+  /**
+   * Set if a write follows unanswered reads of its key: the id of the last of them. The write leaves the old value as
+   * a receipt under that id, and the reads look there when they are repeated. Otherwise 0.
+   */
+  readonly readId: number;
 }
-
-/** `absent` also stands for a version that does not match. */
-export const OUTCOMES = ["absent", "done", "full", "no-number"] as const;
 
 /** The result of a call. */
 export interface Answer {
   readonly id: number;
-  readonly outcome: (typeof OUTCOMES)[number];
+  readonly outcome: "done" | "absent" | "other-version" | "more-keys" | "full" | "no-number";
   /** For `keys`, a page as JSON. */
   readonly value: string | undefined;
   readonly version: number;
@@ -67,91 +67,154 @@ export interface Caller {
   readonly oldestId: number;
 }
 
-/** The answer to a write. Each copy keeps it for a while, so that a repeated call takes no effect. */
+/** An answer that each copy keeps for a while, so that a repeated call takes no effect. */
 export interface Receipt extends Caller {
   readonly shard: number;
   readonly answer: Answer;
 }
 
+/** What a copy knows of one term. */
+export interface TermMark {
+  readonly term: number;
+  /** The copy has had every change of the term up to this stamp. */
+  readonly seen: number;
+  /** The stamp of the term's latest delete whose tombstone is forgotten, or 0. */
+  readonly forgotten: number;
+}
+
+/** What a copy has seen. `History` explains the fields. */
+export interface HistorySummary {
+  readonly isComplete: boolean;
+  readonly since: number;
+  readonly floor: number;
+  readonly wasLost: boolean;
+  readonly foldedUntil: number;
+  /** Undefined from release 0.3.0, and between the first and the last page. */
+  readonly marks: readonly TermMark[] | undefined;
+}
+
 /** What a copy says about itself. */
-export interface Summary {
+export interface Summary extends HistorySummary {
   /** Equal for copies with the same records. 0 equals nothing. */
   readonly digest: number;
   readonly highestStamp: number;
-  /** Whether the copy was once whole. Only then do the next two count. */
-  readonly isComplete: boolean;
-  /** A key that the copy lacks, and whose stamp is above `since` and at most `floor`, was deleted. */
-  readonly since: number;
-  readonly floor: number;
+  /** In a fill: the holder's present term, and the stamp of its latest change, acknowledged or not. */
+  readonly openTerm: number;
+  readonly openStamp: number;
 }
 
-/**
- * - `calls`, `answers`: between a caller and a holder;
- * - `adopt`: a holder takes a member's copy, which from then on refuses all other holders. `summary` or `refusal`
- *   answers it;
- * - `pull`: the holder asks for that copy, which comes as `page` frames;
- * - `fill`: a page of the holder's copy, for its backup. `same` replaces the pages if the two are equal;
- * - `writes`: new records, for the backup;
- * - `release`: the member may drop its copy;
- * - `ack`: answers each `page`, `fill`, `same` and `writes`, in their order.
- */
-export const FRAME_KINDS = [
-  "calls",
-  "answers",
-  "adopt",
-  "summary",
-  "refusal",
-  "pull",
-  "page",
-  "fill",
-  "same",
-  "writes",
-  "release",
-  "ack",
-] as const;
-
-type FrameKind = (typeof FRAME_KINDS)[number];
-
-/** The content of a frame. Each kind uses some of the fields. */
-export interface FrameBody {
-  readonly kind: FrameKind;
-  readonly shard?: number;
-  /** Names one adoption, and rises within a term. It is 0 in the refusal of a write. */
-  readonly round?: number;
-  /** For `adopt`, the holder's term. For `summary`, the round of the adoption before. */
-  readonly reference?: number;
-  /** Mark the pages of one copy. */
-  readonly isFirst?: boolean;
-  readonly isLast?: boolean;
-  readonly from?: Caller | undefined;
-  readonly summary?: Summary | undefined;
-  readonly calls?: Call[];
-  readonly answers?: Answer[];
-  readonly records?: StoreRecord[];
-  readonly receipts?: Receipt[];
+/** A holder that has failed, and may return with its copies. */
+export interface MissingHolder {
+  readonly address: string;
+  readonly missingForMs: number;
 }
+
+/** Names one adoption of one copy. */
+export interface Adoption {
+  readonly shard: number;
+  /** Rises within a tenure. */
+  readonly round: number;
+}
+
+/** Without calls, it only says which receipts the caller no longer needs. */
+export interface CallsFrame {
+  readonly kind: "calls";
+  readonly from: Caller;
+  readonly calls: Call[];
+}
+
+export interface AnswersFrame {
+  readonly kind: "answers";
+  readonly answers: Answer[];
+}
+
+/** A holder takes a member's copy, which from then on refuses all other holders. */
+export interface AdoptFrame extends Adoption {
+  readonly kind: "adopt";
+  readonly tenure: number;
+  readonly missing: readonly MissingHolder[];
+}
+
+/** Accepts an adoption. */
+export interface SummaryFrame extends Adoption {
+  readonly kind: "summary";
+  readonly previousRound: number;
+  readonly summary: Summary;
+  readonly receipts: readonly Receipt[];
+  readonly missing: readonly MissingHolder[];
+}
+
+/** The copy belongs to another holder. The round is 0 if writes are refused. */
+export interface RefusalFrame extends Adoption {
+  readonly kind: "refusal";
+}
+
+/** The holder asks for an adopted copy, or lets the member drop it. */
+interface OrderFrame extends Adoption {
+  readonly kind: "pull" | "release";
+}
+
+/** A part of a copy. The receipts follow the records. */
+export interface Page {
+  readonly shard: number;
+  readonly summary: Summary;
+  readonly records: readonly StoreRecord[];
+  readonly receipts: readonly Receipt[];
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+}
+
+/** `page` answers a pull, and `fill` goes to the backup. `same` is a fill without records, for an equal copy. */
+export interface PageFrame extends Adoption, Page {
+  readonly kind: "page" | "fill" | "same";
+}
+
+/** Changes, for the backup. */
+export interface WritesFrame {
+  readonly kind: "writes";
+  readonly records: StoreRecord[];
+  readonly receipts: Receipt[];
+}
+
+/** Answers each page and each `writes`, in their order. */
+interface AckFrame {
+  readonly kind: "ack";
+}
+
+export type FrameBody =
+  | CallsFrame
+  | AnswersFrame
+  | AdoptFrame
+  | SummaryFrame
+  | RefusalFrame
+  | OrderFrame
+  | PageFrame
+  | WritesFrame
+  | AckFrame;
 
 /** A frame of one store. */
-export interface StoreFrame extends FrameBody {
+export type StoreFrame = FrameBody & {
   readonly type: "store";
   readonly name: string;
   readonly clockMs: number;
-}
-
-export function sizeOf({ key, value }: Pick<StoreRecord, "key" | "value">): number {
-  return ITEM_BYTES + key.length + (value?.length ?? 0);
-}
+};
 
 /** The clock of expiries. It is whole, and stays positive when a time of another member is moved onto it. */
 export function clockAt(now: number): number {
   return 2 ** 42 + Math.floor(now);
 }
 
-/** Moves an expiry from another clock onto ours. */
-export function shifted<Item extends { readonly expiresAtMs: number }>(
-  item: Item,
-  byMs: number,
-): Item {
-  if (item.expiresAtMs === 0) return item;
-  return { ...item, expiresAtMs: Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs)) };
+/** Moves the expiries of a frame from one clock onto another. */
+export function shiftedFrame<Body extends FrameBody | Page>(body: Body, byMs: number): Body {
+  const shifted = <Item extends { readonly expiresAtMs: number }>(item: Item): Item => {
+    if (item.expiresAtMs === 0) return item;
+    return { ...item, expiresAtMs: Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs)) };
+  };
+  if ("answers" in body) return { ...body, answers: body.answers.map(shifted) };
+  if (!("receipts" in body)) return body;
+  const receipts = body.receipts.map((each) =>
+    each.answer.expiresAtMs === 0 ? each : { ...each, answer: shifted(each.answer) },
+  );
+  if (!("records" in body)) return { ...body, receipts };
+  return { ...body, receipts, records: body.records.map(shifted) };
 }

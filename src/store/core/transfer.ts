@@ -1,102 +1,82 @@
-// Sends a whole copy in pages, and merges one that arrives. A page has the records as they are when it is sent, so it
-// never undoes a write that went before it over the same link.
+// Sends a whole copy in pages.
+//
+// Invariant: the keys are listed with the first page, and each page has its records as they are when it is sent.
 
+import { pageAt } from "../../mesh/core/transfer-window.js";
 import type { Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
-import type { FrameBody, StoreRecord, Summary } from "./store-frames.js";
-import { clockAt, FRAME_BYTES, ITEM_BYTES, sizeOf } from "./store-frames.js";
+import { sizeOfReceipt } from "./receipts.js";
+import type { Page, PageFrame, Summary } from "./store-frames.js";
+import { clockAt, FRAME_BYTES } from "./store-frames.js";
+import type { StoreRecord } from "./store-record.js";
+import { ITEM_BYTES, sizeOf } from "./store-record.js";
+
+/** Release 0.3.0 reads only the receipts of the last page, so a frame takes as many as fit beside a large one. */
+export const RECEIPT_FRAME_BYTES = 1_000_000;
 
 /** One sending of a copy. */
 export interface Transfer {
-  readonly kind: "page" | "fill" | "same";
+  readonly kind: PageFrame["kind"];
   readonly round: number;
   readonly copy: Copy;
+  summary(): Summary;
   isWanted(): boolean;
   onArrived?(): void;
 }
 
-/** A frame, and what it takes of a window. */
-interface Page {
-  readonly body: FrameBody;
-  readonly bytes: number;
-}
-
-/** The pages of a copy, or of only some keys. The last page has the receipts, and no records. */
+/** The pages of a copy. */
 export function* pagesOf(
-  copy: Copy,
+  { kind, copy, summary }: Pick<Transfer, "kind" | "copy" | "summary">,
   clock: { readonly ms: number },
-  keys = copy.keys(),
 ): Generator<Page> {
-  let next = 0;
-  for (let isFirst = true, isLast = false; !isLast; isFirst = false) {
-    isLast = next === keys.length;
-    const receipts = isLast ? copy.receipts.all() : [];
+  const { shard } = copy;
+  const keys = kind === "same" ? [] : copy.records.keys();
+  let head = { shard, summary: summary(), isFirst: true, isLast: false };
+  const laterHead = { ...head, summary: { ...head.summary, marks: undefined }, isFirst: false };
+  for (let next = 0; next < keys.length; head = laterHead) {
     const records: StoreRecord[] = [];
-    let bytes = ITEM_BYTES * (1 + receipts.length);
-    for (; next < keys.length && bytes < FRAME_BYTES; next += 1) {
-      const record = copy.get(keys[next] ?? "", clock.ms);
-      if (record !== undefined) records.push(record);
-      bytes += record === undefined ? 0 : sizeOf(record);
+    for (let bytes = 0; next < keys.length && bytes < FRAME_BYTES; next += 1) {
+      const record = copy.records.get(keys[next] ?? "", clock.ms);
+      if (record === undefined) continue;
+      records.push(record);
+      bytes += sizeOf(record);
     }
-    const { shard, summary } = copy;
-    yield { body: { kind: "page", shard, summary, records, receipts, isFirst, isLast }, bytes };
+    yield { ...head, records, receipts: [] };
+  }
+  const all = copy.receipts.all();
+  for (let next = 0, isLast = false; !isLast; head = laterHead) {
+    const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
+    next += receipts.length;
+    isLast = next === all.length;
+    yield { ...head, summary: summary(), records: [], receipts, isLast };
   }
 }
 
 export function sendCopy(channel: Channel, transfer: Transfer, now: number): void {
-  const { kind, round, copy, isWanted, onArrived } = transfer;
+  const { kind, round, isWanted, onArrived } = transfer;
   const clock = { ms: 0 };
-  let pages: Generator<Page> | undefined;
+  const pages = pagesOf(transfer, clock);
   const sendPage = (now: number): number => {
     if (!isWanted()) return 0;
     clock.ms = clockAt(now);
-    pages ??= pagesOf(copy, clock, kind === "same" ? [] : copy.keys());
-    const { body, bytes } = pages.next().value as Page;
+    const page = pages.next().value as Page;
+    const bytes = sizeOfPage(page);
     const onAck = (now: number): void => {
-      if (body.isLast === true && isWanted()) onArrived?.();
+      if (page.isLast && isWanted()) onArrived?.();
       channel.pages.release(bytes);
       channel.pages.fill(now);
     };
-    channel.send({ ...body, kind, round }, bytes, { onAck });
-    if (body.isLast !== true) channel.pages.proceed(sendPage);
+    channel.send({ ...page, kind, round }, bytes, { onAck });
+    if (!page.isLast) channel.pages.proceed(sendPage);
     return bytes;
   };
   channel.pages.begin(sendPage);
   channel.pages.fill(now);
 }
 
-/** A copy that arrives. */
-export class Arrival {
-  readonly #copy: Copy;
-  /** Says which keys the sender had forgotten when it listed its keys. */
-  #first: Summary | undefined;
-  /** The keys that have arrived, if the sender may have forgotten one of ours. */
-  #present: Set<string> | undefined;
-
-  constructor(copy: Copy) {
-    this.#copy = copy;
-  }
-
-  /** Returns true if the page has changed the copy. */
-  add({ kind, summary, records = [], receipts = [], isLast }: FrameBody, now: number): boolean {
-    const copy = this.#copy;
-    if (summary === undefined) return false;
-    let hasChanged = false;
-    if (this.#first === undefined && kind !== "same" && summary.floor > 0 && copy.size > 0)
-      this.#present = new Set();
-    this.#first ??= summary;
-    for (const record of records) {
-      this.#present?.add(record.key);
-      // A holder has merged its backup's copy before, so it knows better.
-      if (kind === "page" && copy.hasForgotten(record)) continue;
-      if (copy.merge(record)) hasChanged = true;
-    }
-    if (isLast !== true) return hasChanged;
-    if (this.#present && summary.isComplete && copy.dropForgotten(this.#first, this.#present))
-      hasChanged = true;
-    for (const receipt of receipts) copy.receipts.add(receipt, now);
-    copy.absorb(summary);
-    if (kind !== "same") copy.isDoubtful = false;
-    return hasChanged;
-  }
+function sizeOfPage({ records, receipts }: Page): number {
+  let bytes = ITEM_BYTES;
+  for (const record of records) bytes += sizeOf(record);
+  for (const receipt of receipts) bytes += sizeOfReceipt(receipt);
+  return bytes;
 }

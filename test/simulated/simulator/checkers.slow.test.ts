@@ -45,7 +45,7 @@ import { ShardClaims } from "../../../src/shards/core/shard-claims.js";
 import * as rules from "../../../src/simulator/checkers/native-rules.js";
 import { INVARIANTS } from "../../../src/simulator/checkers/violation.js";
 import { Channel } from "../../../src/store/core/channel.js";
-import { Keeper } from "../../../src/store/core/keeper.js";
+import { LocalCopies } from "../../../src/store/core/local-copies.js";
 import { ShardJobs } from "../../../src/store/core/shard-jobs.js";
 import { StoreDirectory } from "../../../src/store/core/store-directory.js";
 import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
@@ -494,13 +494,13 @@ catches(
     let isAdopting = false;
     for (const name of ["holderOf", "claimOf"])
       patch(StoreDirectory, name, (sound, args) => (isAdopting ? undefined : sound(...args)));
-    patch(Keeper, "onAdopt", (sound, args) => {
+    patch(LocalCopies, "onAdopt", (sound, args) => {
       isAdopting = true;
       sound(...args);
       isAdopting = false;
     });
-    patch(Keeper, "onWrites", (_, [, { records }], { all }) => {
-      for (const record of records) all.get(record.shard)?.copy.merge(record);
+    patch(LocalCopies, "onWrites", (_, [, { records }], { all }) => {
+      for (const record of records) all.get(record.shard)?.copy.receive(record);
     });
   },
   "behind the back",

@@ -103,9 +103,9 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     expect(hashes).toMatchInlineSnapshot(`
       [
         "6dcdaeb2e976f371 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "f19064f275b21b1b after 1242 steps, suspicion: a join of 30 through one seed",
-        "780f92c4e43ecd68 after 10981 steps, suspicion: a partition under loss, between zones, with encryption",
-        "f9f8833a07ad87f0 after 14495 steps, suspicion: troubled processes among originals",
+        "9f145842ec094962 after 1242 steps, suspicion: a join of 30 through one seed",
+        "06912098f03a3a02 after 10981 steps, suspicion: a partition under loss, between zones, with encryption",
+        "6153032186bd46d6 after 14495 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "522ca2117f7678e5 after 12816 steps, suspicion: seed 1",
-        "16810a7a822d47d6 after 3038 steps, suspicion: seed 2",
-        "42555151af7aa920 after 10749 steps, suspicion: seed 3",
-        "c326aafcaae4a31f after 118182 steps, suspicion: seed 17",
-        "cde70b689a189c72 after 30759 steps, suspicion: seed 119",
-        "e467863419f60581 after 10724 steps, suspicion: seed 4000000000",
+        "2076fd493acc7641 after 12825 steps, suspicion: seed 1",
+        "18d548cbd6d7657c after 3038 steps, suspicion: seed 2",
+        "da0b31134a721e0c after 10751 steps, suspicion: seed 3",
+        "090ff693cf1b41a2 after 118111 steps, suspicion: seed 17",
+        "127afe8e20a4b5e7 after 30958 steps, suspicion: seed 119",
+        "7e24c01f56131667 after 10724 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -1,0 +1,57 @@
+// The invariants that the files of src/store/core state, checked across the cores of one store.
+
+import type { Copy } from "../../store/core/copy.js";
+import type { StoreCore } from "../../store/core/store-core.js";
+import type { StoreRecord } from "../../store/core/store-record.js";
+import { compareVersions, lastChangeOf, sizeOf } from "../../store/core/store-record.js";
+
+/** Holds between any two steps. Returns what is broken, if anything. */
+export function brokenInvariant({ copies, usage }: StoreCore): string | undefined {
+  let [recordBytes, receiptBytes] = [0, 0];
+  for (const { copy, isCurrent, listed } of copies.all.values()) {
+    const records = recordsOf(copy);
+    const stamps = [
+      ...records.map(lastChangeOf),
+      ...(copy.summary.marks ?? []).map(({ seen }) => seen),
+    ];
+    if (stamps.some((stamp) => stamp > copy.highestStamp))
+      return `shard ${copy.shard} has a change above its highest stamp`;
+    if (new Set(records.map(({ key }) => key)).size < records.length)
+      return `shard ${copy.shard} has two records of one key`;
+    if (isCurrent && !(copy.history.isComplete && listed?.state === "current"))
+      return `shard ${copy.shard} is current, but is not whole or not listed so`;
+    for (const record of records) recordBytes += sizeOf(record);
+    receiptBytes += copy.receipts.bytes;
+  }
+  if (recordBytes === usage.recordBytes && receiptBytes === usage.receiptBytes) return undefined;
+  return `the copies have ${recordBytes + receiptBytes} bytes, and ${usage.recordBytes + usage.receiptBytes} are counted`;
+}
+
+/** Holds for connected cores once no call and no frame is under way. */
+export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | undefined {
+  const locals = cores
+    .flatMap(({ copies }) => [...copies.all.values()])
+    .filter(({ listed }) => listed);
+  for (const { copy, tenure, isCurrent } of locals) {
+    const others = locals.filter((other) => other.copy.shard === copy.shard && other.copy !== copy);
+    if (!isCurrent || others.length > 1 || others.some((other) => other.tenure !== tenure))
+      return `shard ${copy.shard} has a copy that is neither its holder's nor a filled backup`;
+    if (others.some((other) => !isPartOf(copy, other.copy)))
+      return `the backup of shard ${copy.shard} differs from its holder`;
+  }
+  const isBusy = ({ holder }: StoreCore): boolean =>
+    holder !== undefined && (holder.budget.queuedBytes !== 0 || holder.budget.pendingBytes !== 0);
+  return cores.some(isBusy) ? "a holder counts bytes of calls that have ended" : undefined;
+}
+
+function isPartOf(copy: Copy, other: Copy): boolean {
+  return recordsOf(copy).every((record) => {
+    const twin = other.records.get(record.key);
+    const isSeenAlike = copy.history.hasSeen(record) === other.history.hasSeen(record);
+    return twin !== undefined && compareVersions(record, twin) === 0 && isSeenAlike;
+  });
+}
+
+function recordsOf({ records }: Copy): StoreRecord[] {
+  return [...records.all("value"), ...records.all("deleted"), ...records.all("expired")];
+}

@@ -1,0 +1,112 @@
+// Makes a backup's copy equal to its holder's, from the pages of a fill and the writes that travel beside them. The
+// holder has merged the copy before, so its word stands.
+//
+// Invariant: until a fill is whole, the copy forgets nothing and its history does not grow. From then on it has every
+// change of the holder's term, in their order.
+
+import type { Copy } from "./copy.js";
+import { History } from "./history.js";
+import type { PageFrame, Receipt, Summary } from "./store-frames.js";
+import { clockAt } from "./store-frames.js";
+import type { StoreRecord } from "./store-record.js";
+import { compareVersions, lastChangeOf, NO_TERM } from "./store-record.js";
+
+/** A value expires at the backup later than at its holder, by the time that it took to arrive. */
+const EXPIRY_LAG_MS = 5_000;
+
+/** A fill under way. */
+interface Fill {
+  /** What the holder had seen when it listed its keys. */
+  readonly history: History;
+  readonly term: number;
+  /** The copy's earlier keys that no page has named. */
+  readonly unnamedKeys: Set<string>;
+  /** Those that the holder does not send again belong to writes that it has undone. */
+  readonly earlierReceipts: readonly Receipt[];
+}
+
+/** The input of one copy, for as long as one adoption lasts. */
+export class BackupFeed {
+  readonly #copy: Copy;
+  #state: "unfilled" | Fill | "filled" = "unfilled";
+  /** The holder's term, once the copy is filled. */
+  #term = NO_TERM;
+  /** By key: what the holder has forgotten before the fill was whole. */
+  readonly #toForget = new Map<string, StoreRecord>();
+
+  constructor(copy: Copy) {
+    this.#copy = copy;
+  }
+
+  onWrite(record: StoreRecord, now: number): void {
+    const copy = this.#copy;
+    if (record.kind === "forgotten") return this.#forget(record, now);
+    const stamp = lastChangeOf(record);
+    // After a change of the link, the holder sends its unacknowledged writes again.
+    const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
+    if (own === undefined || lastChangeOf(own) < stamp) copy.receive(record);
+    if (record.term === this.#term) this.#see(stamp);
+  }
+
+  /** Returns true if the page has made the copy whole. */
+  onPage(page: PageFrame, now: number): boolean {
+    const copy = this.#copy;
+    if (page.isFirst) this.#state = this.#begin(page);
+    const fill = this.#state;
+    if (typeof fill === "string") return false;
+    for (const record of page.records) {
+      const own = copy.records.get(record.key);
+      fill.unnamedKeys.delete(record.key);
+      // A page has only acknowledged writes, so a later one may have gone ahead of it.
+      const isAhead = own?.term === fill.term && compareVersions(own, record) > 0;
+      if (!isAhead) copy.receive(record);
+    }
+    for (const receipt of page.receipts) copy.receipts.add(receipt, now);
+    if (!page.isLast) return false;
+    if (page.kind === "fill") copy.isDoubtful = false;
+    this.#finish(fill, page.summary, now);
+    return true;
+  }
+
+  #begin({ kind, summary }: PageFrame): Fill {
+    const { records, receipts } = this.#copy;
+    return {
+      history: History.from(summary),
+      term: summary.openTerm,
+      unnamedKeys: new Set(kind === "same" ? [] : records.keys()),
+      earlierReceipts: receipts.all(),
+    };
+  }
+
+  #finish(fill: Fill, summary: Summary, now: number): void {
+    const copy = this.#copy;
+    for (const key of fill.unnamedKeys) {
+      const own = copy.records.get(key);
+      const isAhead = own?.term === fill.term && !fill.history.hasDropped(own);
+      if (!isAhead) copy.records.remove(key);
+    }
+    for (const receipt of fill.earlierReceipts) copy.receipts.delete(receipt);
+    copy.history = new History();
+    copy.absorb(summary);
+    this.#state = "filled";
+    this.#term = fill.term;
+    this.#see(summary.openStamp);
+    for (const record of this.#toForget.values()) this.#forget(record, now);
+    this.#toForget.clear();
+  }
+
+  #see(stamp: number): void {
+    const isInStep = this.#state === "filled" && !this.#copy.hasHoles;
+    if (isInStep && this.#term !== NO_TERM) this.#copy.history.see(this.#term, stamp);
+  }
+
+  #forget(record: StoreRecord, now: number): void {
+    const copy = this.#copy;
+    const own = copy.records.get(record.key, clockAt(now) + EXPIRY_LAG_MS);
+    if (own === undefined || compareVersions(own, record) > 0) return;
+    if (this.#state !== "filled") return void this.#toForget.set(record.key, record);
+    copy.forget(own);
+    if (this.#term === NO_TERM) copy.history.see(NO_TERM, own.stamp);
+    if (copy.hasHoles) copy.history.erase();
+  }
+}

@@ -1,0 +1,149 @@
+// The copies at one member, and its answers to their holders.
+//
+// Invariant (the fence): a copy takes writes only from the holder that adopted it last, and a holder merges a copy
+// before it serves. So a write of an earlier holder is either in that merge, or is refused and never acknowledged.
+
+import { claimKey } from "../../shards/core/shard-entries.js";
+import { BackupFeed } from "./backup-feed.js";
+import type { Channel } from "./channel.js";
+import { Copy } from "./copy.js";
+import type { StoreContext } from "./store-context.js";
+import type { Listing } from "./store-directory.js";
+import { COPIES_TABLE, encodeListing } from "./store-directory.js";
+import type { AdoptFrame, Adoption, PageFrame, SummaryFrame, WritesFrame } from "./store-frames.js";
+import { ITEM_BYTES } from "./store-record.js";
+import { RECEIPT_FRAME_BYTES, sendCopy } from "./transfer.js";
+
+/** A copy, and whose it is. */
+export interface LocalCopy {
+  readonly copy: Copy;
+  tenure: number;
+  round: number;
+  /** The link over which it was adopted. Undefined at its holder. */
+  channel: Channel | undefined;
+  /** Whether it has all acknowledged writes of its adoption. */
+  isCurrent: boolean;
+  feed: BackupFeed;
+  listed: Listing | undefined;
+}
+
+/** The copies of one store at this member. */
+export class LocalCopies {
+  readonly all = new Map<number, LocalCopy>();
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+  }
+
+  of(shard: number): LocalCopy {
+    const known = this.all.get(shard);
+    if (known !== undefined) return known;
+    const copy = new Copy(shard, this.#context.usage);
+    const local = {
+      copy,
+      tenure: 0,
+      round: 0,
+      channel: undefined,
+      isCurrent: false,
+      feed: new BackupFeed(copy),
+      listed: undefined,
+    };
+    this.all.set(shard, local);
+    return local;
+  }
+
+  /** Gives the copy to a holder, which is this member if there is no channel. */
+  adopt(local: LocalCopy, to: Pick<LocalCopy, "tenure" | "round" | "channel">, now: number): void {
+    Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
+    local.copy.hasHoles = false;
+    this.announce(local, now);
+  }
+
+  /** A new holder finds the copies in the registry, so a copy is announced before a write to it is acknowledged. */
+  announce(local: LocalCopy, now: number): void {
+    const { copy, tenure, round, isCurrent, listed } = local;
+    const earlier = copy.history.isComplete ? "whole" : "partial";
+    const state = isCurrent ? "current" : earlier;
+    if (listed === undefined && state === "partial" && copy.records.size === 0) return;
+    if (listed?.tenure === tenure && listed.round === round && listed.state === state) return;
+    local.listed = { tenure, round, state };
+    this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
+  }
+
+  /** Only the rightful holder gets a copy, or two would take it from each other for ever. */
+  onAdopt(channel: Channel, { shard, round, tenure }: AdoptFrame, now: number): void {
+    const { directory, mesh, missing } = this.#context;
+    const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
+    if (isOpenHere || (directory.holderOf(shard) ?? channel.address) !== channel.address)
+      return channel.send({ kind: "refusal", shard, round });
+    const local = this.of(shard);
+    // It has come late over an earlier link.
+    if (tenure === local.tenure && round < local.round) return;
+    const { summary, receipts } = local.copy;
+    // Without a digest, the holder pulls the copy, and gets the receipts in pages.
+    const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
+    const answer: SummaryFrame = {
+      kind: "summary",
+      shard,
+      round,
+      previousRound: local.round,
+      summary: isShort ? summary : { ...summary, digest: 0 },
+      receipts: isShort ? receipts.all() : [],
+      missing: missing.list(now),
+    };
+    channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));
+    this.adopt(local, { tenure, round, channel }, now);
+  }
+
+  onPull(channel: Channel, adoption: Adoption, now: number): void {
+    const copy = this.#adopted(channel, adoption)?.copy;
+    if (copy === undefined) return;
+    const { shard, round } = adoption;
+    if (channel.pages.waiting > 2 * this.#context.shardCount)
+      return channel.send({ kind: "refusal", shard, round });
+    const isWanted = (): boolean => this.#adopted(channel, adoption) !== undefined;
+    sendCopy(channel, { kind: "page", round, copy, summary: () => copy.summary, isWanted }, now);
+  }
+
+  onFill(channel: Channel, page: PageFrame, now: number): void {
+    const local = this.#adopted(channel, page);
+    if (local === undefined) return;
+    local.isCurrent = local.feed.onPage(page, now);
+    this.announce(local, now);
+  }
+
+  onWrites(channel: Channel, { records, receipts }: WritesFrame, now: number): void {
+    const refused = new Set<number>();
+    const adoptedOf = (shard: number): LocalCopy | undefined => {
+      const local = this.all.get(shard);
+      return local?.channel === channel ? local : void refused.add(shard);
+    };
+    for (const record of records) {
+      const local = adoptedOf(record.shard);
+      local?.feed.onWrite(record, now);
+      if (local !== undefined && local.listed === undefined) this.announce(local, now);
+    }
+    for (const receipt of receipts) adoptedOf(receipt.shard)?.copy.receipts.add(receipt, now);
+    for (const shard of refused) channel.send({ kind: "refusal", shard, round: 0 });
+  }
+
+  onRelease(channel: Channel, { shard, round }: Adoption, now: number): void {
+    const local = this.all.get(shard);
+    if (local?.channel !== channel || local.round !== round) return;
+    this.all.delete(shard);
+    local.copy.discard();
+    this.#context.registry.delete(COPIES_TABLE, this.#keyOf(local.copy), now);
+  }
+
+  /** The copy, if that adoption still stands. Otherwise the holder is told. */
+  #adopted(channel: Channel, { shard, round }: Adoption): LocalCopy | undefined {
+    const local = this.all.get(shard);
+    if (local?.channel === channel && local.round === round) return local;
+    return void channel.send({ kind: "refusal", shard, round });
+  }
+
+  #keyOf({ shard }: Copy): string {
+    return claimKey(this.#context.directory.group, shard);
+  }
+}

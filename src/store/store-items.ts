@@ -1,0 +1,212 @@
+// Encodes, decodes and validates the items of a store's frames: `Store.Item` in proto/gossip/v1/gossip.proto.
+
+import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import type { ByteReader } from "../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../base/protobuf/byte-writer.js";
+import { MAX_TIMEOUT_MS } from "./core/receipts.js";
+import type {
+  Answer,
+  Call,
+  Caller,
+  MissingHolder,
+  Receipt,
+  TermMark,
+} from "./core/store-frames.js";
+import { MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "./core/store-frames.js";
+import type { StoreRecord } from "./core/store-record.js";
+import { keyOfPrefix, prefixIn } from "./core/store-record.js";
+
+/** All items are one message, so that one loop reads them. */
+const ITEM = {
+  code: 0x08,
+  shard: 0x10,
+  key: 0x1a,
+  value: 0x22,
+  stamp: 0x28,
+  touched: 0x30,
+  timeMs: 0x38,
+  id: 0x40,
+  claimId: 0x48,
+  timeoutMs: 0x50,
+  caller: 0x58,
+  oldestId: 0x60,
+  term: 0x68,
+  guessedSince: 0x70,
+  readId: 0x78,
+} as const;
+/** The other outcomes have the code of `absent`, and are told apart by their fields. */
+const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
+/** Release 0.3.0 ignores the code. It takes a cleared prefix as a delete of one key, which the clear covers. */
+const RECORD_CODES = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3 } as const;
+
+export type Item = Record<Exclude<keyof typeof ITEM, "key" | "value">, number> &
+  Pick<StoreRecord, "key" | "value">;
+
+export function writeCaller(writer: ByteWriter, { caller, oldestId }: Caller): void {
+  writer.number(ITEM.caller, caller);
+  writer.number(ITEM.oldestId, oldestId);
+}
+
+export function writeCall(writer: ByteWriter, call: Call): void {
+  const { operation, id, claimId, timeoutMs, oldestId, readId } = call;
+  writer.number(ITEM.code, OPERATIONS.indexOf(operation.name));
+  writer.number(ITEM.shard, operation.shard);
+  writer.text(ITEM.key, operation.key);
+  if (operation.value !== undefined) writer.latin1(ITEM.value, operation.value);
+  writer.number(ITEM.stamp, (operation.ifVersion ?? -1) + 1);
+  writer.number(ITEM.timeMs, operation.ttlMs);
+  writer.number(ITEM.id, id);
+  writer.number(ITEM.claimId, claimId);
+  writer.number(ITEM.timeoutMs, timeoutMs);
+  writer.number(ITEM.oldestId, oldestId);
+  writer.number(ITEM.readId, readId);
+}
+
+export function writeAnswer(writer: ByteWriter, answer: Answer): void {
+  writer.number(ITEM.code, Math.max(0, OUTCOMES.indexOf(answer.outcome)));
+  if (answer.value !== undefined) writer.latin1(ITEM.value, answer.value);
+  writer.number(ITEM.stamp, answer.version);
+  writer.number(ITEM.timeMs, answer.expiresAtMs);
+  writer.number(ITEM.id, answer.id);
+}
+
+export function writeRecord(writer: ByteWriter, record: StoreRecord): void {
+  const prefix = prefixIn(record.key);
+  if (prefix !== undefined)
+    writer.number(ITEM.code, prefix === "" ? RECORD_CODES.emptyPrefix : RECORD_CODES.prefix);
+  else if (record.kind === "expired") writer.number(ITEM.code, RECORD_CODES.expired);
+  writer.number(ITEM.shard, record.shard);
+  writer.text(ITEM.key, (prefix ?? record.key) || "*");
+  if (record.value !== undefined) writer.latin1(ITEM.value, record.value);
+  writer.number(ITEM.stamp, record.stamp);
+  writer.number(ITEM.touched, record.touched);
+  writer.number(ITEM.timeMs, record.expiresAtMs);
+  writer.number(ITEM.term, record.term);
+  writer.number(ITEM.guessedSince, record.guessedSince);
+}
+
+export function writeReceipt(writer: ByteWriter, receipt: Receipt): void {
+  writer.number(ITEM.shard, receipt.shard);
+  writeAnswer(writer, receipt.answer);
+  writeCaller(writer, receipt);
+}
+
+export function writeMark(writer: ByteWriter, { term, seen, forgotten }: TermMark): void {
+  writer.number(ITEM.stamp, seen);
+  writer.number(ITEM.touched, forgotten);
+  writer.number(ITEM.term, term);
+}
+
+export function writeMissing(writer: ByteWriter, { address, missingForMs }: MissingHolder): void {
+  writer.text(ITEM.key, address);
+  writer.number(ITEM.timeMs, missingForMs);
+}
+
+export function callerOf({ caller, oldestId }: Item): Caller {
+  return { caller, oldestId };
+}
+
+export function callOf(item: Item, from: Caller): Call {
+  const { code, shard, key, value, stamp, timeMs, id, claimId, readId } = item;
+  const name = OPERATIONS[code];
+  const needsKey = name !== "keys" && name !== "clear";
+  if (name === undefined || (needsKey && key === "") || timeMs > MAX_TTL_MS)
+    throw new Error("A call to a store is invalid.");
+  const ifVersion = stamp === 0 ? undefined : stamp - 1;
+  const operation = { name, shard, key, value, ttlMs: timeMs, ifVersion };
+  const timeoutMs = Math.min(item.timeoutMs, MAX_TIMEOUT_MS);
+  return { operation, id, claimId, timeoutMs, oldestId: item.oldestId || from.oldestId, readId };
+}
+
+export function answerOf(item: Item): Answer {
+  const { id, value, stamp, timeMs } = item;
+  return { id, outcome: outcomeOf(item), value, version: stamp, expiresAtMs: timeMs };
+}
+
+function outcomeOf({ code, value, stamp }: Item): Answer["outcome"] {
+  const outcome = OUTCOMES[code];
+  if (outcome === undefined) throw new Error("An answer of a store has an unknown outcome.");
+  if (outcome !== "absent") return outcome;
+  if (value !== undefined) return "more-keys";
+  return stamp === 0 ? "absent" : "other-version";
+}
+
+export function recordOf(item: Item): StoreRecord {
+  const { shard, stamp, touched, term, guessedSince, value, timeMs } = item;
+  if (item.key === "" || stamp === 0)
+    throw new Error("A record of a store has no key or no stamp.");
+  const [kind, key] = [kindOf(item), value === undefined ? tombstoneKeyOf(item) : item.key];
+  return { kind, shard, key, stamp, touched, term, guessedSince, value, expiresAtMs: timeMs };
+}
+
+function kindOf({ code, value, timeMs }: Item): StoreRecord["kind"] {
+  if (value !== undefined) return "value";
+  if (timeMs === 0) return "forgotten";
+  return code === RECORD_CODES.expired ? "expired" : "deleted";
+}
+
+function tombstoneKeyOf({ code, key }: Item): string {
+  if (code === RECORD_CODES.emptyPrefix) return keyOfPrefix("");
+  return code === RECORD_CODES.prefix ? keyOfPrefix(key) : key;
+}
+
+export function receiptOf(item: Item): Receipt {
+  const { caller, oldestId, shard } = item;
+  return { caller, oldestId, shard, answer: answerOf(item) };
+}
+
+export function markOf({ term, stamp, touched }: Item, highestStamp: number): TermMark {
+  return { term, seen: Math.min(stamp, highestStamp), forgotten: Math.min(touched, highestStamp) };
+}
+
+export function missingOf({ key, timeMs }: Item): MissingHolder {
+  return { address: key, missingForMs: timeMs };
+}
+
+/** The numbers of the item that is being read, by field. `NativeFields` would allocate three arrays for each. */
+const NUMBERS = new Float64Array(16);
+
+export function readItem(reader: ByteReader, end: number): Item {
+  let key = "";
+  let value: string | undefined;
+  NUMBERS.fill(0);
+  while (reader.position < end) {
+    const tag = reader.number();
+    if (tag === ITEM.key) key = reader.text(sizeWithin(reader, 1, MAX_KEY_BYTES));
+    // The first byte names the encoding.
+    else if (tag === ITEM.value) value = reader.latin1(sizeWithin(reader, 1, 1 + MAX_VALUE_BYTES));
+    else if (tag > ITEM.readId || tag < ITEM.code || (tag & 7) !== 0) reader.skip(tag);
+    else NUMBERS[tag >>> 3] = reader.number();
+  }
+  reader.expectEnd(end);
+  return {
+    key,
+    value,
+    code: numberOf(ITEM.code),
+    shard: numberOf(ITEM.shard),
+    stamp: numberOf(ITEM.stamp),
+    touched: numberOf(ITEM.touched),
+    timeMs: numberOf(ITEM.timeMs),
+    id: numberOf(ITEM.id),
+    claimId: numberOf(ITEM.claimId),
+    timeoutMs: numberOf(ITEM.timeoutMs),
+    caller: numberOf(ITEM.caller),
+    oldestId: numberOf(ITEM.oldestId),
+    term: numberOf(ITEM.term),
+    guessedSince: numberOf(ITEM.guessedSince),
+    readId: numberOf(ITEM.readId),
+  };
+}
+
+function numberOf(tag: number): number {
+  const value = NUMBERS[tag >>> 3] ?? 0;
+  if (value > Number.MAX_SAFE_INTEGER) throw new Error("A number of a store is above 2^53.");
+  return value;
+}
+
+function sizeWithin(reader: ByteReader, least: number, most: number): number {
+  const size = reader.size();
+  if (size < least || size > most)
+    throw new Error("A key or value of a store is empty or too long.");
+  return size;
+}
