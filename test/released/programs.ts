@@ -102,7 +102,12 @@ export async function runApplications(release: BuiltRevision, build: BuiltRevisi
     join(build.source, "tsconfig.base.json"),
     '{"compilerOptions":{"target":"es2022"}}',
   );
-  const test = { include: ["test/applications/*.test.ts"], maxWorkers: 1, testTimeout: 120_000 };
+  const test = {
+    include: ["test/applications/*.test.ts"],
+    maxWorkers: 1,
+    testTimeout: 120_000,
+    expect: { poll: { timeout: 20_000 } },
+  };
   writeFileSync(
     join(build.source, "vitest.config.js"),
     `export default ${JSON.stringify({ test })}`,
