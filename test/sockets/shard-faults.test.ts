@@ -89,6 +89,20 @@ test("stop reports the state that it drops, once for all shards", async () => {
   expect(errors).toEqual([fault("STATE_LOST", "shard 0, 1: the state is lost")]);
 });
 
+test("without onError a fault goes to the logger, or else becomes a process warning", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const logger = { debug() {}, info() {}, warn() {}, error: vi.fn() };
+  for (const options of [{ logger }, { logger: undefined }]) {
+    const peer = await startPeer(options);
+    counters(peer, { count: 1, onError: undefined });
+    await openAt(peer, 1);
+    await peer.leave();
+  }
+  expect(logger.error.mock.calls).toMatchObject([[{ code: "STATE_LOST" }, expect.any(String)]]);
+  expect(warn.mock.calls).toEqual([[fault("STATE_LOST", "no other member")]]);
+});
+
 test("a request names the cause when every candidate is cordoned", async () => {
   const peer = await startPeer();
   await peer.cordon();

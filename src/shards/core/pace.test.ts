@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { Pace } from "./pace.js";
+
+test("more steps run at once while they end in time, and fewer when they queue", () => {
+  const pace = new Pace(30_000);
+  const sizes = [500, 500, 10_000, 10_000, 10_000].map((durationMs) => {
+    pace.learn(durationMs);
+    return pace.size;
+  });
+  expect(sizes).toEqual([5, 6, 5, 4, 4]);
+});

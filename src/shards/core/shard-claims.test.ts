@@ -1,0 +1,163 @@
+// The invariant of the claim protocol, for one member and one shard. The test plays the other members.
+
+import { expect, test, vi } from "vitest";
+import { ShardClaims } from "./shard-claims.js";
+import { ShardDirectory } from "./shard-directory.js";
+import {
+  CANDIDATES_TABLE,
+  CLAIMS_TABLE,
+  type Claim,
+  claimKey,
+  encodeCandidacy,
+  encodeClaim,
+} from "./shard-entries.js";
+
+const GROUP = "shards/notes";
+const STATE = Uint8Array.of(1);
+const NEXT = { address: "next", id: 1 };
+
+/** A member that has claimed the shard, and waits for the confirmation. */
+function claimant() {
+  const observers = new Map();
+  const confirmations = [];
+  const directory = new ShardDirectory(
+    { observe: (table, observer) => observers.set(table, observer) },
+    (_group, shard) => claims.onChanged(shard),
+  );
+  const write = (owner, table, key, value?) => observers.get(table)(key, owner, value, 0);
+  const calls = {
+    open: vi.fn(),
+    close: vi.fn(),
+    fetch: vi.fn(() => () => {}),
+    onStateLost: vi.fn(),
+  };
+  const claims = new ShardClaims({
+    ...calls,
+    address: "own",
+    group: GROUP,
+    count: 1,
+    directory,
+    timeoutMs: 1_000,
+    isMerging: false,
+    registry: {
+      set: (table, key, value) => write("own", table, key, value),
+      delete: (table, key) => write("own", table, key),
+      confirm: (onDone) => confirmations.push(onDone),
+    },
+    wake() {},
+    origin: () => ({ atMs: 100, isMajority: false }),
+    graceEndMs: () => 0,
+  });
+  const update = () => claims.update({ isJoined: true, mayTakeOver: true, weight: 1 }, 0);
+  const confirm = () => {
+    update();
+    confirmations.shift()?.();
+    update();
+  };
+  const other = (address: string, weight: number, claim?: Partial<Claim>) => {
+    const candidacy = { count: 1, weight, reserveWeight: 0, isAdmitted: true };
+    write(address, CANDIDATES_TABLE, GROUP, encodeCandidacy(candidacy));
+    write(address, CLAIMS_TABLE, claimKey(GROUP, 0), claim && encodeClaim({ id: 1, ...claim }));
+    update();
+  };
+  confirm();
+  return { ...calls, claims, confirm, other, own: () => directory.claimsOf(GROUP, 0).get("own") };
+}
+
+function holder() {
+  const member = claimant();
+  member.confirm();
+  member.claims.onOpened(0, 0);
+  return member;
+}
+
+/** A holder that has sent its whole state to the next one. */
+function giver() {
+  const member = holder();
+  member.other("next", 1e6, { state: "wanted" });
+  expect(member.claims.offer(0, NEXT, 0)).toBe("closing");
+  member.claims.onClosed(0, STATE, 0);
+  expect(member.claims.offer(0, NEXT, 0)).toMatchObject({ state: STATE });
+  member.claims.onGiven(0, NEXT);
+  member.confirm();
+  return member;
+}
+
+test("a shard opens only after its claim is confirmed", () => {
+  const { own, open, confirm } = claimant();
+  expect([own().state, open.mock.calls]).toEqual(["wanted", []]);
+  confirm();
+  expect(open.mock.calls).toEqual([[0, undefined]]);
+});
+
+test.each(["wanted", "opening", "open", "failed", "moving"])(
+  "a shard does not open empty beside a claim that is %s",
+  (state) => {
+    const { other, open, confirm } = claimant();
+    other("rival", 0, { state });
+    confirm();
+    expect(open).not.toHaveBeenCalled();
+  },
+);
+
+test("a confirmation from before a stall opens nothing", () => {
+  const { claims, open, confirm } = claimant();
+  claims.onStall();
+  confirm();
+  expect(open).not.toHaveBeenCalled();
+  confirm();
+  expect(open).toHaveBeenCalled();
+});
+
+test("a copy that opens empty is newer than the last one, whatever the clock says", () => {
+  const { other, own, confirm } = claimant();
+  other("last", 0, { state: "open", origin: { atMs: 500, isMajority: false } });
+  other("last", 0);
+  confirm();
+  expect(own().origin.atMs).toBeGreaterThan(500);
+});
+
+test("a holder closes only for the present claim of the target", () => {
+  const { claims, other } = holder();
+  other("next", 0, { state: "wanted" });
+  expect(claims.offer(0, NEXT, 0)).toBe("refused");
+  other("next", 1e6, { state: "wanted", id: 2 });
+  expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["refused", true]);
+});
+
+test("after a stall a holder neither serves nor hands over until it has checked its claim", () => {
+  const { claims, other, confirm } = holder();
+  claims.onStall();
+  other("next", 1e6, { state: "wanted" });
+  expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([true, "refused"]);
+  confirm();
+  expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "closing"]);
+});
+
+test("a holder pauses beside a better copy, and closes only once that claim is confirmed", () => {
+  const { claims, other, close, confirm } = holder();
+  other("next", 1e6, { state: "wanted" });
+  other("rival", 1, { state: "open", origin: { atMs: 1, isMajority: false } });
+  expect([claims.isPaused(0), claims.offer(0, NEXT, 0), close.mock.calls]).toEqual([
+    true,
+    "refused",
+    [],
+  ]);
+  confirm();
+  expect(close.mock.calls).toEqual([[0, "conflict"]]);
+});
+
+test("a holder keeps its claim until its successor holds the shard", () => {
+  const { other, own, onStateLost } = giver();
+  expect(own().state).toBe("moving");
+  other("next", 1e6, { state: "opening" });
+  expect([own(), onStateLost.mock.calls]).toEqual([undefined, []]);
+});
+
+test("state that was given to one claim goes to no other, and its loss is reported", () => {
+  const { claims, other, onStateLost } = giver();
+  other("third", 1e12, { state: "wanted" });
+  expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
+  other("next", 0);
+  expect(onStateLost).toHaveBeenCalledOnce();
+});

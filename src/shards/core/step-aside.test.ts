@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { StepAside } from "./step-aside.js";
+
+test("a member steps aside after 3 s of failures without a success", () => {
+  const aside = new StepAside();
+  aside.onFailure(0, 0, 0);
+  aside.onSuccess(0);
+  for (const now of [5_000, 7_999]) aside.onFailure(0, now, now);
+  expect(aside.untilMs).toBe(-Infinity);
+  aside.onFailure(0, 8_000, 8_000);
+  expect(aside.untilMs).toBe(38_000);
+});
+
+test("the time aside doubles with each relapse up to ten minutes, and starts anew after a calm", () => {
+  const aside = new StepAside();
+  const seconds = [0, 0, 0, 0, 0, 0, 0, 600_000].map((calmMs) => {
+    const now = Math.max(0, aside.untilMs) + calmMs;
+    aside.begin(now);
+    return (aside.untilMs - now) / 1_000;
+  });
+  expect(seconds).toEqual([30, 60, 120, 240, 480, 600, 600, 30]);
+});
