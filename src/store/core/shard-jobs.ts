@@ -122,8 +122,8 @@ export class ShardJobs implements ShardView, AckListener {
    */
   rollBack(): void {
     const waiting = new LinkedQueue<Job>();
-    for (const { job, isRepeat, records, receipt, readReceipt } of this.#pending) {
-      waiting.push(job);
+    for (const job of withReadIds(Array.from(this.#pending, ({ job }) => job))) waiting.push(job);
+    for (const { isRepeat, records, receipt, readReceipt } of this.#pending) {
       if (isRepeat) continue;
       for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
       for (const record of records) this.#budget.pendingBytes -= sizeOf(record);
@@ -276,4 +276,17 @@ export class ShardJobs implements ShardView, AckListener {
   #end({ call }: Job): void {
     this.#budget.queuedBytes -= sizeOf(call.operation);
   }
+}
+
+/** A merge may bring undone writes back, so the reads before them learn where their receipts would be. */
+function withReadIds(jobs: readonly Job[]): Job[] {
+  const readIds = new Map<string, number>();
+  const latestFirst = jobs.toReversed().map((job) => {
+    const { operation, readId } = job.call;
+    const callerAndKey = `${job.caller} ${operation.key}`;
+    if (readId !== 0) readIds.set(callerAndKey, readId);
+    if (operation.name !== "get") return job;
+    return { ...job, call: { ...job.call, readId: readIds.get(callerAndKey) ?? 0 } };
+  });
+  return latestFirst.reverse();
 }
