@@ -1,0 +1,80 @@
+// What the lease stores send to their servers, which are stand-ins here. test/engines has the real ones.
+
+import { EventEmitter } from "node:events";
+import { kubernetesLease } from "gossip/kubernetes";
+import { postgresLease } from "gossip/postgres";
+import pg from "pg";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { KubernetesClient } from "../../../src/transport/kubernetes-client.js";
+import { testFolder } from "../../support/folder.js";
+
+const RECORD = { holder: "a", token: 3, durationMs: 8_000 };
+const { signal } = new AbortController();
+
+function kubernetes(stored: object | undefined) {
+  const call = vi.spyOn(KubernetesClient.prototype, "call").mockResolvedValue(stored);
+  onTestFinished(() => call.mockRestore());
+  const lease = kubernetesLease({ server: "https://127.0.0.1:1", serviceAccountDir: testFolder() });
+  return { lease, writes: () => call.mock.calls.flat().filter(({ body }) => body !== undefined) };
+}
+
+test("a write to a Kubernetes Lease keeps its labels, annotations and other fields", async () => {
+  const metadata = { resourceVersion: "1", labels: { app: "shop" }, annotations: { team: "a" } };
+  const { lease, writes } = kubernetes({ metadata, spec: { strategy: "own" } });
+  await lease.write("job", RECORD, "1", signal);
+  const body = { metadata, spec: { strategy: "own", holderIdentity: "a", leaseTransitions: 3 } };
+  expect(writes()).toMatchObject([{ method: "PUT", resource: "leases/gossip-job", body }]);
+});
+
+test.each([
+  ["deleted", undefined],
+  ["replaced", { metadata: { resourceVersion: "2" } }],
+])("a write to a Kubernetes Lease that was %s fails", async (_, stored) => {
+  const { lease, writes } = kubernetes(stored);
+  expect([await lease.write("job", RECORD, "1", signal), writes()]).toEqual([undefined, []]);
+});
+
+/** A real pool of one connection, to a database that has no table yet. */
+function postgres() {
+  const database = { schema: "first", hasTable: false, statements: [] };
+  class Client extends EventEmitter {
+    _queryable = true;
+    status = "I";
+    connect = (done) => done();
+    end = (done) => done?.();
+    getTransactionStatus = () => this.status;
+    async query(text: string) {
+      database.statements.push({ client: this, text });
+      database.hasTable ||= text.includes("create table");
+      if (!database.hasTable) throw Object.assign(new Error("no table"), { code: "42P01" });
+      return { rows: [{ schema: database.schema, revision: "2" }] };
+    }
+  }
+  const pool = new pg.Pool({ Client, max: 1 });
+  onTestFinished(() => pool.end());
+  const lease = postgresLease(pool, { durationMs: 8_000 });
+  const write = () =>
+    lease.write("job", RECORD, "1", signal).then(() => database.statements.at(-1));
+  return { database, pool, write };
+}
+
+test("a PostgreSQL lease creates its table, keeps its schema, and limits its wait for locks", async () => {
+  const { database, write } = postgres();
+  await write();
+  database.schema = "second";
+  const { text } = await write();
+  expect(text).toContain('update first."gossip_leases"');
+  expect(text).toContain("'lock_timeout', '1000'");
+});
+
+test.each(["busy", "in a transaction"])(
+  "a PostgreSQL lease opens a connection if the pool's is %s",
+  async (state) => {
+    const { database, pool, write } = postgres();
+    database.hasTable = true;
+    const client = await pool.connect();
+    if (state === "busy") onTestFinished(() => client.release());
+    else Object.assign(client, { status: "T" }).release();
+    expect((await write()).client).not.toBe(client);
+  },
+);
