@@ -14,6 +14,7 @@ const ORDER = {
   "src/membership": "core codec driver .",
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
+  "src/store": "core codec disk .",
   "src/peer": "security storage discovery options settings engine members network worker .",
   "src/simulator": "world checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",

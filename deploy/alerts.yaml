@@ -144,6 +144,22 @@ groups:
         annotations:
           summary: "The store {{ $labels.store }} refuses writes at {{ $labels.instance }}"
           action: Raise maxBytes, add holders, or give keys a lifetime.
+      - alert: GossipStoreJournalStale
+        expr: gossip_store_journal_stale > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The journal of the store {{ $labels.store }} is stale at {{ $labels.instance }}"
+          action: Free or repair the disk of its data directory. Until then, a crash of all members loses keys.
+      - alert: GossipStoreWaitsForMembers
+        expr: max by (job, namespace, cluster, store) (gossip_store_awaited_journals) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The store {{ $labels.store }} waits for {{ $value }} members to return"
+          action: Start them with their data directories, or lower recoveryMs.
       - alert: GossipStateLost
         expr: increase(gossip_state_losses_total[15m]) > 0
         labels:

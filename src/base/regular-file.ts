@@ -32,15 +32,39 @@ export type FileReading =
 
 /** Reads a file, checking its type before opening it. Rejects with the system's error. */
 export async function readRegularFile(path: string, rule: ReadRule): Promise<FileReading> {
-  const fault = kindFault(await (rule.followsLinks ? stat(path) : lstat(path)));
-  if (fault !== undefined) return { type: "unfit", fault };
-  // The file may have been replaced since the check, so the open must not block or follow a forbidden link.
-  const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
-  const file = await open(path, rule.followsLinks ? flags : flags | constants.O_NOFOLLOW);
+  const file = await openRegularFile(path, rule.followsLinks);
+  if (typeof file === "string") return { type: "unfit", fault: file };
   try {
     return await readUpTo(file, rule.maxBytes);
   } finally {
     await file.close();
+  }
+}
+
+/** Reads a file of any size in chunks. It follows no link. */
+export async function* readRegularChunks(path: string): AsyncGenerator<Uint8Array> {
+  const file = await openRegularFile(path, false);
+  if (typeof file === "string") throw new Error(file);
+  try {
+    yield* chunksOf(file, 4 * CHUNK_BYTES);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Returns why not, if it is no regular file. */
+async function openRegularFile(path: string, followsLinks: boolean): Promise<FileHandle | string> {
+  const fault = kindFault(await (followsLinks ? stat(path) : lstat(path)));
+  // The file may have been replaced since the check, so the open must not block or follow a forbidden link.
+  const flags = constants.O_RDONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
+  return fault ?? (await open(path, followsLinks ? flags : flags | constants.O_NOFOLLOW));
+}
+
+async function* chunksOf(file: FileHandle, size: number): AsyncGenerator<Buffer> {
+  for (;;) {
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(size), 0, size);
+    if (bytesRead === 0) return;
+    yield buffer.subarray(0, bytesRead);
   }
 }
 
@@ -50,14 +74,14 @@ async function readUpTo(file: FileHandle, maxBytes: number): Promise<FileReading
   const fault = kindFault(stats) ?? sizeFault(stats.size, maxBytes);
   if (fault !== undefined) return { type: "unfit", fault };
   const chunks: Buffer[] = [];
-  for (let read = 0; ; ) {
-    const { bytesRead, buffer } = await file.read(Buffer.alloc(CHUNK_BYTES), 0, CHUNK_BYTES);
-    if (bytesRead === 0) return { type: "read", bytes: Buffer.concat(chunks) };
-    read += bytesRead;
+  let read = 0;
+  for await (const chunk of chunksOf(file, CHUNK_BYTES)) {
+    read += chunk.length;
     const tooLarge = sizeFault(read, maxBytes);
     if (tooLarge !== undefined) return { type: "unfit", fault: tooLarge };
-    chunks.push(buffer.subarray(0, bytesRead));
+    chunks.push(chunk);
   }
+  return { type: "read", bytes: Buffer.concat(chunks) };
 }
 
 /**
@@ -96,6 +120,15 @@ export async function appendRegularFile(
   await written(
     await open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_NONBLOCK, mode),
     content,
+  );
+}
+
+/** Flushes a file or a directory to disk, if the system allows it. */
+export async function flushPath(path: string, kind: "file" | "directory"): Promise<void> {
+  const { O_WRONLY, O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
+  await written(
+    await open(path, kind === "file" ? O_WRONLY | O_NOFOLLOW | O_NONBLOCK : O_RDONLY),
+    [],
   );
 }
 

@@ -111,6 +111,15 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     "Shards that are not open with a whole backup",
     (store) => store.shardsWithoutBackup,
   ),
+  byStore("journal_stale", "1 while this member's journal fails or is too slow.", ({ own }) =>
+    Number(own?.journal === "stale"),
+  ),
+  byShare("journal_bytes", "The size of this member's journal.", "journalBytes"),
+  byShare(
+    "awaited_journals",
+    "Members with a journal for which closed shards wait.",
+    "awaitedJournals",
+  ),
   byShare("keys", "Keys of the shards that this peer holds", "keys"),
   byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
   byShare("hits_total", "Reads by this peer that found a value", "hits"),
@@ -321,7 +330,11 @@ function byStore(
   );
 }
 
-function byShare(name: string, help: string, key: keyof StoreShare): MetricDefinition {
+function byShare(
+  name: string,
+  help: string,
+  key: Exclude<keyof StoreShare, "journal">,
+): MetricDefinition {
   return byStore(name, help, ({ own }) => own?.[key] ?? 0);
 }
 

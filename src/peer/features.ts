@@ -13,7 +13,7 @@ import { Requests } from "../requests/requests.js";
 import type { GroupsContext } from "../shards/shard-groups.js";
 import { ShardGroups } from "../shards/shard-groups.js";
 import { PeerStores } from "../store/peer-stores.js";
-import type { StoresContext } from "../store/store-member.js";
+import type { StoresContext } from "../store/stores-context.js";
 import type { PeerTopicsContext } from "../topics/peer-topics.js";
 import { PeerTopics } from "../topics/peer-topics.js";
 
@@ -24,7 +24,7 @@ export interface FeatureHost
     Pick<AnyRequestsContext, "members" | "waitFor">,
     Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
     Pick<GroupsContext, "stallMs" | "standing">,
-    Pick<StoresContext, "storeFiles" | "zoneOf"> {
+    Pick<StoresContext, "storeFolder" | "metadataOf" | "workers"> {
   readonly mapFile: MapFile | undefined;
   readonly values: ValuesContext;
 }

@@ -14,7 +14,7 @@ import type { MeshBase } from "../mesh/mesh.js";
 import { Mesh } from "../mesh/mesh.js";
 import { AnyRequests } from "../requests/any-request.js";
 import { CallReports } from "../routing/call-reports.js";
-import { weightOf } from "../routing/core/owner-candidates.js";
+import { isWorker, weightOf } from "../routing/core/owner-candidates.js";
 import { BLOCKED_REASON } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import type { EngineApi } from "./engine/engine.js";
@@ -254,8 +254,11 @@ export class PeerRuntime {
       environment,
       callbacks,
       mapFile,
-      storeFiles: this.setup.storeFiles,
-      zoneOf: (member) => this.members.live().get(member)?.info.metadata?.["zone"]?.toString(),
+      storeFolder: this.setup.storeFolder,
+      workers: () =>
+        [...this.members.live().values()].filter(isWorker).map((member) => member.address),
+      metadataOf: (member, key) =>
+        this.members.live().get(member)?.info.metadata?.[key]?.toString(),
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
@@ -407,11 +410,11 @@ export class PeerRuntime {
   }
 
   async #stop(): Promise<void> {
-    const { options, network, keeper, cordonFile, mapFile, storeFiles } = this.setup;
+    const { options, network, keeper, cordonFile, mapFile, storeFolder } = this.setup;
     const mapsSaved = mapFile?.close();
     this.mesh.stop();
     for (const part of this.#parts) part.stop?.();
-    const saved = Promise.all([mapsSaved, storeFiles?.settled()]);
+    const saved = Promise.all([mapsSaved, storeFolder?.settled()]);
     const snapshotKept = keeper?.close(cordonFile?.settled(), saved);
     this.engine.stop();
     this.#onLeaveEnded();

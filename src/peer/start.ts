@@ -4,11 +4,12 @@ import { once } from "node:events";
 import { Callbacks, kept } from "../base/callbacks.js";
 import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
+import { realDisk } from "../base/disk.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
-import { StoreFiles } from "../store/store-files.js";
+import { StoreFolder } from "../store/disk/store-folder.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -134,10 +135,10 @@ async function begin<Started extends StartablePeer>(
     keeper,
     cordonFile,
     mapFile,
-    storeFiles:
+    storeFolder:
       options.dataDir === undefined
         ? undefined
-        : new StoreFiles(options.dataDir, options.cluster, environment),
+        : new StoreFolder(realDisk(options.dataDir), options.cluster, environment),
     callbacks,
   });
   if (

@@ -1,6 +1,7 @@
 // The stores of one peer: hands frames and changes of the registry to each, and reports their figures.
 
 import { knownOptions } from "../base/call-options.js";
+import { warnOnce } from "../base/logger.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValueOptions } from "../base/values/value-options.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
@@ -10,18 +11,26 @@ import { STORES_QUESTION } from "../requests/core/message.js";
 import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
-import { COPIES_TABLE, HOLDERS_TABLE, StoreDirectory } from "./core/store-directory.js";
+import { storeCodec } from "./codec/store-codec.js";
+import {
+  COPIES_TABLE,
+  HOLDERS_TABLE,
+  JOURNALS_TABLE,
+  StoreDirectory,
+} from "./core/store-directory.js";
 import type { StoreFrame } from "./core/store-frames.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
-import { storeCodec } from "./store-codec.js";
-import type { MemberContext, StoreShare, StoresContext } from "./store-member.js";
+import type { StoreShare } from "./store-member.js";
 import { StoreMember } from "./store-member.js";
 import { invalidOption, settingsOf } from "./store-options.js";
 import { StoreValues } from "./store-values.js";
+import type { MemberContext, StoresContext } from "./stores-context.js";
 
 /** Each shard costs claims and frames in every move, so more would slow failovers and deploys. */
 const SHARD_COUNT = 64;
+/** Bounds what other members can make this one keep, or look for on its disk. */
+const MAX_UNOPENED_STORES = 256;
 const OPTIONS = [
   "schema",
   "codec",
@@ -30,6 +39,8 @@ const OPTIONS = [
   "whenFull",
   "hold",
   "timeoutMs",
+  "journal",
+  "recoveryMs",
   "onError",
 ];
 
@@ -45,17 +56,24 @@ export interface StoreStats {
   readonly closedShards: number;
   /** The shards that are not open with a whole backup. While there are any, a crash may lose keys. */
   readonly shardsWithoutBackup: number;
-  /** This member's part; undefined if it has not opened the store. */
+  /** This member's part; undefined if it has not opened the store, and keeps no copies for others. */
   readonly own: StoreShare | undefined;
 }
 
-/** The stores that this peer has opened. */
+/** The stores that this peer has opened, or of which it keeps copies for others. */
 export class PeerStores implements Feature, Service<StoreFrame> {
   readonly members = new Map<string, StoreMember>();
   readonly #context: MemberContext;
+  /** The stores whose journals this peer has looked for. */
+  readonly #sought = new Set<string>();
+  #isClosed = false;
 
   readonly frames: ServiceFrames<StoreFrame> = {
-    store: (link, frame, now) => this.members.get(frame.name)?.core.onFrame(link, frame, now),
+    store: (link, frame, now) => {
+      const member =
+        frame.kind === "keep" ? this.#heirOf(frame.name) : this.members.get(frame.name);
+      member?.core.onFrame(link, frame, now);
+    },
   };
 
   readonly facts: ServiceFacts = {
@@ -73,17 +91,24 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   readonly leave: LeaveSteps = {
     handOver: (onDone) => this.#forAll((member) => member.handOver(), onDone),
-    flush: (onDone) => this.#forAll((member) => member.flush(), onDone),
+    flush: (onDone) => {
+      this.#isClosed = true;
+      this.#forAll((member) => member.flush(), onDone);
+    },
   };
 
   constructor(context: StoresContext) {
     this.#context = { ...context, service: this };
     context.mesh.add(this, storeCodec);
+    context.registry.core.observe(JOURNALS_TABLE, (name, owner) => {
+      this.members.get(name)?.core.gate.onAnnouncement(owner);
+      void this.#offerJournal(name);
+    });
   }
 
   /** Problems that need an operator. */
   get warnings(): string[] {
-    return [...this.members.values()].flatMap(({ warning }) => warning ?? []);
+    return [...this.members.values()].flatMap(({ warnings }) => warnings);
   }
 
   /** The simulator passes a smaller `shardCount`, which makes its runs cheaper. */
@@ -98,15 +123,14 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const { hold = true, onError } = options;
     const values = new StoreValues(subject, options as ValueOptions<Schema, unknown>, logger);
     const earlier = this.members.get(name);
-    const settings = settingsOf(options, earlier?.rules);
+    const settings = settingsOf(options, earlier?.role === "heir" ? undefined : earlier?.rules);
     if (typeof hold !== "boolean") throw invalidOption("hold must be true or false");
     if (onError !== undefined) checkFunction("onError", onError);
-    if (this.members.size === 0) this.#observe();
-    const member =
-      earlier ?? new StoreMember(this.#context, this.#directoryOf(name), settings, shardCount);
-    this.members.set(name, member);
+    if (options.journal === true && hold && this.#context.storeFolder === undefined)
+      warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);
+    const member = earlier ?? this.#add(name, shardCount);
     member.onError = onError ?? member.onError;
-    if (hold) member.hold();
+    member.open(settings, hold);
     return new Store(member, values, options);
   }
 
@@ -114,6 +138,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const { registry, shards } = this.#context;
     const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...this.members.keys()]);
     return [...names].sort().map((name) => {
+      const member = this.members.get(name);
       const directory = this.#directoryOf(name);
       const count = shards.directory.countOf(directory.group) ?? SHARD_COUNT;
       const states = Array.from({ length: count }, (_, shard) => directory.stateOf(shard));
@@ -123,7 +148,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         shards: count,
         closedShards: states.filter((state) => state === "closed").length,
         shardsWithoutBackup: states.filter((state) => state !== "backed").length,
-        own: this.members.get(name)?.share,
+        own:
+          member?.role === "heir" && member.core.copies.all.size === 0 ? undefined : member?.share,
       };
     });
   }
@@ -143,13 +169,45 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   stop(): void {
+    this.#isClosed = true;
     for (const member of this.members.values()) member.stop();
     this.members.clear();
   }
 
+  #add(name: string, shardCount?: number): StoreMember {
+    const directory = this.#directoryOf(name);
+    const count =
+      shardCount ?? this.#context.shards.directory.countOf(directory.group) ?? SHARD_COUNT;
+    const member = new StoreMember(this.#context, directory, Math.min(count, SHARD_COUNT));
+    if (this.members.size === 0) this.#observe();
+    this.members.set(name, member);
+    return member;
+  }
+
+  #heirOf(name: string): StoreMember | undefined {
+    const known = this.members.get(name);
+    if (known !== undefined || this.#isClosed) return known;
+    const heirs = [...this.members.values()].filter(({ role }) => role === "heir");
+    return heirs.length < MAX_UNOPENED_STORES ? this.#add(name) : undefined;
+  }
+
+  /** The application may open a store only at its first use, but the other members need its journal now. */
+  async #offerJournal(name: string): Promise<void> {
+    const { storeFolder } = this.#context;
+    if (!storeFolder || this.#sought.has(name) || this.#sought.size >= MAX_UNOPENED_STORES) return;
+    this.#sought.add(name);
+    const files = await storeFolder.filesOf(name).catch(() => undefined);
+    const member = files?.segments.length ? this.#heirOf(name) : undefined;
+    if (member?.role === "heir") await member.load();
+  }
+
   #directoryOf(name: string): StoreDirectory {
-    const { registry, shards, zoneOf } = this.#context;
-    return new StoreDirectory(name, { registry: registry.core, shards: shards.directory, zoneOf });
+    const { registry, shards, metadataOf } = this.#context;
+    return new StoreDirectory(name, {
+      registry: registry.core,
+      shards: shards.directory,
+      metadataOf,
+    });
   }
 
   #observe(): void {

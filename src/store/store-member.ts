@@ -1,54 +1,31 @@
 // This peer's part in one store: drives its core, makes it a candidate for the shards, and takes it through a leave.
 
-import { kept } from "../base/callbacks.js";
 import type { GossipErrorCode } from "../base/core/errors.js";
-import { GossipError, stopped } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
+import { GossipError } from "../base/core/errors.js";
+import { thrownCode, thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
-import { isTraced, traced } from "../base/traces.js";
 import type { WaitOptions } from "../base/waits.js";
 import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import type { AnyService } from "../mesh/core/mesh-core.js";
-import type { FeatureContext } from "../mesh/feature.js";
-import type { PeerRegistry } from "../registry/peer-registry.js";
-import type { Requests } from "../requests/requests.js";
-import type { Standing } from "../shards/core/shard-candidate.js";
 import { groupText } from "../shards/shard-faults.js";
-import type { ShardGroups } from "../shards/shard-groups.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
-import type { CallResult, OnResult } from "./core/calls.js";
 import type { LocalCopy } from "./core/local-copies.js";
-import type { StoreHost } from "./core/store-context.js";
+import { isOlderRelease } from "./core/older-release.js";
+import type { StoreHost, StoreRules } from "./core/store-context.js";
 import { StoreCore } from "./core/store-core.js";
 import type { StoreDirectory } from "./core/store-directory.js";
 import { HOLDERS_TABLE } from "./core/store-directory.js";
-import type { Answer, Operation } from "./core/store-frames.js";
-import { clockAt } from "./core/store-frames.js";
-import type { StoreFiles } from "./store-files.js";
-import type { StoreSettings } from "./store-options.js";
-import { rulesIn, textOfRules } from "./store-options.js";
+import { StoreDisk } from "./disk/store-disk.js";
+import type { CalledStore } from "./store-caller.js";
+import { StoreCaller } from "./store-caller.js";
+import { rulesIn, settingsOf, textOfRules } from "./store-options.js";
+import type { MemberContext } from "./stores-context.js";
 
 /** A backup that owes an answer for this long is replaced, unless probes are allowed longer. */
 const SILENCE_MS = 500;
-
-/** What stores need from their peer. */
-export interface StoresContext extends FeatureContext {
-  readonly registry: PeerRegistry;
-  readonly requests: Requests;
-  readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
-  readonly storeFiles: StoreFiles | undefined;
-  /** Others cannot declare this peer failed after a shorter stall. */
-  readonly stallMs: number;
-  standing(): Standing;
-  zoneOf(address: string): string | undefined;
-}
-
-/** The same, with the service that runs the cores of all stores. */
-export interface MemberContext extends StoresContext {
-  readonly service: AnyService;
-}
+/** A leaving member offers its last copies to this many others at most. */
+const MAX_HEIR_CANDIDATES = 6;
 
 /** What one member has of a store, and has done with it. */
 export interface StoreShare {
@@ -70,132 +47,129 @@ export interface StoreShare {
   readonly refusedWrites: number;
   /** The shards that opened empty at this member, because all their copies were gone. */
   readonly lostShards: number;
+  /** `stale` while its disk fails or is too slow. */
+  readonly journal?: "off" | "working" | "stale";
+  /** The size of its journal's files. */
+  readonly journalBytes?: number;
+  /** The number of members with a journal for which closed shards wait. */
+  readonly awaitedJournals?: number;
 }
 
 /** One store at this peer. */
-export class StoreMember {
+export class StoreMember implements CalledStore {
   readonly name: string;
-  readonly rules: StoreSettings;
+  readonly subject: string;
+  readonly rules: StoreRules = settingsOf({}, undefined);
   readonly shardCount: number;
   readonly logger: KindLogger;
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
-  /** Why the holders' options differ, while they do. */
-  warning: string | undefined;
+  readonly caller: StoreCaller;
+  readonly waits: Waits;
+  /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
+  role: "heir" | "caller" | "holder" = "heir";
+  stage: CalledStore["stage"] = "running";
   onError: ((error: GossipError) => void) | undefined;
   readonly #context: MemberContext;
-  readonly #waits: Waits;
+  readonly #disk: StoreDisk | undefined;
+  #loading: Promise<void> | undefined;
   #host: ShardHost | undefined;
-  #isHolding = false;
-  #isClosed = false;
-  #isStopped = false;
-  #hits = 0;
-  #misses = 0;
+  /** Why the holders' options differ, while they do. */
+  #optionsFault: string | undefined;
 
-  constructor(
-    context: MemberContext,
-    directory: StoreDirectory,
-    rules: StoreSettings,
-    shardCount: number,
-  ) {
+  constructor(context: MemberContext, directory: StoreDirectory, shardCount: number) {
     const { mesh, registry, environment, logger } = context;
     this.name = directory.name;
-    this.rules = rules;
+    this.subject = groupText(directory.group);
     this.shardCount = shardCount;
     this.logger = logger;
     this.directory = directory;
     this.#context = context;
-    this.#waits = new Waits(environment);
+    this.waits = new Waits(environment);
     const host: StoreHost = {
       mesh: mesh.context,
       directory,
-      rules,
+      rules: this.rules,
       shardCount,
       registry: {
         set: (...entry) => this.#announce(() => registry.core.set(...entry)),
         delete: (...entry) => registry.core.delete(...entry),
       },
       silenceMs: Math.max(SILENCE_MS, context.stallMs),
-      isPaused: (shard, now) => this.#host?.isPaused(shard, now) !== false,
+      isPaused: (shard, now) =>
+        this.core.bequest !== undefined || this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => context.standing().mayTakeOver,
+      isSeeking: () => context.join.isSeeking,
+      mayInherit: () => this.role === "heir" && this.stage === "running",
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
-      report: (code, message) => mesh.context.later(() => this.report(code, message)),
+      report: (code, message) => this.reportLater(code, message),
     };
-    this.core = new StoreCore(host, rules.timeoutMs);
-    context.join.fitInto(rules.timeoutMs);
+    this.core = new StoreCore(host);
+    this.caller = new StoreCaller(context, this);
+    this.#disk = context.storeFolder && new StoreDisk(context.storeFolder, this);
+  }
+
+  get awaitedJournals(): number {
+    const { awaitedCount } = this.core.gate;
+    for (let shard = 0; awaitedCount > 0 && shard < this.shardCount; shard += 1) {
+      const isHeld = this.directory.holderOf(shard) !== undefined;
+      if (isHeld && this.directory.stateOf(shard) === "closed") return awaitedCount;
+    }
+    return 0;
+  }
+
+  /** Problems that need an operator. */
+  get warnings(): string[] {
+    const journalFault = this.#disk?.journal?.fault;
+    const awaited = this.awaitedJournals;
+    return [
+      this.#optionsFault,
+      journalFault && `its journal ${journalFault}`,
+      awaited > 0 &&
+        `it waits for ${awaited} of its members to return with their journals: start them with their data directories`,
+    ].flatMap((fault) => (fault ? `${this.subject}: ${fault}` : []));
   }
 
   get share(): StoreShare {
     const { holder, usage } = this.core;
+    const journal = this.#disk?.journal;
+    const journalState = journal?.fault === undefined ? "working" : "stale";
     return {
       keys: holder?.keyCount ?? 0,
       bytes: usage.recordBytes + usage.receiptBytes,
       maxBytes: this.rules.maxBytes,
       heldShards: holder?.shardCount ?? 0,
-      hits: this.#hits,
-      misses: this.#misses,
+      hits: this.caller.hits,
+      misses: this.caller.misses,
       evictions: holder?.budget.evictions ?? 0,
       refusedWrites: holder?.budget.refusals ?? 0,
       lostShards: holder?.losses.shards ?? 0,
+      journal: journal === undefined ? "off" : journalState,
+      journalBytes: journal?.bytes ?? 0,
+      awaitedJournals: this.awaitedJournals,
     };
   }
 
-  /** Becomes a holder, once the copies of an earlier boot are loaded. */
-  hold(): void {
-    const { storeFiles } = this.#context;
-    if (this.#isHolding) return;
-    this.#isHolding = true;
-    if (storeFiles === undefined) return this.#beginHolding();
-    void storeFiles.load(this).then(async (hasLoaded) => {
-      this.#beginHolding();
-      if (!hasLoaded) return;
-      // Until the copies are merged and backed up, a crash would still need the file.
-      await this.ready({}).then(
-        () => storeFiles.remove(this.name),
-        () => {},
-      );
-    });
+  /** The application opens the store. It becomes a holder once the copies of an earlier boot are loaded. */
+  open(rules: StoreRules, isHolding: boolean): void {
+    if (this.role === "holder") return;
+    Object.assign(this.rules, rules);
+    this.role = isHolding ? "holder" : "caller";
+    this.#context.join.fitInto(rules.timeoutMs);
+    if (!isHolding) return;
+    if (this.#disk !== undefined) return void this.#holdOnceLoaded(this.#disk);
+    this.run((now) => this.core.gate.begin(0, now));
+    this.#beginHolding();
   }
 
-  /** Makes an operation, sends it, and reads its answer. Whatever they throw rejects the promise. */
-  call<Result>(
-    make: () => Operation,
-    read: (answer: Answer, now: number) => Result,
-  ): Promise<Result> {
-    try {
-      if (this.#isClosed) throw stopped();
-      const { name } = this;
-      const operation = make();
-      if (!isTraced(name)) return kept(this.#send(operation, read));
-      const call = { type: "store", name, operation: operation.name, headers: {} } as const;
-      return kept(traced(call, () => this.#send(operation, read)));
-    } catch (error) {
-      return kept(Promise.reject(error));
-    }
+  /** Lists the copies that the data directory has. */
+  async load(): Promise<void> {
+    this.#loading ??= this.#disk?.load(this.rules.journal);
+    await this.#loading;
   }
 
-  #send<Result>(
-    operation: Operation,
-    read: (answer: Answer, now: number) => Result,
-  ): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      const onResult: OnResult = (result, now) => {
-        try {
-          resolve(read(this.#checked(operation, result), now));
-        } catch (error) {
-          reject(error);
-        }
-        if (this.#isClosed) this.#waits.lookSoon();
-      };
-      const { mesh, service } = this.#context;
-      mesh.run((now) => this.core.calls.add(operation, onResult, now), service);
-    });
-  }
-
-  /** The expiry of an answer as a time of day. */
-  expiryOf({ expiresAtMs }: Answer, now: number): number | undefined {
-    if (expiresAtMs === 0) return undefined;
-    return Math.round(this.#context.environment.wallClockMs()) + expiresAtMs - clockAt(now);
+  run(call: (now: number) => void): void {
+    this.#context.mesh.run(call);
   }
 
   async ready(options: WaitOptions): Promise<void> {
@@ -206,36 +180,41 @@ export class StoreMember {
     // Only then does this peer know all holders.
     const onConfirmed = (): void => {
       isConfirmed = true;
-      this.#waits.look();
+      this.waits.look();
     };
     const confirming = { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED };
     registry.confirmed({ signal: over.signal }, confirming).then(onConfirmed, () => {});
-    // Each look begins at the shard that was not ready before.
-    let shard = 0;
+    let hasWaitedAtGate = false;
     const isReady = (): boolean => {
-      if (!isConfirmed || (this.#isHolding && this.#host === undefined)) return false;
-      const unfit = this.directory.holders.size > 1 ? ["closed", "unbacked"] : ["closed"];
-      for (let left = this.shardCount; left > 0; left -= 1) {
-        if (unfit.includes(this.directory.stateOf(shard))) return false;
-        shard = (shard + 1) % this.shardCount;
-      }
-      return true;
+      if (!isConfirmed || (this.role === "holder" && this.#host === undefined)) return false;
+      hasWaitedAtGate ||= this.awaitedJournals > 0;
+      return this.directory.hasAllCopies(this.shardCount);
     };
     const whyNot = (): string =>
-      this.#whyNoHolder() ?? "some shards are opening, or have no backup yet";
-    await this.#waits.until(isReady, options, whyNot).finally(() => over.abort());
+      this.caller.whyNoHolder() ?? "some shards are opening, or have no backup yet";
+    try {
+      await this.waits.until(isReady, options, whyNot);
+    } catch (error) {
+      // At its default, the recovery gate makes nothing fail: the calls wait in its place.
+      const isTimeout = thrownCode(error) === "NOT_READY" || Object(error).name === "TimeoutError";
+      if (!(isTimeout && hasWaitedAtGate && this.rules.recoveryMs === undefined)) throw error;
+    } finally {
+      over.abort();
+    }
   }
 
   onClaimChanged(shard: number, now: number): void {
     if (shard >= this.shardCount) return;
     this.core.calls.onRoutesChanged();
     this.core.holder?.onClaimChanged(shard, now);
-    this.#waits.lookSoon();
+    this.core.gate.onShardsChanged();
+    this.waits.lookSoon();
   }
 
   onCopiesChanged(shard: number): void {
     if (shard < this.shardCount) this.core.holder?.onCopiesChanged(shard);
-    this.#waits.lookSoon();
+    this.core.gate.onShardsChanged();
+    this.waits.lookSoon();
   }
 
   /** A member's entry as a holder, or one of its copies, is no longer listed. */
@@ -246,7 +225,7 @@ export class StoreMember {
 
   onHoldersChanged(): void {
     const { holder } = this.core;
-    this.#waits.lookSoon();
+    this.waits.lookSoon();
     if (holder === undefined) return;
     if (this.directory.onHoldersChanged()) holder.onMemberChanged();
     const own = textOfRules(this.rules);
@@ -259,9 +238,8 @@ export class StoreMember {
     const fault =
       other &&
       `it has ${own} here, and ${textOfRules(other)} at ${other.address}. Give all holders the same options`;
-    if (fault && this.warning === undefined)
-      this.#context.mesh.context.later(() => this.report("INVALID_OPTION", fault));
-    this.warning = fault && `${this.#subject}: ${fault}`;
+    if (fault && this.#optionsFault === undefined) this.reportLater("INVALID_OPTION", fault);
+    this.#optionsFault = fault;
   }
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
@@ -271,48 +249,78 @@ export class StoreMember {
     await this.#host.retire();
   }
 
-  /** The last step of a leave: waits for its own calls, and for as long as the new holders take over copies. */
+  /** The last step of a leave: gives its copies to the new holders, or else to members that have not opened the store. */
   async flush(): Promise<void> {
+    this.stage = "flushing";
+    await this.#whileDraining();
+    const hasKeys = [...this.core.copies.all.values()].some(
+      ({ copy }) => copy.records.valueCount > 0,
+    );
+    if (!hasKeys || this.directory.hasTaker) return;
+    const { membership } = this.#context.mesh.context;
+    // In a deploy, the youngest members stay.
+    const candidates = this.#context
+      .workers()
+      .filter(
+        (address) =>
+          address !== membership.address && !isOlderRelease(membership.capabilitiesOf(address)),
+      )
+      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a))
+      .slice(0, MAX_HEIR_CANDIDATES);
+    if (candidates.length === 0) return;
+    await new Promise<void>((resolve) => this.run(() => this.core.bequeath(candidates, resolve)));
+    // A candidate may have opened the store meanwhile.
+    await this.#whileDraining();
+  }
+
+  /** Waits for its own calls, and for as long as the new holders take over copies. */
+  async #whileDraining(): Promise<void> {
     const { calls, copies } = this.core;
-    this.#isClosed = true;
     const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
     const left = (): number => calls.size + (this.directory.hasTaker ? listed() : 0);
     const wait = { timeoutMs: this.#context.leaveTimeoutMs };
     try {
       for (let before = left(); before > 0; before = left())
-        await this.#waits.until(() => left() < before, wait, String);
+        await this.waits.until(() => left() < before, wait, String);
     } catch {
       // The stop reports what is left.
     }
   }
 
   stop(): void {
-    const { storeFiles, environment } = this.#context;
-    const wasLeaving = this.#isClosed;
-    this.#isClosed = true;
-    this.#isStopped = true;
-    this.#waits.stop();
-    this.core.calls.onTimeout(environment.now(), Infinity);
-    if (this.#host === undefined) return;
-    if (storeFiles !== undefined) storeFiles.save(this);
-    else if (wasLeaving) this.#reportLastCopies();
+    const wasLeaving = this.stage === "flushing";
+    this.stage = "stopped";
+    this.waits.stop();
+    this.core.calls.onTimeout(this.#context.environment.now(), Infinity);
+    this.#disk?.close();
+    const isKept = this.#disk?.isLoaded === true || (this.core.bequest?.heirCount ?? 0) > 0;
+    if (wasLeaving && !isKept) this.#reportLastCopies();
   }
 
   report(code: GossipErrorCode, message: string): void {
-    this.#context.shards.report(
-      new GossipError(code, `${this.#subject}: ${message}`),
-      this.onError,
-    );
+    this.#context.shards.report(new GossipError(code, `${this.subject}: ${message}`), this.onError);
   }
 
-  get #subject(): string {
-    return groupText(this.directory.group);
+  /** The application must not be called during a step of the core. */
+  reportLater(code: GossipErrorCode, message: string): void {
+    this.run(() => this.#context.mesh.context.later(() => this.report(code, message)));
+  }
+
+  async #holdOnceLoaded(disk: StoreDisk): Promise<void> {
+    await this.load();
+    if (!this.rules.journal) disk.endJournal();
+    this.#beginHolding();
+    if (!disk.isLoaded || (disk.journal && disk.journal.fault === undefined)) return;
+    await this.ready({}).then(
+      () => disk.removeOutdated(),
+      () => {},
+    );
   }
 
   #beginHolding(): void {
     const { mesh, registry, shards } = this.#context;
-    if (shards.isLeaving || this.#isStopped) return;
-    mesh.run((now) => this.core.hold(now));
+    if (shards.isLeaving || this.stage === "stopped") return;
+    mesh.run(() => this.core.hold());
     this.#announce(() =>
       registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );
@@ -325,59 +333,22 @@ export class StoreMember {
     );
   }
 
-  #checked({ name, shard }: Operation, answer: CallResult): Answer {
-    if (answer === "timed-out") throw this.#isStopped ? stopped() : this.#timedOut(shard);
-    if (answer === "unsupported") {
-      const message = `${this.#subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
-      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
-    }
-    if (answer.outcome === "full") {
-      const message = `${this.#subject} is full: raise maxBytes, give keys a lifetime, or set whenFull to "evict"`;
-      throw new GossipError("STORE_FULL", message);
-    }
-    if (name === "get" && answer.value === undefined) this.#misses += 1;
-    else if (name === "get") this.#hits += 1;
-    return answer;
-  }
-
-  #timedOut(shard: number): GossipError {
-    const holder = this.directory.holderOf(shard);
-    const start = `${this.#subject} did not answer within ${this.rules.timeoutMs} ms`;
-    if (holder === undefined)
-      return new GossipError(
-        "NOT_OWNER",
-        `${start}: ${this.#whyNoHolder() ?? "the shard is moving, or too few members answer"}`,
-      );
-    const message = `${start}: the holder ${holder} or its backup is silent, or it has fewer than minMembers`;
-    return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
-  }
-
-  #whyNoHolder(): string | undefined {
-    const { join } = this.#context;
-    if (!join.hasJoined())
-      return `this peer has not joined its cluster: it waits for ${join.waitsFor}`;
-    if (this.directory.holders.size === 0)
-      return "no member holds it. Open it without hold: false at one member or more";
-    return this.directory.hasTaker
-      ? undefined
-      : "every holder is cordoned, not ready or not serving";
-  }
-
   #reportLastCopies(): void {
     const isLast = ({ copy }: LocalCopy): boolean =>
       copy.records.valueCount > 0 && this.directory.copiesOf(copy.shard).size === 1;
     const count = [...this.core.copies.all.values()].filter(isLast).length;
     const message = `the keys of ${count} shards are lost, because this member has left with their last copies. Give it a dataDir`;
     // The last member of a cluster is expected to take its memory along.
-    if (count > 0 && this.directory.holders.size > 0) this.report("STATE_LOST", message);
-    else if (count > 0) this.logger.warn({ code: "STATE_LOST" }, `${this.#subject}: ${message}`);
+    const isLastMember = this.directory.holders.size === 0 && this.core.bequest === undefined;
+    if (count > 0 && !isLastMember) this.report("STATE_LOST", message);
+    else if (count > 0) this.logger.warn({ code: "STATE_LOST" }, `${this.subject}: ${message}`);
   }
 
   #announce(write: () => void): void {
     try {
       write();
     } catch (error) {
-      this.#context.mesh.context.later(() => this.report("REGISTRY_FULL", thrownText(error)));
+      this.reportLater("REGISTRY_FULL", thrownText(error));
     }
   }
 }

@@ -8,28 +8,27 @@ import { MAX_TTL_MS } from "./core/store-frames.js";
 const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
 const DEFAULT_TIMEOUT_MS = 15_000;
 
-/** What the first `peer.store` of a name fixes for this peer. */
-export interface StoreSettings extends StoreRules {
-  readonly timeoutMs: number;
-}
-
-type GivenSettings = { readonly [Name in keyof StoreSettings]?: StoreSettings[Name] | undefined };
+/** The options that holders tell each other. */
+type SharedRules = Pick<StoreRules, "maxBytes" | "whenFull" | "ttlMs">;
+type GivenSettings = { readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined };
 
 /**
  * The settings that options give. A later call may leave them out, and may have a lifetime of its own.
  *
  * @throws GossipError INVALID_OPTION
  */
-export function settingsOf(
-  given: GivenSettings,
-  earlier: StoreSettings | undefined,
-): StoreSettings {
+export function settingsOf(given: GivenSettings, earlier: StoreRules | undefined): StoreRules {
   const {
     maxBytes = DEFAULT_MAX_BYTES,
     whenFull = "refuse",
     timeoutMs = DEFAULT_TIMEOUT_MS,
     ttlMs,
+    recoveryMs,
+    journal = whenFull !== "evict",
   } = given;
+  if (typeof journal !== "boolean") throw invalidOption("journal must be true or false");
+  if (recoveryMs !== undefined && !(typeof recoveryMs === "number" && recoveryMs >= 0))
+    throw invalidOption(`recoveryMs is ${String(recoveryMs)}: give 0 or more milliseconds`);
   if (ttlMs !== undefined) lifetimeOf(ttlMs);
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1)
     throw invalidOption(`maxBytes is ${String(maxBytes)}: give a whole number above 0`);
@@ -39,13 +38,13 @@ export function settingsOf(
     throw invalidOption(
       `timeoutMs is ${String(timeoutMs)}: give 1 to ${MAX_TIMEOUT_MS} milliseconds`,
     );
-  for (const name of ["maxBytes", "whenFull", "timeoutMs"] as const) {
+  for (const name of ["maxBytes", "whenFull", "timeoutMs", "journal", "recoveryMs"] as const) {
     if (earlier === undefined || (given[name] ?? earlier[name]) === earlier[name]) continue;
     throw invalidOption(
-      `the store is open with ${name} ${earlier[name]}: give the same, or use another name`,
+      `the store is open with ${name} ${earlier[name] ?? "at its default"}: give the same, or use another name`,
     );
   }
-  return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs };
+  return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs, journal, recoveryMs };
 }
 
 /**
@@ -62,12 +61,12 @@ export function lifetimeOf(ttlMs: number): number {
 }
 
 /** What a holder announces. Release 0.3.0 compares this text with its own, so it must not change. */
-export function textOfRules({ maxBytes, whenFull, ttlMs }: StoreRules): string {
+export function textOfRules({ maxBytes, whenFull, ttlMs }: SharedRules): string {
   return `maxBytes ${maxBytes}, whenFull ${whenFull} and ttlMs ${ttlMs ?? Infinity}`;
 }
 
 /** Reads another holder's announcement. A malformed one counts as refusing. */
-export function rulesIn(text: string): StoreRules {
+export function rulesIn(text: string): SharedRules {
   const [, maxBytes, whenFull, ttlMs] =
     /^maxBytes (\S+), whenFull (\w+) and ttlMs (\S+)$/.exec(text) ?? [];
   return {

@@ -36,6 +36,13 @@ export interface StoreOptions<
   readonly whenFull?: "refuse" | "evict" | undefined;
   /** With `false` this member holds no part of the store, and only calls. */
   readonly hold?: boolean | undefined;
+  /** Whether each write goes to the peer's `dataDir` before it is acknowledged. Default: yes, unless the store evicts. */
+  readonly journal?: boolean | undefined;
+  /**
+   * How long shards wait for members with a journal to return, after several have failed. By default they wait for
+   * 10,000 ms, but not so long that a call fails. A given time is waited in full.
+   */
+  readonly recoveryMs?: number | undefined;
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
@@ -93,7 +100,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** The value of a key, or undefined. */
   get(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
-    return this.#member.call(
+    return this.#member.caller.call(
       () => this.#operation("get", key),
       ({ value }) => this.#decode(key, value),
     );
@@ -101,12 +108,16 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** The value of a key with its version and its expiry, or undefined. */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#member.call(
+    return this.#member.caller.call(
       () => this.#operation("get", key),
       (answer, now) => {
         if (answer.value === undefined) return undefined;
         const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
-        return { value, version: answer.version, expiresAt: this.#member.expiryOf(answer, now) };
+        return {
+          value,
+          version: answer.version,
+          expiresAt: this.#member.caller.expiryOf(answer, now),
+        };
       },
     );
   }
@@ -117,7 +128,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     value: PublishedValue<Schema, Value>,
     options: StoreSetOptions = {},
   ): Promise<boolean> {
-    return this.#member.call(() => {
+    return this.#member.caller.call(() => {
       const { ttlMs, ifVersion } = this.#known("set", options, ["ttlMs", "ifVersion"]);
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("set", key, this.#values.encode(value), ttlMs, ifVersion);
@@ -130,7 +141,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     by = 1,
     options: LifetimeOptions = {},
   ): Promise<{ readonly value: number; readonly expiresAt: number | undefined }> {
-    return this.#member.call(
+    return this.#member.caller.call(
       () => {
         const { ttlMs } = this.#known("increment", options, ["ttlMs"]);
         if (this.#hasCodec)
@@ -142,7 +153,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         );
       },
       (answer, now) => {
-        const expiresAt = this.#member.expiryOf(answer, now);
+        const expiresAt = this.#member.caller.expiryOf(answer, now);
         if (isDone(answer)) return { value: Number(answer.value?.slice(1)), expiresAt };
         const message =
           "increment found a value that is no number, or the sum is too large: delete the key, or use another";
@@ -153,7 +164,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** Gives a key a new lifetime. Resolves with false if the key is absent: it never brings one back. */
   touch(key: string, ttlMs?: number): Promise<boolean> {
-    return this.#member.call(() => this.#operation("touch", key, undefined, ttlMs), isDone);
+    return this.#member.caller.call(() => this.#operation("touch", key, undefined, ttlMs), isDone);
   }
 
   /** Resolves with true if the key was there. */
@@ -164,12 +175,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       const warning = "store.delete ignores its options: to delete only one version, use deleteIf";
       warnOnce(this.#member.logger, warning);
     }
-    return this.#member.call(() => this.#operation("delete", key), isDone);
+    return this.#member.caller.call(() => this.#operation("delete", key), isDone);
   }
 
   /** Deletes a key only if it still has the version that {@link entry} gave. Otherwise it resolves with false. */
   deleteIf(key: string, version: number): Promise<boolean> {
-    return this.#member.call(() => {
+    return this.#member.caller.call(() => {
       checkVersion("the version", version);
       return this.#operation("deleteIf", key, undefined, undefined, version);
     }, isDone);
@@ -177,7 +188,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value. */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
-    return this.#member.call(
+    return this.#member.caller.call(
       () => this.#operation("take", key),
       ({ value }) => this.#decode(key, value),
     );
@@ -245,7 +256,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   #scan(name: "keys" | "clear", shard: number, key: string, value?: string): Promise<Answer> {
     const operation = { name, shard, key, value, ttlMs: 0, ifVersion: undefined };
-    return this.#member.call(
+    return this.#member.caller.call(
       () => operation,
       (answer) => answer,
     );

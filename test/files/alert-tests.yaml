@@ -55,6 +55,10 @@ tests:
       - { series: 'gossip_store_shards_without_backup{job="well"}', values: 0x32 9 9 0x6 }
       - { series: 'gossip_store_refused_writes_total{job="sick"}', values: 0+1x40 }
       - { series: 'gossip_store_refused_writes_total{job="well"}', values: 3x40 }
+      - { series: 'gossip_store_journal_stale{job="sick"}', values: 1x40 }
+      - { series: 'gossip_store_journal_stale{job="well"}', values: 0x34 1 0x5 }
+      - { series: 'gossip_store_awaited_journals{job="sick"}', values: 1x40 }
+      - { series: 'gossip_store_awaited_journals{job="well"}', values: 0x34 1 0x5 }
       - { series: 'gossip_state_losses_total{job="sick"}', values: 0x30 1x10 }
       - { series: 'gossip_state_losses_total{job="well"}', values: 1x40 }
       - { series: 'gossip_map_fill_ratio{job="sick"}', values: 0.9x40 }
@@ -82,6 +86,8 @@ tests:
           - { labels: '{alertname="GossipStoreClosed",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreWithoutBackup",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreFull",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreJournalStale",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreWaitsForMembers",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStateLost",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipMapNearlyFull",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipMapFileFails",job="sick"}', value: 1 }

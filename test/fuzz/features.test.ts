@@ -9,7 +9,7 @@ import { readJournal, readMaps, writeRecord } from "../../src/maps/map-format.js
 import { MessageCodec } from "../../src/mesh/message-codec.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { MAX_TIMEOUT_MS } from "../../src/store/core/receipts.js";
-import { pagesIn } from "../../src/store/store-files.js";
+import { pagesIn } from "../../src/store/disk/store-file.js";
 import { settle } from "../simulated/support/settle.js";
 import { encodeMessage } from "../support/mesh-core.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";

@@ -1,4 +1,4 @@
-// What a store saves in the data directory, and what it does with a file that it cannot use.
+// What a store without a journal saves in the data directory, and what it does with a file that it cannot use.
 
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,7 +13,11 @@ async function open(dataDir: string, options = {}, storeOptions = {}) {
   return {
     peer,
     errors,
-    store: peer.store("sessions", { ...storeOptions, onError: (error) => errors.push(error) }),
+    store: peer.store("sessions", {
+      journal: false,
+      ...storeOptions,
+      onError: (error) => errors.push(error),
+    }),
   };
 }
 

@@ -5,6 +5,8 @@ import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
 import { ByteReader } from "../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
+import { readStoreFrame, writeStoreFrame } from "../../src/store/codec/store-codec.js";
+import { Copy } from "../../src/store/core/copy.js";
 import { Merge } from "../../src/store/core/merge.js";
 import { JSON_MARK } from "../../src/store/core/operations.js";
 import { StoreCore } from "../../src/store/core/store-core.js";
@@ -15,14 +17,16 @@ import {
 } from "../../src/store/core/store-directory.js";
 import { clockAt } from "../../src/store/core/store-frames.js";
 import { pagesOf } from "../../src/store/core/transfer.js";
-import { readStoreFrame, writeStoreFrame } from "../../src/store/store-codec.js";
 
 const WRITER = new ByteWriter();
 
 /** Large values are passed beside the codec, which would take most of a test's time. */
 function overTheWire(frame) {
   const items = frame.records ?? frame.answers ?? frame.calls?.map(({ operation }) => operation);
-  if (items?.some(({ value }) => value?.length > 10_000)) return frame;
+  if (items?.some(({ value }) => value?.length > 10_000))
+    return frame.receipts
+      ? { ...frame, receipts: frame.receipts.map((each) => ({ ...each })) }
+      : frame;
   WRITER.rewind(0);
   writeStoreFrame(WRITER, frame);
   const bytes = WRITER.kept();
@@ -58,7 +62,7 @@ class Member {
         claimsOf: () => new Map(this.claim && [[this.claim.address, this.claim]]),
         candidatesOf: () => entries(() => ({ weight: 1 })),
       },
-      zoneOf: () => undefined,
+      metadataOf: () => undefined,
     });
     const list = (listing) => {
       this.listing = listing;
@@ -76,7 +80,7 @@ class Member {
       afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),
     };
-    this.core = new StoreCore(host, 60_000);
+    this.core = new StoreCore(host);
   }
 
   get copy() {
@@ -116,8 +120,12 @@ class Member {
   }
 
   load(pages) {
-    const merge = pages[0] && new Merge(this.core.copies.of(0).copy, pages[0].summary);
+    if (pages.length === 0) return;
+    const copy = new Copy(0, this.core.usage, undefined);
+    const merge = new Merge(copy, pages[0].summary);
     for (const page of pages) merge.add(page, this.net.now);
+    copy.onLoaded();
+    this.core.copies.restore(copy, this.net.now);
   }
 
   #mesh() {
@@ -126,6 +134,7 @@ class Member {
     return {
       membership: {
         address,
+        generation: () => 0,
         wallMs: (now) => 1e9 + now,
         capabilitiesOf: (of) => net.members.find((each) => each.address === of)?.capabilities ?? 0,
       },
@@ -152,7 +161,7 @@ export class StoreNet {
 
   constructor(holderCount, rules = {}, seed = 1) {
     this.random = forkRandom(seed, "store");
-    this.rules = { maxBytes: 2 ** 28, whenFull: "refuse", ...rules };
+    this.rules = { maxBytes: 2 ** 28, whenFull: "refuse", timeoutMs: 60_000, ...rules };
     this.caller = this.start({ hold: false });
     for (let left = holderCount; left > 0; left -= 1) this.start();
     this.moveTo(this.holdersOn(0)[0]);
@@ -181,7 +190,7 @@ export class StoreNet {
     member.claim = this.members.find(({ side }) => side === member.side)?.claim;
     this.members.push(member);
     member.load(file);
-    if (hold) member.core.hold(this.now).budget.mayEvict = this.rules.whenFull === "evict";
+    if (hold) member.core.hold().budget.mayEvict = this.rules.whenFull === "evict";
     this.#rewire();
     return member;
   }

@@ -4,7 +4,7 @@ import type { Callbacks } from "../../base/callbacks.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import type { MapFile } from "../../maps/map-file.js";
 import type { Beginning } from "../../membership/core/discovery/snapshot.js";
-import type { StoreFiles } from "../../store/store-files.js";
+import type { StoreFolder } from "../../store/disk/store-folder.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import type { Engine, EngineApi } from "../engine/engine.js";
@@ -34,7 +34,7 @@ export interface PeerSetup {
   /** Stores the cordon across restarts. */
   readonly cordonFile?: CordonFile | undefined;
   readonly mapFile?: MapFile | undefined;
-  readonly storeFiles?: StoreFiles | undefined;
+  readonly storeFolder?: StoreFolder | undefined;
   readonly callbacks?: Callbacks | undefined;
   /** Receives each step, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;

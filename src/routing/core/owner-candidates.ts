@@ -35,6 +35,11 @@ export function hasMinMembers(members: readonly Member[], minMembers: number): b
   return workingMembers(willing(members)).length >= minMembers;
 }
 
+/** Whether the member is an application that takes work, and no agent that only looks. */
+export function isWorker(member: Member): boolean {
+  return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;
+}
+
 function candidateOf(member: Member): OwnerCandidate {
   return { address: member.address, id: member.ownerId, weight: weightOf(member) };
 }

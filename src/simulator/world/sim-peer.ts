@@ -22,11 +22,13 @@ import { LegacyEngine } from "../../peer/engine/legacy-engine.js";
 import type { PeerParts } from "../../peer/network/peer-setup.js";
 import { type PeerOptions, resolveOptions } from "../../peer/options/options.js";
 import { Peer } from "../../peer/peer.js";
+import { StoreFolder } from "../../store/disk/store-folder.js";
 import type { HeldLog } from "../../topics/core/log-table.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { CallHandler, LinkService } from "../../transport/transport.js";
 import { type RecordChange, type RosterChange, rosterChangeOf, withWasGone } from "./deprecated.js";
 import type { Host, HostCounters } from "./host.js";
+import { SimDisk } from "./sim-disk.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
 /** Where virtual time begins as a time of day: 2026-01-01T00:00:00Z. */
@@ -92,6 +94,13 @@ export class SimPeer {
   /** What its disk holds: with `dataDir`, what it knew when it crashed; and what it held before that. */
   #snapshot: Snapshot | undefined;
   #formerSnapshot: Snapshot | undefined;
+  /**
+   * The files of its stores.
+   *
+   * @internal
+   */
+  files = new SimDisk();
+  #formerFiles = new SimDisk();
 
   /** @internal */
   constructor(host: Host, name: string, seeds: readonly string[], context: SimPeerContext) {
@@ -266,6 +275,8 @@ export class SimPeer {
     this.#name = beginning.name ?? this.#name;
     this.#seeds = beginning.seeds ?? this.#seeds;
     if (beginning.disk !== undefined) this.#snapshot = this.#diskOf(beginning.disk);
+    if (beginning.disk !== undefined) this.files = this.#filesOf(beginning.disk);
+    this.#formerFiles = this.files.clone();
     const name = this.#name;
     this.host.startProcess();
     const { world, codec, nativeCodec, options, tellEach } = this.#context;
@@ -291,6 +302,10 @@ export class SimPeer {
       nativeCodec,
       base,
       nativeBase,
+      storeFolder:
+        options.dataDir === undefined
+          ? undefined
+          : new StoreFolder(this.files.attach(environment.setTimer), resolved.cluster, environment),
       beginning: beginningOf(this.#snapshot, environment.wallClockMs()),
       observer: {
         onRecordChange: (change) =>
@@ -310,6 +325,7 @@ export class SimPeer {
     if (!this.host.hasProcess) return;
     this.#formerSnapshot = this.#snapshot;
     this.#snapshot = this.#disk;
+    this.files.detach();
     this.#context.tellEach((each) => each.onEnd?.(this));
     // The process is dead before its peer is stopped, so that nothing of the stop is seen outside.
     this.#endConnections();
@@ -384,6 +400,11 @@ export class SimPeer {
   #diskOf(disk: Exclude<ProcessStart["disk"], undefined>): Snapshot | undefined {
     if (disk === "lost") return undefined;
     return disk === "old" ? this.#formerSnapshot : disk.#disk;
+  }
+
+  #filesOf(disk: Exclude<ProcessStart["disk"], undefined>): SimDisk {
+    if (disk === "lost") return new SimDisk();
+    return disk === "old" ? this.#formerFiles : disk.files.clone();
   }
 
   #endConnections(): void {

@@ -164,6 +164,22 @@ export class Simulator {
     peer.host.endProcess();
   }
 
+  /** Like {@link killHost}, and its `dataDir` loses some or all of what its stores had not synced. */
+  cutPower(peer: SimPeer): void {
+    this.killHost(peer);
+    peer.files.cutPower(forkRandom(peer.index, `power cut at ${this.nowMs}`));
+  }
+
+  /** Makes the writes of its stores to `dataDir` fail, or work again. */
+  fillDisk(peer: SimPeer, isFull = true): void {
+    peer.files.isFull = isFull;
+  }
+
+  /** Sets how long its `dataDir` takes to sync a file; at first 2 ms. */
+  slowDisk(peer: SimPeer, syncMs: number): void {
+    peer.files.syncMs = syncMs;
+  }
+
   /** Starts a process at the peer's address again, on a machine that is up. */
   restart(peer: SimProcess, beginning: string | ProcessStart = {}): void {
     this.#observers.onFault("restart", [peer]);

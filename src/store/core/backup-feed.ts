@@ -44,8 +44,8 @@ export class BackupFeed {
     const stamp = lastChangeOf(record);
     // After a change of the link, the holder sends its unacknowledged writes again.
     const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
-    if (own === undefined || lastChangeOf(own) < stamp) copy.receive(record);
-    if (record.term === this.#term) this.#see(stamp);
+    if (own !== undefined && lastChangeOf(own) >= stamp) return;
+    copy.receive(record, record.term === this.#term && record.term !== NO_TERM ? "commit" : "put");
   }
 
   /** Returns true if the page has made the copy whole. */
@@ -83,21 +83,14 @@ export class BackupFeed {
     for (const key of fill.unnamedKeys) {
       const own = copy.records.get(key);
       const isAhead = own?.term === fill.term && !fill.history.hasDropped(own);
-      if (!isAhead) copy.records.remove(key);
+      if (own !== undefined && !isAhead) copy.remove(own);
     }
     for (const receipt of fill.earlierReceipts) copy.receipts.delete(receipt);
-    copy.history = new History();
-    copy.absorb(summary);
+    copy.takeOver(summary);
     this.#state = "filled";
     this.#term = fill.term;
-    this.#see(summary.openStamp);
     for (const record of this.#toForget.values()) this.#forget(record, now);
     this.#toForget.clear();
-  }
-
-  #see(stamp: number): void {
-    const isInStep = this.#state === "filled" && !this.#copy.hasHoles;
-    if (isInStep && this.#term !== NO_TERM) this.#copy.history.see(this.#term, stamp);
   }
 
   #forget(record: StoreRecord, now: number): void {
@@ -106,7 +99,6 @@ export class BackupFeed {
     if (own === undefined || compareVersions(own, record) > 0) return;
     if (this.#state !== "filled") return void this.#toForget.set(record.key, record);
     copy.forget(own);
-    if (this.#term === NO_TERM) copy.history.see(NO_TERM, own.stamp);
-    if (copy.hasHoles) copy.history.erase();
+    if (this.#term === NO_TERM && !copy.hasHoles) copy.history.see(NO_TERM, own.stamp);
   }
 }

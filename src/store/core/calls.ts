@@ -51,7 +51,6 @@ interface Pending {
 /** The calls that have not ended. */
 export class Calls {
   readonly #context: StoreContext;
-  readonly #timeoutMs: number;
   /** Oldest first, which is also the order of their deadlines. */
   readonly #pending = new LinkedQueue<Pending>();
   readonly #byId = new BusyMap<number, QueueNode<Pending>>();
@@ -68,9 +67,8 @@ export class Calls {
   /** It may be earlier than the first deadline: an idle wake-up costs less than a timer for each call. */
   #dueAtMs = Infinity;
 
-  constructor(context: StoreContext, timeoutMs: number) {
+  constructor(context: StoreContext) {
     this.#context = context;
-    this.#timeoutMs = timeoutMs;
     this.#caller = newId(context);
     this.#idsByShard = Array.from({ length: context.shardCount }, () => new LinkedQueue());
   }
@@ -81,7 +79,7 @@ export class Calls {
 
   add(operation: Operation, onResult: OnResult, now: number): void {
     this.#lastId += 1;
-    const [id, endsAtMs] = [this.#lastId, now + this.#timeoutMs];
+    const [id, endsAtMs] = [this.#lastId, now + this.#context.rules.timeoutMs];
     const reads = this.#readsOf(operation, id);
     const place = this.#idsOf(operation).push(id);
     const pending = {

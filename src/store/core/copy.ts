@@ -1,13 +1,15 @@
 // One member's copy of one shard: its records, its receipts, and what it has seen.
 //
-// Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen.
+// Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen. Each change
+// goes through this class, which tells the journal.
 
+import type { ChangeLog } from "./change-log.js";
 import { History } from "./history.js";
 import { Receipts } from "./receipts.js";
 import { RecordTable } from "./record-table.js";
-import type { Summary } from "./store-frames.js";
+import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
-import { lastChangeOf, NO_TERM } from "./store-record.js";
+import { forgotten, lastChangeOf, NO_TERM } from "./store-record.js";
 
 /** The memory of one store at this member. */
 export interface Usage {
@@ -34,12 +36,18 @@ export class Copy {
   isDoubtful = false;
   /** It has dropped records for lack of memory since its adoption, so it must not take over another copy's marks. */
   hasHoles = false;
+  /** It comes from a disk, and has not served since. Other disks may have later writes. */
+  isRecovered = false;
+  log: ChangeLog | undefined;
   bytes = 0;
+  /** Whether its marks are known to cover all its records, so that a holder with later marks need not pull it. */
+  #isAllSeen = false;
   #isHeld = false;
   /** The latest change that has come without a term. */
   #latestWithoutTerm = 0;
 
-  constructor(shard: number, usage: Usage) {
+  constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
+    this.log = log;
     this.shard = shard;
     this.usage = usage;
     this.records = new RecordTable(shard, (bytes) => this.#grow(bytes));
@@ -51,8 +59,16 @@ export class Copy {
   }
 
   get summary(): Summary {
-    const { digest, highestStamp } = this;
-    return { ...this.history.summary, digest, highestStamp, openTerm: NO_TERM, openStamp: 0 };
+    const { digest, highestStamp, isRecovered } = this;
+    return {
+      ...this.history.summary,
+      digest,
+      highestStamp,
+      openTerm: NO_TERM,
+      openStamp: 0,
+      isRecovered,
+      isAllSeen: this.#isAllSeen,
+    };
   }
 
   hasDigest(digest: number): boolean {
@@ -68,44 +84,100 @@ export class Copy {
     this.highestStamp = Math.max(this.highestStamp, stamp);
   }
 
-  /** Stores this member's own change, once the backup has it. */
+  onLoaded(): void {
+    const { records, history } = this;
+    this.isRecovered = true;
+    this.#isAllSeen = records
+      .keys()
+      .every((key) => history.hasSeen(records.get(key) as StoreRecord));
+  }
+
+  put(record: StoreRecord): void {
+    this.#store(record);
+    this.log?.add({ type: "put", record });
+  }
+
+  /** Stores the next change of a term of which the copy has had all earlier ones. */
   commit(record: StoreRecord): void {
-    this.records.put(record);
+    this.#store(record);
     this.history.see(record.term, lastChangeOf(record));
+    this.log?.add({ type: "commit", record });
   }
 
   /** Stores another member's record. Beyond the bound on memory it only removes the older one. */
-  receive(record: StoreRecord): void {
+  receive(record: StoreRecord, how: "put" | "commit" = "put"): void {
     const { usage } = this;
-    const stamp = lastChangeOf(record);
-    this.raiseStamp(stamp);
-    if (record.term === NO_TERM) this.#latestWithoutTerm = Math.max(this.#latestWithoutTerm, stamp);
     usage.isOverflowing = usage.recordBytes > usage.maxRecordBytes;
-    if (!usage.isOverflowing) return this.records.put(record);
-    this.records.remove(record.key);
+    if (!usage.isOverflowing)
+      return how === "put" || this.hasHoles ? this.put(record) : this.commit(record);
+    this.raiseStamp(lastChangeOf(record));
+    this.remove(record);
+    if (this.hasHoles) return;
     this.hasHoles = true;
     this.history.erase();
+    this.logSummary();
+  }
+
+  remove(record: StoreRecord): void {
+    this.records.remove(record.key);
+    this.log?.add({ type: "remove", record: forgotten(record) });
   }
 
   /** Drops a tombstone, or evicts a value. */
-  forget({ kind, key, stamp, term }: StoreRecord): void {
+  forget(record: StoreRecord): void {
+    if (this.hasHoles) return this.remove(record);
+    const { kind, key, stamp, term } = record;
     this.records.remove(key);
     if (kind === "deleted") this.history.onDeleteForgotten(term, stamp);
     // Release 0.3.0 forgets expired keys much later, so they must not raise the floor above its unseen records.
     this.history.raiseFloor(kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp);
+    this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
   }
 
-  /** To be called once this copy has all records of the other. */
+  /** The receipt must be among the copy's. */
+  commitReceipt(receipt: Receipt): void {
+    if (receipt.isPending) receipt.isPending = false;
+    this.log?.add({ type: "receipt", receipt });
+  }
+
+  /** To be called once this copy has merged all records and receipts of the other. */
   absorb(summary: Summary): void {
+    const isOnlySource = !this.history.isComplete;
+    if (summary.isComplete)
+      this.isRecovered = summary.isRecovered && (isOnlySource || this.isRecovered);
     this.raiseStamp(summary.highestStamp);
     this.history.absorb(summary);
+    if (summary.openTerm !== NO_TERM) this.history.see(summary.openTerm, summary.openStamp);
     if (this.hasHoles) this.history.erase();
+    this.logSummary();
+  }
+
+  /** The same for a copy that has become equal to the other. */
+  takeOver(summary: Summary): void {
+    this.history = new History();
+    this.absorb(summary);
+  }
+
+  logSummary(): void {
+    if (this.log === undefined) return;
+    this.log.add({ type: "summary", shard: this.shard, summary: this.summary });
+    for (const receipt of this.receipts.committed()) this.log.add({ type: "receipt", receipt });
   }
 
   /** Gives its bytes back. The copy must not be used afterwards. */
   discard(): void {
     this.#grow(-this.bytes);
     this.receipts.dropIdle(Infinity);
+    this.log?.add({ type: "release", shard: this.shard });
+    this.log = undefined;
+  }
+
+  #store(record: StoreRecord): void {
+    const stamp = lastChangeOf(record);
+    this.raiseStamp(stamp);
+    if (record.term === NO_TERM) this.#latestWithoutTerm = Math.max(this.#latestWithoutTerm, stamp);
+    this.#isAllSeen = false;
+    this.records.put(record);
   }
 
   #grow(bytes: number): void {

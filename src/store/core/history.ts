@@ -20,7 +20,7 @@ export class History {
   /** The stamp at which the copy, or the oldest one that it descends from, opened empty. */
   since = Infinity;
   /** Whether it was known then that other copies had existed. */
-  #wasLost = false;
+  wasLost = false;
   /** Release 0.3.0 has no terms, and takes a lacking record between `since` and this stamp as deleted. */
   #floor = 0;
   /** Terms that ended until this stamp may have been dropped from the table. */
@@ -39,7 +39,7 @@ export class History {
       isComplete: this.isComplete,
       since: this.isComplete ? this.since : 0,
       floor: this.#floor,
-      wasLost: this.#wasLost,
+      wasLost: this.wasLost,
       foldedUntil: this.#foldedUntil,
       marks: Array.from(this.#marks.values(), (mark) => ({ ...mark })),
     };
@@ -47,6 +47,12 @@ export class History {
 
   hasSeen(record: StoreRecord): boolean {
     return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
+  }
+
+  /** Whether this copy has had every change that the other's marks cover. */
+  includes({ isComplete, since, marks }: HistorySummary): boolean {
+    if (!isComplete || since < this.since || marks === undefined) return false;
+    return marks.every(({ term, seen }) => seen <= this.#seenOf(term));
   }
 
   /** For a key that the copy lacks: whether it has dropped that record. */
@@ -59,7 +65,7 @@ export class History {
   /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */
   latestDeleteMissedBy(other: History): number {
     // A process that has run as a cluster of its own must not empty the cluster that it joins.
-    if (this.since > other.since && !this.#wasLost) return 0;
+    if (this.since > other.since && !this.wasLost) return 0;
     let latest = 0;
     for (const { term, forgotten } of this.#marks.values()) {
       const mark = other.#marks.get(term);
@@ -72,7 +78,7 @@ export class History {
   beginEmpty(since: number, wasLost: boolean): void {
     this.isComplete = true;
     this.since = since;
-    this.#wasLost = wasLost;
+    this.wasLost = wasLost;
   }
 
   /** The copy must have had every earlier change of the term. */

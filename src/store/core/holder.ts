@@ -9,6 +9,7 @@ import type { Copy } from "./copy.js";
 import type { LocalCopies } from "./local-copies.js";
 import { Losses } from "./losses.js";
 import { MemoryBudget } from "./memory-budget.js";
+import { Probation } from "./probation.js";
 import { MAX_RECEIPT_BYTES } from "./receipts.js";
 import type { Job } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
@@ -43,6 +44,8 @@ export class Holder {
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
   readonly #silence: Silence;
+  readonly #probation: Probation;
+  #isProbationDue = true;
   readonly #held = new Map<number, HeldShard>();
   readonly #open = new Map<number, HeldShard>();
   readonly #dirty = new Set<number>();
@@ -57,6 +60,7 @@ export class Holder {
     this.#copies = copies;
     this.budget = new MemoryBudget(context, this.#open);
     this.#silence = new Silence(context.mesh.links, (address) => this.onMemberChanged(address));
+    this.#probation = new Probation(context);
     this.losses = new Losses(context);
     this.#admission = new CallAdmission({
       hasRoom: ({ backlog }) =>
@@ -99,6 +103,7 @@ export class Holder {
 
   /** For a change of one member's link or silence, or without an address of any holder. */
   onMemberChanged(address?: string): void {
+    this.#isProbationDue ||= address === undefined;
     for (const [shard, { replicas }] of this.#open)
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
@@ -119,6 +124,11 @@ export class Holder {
   }
 
   update(now: number): void {
+    if (this.#isProbationDue) {
+      const fellows = this.#probation.fellows(this.#open.size, now);
+      if (this.#context.directory.avoid(fellows)) this.onMemberChanged();
+      this.#isProbationDue = false;
+    }
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);
       held?.replicas?.update(now);
@@ -166,7 +176,7 @@ export class Holder {
         budget.onKeysAdded(copy);
         this.losses.onKeysDoubted(doubtedKeys);
       },
-      beginEmpty: (now) => this.losses.beginEmpty(copy, now),
+      losses: this.losses,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
@@ -206,7 +216,7 @@ export class Holder {
       if (held === undefined) continue;
       const owing = held.replicas?.awaited() ?? [];
       for (const address of owing) awaited.add(address);
-      if (held.replicas?.onTick() === true) this.#dirty.add(shard);
+      if (held.replicas?.onTick(now) === true) this.#dirty.add(shard);
       if (owing.length > 0) this.#watch(shard, now);
       held.jobs.dropTimedOut(now);
       if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
@@ -220,6 +230,7 @@ export class Holder {
     const clockMs = clockAt(now);
     const { shardCount, missing } = this.#context;
     missing.prune(now);
+    this.#isProbationDue = true;
     let swept = 0;
     for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
       this.#sweptShard = (this.#sweptShard + 1) % shardCount;

@@ -5,14 +5,18 @@
 
 import { claimKey } from "../../shards/core/shard-entries.js";
 import { BackupFeed } from "./backup-feed.js";
+import type { ChangeLog } from "./change-log.js";
 import type { Channel } from "./channel.js";
 import { Copy } from "./copy.js";
+import { Merge } from "./merge.js";
 import type { StoreContext } from "./store-context.js";
+import { newId } from "./store-context.js";
 import type { Listing } from "./store-directory.js";
 import { COPIES_TABLE, encodeListing } from "./store-directory.js";
 import type { AdoptFrame, Adoption, PageFrame, SummaryFrame, WritesFrame } from "./store-frames.js";
+import { clockAt } from "./store-frames.js";
 import { ITEM_BYTES } from "./store-record.js";
-import { RECEIPT_FRAME_BYTES, sendCopy } from "./transfer.js";
+import { pagesOf, RECEIPT_FRAME_BYTES, sendCopy } from "./transfer.js";
 
 /** A copy, and whose it is. */
 export interface LocalCopy {
@@ -25,11 +29,14 @@ export interface LocalCopy {
   isCurrent: boolean;
   feed: BackupFeed;
   listed: Listing | undefined;
+  /** By sender: the bequests that are arriving. An adoption ends them. */
+  readonly bequests: Map<Channel, Merge>;
 }
 
 /** The copies of one store at this member. */
 export class LocalCopies {
   readonly all = new Map<number, LocalCopy>();
+  log: ChangeLog | undefined;
   readonly #context: StoreContext;
 
   constructor(context: StoreContext) {
@@ -37,26 +44,45 @@ export class LocalCopies {
   }
 
   of(shard: number): LocalCopy {
-    const known = this.all.get(shard);
-    if (known !== undefined) return known;
-    const copy = new Copy(shard, this.#context.usage);
-    const local = {
-      copy,
-      tenure: 0,
-      round: 0,
-      channel: undefined,
-      isCurrent: false,
-      feed: new BackupFeed(copy),
-      listed: undefined,
-    };
-    this.all.set(shard, local);
-    return local;
+    return this.all.get(shard) ?? this.#add(new Copy(shard, this.#context.usage, this.log));
+  }
+
+  /** Lists a copy from the disk. One that this member has inherited is merged into it. */
+  restore(copy: Copy, now: number): void {
+    const inherited = this.all.get(copy.shard);
+    if (inherited !== undefined) {
+      const { summary } = inherited.copy;
+      const merge = new Merge(copy, summary);
+      const source = { kind: "page", copy: inherited.copy, summary: () => summary } as const;
+      for (const page of pagesOf(source, { ms: clockAt(now) })) merge.add(page, now);
+      inherited.copy.discard();
+    }
+    const local = this.#add(copy);
+    local.listed = inherited?.listed;
+    this.#disown(local, now);
+  }
+
+  /** Takes in a page of a copy that no holder takes. */
+  onKeep(channel: Channel, page: PageFrame, now: number): void {
+    const { shard, summary, isFirst, isLast } = page;
+    const local = this.#context.mayInherit() ? this.of(shard) : undefined;
+    if (local !== undefined && isFirst) {
+      if (local.channel !== undefined) this.#disown(local, now);
+      local.bequests.set(channel, new Merge(local.copy, summary));
+    }
+    const merge = local?.bequests.get(channel);
+    merge?.add(page, now);
+    if (local === undefined || merge === undefined || local.copy.hasHoles)
+      return channel.send({ kind: "refusal", shard, round: 0 });
+    if (isLast) local.bequests.delete(channel);
+    this.announce(local, now);
   }
 
   /** Gives the copy to a holder, which is this member if there is no channel. */
   adopt(local: LocalCopy, to: Pick<LocalCopy, "tenure" | "round" | "channel">, now: number): void {
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
     local.copy.hasHoles = false;
+    local.bequests.clear();
     this.announce(local, now);
   }
 
@@ -124,7 +150,11 @@ export class LocalCopies {
       local?.feed.onWrite(record, now);
       if (local !== undefined && local.listed === undefined) this.announce(local, now);
     }
-    for (const receipt of receipts) adoptedOf(receipt.shard)?.copy.receipts.add(receipt, now);
+    for (const receipt of receipts) {
+      const copy = adoptedOf(receipt.shard)?.copy;
+      copy?.receipts.add(receipt, now);
+      copy?.commitReceipt(receipt);
+    }
     for (const shard of refused) channel.send({ kind: "refusal", shard, round: 0 });
   }
 
@@ -141,6 +171,26 @@ export class LocalCopies {
     const local = this.all.get(shard);
     if (local?.channel === channel && local.round === round) return local;
     return void channel.send({ kind: "refusal", shard, round });
+  }
+
+  /** A holder that has adopted the copy sees another tenure, and merges it again. */
+  #disown(local: LocalCopy, now: number): void {
+    this.adopt(local, { tenure: newId(this.#context), round: 0, channel: undefined }, now);
+  }
+
+  #add(copy: Copy): LocalCopy {
+    const local = {
+      copy,
+      tenure: 0,
+      round: 0,
+      channel: undefined,
+      isCurrent: false,
+      feed: new BackupFeed(copy),
+      listed: undefined,
+      bequests: new Map(),
+    };
+    this.all.set(copy.shard, local);
+    return local;
   }
 
   #keyOf({ shard }: Copy): string {

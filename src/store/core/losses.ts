@@ -13,7 +13,7 @@ export class Losses {
   readonly #context: StoreContext;
   /** The shards of which this member has seen a whole copy. */
   readonly #existing = new Set<number>();
-  #unreported = { shards: 0, keys: 0 };
+  #unreported = { shards: 0, keys: 0, unsure: 0 };
 
   constructor(context: StoreContext) {
     this.#context = context;
@@ -30,7 +30,15 @@ export class Losses {
     const wasLost = this.#existing.has(copy.shard);
     copy.raiseStamp(stampAt(this.#context, now));
     copy.history.beginEmpty(copy.highestStamp, wasLost);
+    copy.logSummary();
     if (wasLost) this.#unreported.shards += 1;
+  }
+
+  /** The shard serves although members with a journal have not returned. Their copies count as missing. */
+  onUnsure(shard: number, now: number): void {
+    this.#existing.add(shard);
+    this.#unreported.unsure += 1;
+    this.#context.missing.onFailed("a journal", now);
   }
 
   onKeysDoubted(count: number): void {
@@ -40,13 +48,18 @@ export class Losses {
   /** Reports the losses since the last call, together. */
   report(): void {
     const { report, shardCount } = this.#context;
-    const { shards, keys } = this.#unreported;
-    this.#unreported = { shards: 0, keys: 0 };
+    const { shards, keys, unsure } = this.#unreported;
+    this.#unreported = { shards: 0, keys: 0, unsure: 0 };
     this.shards += shards;
     if (shards > 0)
       report(
         "STATE_LOST",
         `${shards} of its ${shardCount} shards opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them`,
+      );
+    if (unsure > 0)
+      report(
+        "STATE_LOST",
+        `${unsure} of its ${shardCount} shards opened at this member although members with a journal have not returned, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer`,
       );
     if (keys > 0)
       report(

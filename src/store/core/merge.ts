@@ -106,7 +106,7 @@ export class Merge {
       const own = copy.records.get(key, clockMs) as StoreRecord;
       const isCleared = copy.records.isCleared(own);
       if (!isCleared && (isShared || this.#survivesLack(own, this.#source, missedDelete))) continue;
-      copy.records.remove(key);
+      copy.remove(own);
       this.hasChanged = true;
     }
     copy.absorb(this.#summary);

@@ -51,6 +51,10 @@ export class Receipts {
     return [...this.#accounts.values()].flatMap(({ byId }) => [...byId.values()]);
   }
 
+  committed(): Receipt[] {
+    return this.all().filter(({ isPending }) => isPending !== true);
+  }
+
   /** A receipt for a call that has ended only releases the earlier ones. */
   add(receipt: Receipt, now: number): void {
     const { caller, oldestId, answer } = receipt;

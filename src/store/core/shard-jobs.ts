@@ -13,7 +13,7 @@ import type { StoreContext } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
 import type { Answer, Call, Caller, Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
-import { asOf, sizeOf } from "./store-record.js";
+import { asOf, forgotten, sizeOf } from "./store-record.js";
 
 /** A call at its holder. */
 export interface Job {
@@ -54,6 +54,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** By key: its latest pending call, and its latest pending record. */
   readonly #overlay = new Map<string, { last: PendingJob; record: StoreRecord | undefined }>();
   #target: Target;
+  #patientUntilMs = Infinity;
 
   constructor(context: StoreContext, copy: Copy, budget: MemoryBudget) {
     this.term = newId(context);
@@ -80,7 +81,17 @@ export class ShardJobs implements ShardView, AckListener {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
   }
 
+  /** When a waiting call has used two thirds of its time. */
+  get patientUntilMs(): number {
+    return this.#waiting.size === 0 ? Infinity : this.#patientUntilMs;
+  }
+
   add(job: Job): void {
+    const patientUntilMs = job.endsAtMs - job.call.timeoutMs / 3;
+    const isFirst = this.#waiting.size === 0;
+    this.#patientUntilMs = isFirst
+      ? patientUntilMs
+      : Math.min(this.#patientUntilMs, patientUntilMs);
     this.#budget.queuedBytes += sizeOf(job.call.operation);
     this.#waiting.push(job);
   }
@@ -140,8 +151,7 @@ export class ShardJobs implements ShardView, AckListener {
   forget(record: StoreRecord): boolean {
     if (this.#overlay.has(record.key)) return false;
     this.#copy.forget(record);
-    if (typeof this.#target === "object")
-      this.#target.addWrite({ ...record, kind: "forgotten", value: undefined, expiresAtMs: 0 });
+    if (typeof this.#target === "object") this.#target.addWrite(forgotten(record));
     return true;
   }
 
@@ -224,7 +234,13 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   #addReceipt({ caller, call }: Job, answer: Answer, now: number): Receipt {
-    const receipt = { caller, oldestId: call.oldestId, shard: this.#copy.shard, answer };
+    const receipt = {
+      caller,
+      oldestId: call.oldestId,
+      shard: this.#copy.shard,
+      answer,
+      isPending: true,
+    };
     this.#copy.receipts.add(receipt, now);
     return receipt;
   }
@@ -252,7 +268,7 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   #commit(pending: PendingJob): void {
-    const { job, answer, records, isRepeat, batch } = pending;
+    const { job, answer, records, isRepeat, batch, receipt, readReceipt } = pending;
     if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
     for (const record of records) {
       this.#leaveOverlay(record.key, pending);
@@ -260,6 +276,8 @@ export class ShardJobs implements ShardView, AckListener {
       this.#copy.commit(record);
       this.#budget.pendingBytes -= sizeOf(record);
     }
+    if (readReceipt !== undefined) this.#copy.commitReceipt(readReceipt);
+    if (receipt !== undefined) this.#copy.commitReceipt(receipt);
     this.#answer(job, answer, batch);
   }
 

@@ -1,15 +1,17 @@
 // A holder's dealings with the other copies of one shard during one tenure, which lasts while the shard stays open
 // there. It adopts and merges every copy that the registry lists, fills the backup, and then releases the others.
 //
-// Invariant: calls run only while each listed copy is merged, or is silent and not needed. A copy is released only
-// once it is merged and the backup is filled.
+// Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
+// open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is filled.
 
 import type { Channel } from "./channel.js";
 import type { LocalCopies, LocalCopy } from "./local-copies.js";
+import type { Losses } from "./losses.js";
 import { Merge } from "./merge.js";
 import { Replica } from "./replica.js";
 import { ShardBackup } from "./shard-backup.js";
 import type { ShardJobs } from "./shard-jobs.js";
+import { TICKS_UNTIL_SILENT } from "./silence.js";
 import type { StoreContext } from "./store-context.js";
 import { newId } from "./store-context.js";
 import type { Listing } from "./store-directory.js";
@@ -21,11 +23,10 @@ export interface ReplicasParts {
   readonly copies: LocalCopies;
   readonly local: LocalCopy;
   readonly jobs: ShardJobs;
+  readonly losses: Losses;
   isSilent(address: string): boolean;
   /** {@link ShardReplicas.update} must be called soon. */
   onDue(): void;
-  /** No whole copy was found, so the holder's must begin a history. */
-  beginEmpty(now: number): void;
   onMerged(merge: Merge): void;
 }
 
@@ -44,6 +45,10 @@ export class ShardReplicas {
   /** By earlier tenure: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
   readonly #coveredRounds = new Map<number, number>();
   #latestRound: number;
+  /** `passed`: the shard serves although journals are absent. */
+  #gate: "open" | "closed" | "passed" = "open";
+  /** The merges that a power cut could still undo. */
+  #unsyncedMerges = 0;
 
   constructor(parts: ReplicasParts, now: number) {
     const { context, copies, local, jobs, onDue } = parts;
@@ -77,9 +82,10 @@ export class ShardReplicas {
   }
 
   /** Returns true if {@link update} has something to try again. */
-  onTick(): boolean {
+  onTick(now: number): boolean {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.stage = { name: "unadopted" };
+    if (this.#gate === "closed" && this.#isOverdue(now)) return true;
     return refused.length > 0 || this.#backup.target === undefined;
   }
 
@@ -91,18 +97,21 @@ export class ShardReplicas {
     this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
     const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
     if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+    // A replaced backup must stop listing its copy as current.
+    const { target } = this.#backup;
+    if (typeof target === "object" && target !== backup) this.#restart(target);
 
     const all = [...this.#replicas.values()];
     for (const replica of all) this.#adopt(replica, now);
     for (const replica of all) this.#mergeIfEqual(replica, now);
     this.#pullNext(all);
-    this.isServing = !all.some((replica) => this.#mustWaitFor(replica));
+    this.isServing = !all.some((replica) => this.#mustWaitFor(replica)) && this.#passesGate(now);
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
     this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
     if (!this.isServing) return;
     this.#backup.fillIfDue(now);
-    if (backup !== undefined && !this.#backup.isFilled) return;
+    if ((backup !== undefined && !this.#backup.isFilled) || this.#unsyncedMerges > 0) return;
     for (const replica of all) if (replica !== backup) this.#release(replica);
   }
 
@@ -206,6 +215,8 @@ export class ShardReplicas {
     if (replica.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
     const { summary, receipts } = replica.stage.answer;
+    if (summary.isAllSeen && !copy.isDoubtful && copy.history.includes(summary))
+      return this.#onMerged(replica, summary.digest);
     if (!copy.hasDigest(summary.digest)) return;
     copy.receipts.merge(receipts, now);
     copy.absorb(summary);
@@ -245,6 +256,34 @@ export class ShardReplicas {
   #onMerged(replica: Replica, digest: number): void {
     replica.onMerged(digest);
     this.#noteCovered(replica.formerListing);
+    const { log } = this.#parts.local.copy;
+    if (log === undefined) return;
+    this.#unsyncedMerges += 1;
+    log.whenSynced(() => {
+      this.#unsyncedMerges -= 1;
+      this.#parts.onDue();
+    });
+  }
+
+  #passesGate(now: number): boolean {
+    if (this.#gate === "passed") return true;
+    const { context, local, losses } = this.#parts;
+    const wasCurrent = local.isCurrent || this.#coveredRounds.size > 0;
+    const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
+    if (verdict === "open") this.#gate = "open";
+    else if (verdict === "wait" && !this.#isOverdue(now)) this.#gate = "closed";
+    else {
+      this.#gate = "passed";
+      losses.onUnsure(this.#shard, now);
+    }
+    return this.#gate !== "closed";
+  }
+
+  /** At its default, the gate makes no call fail. It is looked at with each tick. */
+  #isOverdue(now: number): boolean {
+    const { context, jobs } = this.#parts;
+    const nextTickAtMs = now + context.silenceMs / TICKS_UNTIL_SILENT;
+    return context.rules.recoveryMs === undefined && nextTickAtMs >= jobs.patientUntilMs;
   }
 
   #noteCovered(listing: Listing | undefined): void {
@@ -266,9 +305,10 @@ export class ShardReplicas {
   }
 
   #beginServing(now: number): void {
-    const { copies, local, beginEmpty } = this.#parts;
+    const { copies, local, losses } = this.#parts;
     const { history, records } = local.copy;
-    if (!history.isComplete) beginEmpty(now);
+    if (!history.isComplete) losses.beginEmpty(local.copy, now);
+    local.copy.isRecovered = false;
     history.fold(records.all("value"));
     local.isCurrent = true;
     copies.announce(local, now);

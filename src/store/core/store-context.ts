@@ -4,15 +4,20 @@ import type { GossipErrorCode } from "../../base/core/errors.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import type { Registry } from "../../registry/core/registry.js";
 import type { Channel } from "./channel.js";
-import type { Usage } from "./copy.js";
+import type { Copy, Usage } from "./copy.js";
 import type { MissingHolders } from "./missing-holders.js";
 import type { StoreDirectory } from "./store-directory.js";
 
-/** The options that concern the holders. */
+/** The options of a store at this member. An heir has the defaults, until its application opens the store. */
 export interface StoreRules {
   readonly maxBytes: number;
   readonly whenFull: "refuse" | "evict";
   readonly ttlMs: number | undefined;
+  readonly timeoutMs: number;
+  /** At its default, which is undefined here, the wait also ends before a call would time out. */
+  readonly recoveryMs: number | undefined;
+  /** Whether a member with a data directory writes a journal. */
+  readonly journal: boolean;
 }
 
 /** What a store needs from its peer, beside the mesh. */
@@ -28,14 +33,28 @@ export interface StoreHost {
   isPaused(shard: number, now: number): boolean;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
+  /** Whether this peer has seeds, and has met no member yet. */
+  isSeeking(): boolean;
+  /** Whether this member would keep copies that no holder takes. */
+  mayInherit(): boolean;
   /** Calls back once the input of this turn has been handled. */
   afterInput(call: () => void): void;
   report(code: GossipErrorCode, message: string): void;
 }
 
+/** `unsure`: the wait has ended although journals are absent. */
+export type Verdict = "open" | "wait" | "unsure";
+
+/** Says whether a shard must wait for members to return with their journals. */
+export interface Gate {
+  /** `wasCurrent`: a running process had a current copy, which this one has merged. */
+  verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict;
+}
+
 /** The host, and what the store's core adds to it. */
 export interface StoreContext extends StoreHost {
   readonly usage: Usage;
+  readonly gate: Gate;
   readonly missing: MissingHolders;
   /** The channel over the present link to a member, if there is one. */
   channelTo(address: string): Channel | undefined;

@@ -4,6 +4,7 @@
 // Invariant: a link's frames are handled in their order, and each page and each `writes` is acknowledged.
 
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { Bequest } from "./bequest.js";
 import { Calls } from "./calls.js";
 import { Channel } from "./channel.js";
 import type { Usage } from "./copy.js";
@@ -11,6 +12,7 @@ import { Holder } from "./holder.js";
 import { LocalCopies } from "./local-copies.js";
 import { MissingHolders } from "./missing-holders.js";
 import { forOlderRelease, isOlderRelease } from "./older-release.js";
+import { RecoveryGate } from "./recovery-gate.js";
 import type { StoreContext, StoreHost } from "./store-context.js";
 import { stampAt } from "./store-context.js";
 import type { FrameBody, StoreFrame } from "./store-frames.js";
@@ -30,6 +32,8 @@ export class StoreCore {
   readonly copies: LocalCopies;
   readonly usage: Usage;
   readonly missing: MissingHolders;
+  readonly gate: RecoveryGate;
+  bequest: Bequest | undefined;
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
   #hasReportedOverflow = false;
@@ -42,7 +46,7 @@ export class StoreCore {
   /** It may be earlier than any of those: an idle wake-up costs less than a timer for each frame. */
   #restAtMs = Infinity;
 
-  constructor(host: StoreHost, timeoutMs: number) {
+  constructor(host: StoreHost) {
     const { links, membership } = host.mesh;
     const channelTo = (address: string): Channel | undefined => {
       const link = links.to(address);
@@ -52,26 +56,40 @@ export class StoreCore {
       recordBytes: 0,
       heldBytes: 0,
       receiptBytes: 0,
-      maxRecordBytes: 2 * host.rules.maxBytes + SPARE_BYTES,
+      get maxRecordBytes() {
+        return 2 * host.rules.maxBytes + SPARE_BYTES;
+      },
       isOverflowing: false,
     };
     this.missing = new MissingHolders(host.directory);
-    this.#context = { ...host, usage: this.usage, missing: this.missing, channelTo };
+    this.gate = new RecoveryGate(host, () => this.holder?.onMemberChanged());
+    this.#context = {
+      ...host,
+      gate: this.gate,
+      usage: this.usage,
+      missing: this.missing,
+      channelTo,
+    };
     this.#own = new Channel(membership.address, {
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#due.add(channel),
       afterInput: (call) => call(),
     });
-    this.calls = new Calls(this.#context, timeoutMs);
+    this.calls = new Calls(this.#context);
     this.copies = new LocalCopies(this.#context);
   }
 
   /** From now on this member keeps copies, and serves the shards that it claims. */
-  hold(now: number): Holder {
+  hold(): Holder {
     this.holder = new Holder(this.#context, this.copies);
-    for (const local of this.copies.all.values()) this.copies.announce(local, now);
     return this.holder;
+  }
+
+  /** Gives all copies to the first candidates that take them. */
+  bequeath(candidates: string[], onEnd: () => void): void {
+    const copies = Array.from(this.copies.all.values(), ({ copy }) => copy);
+    this.bequest = new Bequest(this.#context, copies, candidates, onEnd);
   }
 
   onFrame(link: ReadyLink, frame: StoreFrame, now: number): void {
@@ -102,6 +120,8 @@ export class StoreCore {
   }
 
   update(now: number): void {
+    if (this.gate.update(now)) this.copies.log?.onRosterChanged();
+    this.bequest?.update(now);
     this.calls.update(now);
     this.holder?.update(now);
     this.#own.flush(now);
@@ -115,10 +135,18 @@ export class StoreCore {
         this.#restsUntilMs.set(channel, now + channel.restMs);
       this.#restAtMs = Math.min(this.#restAtMs, now + channel.restMs);
     }
+    // The mesh sends the frames only after this update.
+    this.copies.log?.flush();
   }
 
   nextAtMs(): number {
-    return Math.min(this.#restAtMs, this.calls.nextAtMs(), this.holder?.nextAtMs() ?? Infinity);
+    return Math.min(
+      this.#restAtMs,
+      this.calls.nextAtMs(),
+      this.gate.nextAtMs(),
+      this.bequest?.nextAtMs() ?? Infinity,
+      this.holder?.nextAtMs() ?? Infinity,
+    );
   }
 
   onTimeout(now: number): void {
@@ -149,11 +177,13 @@ export class StoreCore {
   #handle(channel: Channel, frame: FrameBody, now: number): void {
     const { holder, copies, missing } = this;
     if (frame.kind === "answers") return this.calls.onAnswers(channel, frame, now);
-    if (holder === undefined) return;
+    if (holder === undefined && frame.kind === "adopt" && !copies.all.has(frame.shard))
+      return channel.send({ kind: "refusal", shard: frame.shard, round: frame.round });
     switch (frame.kind) {
       case "calls":
-        return holder.onCalls(channel, frame, now);
+        return holder?.onCalls(channel, frame, now);
       case "ack":
+        this.bequest?.onAck(channel.address, now);
         return channel.onAck(now);
       case "adopt":
         missing.onReported(frame.missing, now);
@@ -164,14 +194,18 @@ export class StoreCore {
         return copies.onRelease(channel, frame, now);
       case "summary":
         missing.onReported(frame.missing, now);
-        return holder.onReplicaFrame(channel, frame, now);
+        return holder?.onReplicaFrame(channel, frame, now);
       case "refusal":
-        return holder.onReplicaFrame(channel, frame, now);
+        this.bequest?.onRefusal(channel.address);
+        return holder?.onReplicaFrame(channel, frame, now);
       case "page":
-        holder.onReplicaFrame(channel, frame, now);
+        holder?.onReplicaFrame(channel, frame, now);
         break;
       case "writes":
         copies.onWrites(channel, frame, now);
+        break;
+      case "keep":
+        copies.onKeep(channel, frame, now);
         break;
       default:
         copies.onFill(channel, frame, now);

@@ -12,6 +12,8 @@ import { claimKey, shardHashOf } from "../../shards/core/shard-entries.js";
 export const HOLDERS_TABLE = "store-holders";
 /** One entry for each copy. The key is that of a claim. */
 export const COPIES_TABLE = "store-copies";
+/** One entry for each member that has loaded its journal, or waits for others. The key is the name. */
+export const JOURNALS_TABLE = "store-journals";
 
 /**
  * - `partial`: the copy has only some of the records;
@@ -40,7 +42,7 @@ interface Place {
 export interface DirectorySources {
   readonly registry: Pick<Registry, "ownersOf">;
   readonly shards: ShardDirectory;
-  zoneOf(address: string): string | undefined;
+  metadataOf(address: string, key: "zone" | "machine"): string | undefined;
 }
 
 export function encodeListing({ tenure, state, round }: Listing): Uint8Array {
@@ -64,6 +66,9 @@ export class StoreDirectory {
   /** The holders that take work, and the others. */
   #order: readonly OwnerSet[] = [];
   readonly #backups = new Map<number, readonly string[]>();
+  #avoided: ReadonlySet<string> = new Set();
+  /** The shard at which {@link hasAllCopies} last failed, and looks first. */
+  #lackingShard = 0;
 
   constructor(name: string, sources: DirectorySources) {
     this.name = name;
@@ -74,6 +79,10 @@ export class StoreDirectory {
   /** The options of each holder that is not leaving. */
   get holders(): Owners {
     return this.#sources.registry.ownersOf(HOLDERS_TABLE, this.name);
+  }
+
+  get journals(): Owners {
+    return this.#sources.registry.ownersOf(JOURNALS_TABLE, this.name);
   }
 
   /** Whether some member would take a shard. */
@@ -105,6 +114,29 @@ export class StoreDirectory {
     return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
   }
 
+  /** Whether every shard is open, with a backup if two holders exist. */
+  hasAllCopies(shardCount: number): boolean {
+    const needsBackup = this.holders.size > 1;
+    for (let left = shardCount; left > 0; left -= 1) {
+      const state = this.stateOf(this.#lackingShard);
+      if (state === "closed" || (state === "unbacked" && needsBackup)) return false;
+      this.#lackingShard = (this.#lackingShard + 1) % shardCount;
+    }
+    return true;
+  }
+
+  /** Names the members that this one should not choose as backups. Returns true if that may change a backup. */
+  avoid(addresses: readonly string[]): boolean {
+    if (
+      addresses.length === this.#avoided.size &&
+      addresses.every((each) => this.#avoided.has(each))
+    )
+      return false;
+    this.#avoided = new Set(addresses);
+    this.#backups.clear();
+    return true;
+  }
+
   /** To be called when a holder or a candidacy has changed. Returns true if that may change a backup. */
   onHoldersChanged(): boolean {
     const before = this.#order;
@@ -115,8 +147,8 @@ export class StoreDirectory {
   }
 
   /**
-   * The members that could be the shard's backup, the best first: in another zone, on another host, and next in the
-   * shard's order, so that it takes over with its own copy. Those that take no work come last.
+   * The members that could be the shard's backup, the best first: in another zone, on another host, not avoided, and
+   * next in the shard's order, so that it takes over with its own copy. Those that take no work come last.
    */
   backupsOf(shard: number, holder: string): readonly string[] {
     const backups = this.#backups.get(shard) ?? this.#rank(shard, holder);
@@ -126,8 +158,10 @@ export class StoreDirectory {
 
   #rank(shard: number, holder: string): string[] {
     const own = this.#placeOf(holder);
-    const distanceOf = ({ host, zone }: Place): number =>
-      2 * Number(zone !== own.zone) + Number(host !== own.host);
+    const distanceOf = ({ address, host, zone }: Place): number =>
+      4 * Number(zone !== own.zone) +
+      2 * Number(host !== own.host) +
+      Number(!this.#avoided.has(address));
     return this.#order.flatMap((set) =>
       set
         .ranked(shardHashOf(this.group, shard))
@@ -139,8 +173,9 @@ export class StoreDirectory {
   }
 
   #placeOf(address: string): Place {
-    const host = address.slice(0, address.lastIndexOf(":"));
-    return { address, host, zone: this.#sources.zoneOf(address) };
+    const { metadataOf } = this.#sources;
+    const host = metadataOf(address, "machine") || address.slice(0, address.lastIndexOf(":"));
+    return { address, host, zone: metadataOf(address, "zone") };
   }
 
   #ownerSet(isWorking: boolean): OwnerSet {

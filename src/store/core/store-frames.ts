@@ -71,6 +71,8 @@ export interface Caller {
 export interface Receipt extends Caller {
   readonly shard: number;
   readonly answer: Answer;
+  /** At its holder, until the write is committed. Such a receipt goes only to the backup. */
+  isPending?: boolean;
 }
 
 /** What a copy knows of one term. */
@@ -101,6 +103,9 @@ export interface Summary extends HistorySummary {
   /** In a fill: the holder's present term, and the stamp of its latest change, acknowledged or not. */
   readonly openTerm: number;
   readonly openStamp: number;
+  /** As in `Copy`. */
+  readonly isRecovered: boolean;
+  readonly isAllSeen: boolean;
 }
 
 /** A holder that has failed, and may return with its copies. */
@@ -164,9 +169,12 @@ export interface Page {
   readonly isLast: boolean;
 }
 
-/** `page` answers a pull, and `fill` goes to the backup. `same` is a fill without records, for an equal copy. */
+/**
+ * `page` answers a pull, and `fill` goes to the backup. `same` is a fill without records, for an equal copy. `keep` goes
+ * to an heir.
+ */
 export interface PageFrame extends Adoption, Page {
-  readonly kind: "page" | "fill" | "same";
+  readonly kind: "page" | "fill" | "same" | "keep";
 }
 
 /** Changes, for the backup. */
@@ -204,17 +212,23 @@ export function clockAt(now: number): number {
   return 2 ** 42 + Math.floor(now);
 }
 
-/** Moves the expiries of a frame from one clock onto another. */
+/** Moves an expiry from one clock onto another. */
+export function shifted<Item extends { readonly expiresAtMs: number }>(
+  item: Item,
+  byMs: number,
+): Item {
+  if (item.expiresAtMs === 0) return item;
+  return { ...item, expiresAtMs: Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs)) };
+}
+
+/** The same for all expiries of a frame. */
 export function shiftedFrame<Body extends FrameBody | Page>(body: Body, byMs: number): Body {
-  const shifted = <Item extends { readonly expiresAtMs: number }>(item: Item): Item => {
-    if (item.expiresAtMs === 0) return item;
-    return { ...item, expiresAtMs: Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs)) };
-  };
-  if ("answers" in body) return { ...body, answers: body.answers.map(shifted) };
+  if ("answers" in body)
+    return { ...body, answers: body.answers.map((each) => shifted(each, byMs)) };
   if (!("receipts" in body)) return body;
   const receipts = body.receipts.map((each) =>
-    each.answer.expiresAtMs === 0 ? each : { ...each, answer: shifted(each.answer) },
+    each.answer.expiresAtMs === 0 ? each : { ...each, answer: shifted(each.answer, byMs) },
   );
   if (!("records" in body)) return { ...body, receipts };
-  return { ...body, receipts, records: body.records.map(shifted) };
+  return { ...body, receipts, records: body.records.map((each) => shifted(each, byMs)) };
 }

@@ -47,6 +47,11 @@ export function asOf(record: StoreRecord, clockMs: number): StoreRecord {
   return { ...record, kind: "expired", value: undefined, expiresAtMs: expiresAtMs + TOMBSTONE_MS };
 }
 
+/** The record that makes another copy drop this version. */
+export function forgotten(record: StoreRecord): StoreRecord {
+  return { ...record, kind: "forgotten", value: undefined, expiresAtMs: 0 };
+}
+
 export function keyOfPrefix(prefix: string): string {
   return PREFIX_MARK + prefix;
 }

@@ -43,7 +43,7 @@ export function* pagesOf(
     }
     yield { ...head, records, receipts: [] };
   }
-  const all = copy.receipts.all();
+  const all = kind === "fill" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
   for (let next = 0, isLast = false; !isLast; head = laterHead) {
     const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
     next += receipts.length;

@@ -1,13 +1,13 @@
 // Encodes, decodes and validates the frames of stores: `Store` in proto/gossip/v1/gossip.proto. A store's file has the
 // same frames, so every later release must still read what this one writes.
 
-import type { ByteReader } from "../base/protobuf/byte-reader.js";
-import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { NativeFields } from "../base/protobuf/native-fields.js";
-import type { FrameCodec } from "../mesh/message-codec.js";
-import { MAX_TERMS } from "./core/history.js";
-import { MAX_MISSING } from "./core/missing-holders.js";
-import type { FrameBody, StoreFrame, Summary } from "./core/store-frames.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { NativeFields } from "../../base/protobuf/native-fields.js";
+import type { FrameCodec } from "../../mesh/message-codec.js";
+import { MAX_TERMS } from "../core/history.js";
+import { MAX_MISSING } from "../core/missing-holders.js";
+import type { FrameBody, StoreFrame, Summary } from "../core/store-frames.js";
 import * as items from "./store-items.js";
 
 /** The tag of `Message.store`. */
@@ -26,6 +26,7 @@ const KINDS: readonly FrameBody["kind"][] = [
   "writes",
   "release",
   "ack",
+  "keep",
 ];
 const FRAME = {
   kind: 0x08,
@@ -55,10 +56,11 @@ const SUMMARY = {
   foldedUntil: 0x38,
   openTerm: 0x40,
   openStamp: 0x48,
+  isRecovered: 0x60,
+  isAllSeen: 0x68,
 } as const;
 const SUMMARY_HAS_MARKS = 0x50;
 const SUMMARY_MARKS = 0x5a;
-const MAX_ITEMS = 32_768;
 
 export function storeCodec(): FrameCodec<StoreFrame> {
   return { tags: { store: STORE_TAG }, write: writeStoreFrame, read: readStoreFrame };
@@ -91,7 +93,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   if ("missing" in frame) writeAll(writer, FRAME.missing, frame.missing, items.writeMissing);
 }
 
-function writeAll<Part>(
+export function writeAll<Part>(
   writer: ByteWriter,
   tag: number,
   parts: readonly Part[],
@@ -104,7 +106,7 @@ function writeAll<Part>(
   }
 }
 
-function writeSummary(writer: ByteWriter, summary: Summary): void {
+export function writeSummary(writer: ByteWriter, summary: Summary): void {
   for (const [name, tag] of Object.entries(SUMMARY))
     writer.number(tag, Number(summary[name as keyof typeof SUMMARY]));
   writer.flag(SUMMARY_HAS_MARKS, summary.marks !== undefined);
@@ -123,18 +125,25 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
   const kind = KINDS[fields.number(FRAME.kind) - 1];
   if (kind === undefined) throw new Error("A message of a store has an unknown kind.");
   if (kind === "ack") return { kind };
-  if (kind === "answers") return { kind, answers: readAll(fields, FRAME.answers, items.answerOf) };
+  if (kind === "answers")
+    return { kind, answers: items.readAll(fields, FRAME.answers, items.answerOf) };
   if (kind === "calls") {
-    const [from] = readAll(fields, FRAME.from, items.callerOf);
+    const [from] = items.readAll(fields, FRAME.from, items.callerOf);
     if (from === undefined) throw new Error("A call to a store has no caller.");
-    return { kind, from, calls: readAll(fields, FRAME.calls, (item) => items.callOf(item, from)) };
+    return {
+      kind,
+      from,
+      calls: items.readAll(fields, FRAME.calls, (item) => items.callOf(item, from)),
+    };
   }
-  const records = readAll(fields, FRAME.records, items.recordOf);
-  const receipts = readAll(fields, FRAME.receipts, items.receiptOf);
+  const records = items.readAll(fields, FRAME.records, items.recordOf);
+  const receipts = items.readAll(fields, FRAME.receipts, items.receiptOf);
   if (kind === "writes") return { kind, records, receipts };
   const adoption = { shard: fields.uint32(FRAME.shard), round: fields.safeInteger(FRAME.round) };
+  if (records.some(({ shard }) => shard !== adoption.shard))
+    throw new Error("A page of a store has a record of another shard.");
   if (kind === "refusal" || kind === "pull" || kind === "release") return { kind, ...adoption };
-  const missing = readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
+  const missing = items.readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
   if (kind === "adopt")
     return { kind, ...adoption, tenure: fields.safeInteger(FRAME.tenure), missing };
   const summaryEnd = fields.begin(FRAME.summary);
@@ -148,21 +157,8 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
   return { kind, ...adoption, summary, records, receipts, isFirst, isLast };
 }
 
-function readAll<Part>(
-  fields: NativeFields,
-  tag: number,
-  partOf: (item: items.Item) => Part,
-  most = MAX_ITEMS,
-): Part[] {
-  const parts: Part[] = [];
-  if (fields.begin(tag) === undefined) return parts;
-  fields.each(tag, (reader, end) => parts.push(partOf(items.readItem(reader, end))) <= most);
-  if (parts.length > most) throw new Error("A message of a store has too many items.");
-  return parts;
-}
-
 /** No stamp is above the highest one, so a forged summary cannot cover later writes. */
-function summaryOf(fields: NativeFields): Summary {
+export function summaryOf(fields: NativeFields): Summary {
   const highestStamp = fields.safeInteger(SUMMARY.highestStamp);
   const stampOf = (tag: number): number => Math.min(highestStamp, fields.safeInteger(tag));
   return {
@@ -175,8 +171,10 @@ function summaryOf(fields: NativeFields): Summary {
     foldedUntil: stampOf(SUMMARY.foldedUntil),
     openTerm: fields.safeInteger(SUMMARY.openTerm),
     openStamp: stampOf(SUMMARY.openStamp),
+    isRecovered: fields.flag(SUMMARY.isRecovered),
+    isAllSeen: fields.flag(SUMMARY.isAllSeen),
     marks: fields.flag(SUMMARY_HAS_MARKS)
-      ? readAll(fields, SUMMARY_MARKS, (item) => items.markOf(item, highestStamp), MAX_TERMS)
+      ? items.readAll(fields, SUMMARY_MARKS, (item) => items.markOf(item, highestStamp), MAX_TERMS)
       : undefined,
   };
 }

@@ -1,9 +1,10 @@
 // Encodes, decodes and validates the items of a store's frames: `Store.Item` in proto/gossip/v1/gossip.proto.
 
-import { MAX_KEY_BYTES } from "../base/core/payload.js";
-import type { ByteReader } from "../base/protobuf/byte-reader.js";
-import type { ByteWriter } from "../base/protobuf/byte-writer.js";
-import { MAX_TIMEOUT_MS } from "./core/receipts.js";
+import { MAX_KEY_BYTES } from "../../base/core/payload.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import type { NativeFields } from "../../base/protobuf/native-fields.js";
+import { MAX_TIMEOUT_MS } from "../core/receipts.js";
 import type {
   Answer,
   Call,
@@ -11,10 +12,10 @@ import type {
   MissingHolder,
   Receipt,
   TermMark,
-} from "./core/store-frames.js";
-import { MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "./core/store-frames.js";
-import type { StoreRecord } from "./core/store-record.js";
-import { keyOfPrefix, prefixIn } from "./core/store-record.js";
+} from "../core/store-frames.js";
+import { MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "../core/store-frames.js";
+import type { StoreRecord } from "../core/store-record.js";
+import { keyOfPrefix, prefixIn } from "../core/store-record.js";
 
 /** All items are one message, so that one loop reads them. */
 const ITEM = {
@@ -34,6 +35,7 @@ const ITEM = {
   guessedSince: 0x70,
   readId: 0x78,
 } as const;
+const MAX_ITEMS = 32_768;
 /** The other outcomes have the code of `absent`, and are told apart by their fields. */
 const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
 /** Release 0.3.0 ignores the code. It takes a cleared prefix as a delete of one key, which the clear covers. */
@@ -161,6 +163,19 @@ export function markOf({ term, stamp, touched }: Item, highestStamp: number): Te
 
 export function missingOf({ key, timeMs }: Item): MissingHolder {
   return { address: key, missingForMs: timeMs };
+}
+
+export function readAll<Part>(
+  fields: NativeFields,
+  tag: number,
+  partOf: (item: Item) => Part,
+  most = MAX_ITEMS,
+): Part[] {
+  const parts: Part[] = [];
+  if (fields.begin(tag) === undefined) return parts;
+  fields.each(tag, (reader, end) => parts.push(partOf(readItem(reader, end))) <= most);
+  if (parts.length > most) throw new Error("A message of a store has too many items.");
+  return parts;
 }
 
 /** The numbers of the item that is being read, by field. `NativeFields` would allocate three arrays for each. */

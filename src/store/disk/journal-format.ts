@@ -1,0 +1,195 @@
+// The format of a store's journal. Every later release must open it: see test/released/store-journal-1.bin.
+//
+// A segment is "GOSSIPJOURNAL", the version as four bytes, and blocks. A block is its length, the same length XOR a
+// constant, the CRC-32 of its content, and the content. Numbers of four bytes have the lowest first. The content is a
+// protobuf message whose fields are entries, in their order. A block takes effect whole or not at all.
+
+import { crc32 } from "node:zlib";
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { NativeFields } from "../../base/protobuf/native-fields.js";
+import { summaryOf, writeAll, writeSummary } from "../codec/store-codec.js";
+import * as items from "../codec/store-items.js";
+import type { CopyChange } from "../core/change-log.js";
+import type { MissingHolder } from "../core/store-frames.js";
+
+const MAGIC = "GOSSIPJOURNAL";
+const VERSION = 1;
+export const SEGMENT_HEADER = Buffer.concat([Buffer.from(MAGIC), Uint8Array.of(VERSION, 0, 0, 0)]);
+const BLOCK_HEAD_BYTES = 12;
+const LENGTH_MASK = 0x9e37_79b9;
+
+/** The members for which a restart waits, and those that were missing already. */
+export interface Roster {
+  readonly ids: readonly number[];
+  readonly missing: readonly MissingHolder[];
+}
+
+export type JournalEntry =
+  | CopyChange
+  /** Begins each block: the time on the clock of its expiries, and in milliseconds since 1970. */
+  | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
+  /** Begins each segment: the id of the data directory, and the length of the whole blocks of the segment before. */
+  | { readonly type: "start"; readonly id: number; readonly previousBytes: number }
+  /** From here on this segment has all copies, and needs no earlier one. */
+  | { readonly type: "complete" }
+  | ({ readonly type: "roster" } & Roster);
+
+/** By field number, from 1. Records and receipts are `Store.Item`. */
+const TYPES: readonly JournalEntry["type"][] = [
+  "commit",
+  "receipt",
+  "clock",
+  "put",
+  "remove",
+  "forget",
+  "summary",
+  "release",
+  "roster",
+  "start",
+  "complete",
+];
+/** The fields of the other entries. */
+const FIELD = { first: 0x08, second: 0x10, summary: 0x1a, ids: 0x22, missing: 0x2a } as const;
+
+/** Gathers the entries of one block. */
+export class BlockWriter {
+  readonly #writer = new ByteWriter(1_048_576);
+  #isOpen = false;
+
+  get bytes(): number {
+    return this.#isOpen ? this.#writer.length : 0;
+  }
+
+  add(entry: JournalEntry): void {
+    const writer = this.#writer;
+    if (!this.#isOpen) {
+      writer.reset();
+      while (writer.length < BLOCK_HEAD_BYTES) writer.fixed32(0);
+      this.#isOpen = true;
+    }
+    const start = writer.open(8 * (TYPES.indexOf(entry.type) + 1) + 2);
+    writeEntry(writer, entry);
+    writer.close(start);
+  }
+
+  /** The block, which is valid until the next entry. */
+  take(): Uint8Array {
+    const block = this.#writer.since(0);
+    const content = block.subarray(BLOCK_HEAD_BYTES);
+    const head = new DataView(block.buffer, block.byteOffset);
+    head.setUint32(0, content.length, true);
+    head.setUint32(4, content.length ^ LENGTH_MASK, true);
+    head.setUint32(8, crc32(content), true);
+    this.#isOpen = false;
+    return block;
+  }
+}
+
+function writeEntry(writer: ByteWriter, entry: JournalEntry): void {
+  switch (entry.type) {
+    case "receipt":
+      return items.writeReceipt(writer, entry.receipt);
+    case "clock":
+      writer.number(FIELD.first, entry.clockMs);
+      return writer.number(FIELD.second, entry.wallMs);
+    case "start":
+      writer.number(FIELD.first, entry.id);
+      return writer.number(FIELD.second, entry.previousBytes);
+    case "summary":
+      writer.number(FIELD.first, entry.shard);
+      return writeAll(writer, FIELD.summary, [entry.summary], writeSummary);
+    case "release":
+      return writer.number(FIELD.first, entry.shard);
+    case "roster":
+      writeAll(writer, FIELD.ids, entry.ids, (_, id) => writer.varint(id));
+      return writeAll(writer, FIELD.missing, entry.missing, items.writeMissing);
+    case "complete":
+      return;
+    default:
+      return items.writeRecord(writer, entry.record);
+  }
+}
+
+/** Throws if the content of a block is malformed. */
+export function entriesIn(content: Uint8Array): JournalEntry[] {
+  const reader = new ByteReader(content);
+  const entries: JournalEntry[] = [];
+  while (reader.position < content.length) {
+    const type = TYPES[(reader.number() - 2) / 8 - 1];
+    if (type === undefined) throw new Error("has an unknown entry");
+    const end = reader.size() + reader.position;
+    entries.push(readEntry(type, reader, end));
+    reader.position = end;
+  }
+  return entries;
+}
+
+function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number): JournalEntry {
+  if (type === "receipt") return { type, receipt: items.receiptOf(items.readItem(reader, end)) };
+  if (type === "commit" || type === "put" || type === "remove" || type === "forget")
+    return { type, record: items.recordOf(items.readItem(reader, end)) };
+  const fields = new NativeFields(reader, end);
+  const [first, second] = [fields.safeInteger(FIELD.first), fields.safeInteger(FIELD.second)];
+  if (type === "clock") return { type, clockMs: first, wallMs: second };
+  if (type === "start") return { type, id: first, previousBytes: second };
+  if (type === "release") return { type, shard: first };
+  if (type === "complete") return { type };
+  if (type === "summary") {
+    const summaryEnd = fields.begin(FIELD.summary) ?? end;
+    return { type, shard: first, summary: summaryOf(new NativeFields(reader, summaryEnd)) };
+  }
+  const ids: number[] = [];
+  fields.each(FIELD.ids, () => ids.push(reader.number()) > 0);
+  return { type, ids, missing: items.readAll(fields, FIELD.missing, items.missingOf) };
+}
+
+/** Finds the blocks in the chunks of one segment. Whatever follows the last whole block is a torn tail. */
+export class SegmentReader {
+  /** The length of the segment up to the end of the last block that has been used. */
+  wholeBytes = 0;
+  #chunks: Uint8Array[] = [];
+  #bytes = 0;
+  #neededBytes = SEGMENT_HEADER.length;
+  /** After a bad block, it only looks whether a good one follows. */
+  #isTorn = false;
+
+  /** Yields the content of each block. Throws, in words that follow the file's name, if the segment is damaged. */
+  *add(chunk: Uint8Array): Generator<Uint8Array> {
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
+    if (this.#bytes < this.#neededBytes) return;
+    const bytes = Buffer.concat(this.#chunks);
+    let at = this.wholeBytes === 0 ? this.#skipHeader(bytes) : 0;
+    for (;;) {
+      const length = lengthAt(bytes, at);
+      this.#neededBytes = BLOCK_HEAD_BYTES + (length ?? 0);
+      if (at + this.#neededBytes > bytes.length) break;
+      const content = length && bytes.subarray(at + BLOCK_HEAD_BYTES, at + this.#neededBytes);
+      if (content && crc32(content) === bytes.readUInt32LE(at + 8)) {
+        if (this.#isTorn) throw new Error(`is damaged after byte ${this.wholeBytes}`);
+        yield content;
+        this.wholeBytes += this.#neededBytes;
+      } else this.#isTorn = true;
+      at += content ? this.#neededBytes : 1;
+    }
+    this.#chunks = [bytes.subarray(at)];
+    this.#bytes = bytes.length - at;
+  }
+
+  #skipHeader(bytes: Buffer): number {
+    if (bytes.toString("latin1", 0, MAGIC.length) !== MAGIC) throw new Error("is not a journal");
+    const found = bytes.readUInt32LE(MAGIC.length);
+    if (found !== VERSION)
+      throw new Error(`has format ${found}, and this release reads ${VERSION}`);
+    this.wholeBytes = SEGMENT_HEADER.length;
+    return SEGMENT_HEADER.length;
+  }
+}
+
+/** Undefined unless the head of a block stands there. */
+function lengthAt(bytes: Buffer, at: number): number | undefined {
+  if (at + BLOCK_HEAD_BYTES > bytes.length) return undefined;
+  const length = bytes.readUInt32LE(at);
+  return (length ^ LENGTH_MASK) >>> 0 === bytes.readUInt32LE(at + 4) ? length : undefined;
+}

@@ -1,0 +1,283 @@
+// Writes the changes of one store's copies to its journal: at once, with a sync each second, and with a compaction in
+// the background. A compaction writes all copies to a new segment, between the changes that go on.
+//
+// Invariant: the files replay to the copies as of the last flush. If the disk fails, they are removed before a change
+// that they lack is acknowledged, and the store goes on in memory.
+
+import { thrownText } from "../../base/core/thrown.js";
+import type { ChangeLog, CopyChange } from "../core/change-log.js";
+import type { Copy, Usage } from "../core/copy.js";
+import { clockAt } from "../core/store-frames.js";
+import type { JournalEntry, Roster } from "./journal-format.js";
+import { BlockWriter } from "./journal-format.js";
+import type { JournalSegments } from "./journal-segments.js";
+import type { StoreFolder } from "./store-folder.js";
+
+const SYNC_PERIOD_MS = 1_000;
+const SLOW_SYNC_MS = 3_000;
+/** An append blocks the application. One slow one may be a pause of the process, so it takes several in a row. */
+const SLOW_APPEND = { ms: 200, count: 3 };
+const RETRY_MS = { first: 2_000, most: 60_000 };
+/** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
+const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
+/** One turn of a compaction writes a page, or several times what the store has written since the turn before. */
+const PAGE = { bytes: 128 * 1_024, timesWritten: 4 };
+
+/** What a journal needs of its store. */
+export interface JournalParts {
+  readonly folder: StoreFolder;
+  readonly segments: JournalSegments;
+  readonly id: number;
+  readonly usage: Usage;
+  copies(): Copy[];
+  roster(): Roster;
+  /** Calls into the core. */
+  run(call: () => void): void;
+  onFault(fault: string): void;
+}
+
+type Timer = "sync" | "slow" | "page" | "retry";
+
+/** The journal of one store at one member. */
+export class Journal implements ChangeLog {
+  readonly #parts: JournalParts;
+  readonly #block = new BlockWriter();
+  readonly #timers = new Map<Timer, () => void>();
+  /** Why the files lack changes, until they are written anew. */
+  #failure: string | undefined;
+  #isSlow = false;
+  /** Whether the files have all copies. */
+  #isComplete: boolean;
+  /** Whether a record has changed since the last flush. */
+  #hasChanges = false;
+  #compaction: Iterator<void> | "written" | undefined;
+  #bytesSincePage = 0;
+  #isSyncing = false;
+  /** Those that wait for the next sync, and for the one under way. */
+  #waiting: (() => void)[] = [];
+  #syncing: (() => void)[] = [];
+  #slowAppends = 0;
+  #retryMs = RETRY_MS.first;
+  #isClosed = false;
+
+  constructor(parts: JournalParts, isComplete: boolean) {
+    this.#parts = parts;
+    this.#isComplete = isComplete;
+  }
+
+  /** Why the journal does not keep its promise now. */
+  get fault(): string | undefined {
+    const slow = `takes over ${SLOW_SYNC_MS} ms to sync, so a power cut would lose more than the last seconds: use a faster disk`;
+    return this.#failure ?? (this.#isSlow ? slow : undefined);
+  }
+
+  get bytes(): number {
+    return this.#parts.segments.bytes;
+  }
+
+  /** Never rejects. */
+  async open(): Promise<void> {
+    const { folder, id, segments } = this.#parts;
+    try {
+      await folder.saveId(id);
+    } catch (error) {
+      return this.#fail(thrownText(error));
+    }
+    const isWhole = this.#isComplete && this.#failure === undefined;
+    if (!this.#isClosed) this.#beginSegment(!isWhole || segments.count >= COMPACTED_AT.segments);
+  }
+
+  add(change: CopyChange): void {
+    this.#hasChanges ||= change.type !== "summary" && change.type !== "receipt";
+    if (this.#parts.segments.isOpen) this.#write(change);
+  }
+
+  onRosterChanged(): void {
+    if (this.#parts.segments.isOpen) this.#write({ type: "roster", ...this.#parts.roster() });
+  }
+
+  flush(): void {
+    const { segments } = this.#parts;
+    if (this.#block.bytes > 0) this.#append();
+    if (this.#hasChanges && !segments.isOpen && segments.count > 0 && !this.#isClosed) {
+      this.#isComplete = false;
+      segments.discard();
+    }
+    this.#hasChanges = false;
+  }
+
+  whenSynced(call: () => void): void {
+    if (this.fault !== undefined || this.#isClosed) return call();
+    this.#waiting.push(call);
+    this.#after("sync", 0, () => void this.#sync());
+  }
+
+  close(): void {
+    this.flush();
+    this.#isClosed = true;
+    for (const cancel of this.#timers.values()) cancel();
+    this.#parts.segments.close();
+    this.#releaseAll();
+  }
+
+  #write(entry: JournalEntry): void {
+    if (this.#block.bytes === 0) {
+      const { clock } = this.#parts.folder;
+      const wallMs = Math.max(0, Math.floor(clock.wallClockMs()));
+      this.#block.add({ type: "clock", clockMs: clockAt(clock.now()), wallMs });
+    }
+    this.#block.add(entry);
+  }
+
+  #append(): void {
+    const { folder, segments } = this.#parts;
+    const block = this.#block.take();
+    const startMs = folder.clock.now();
+    try {
+      segments.append(block);
+    } catch (error) {
+      return this.#fail(thrownText(error));
+    }
+    this.#bytesSincePage += block.length;
+    this.#slowAppends = folder.clock.now() - startMs > SLOW_APPEND.ms ? this.#slowAppends + 1 : 0;
+    if (this.#slowAppends >= SLOW_APPEND.count)
+      return this.#fail(`each write takes over ${SLOW_APPEND.ms} ms`);
+    this.#syncSoon();
+    this.#compactIfDue();
+  }
+
+  #compactIfDue(): void {
+    const { segments, usage } = this.#parts;
+    if (this.#compaction !== undefined || this.#timers.has("page")) return;
+    const dataBytes = usage.recordBytes + usage.receiptBytes;
+    if (segments.bytes > COMPACTED_AT.timesData * dataBytes + COMPACTED_AT.spareBytes)
+      this.#after("page", 0, () => this.#beginSegment(true));
+  }
+
+  #beginSegment(isCompacting: boolean): void {
+    const { segments, id, roster, copies } = this.#parts;
+    const wasOpen = segments.isOpen;
+    this.flush();
+    if (wasOpen && !segments.isOpen) return;
+    this.#write({ type: "start", id, previousBytes: segments.newestBytes });
+    this.#write({ type: "roster", ...roster() });
+    try {
+      segments.begin(this.#block.take());
+    } catch (error) {
+      return this.#fail(thrownText(error));
+    }
+    this.#syncSoon();
+    if (!isCompacting) return;
+    this.#bytesSincePage = 0;
+    this.#compaction = this.#rewrite(copies());
+    this.#writePage(this.#compaction);
+  }
+
+  /** A copy that is made meanwhile has all its changes in the new segment anyway. */
+  *#rewrite(copies: readonly Copy[]): Generator<void> {
+    for (const copy of copies) {
+      for (const key of copy.records.keys()) {
+        const record = copy.log === this ? copy.records.get(key) : undefined;
+        if (record !== undefined) this.#write({ type: "put", record });
+        yield;
+      }
+      if (copy.log === this) copy.logSummary();
+    }
+    this.#write({ type: "complete" });
+  }
+
+  #writePage(records: Iterator<void>): void {
+    const pageBytes = Math.max(PAGE.bytes, PAGE.timesWritten * this.#bytesSincePage);
+    let isDone = false;
+    while (!isDone && this.#block.bytes < pageBytes) isDone = records.next().done === true;
+    this.flush();
+    this.#bytesSincePage = 0;
+    if (this.#compaction !== records) return;
+    if (!isDone) return this.#after("page", 0, () => this.#writePage(records));
+    this.#compaction = "written";
+    this.#isComplete = true;
+    this.#failure = undefined;
+    this.#after("sync", 0, () => void this.#sync());
+  }
+
+  #syncSoon(): void {
+    if (!this.#timers.has("sync")) this.#after("sync", SYNC_PERIOD_MS, () => void this.#sync());
+  }
+
+  async #sync(): Promise<void> {
+    const { segments } = this.#parts;
+    if (this.#isSyncing) return this.#syncSoon();
+    this.flush();
+    const endsCompaction = this.#compaction === "written";
+    this.#isSyncing = true;
+    if (this.#isComplete) this.#syncing = this.#waiting.splice(0);
+    this.#after("slow", SLOW_SYNC_MS, () => this.#onSlow());
+    try {
+      await segments.sync();
+      if (endsCompaction && this.#compaction === "written") await this.#endCompaction();
+    } catch (error) {
+      this.#fail(thrownText(error));
+    }
+    this.#isSlow = !this.#cancel("slow");
+    this.#isSyncing = false;
+    this.#release(this.#syncing);
+    const isAwaited =
+      this.#compaction === "written" || (this.#waiting.length > 0 && this.#isComplete);
+    if (isAwaited) this.#after("sync", 0, () => void this.#sync());
+    else if (this.#isSlow) this.#syncSoon();
+  }
+
+  async #endCompaction(): Promise<void> {
+    await this.#parts.segments.removeOlder();
+    if (this.#compaction !== "written") return;
+    this.#compaction = undefined;
+    this.#retryMs = RETRY_MS.first;
+    this.#compactIfDue();
+  }
+
+  #onSlow(): void {
+    const isNews = this.fault === undefined;
+    this.#isSlow = true;
+    if (isNews) this.#parts.onFault(this.fault ?? "");
+    this.#releaseAll();
+  }
+
+  #fail(cause: string): void {
+    if (this.#isClosed) return;
+    const isNews = this.#failure === undefined;
+    this.#failure = `cannot be written (${cause}). The store goes on in memory, where a crash of all members would lose it: free or repair the disk`;
+    if (isNews) this.#parts.onFault(this.#failure);
+    if (this.#block.bytes > 0) this.#block.take();
+    this.#parts.segments.close();
+    this.#compaction = undefined;
+    this.#cancel("page");
+    this.#after("retry", this.#retryMs, () => void this.open());
+    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS.most);
+    this.#releaseAll();
+  }
+
+  #releaseAll(): void {
+    this.#release(this.#syncing);
+    this.#release(this.#waiting);
+  }
+
+  #release(calls: (() => void)[]): void {
+    for (const call of calls.splice(0)) this.#parts.run(call);
+  }
+
+  #after(timer: Timer, delayMs: number, call: () => void): void {
+    this.#cancel(timer);
+    if (this.#isClosed) return;
+    const onTime = (): void => {
+      this.#timers.delete(timer);
+      call();
+    };
+    this.#timers.set(timer, this.#parts.folder.clock.setTimer(onTime, delayMs));
+  }
+
+  /** Returns true if the timer was running. */
+  #cancel(timer: Timer): boolean {
+    this.#timers.get(timer)?.();
+    return this.#timers.delete(timer);
+  }
+}

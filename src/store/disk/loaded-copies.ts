@@ -1,0 +1,38 @@
+// The copies that a member reads from its disk, before it lists them.
+
+import type { ChangeLog } from "../core/change-log.js";
+import type { Usage } from "../core/copy.js";
+import { Copy } from "../core/copy.js";
+
+/** The copies of one store. */
+export class LoadedCopies {
+  readonly all = new Map<number, Copy>();
+  readonly shardCount: number;
+  readonly #usage: Usage;
+  #log: ChangeLog | undefined;
+
+  constructor(usage: Usage, shardCount: number) {
+    this.#usage = usage;
+    this.shardCount = shardCount;
+  }
+
+  /** Throws, in words that follow a file's name, for a shard that the store does not have. */
+  of(shard: number): Copy {
+    const known = this.all.get(shard);
+    if (known !== undefined) return known;
+    if (shard >= this.shardCount) throw new Error("has an unknown shard");
+    const copy = new Copy(shard, this.#usage, this.#log);
+    this.all.set(shard, copy);
+    return copy;
+  }
+
+  discard(shard: number): void {
+    this.all.get(shard)?.discard();
+    this.all.delete(shard);
+  }
+
+  logTo(log: ChangeLog): void {
+    this.#log = log;
+    for (const copy of this.all.values()) copy.log = log;
+  }
+}

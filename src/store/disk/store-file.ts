@@ -1,0 +1,82 @@
+// The file in which a stop saves a member's copies. Every later release must open it: see test/released/store-1.bin.
+//
+// It is a sealed file whose content is the pages of the copies, each as `Message.store`. Their expiries are times of
+// day, in milliseconds since 1970. The terms stand in fields that release 0.3.0 skips, so it opens the file too.
+
+import type { Clock } from "../../base/clock.js";
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import type { FileFormat } from "../../base/sealed-file.js";
+import { sealed, unsealed } from "../../base/sealed-file.js";
+import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
+import type { Copy } from "../core/copy.js";
+import { Merge } from "../core/merge.js";
+import { forOlderRelease } from "../core/older-release.js";
+import type { Page } from "../core/store-frames.js";
+import { clockAt, FRAME_BYTES, shiftedFrame } from "../core/store-frames.js";
+import { pagesOf } from "../core/transfer.js";
+import type { LoadedCopies } from "./loaded-copies.js";
+
+const FORMAT: FileFormat = { magic: "GOSSIPSTORE", version: 1, noun: "a store file" };
+
+export function writeStoreFile(name: string, copies: Copy[], clock: Clock): Iterable<Uint8Array> {
+  return sealed(FORMAT, chunksOf(name, copies, clock));
+}
+
+function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8Array> {
+  const writer = new ByteWriter();
+  const own = { ms: clockAt(clock.now()) };
+  const clockMs = Math.floor(clock.wallClockMs());
+  for (const copy of copies) {
+    for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
+      const body = forOlderRelease({ ...page, kind: "page", round: 0 }, own.ms);
+      const start = writer.open(STORE_TAG);
+      writeStoreFrame(writer, {
+        ...shiftedFrame(body, clockMs - own.ms),
+        type: "store",
+        name,
+        clockMs,
+      });
+      writer.close(start);
+      if (writer.length < FRAME_BYTES) continue;
+      yield writer.kept();
+      writer.rewind(0);
+    }
+  }
+  yield writer.kept();
+}
+
+/** Merges a file into the copies, a page in each turn. Rejects with words that follow the file's name. */
+export async function mergeStoreFile(
+  file: Buffer,
+  copies: LoadedCopies,
+  clock: Clock,
+): Promise<void> {
+  const content = unsealed(FORMAT, file);
+  if (typeof content === "string") throw new Error(content);
+  let merge: Merge | undefined;
+  for (const page of pagesIn(content, copies.shardCount)) {
+    const copy = copies.of(page.shard);
+    const now = clock.now();
+    const isInJournal = copy.history.isComplete && copy.hasDigest(page.summary.digest);
+    if (page.isFirst) merge = isInJournal ? undefined : new Merge(copy, page.summary);
+    merge?.add(shiftedFrame(page, clockAt(now) - Math.floor(clock.wallClockMs())), now);
+    copy.log?.flush();
+    await clock.nextTurn?.();
+  }
+  if ([...copies.all.values()].some(({ hasHoles }) => hasHoles))
+    throw new Error("holds more than twice maxBytes");
+}
+
+/** Throws if the content is malformed. */
+export function* pagesIn(content: Uint8Array, shardCount: number): Generator<Page> {
+  const reader = new ByteReader(content);
+  while (reader.position < content.length) {
+    if (reader.number() !== STORE_TAG) throw new Error("has an unknown field");
+    const end = reader.size() + reader.position;
+    const page = readStoreFrame(reader, end);
+    if (page.kind !== "page" || page.shard >= shardCount) throw new Error("has an unknown page");
+    reader.position = end;
+    yield page;
+  }
+}

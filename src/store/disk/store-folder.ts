@@ -1,0 +1,110 @@
+// The part of a data directory that belongs to stores: the names of their files, and the id of the directory.
+
+import { createHash } from "node:crypto";
+import type { Clock } from "../../base/clock.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import type { Disk } from "../../base/disk.js";
+import { readWhole } from "../../base/disk.js";
+
+/**
+ * Earlier releases take this name for a temporary file, and remove it at their start. So a journal with another id has
+ * missed the writes of such a release.
+ */
+export const DIRECTORY_ID_NAME = "snapshot.json.directory-id";
+
+/** The files of one store. */
+export interface StoreFileNames {
+  /** What a stop has saved, if it is there. */
+  readonly saved: string | undefined;
+  /** The segments of its journal, in their order. */
+  readonly segments: readonly string[];
+}
+
+/** The stores' files in one data directory. */
+export class StoreFolder {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly #cluster: string;
+  readonly #newId: () => number;
+  #id: Promise<number> | undefined;
+  #idSaved: Promise<void> | undefined;
+  /** The removals and saves, in their order. */
+  #work: Promise<unknown> = Promise.resolve();
+
+  constructor(disk: Disk, cluster: string, environment: Clock & { uniqueId(): number }) {
+    this.disk = disk;
+    this.clock = environment;
+    this.#cluster = cluster;
+    this.#newId = () => environment.uniqueId();
+  }
+
+  /** A hash, because a name may hold any text. A start under another cluster name leaves the files alone. */
+  stemOf(store: string): string {
+    const hash = createHash("sha256").update(JSON.stringify([this.#cluster, store]));
+    return `store-${hash.digest("hex").slice(0, 16)}`;
+  }
+
+  /** Rejects if the directory exists, and cannot be read. */
+  async filesOf(store: string): Promise<StoreFileNames> {
+    const stem = this.stemOf(store);
+    const names = await this.disk.list().catch((error) => unlessMissing<string[]>(error, []));
+    return {
+      saved: names.find((name) => name === `${stem}.bin`),
+      segments: names
+        .filter((name) => name.startsWith(stem) && /\.\d+\.journal$/.test(name))
+        .sort(),
+    };
+  }
+
+  /** Rejects if the id exists, and cannot be read. */
+  id(): Promise<number> {
+    this.#id ??= this.#readId();
+    return this.#id;
+  }
+
+  /** A journal may be written once this has resolved. */
+  saveId(id: number): Promise<void> {
+    this.#idSaved ??= this.disk
+      .replace(DIRECTORY_ID_NAME, [Buffer.from(`${id}\n`)])
+      .catch((error) => {
+        this.#idSaved = undefined;
+        throw error;
+      });
+    return this.#idSaved;
+  }
+
+  /** Returns where the file is now. */
+  async keepAside(name: string): Promise<string> {
+    const aside = `${name}.aside-${Math.floor(this.clock.wallClockMs())}`;
+    const place = await this.disk.rename(name, aside).then(
+      () => aside,
+      () => name,
+    );
+    return this.disk.pathOf(place);
+  }
+
+  /** Runs a task, which must not reject, after the earlier ones. */
+  queue(task: () => Promise<unknown>): void {
+    this.#work = this.#work.then(task);
+  }
+
+  /** Resolves once the tasks have ended. */
+  settled(): Promise<unknown> {
+    return this.#work;
+  }
+
+  async #readId(): Promise<number> {
+    const found = await readWhole(this.disk, DIRECTORY_ID_NAME).catch((error) =>
+      unlessMissing(error, ""),
+    );
+    const id = Number(found.toString());
+    if (!Number.isSafeInteger(id) || id <= 0) return this.#newId();
+    this.#idSaved = Promise.resolve();
+    return id;
+  }
+}
+
+function unlessMissing<Fallback>(error: unknown, fallback: Fallback): Fallback {
+  if (["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) return fallback;
+  throw error;
+}

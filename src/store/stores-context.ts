@@ -1,0 +1,27 @@
+// What stores need from their peer.
+
+import type { AnyService } from "../mesh/core/mesh-core.js";
+import type { FeatureContext } from "../mesh/feature.js";
+import type { PeerRegistry } from "../registry/peer-registry.js";
+import type { Requests } from "../requests/requests.js";
+import type { Standing } from "../shards/core/shard-candidate.js";
+import type { ShardGroups } from "../shards/shard-groups.js";
+import type { StoreFolder } from "./disk/store-folder.js";
+
+export interface StoresContext extends FeatureContext {
+  readonly registry: PeerRegistry;
+  readonly requests: Requests;
+  readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
+  readonly storeFolder: StoreFolder | undefined;
+  /** Others cannot declare this peer failed after a shorter stall. */
+  readonly stallMs: number;
+  standing(): Standing;
+  metadataOf(address: string, key: string): string | undefined;
+  /** The members that take work. Agents that only look are not among them. */
+  workers(): string[];
+}
+
+/** The same, with the service that runs the cores of all stores. */
+export interface MemberContext extends StoresContext {
+  readonly service: AnyService;
+}

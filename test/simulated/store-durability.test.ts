@@ -1,0 +1,300 @@
+// What survives when several members fail together: the journal, the recovery gate, probation and heirs.
+
+import { describe, expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { settle } from "./support/settle.js";
+
+const KEYS = Array.from({ length: 60 }, (_, index) => `k${index}`);
+
+/** The first `running` members have opened one store, and have given each key the value 1. */
+async function cluster(peers, { running = peers, dataDir = "disk", shards = 8, ...options } = {}) {
+  const sim = new Simulator({
+    seed: peers,
+    peers,
+    start: "stopped",
+    options: dataDir ? { dataDir } : {},
+  });
+  const errors = [];
+  const stores = [];
+  const run = (promise) => settle(sim, promise);
+  const open = (index, own = {}) => {
+    const all = { onError: ({ message }) => errors.push(message), ...options, ...own };
+    stores[index] = sim.peer(index).peer.runtime.features.stores.open("s", all, shards);
+    return stores[index];
+  };
+  const boot = (index, disk?) =>
+    sim.restart(sim.peer(index), { seeds: sim.running.map(({ address }) => address), disk });
+  const start = (index, own?, disk?) => {
+    boot(index, disk);
+    return open(index, own);
+  };
+  const write = (index, value) =>
+    run(Promise.all(KEYS.map((key) => stores[index].set(key, value))));
+  const read = async (index) => [
+    ...new Set(await Promise.all(KEYS.map((key) => stores[index].get(key)))),
+  ];
+  const crashAll = () => sim.running.map((peer) => sim.crash(peer));
+  const shareOf = (index) => sim.peer(index).peer.storeStats()[0]?.own;
+  for (let index = 0; index < running; index += 1) start(index);
+  await sim.runForAsync(3_000);
+  await write(0, 1);
+  return { sim, errors, stores, run, open, boot, start, write, read, crashAll, shareOf };
+}
+
+/** Member 0 has the value 1 in its journal, the others have 2, and all are down. */
+async function afterCrashes(options?) {
+  const world = await cluster(3, options);
+  world.sim.crash(world.sim.peer(0));
+  await world.write(1, 2);
+  world.crashAll();
+  return world;
+}
+
+describe("the journal", () => {
+  test("keeps values, deletes and lifetimes, and a lone holder waits for nobody", async () => {
+    const { sim, stores, run, start, crashAll, errors } = await cluster(1);
+    await run(
+      Promise.all([
+        stores[0].delete("k0"),
+        stores[0].touch("k1", 5_000),
+        stores[0].touch("k2", 60_000),
+      ]),
+    );
+    crashAll();
+    await sim.runForAsync(6_000);
+    const [store, startMs] = [start(0), sim.nowMs];
+    expect(await run(Promise.all(KEYS.slice(0, 4).map((key) => store.get(key))))).toEqual([
+      undefined,
+      undefined,
+      1,
+      1,
+    ]);
+    expect(sim.nowMs - startMs).toBeLessThan(3_000);
+    expect(errors).toEqual([]);
+  });
+
+  test.each([0, 1])("has each acknowledged write twice, so disk %i may be lost", async (lost) => {
+    const { run, start, read, crashAll } = await cluster(2);
+    crashAll();
+    start(1 - lost);
+    expect(await run(read(1 - lost))).toEqual([1]);
+  });
+
+  test.each([1, 2])(
+    "keeps receipts, so a repeat after a crash of %i counts once",
+    async (running) => {
+      const { sim, run, start, read } = await cluster(3, { running });
+      const [caller, holders] = [start(2, { hold: false }), sim.peers.slice(0, running)];
+      await run(read(2));
+      const counted = Promise.all(KEYS.map((key) => caller.increment(key)));
+      const before = holders[0].files.bytes;
+      sim.runUntil(() => holders[0].files.bytes > before, { withinMs: 1_000 });
+      sim.resetConnections(sim.peer(2));
+      for (const holder of holders) sim.crash(holder);
+      for (const { index } of holders) start(index);
+      await run(counted);
+      expect(await run(read(2))).toEqual([2]);
+    },
+  );
+
+  test("loses only the last two seconds in a power cut, also while shards move", async () => {
+    const { sim, run, start, read } = await cluster(6, { running: 2 });
+    await sim.runForAsync(2_000);
+    for (const index of [2, 3, 4, 5]) {
+      sim.slowDisk(sim.peer(index), 900);
+      start(index);
+    }
+    await sim.runForAsync(1_500);
+    for (const peer of sim.peers) sim.cutPower(peer);
+    for (const { index } of sim.peers) start(index);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("stays within its bound, and survives a crash in the middle of a compaction", async () => {
+    const { sim, run, start, write, read, crashAll } = await cluster(1);
+    const { files } = sim.peer(0);
+    let value = "";
+    for (let round = 0; round < 25; round += 1) {
+      value = `${round}`.padEnd(20_000);
+      await write(0, value);
+      await sim.runForAsync(20);
+      expect(files.bytes).toBeLessThan(3 * KEYS.length * value.length + 2 ** 24);
+    }
+    sim.slowDisk(sim.peer(0), 2_000);
+    while (files.files.size < 3) await write(0, value);
+    crashAll();
+    [...files.files.values()].at(-1).chunks.length = 3;
+    start(0);
+    expect(await run(read(0))).toEqual([value]);
+  });
+
+  test("fails no call on a full disk, reports it, and works again afterwards", async () => {
+    const { sim, run, start, write, read, crashAll, errors, shareOf } = await cluster(1);
+    sim.fillDisk(sim.peer(0));
+    await write(0, 2);
+    expect(errors).toEqual([expect.stringMatching(/journal cannot be written \(ENOSPC/)]);
+    expect(shareOf(0).journal).toBe("stale");
+    expect(sim.peer(0).peer.health().warnings.join()).toMatch(/journal cannot be written/);
+    sim.fillDisk(sim.peer(0), false);
+    await sim.runForAsync(3_000);
+    expect(shareOf(0).journal).toBe("working");
+    crashAll();
+    start(0);
+    expect(await run(read(0))).toEqual([2]);
+  });
+
+  test("serves no old value once it is stale", async () => {
+    const { sim, run, start, write, read, crashAll, errors } = await cluster(1);
+    sim.fillDisk(sim.peer(0));
+    await write(0, 2);
+    crashAll();
+    start(0);
+    expect(await run(read(0))).toEqual([undefined]);
+    expect(errors.join()).toMatch(/journal was stale/);
+  });
+
+  test("reports a slow disk, which holds up no move", async () => {
+    const { sim, stores, run, start, errors } = await cluster(3, { running: 2 });
+    sim.slowDisk(sim.peer(2), 600_000);
+    await run(start(2).ready());
+    await sim.runForAsync(4_000);
+    await run(stores[0].ready({ timeoutMs: 1_000 }));
+    expect(errors).toEqual([expect.stringMatching(/to sync/)]);
+  });
+
+  test.each([
+    [{ journal: false }, "off"],
+    [{ whenFull: "evict" }, "off"],
+    [{ whenFull: "evict", journal: true }, "working"],
+  ])("with %o is %s", async (options, state) => {
+    const { sim, shareOf } = await cluster(1, options);
+    expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
+  });
+});
+
+describe("the recovery gate", () => {
+  test("holds reads back until the members with later journals have returned", async () => {
+    const { sim, run, start, read, errors, shareOf } = await afterCrashes();
+    start(0);
+    const values = read(0);
+    await sim.runForAsync(4_000);
+    expect(shareOf(0).awaitedJournals).toBe(2);
+    start(1);
+    await sim.runForAsync(4_000);
+    start(2);
+    expect(await run(values)).toEqual([2]);
+    expect(errors).toEqual([]);
+  });
+
+  test("knows a journal at a new address", async () => {
+    const { sim, run, start, read, crashAll, errors } = await cluster(4, { running: 2 });
+    crashAll();
+    for (const index of [2, 3]) start(index, {}, sim.peer(index - 2));
+    expect(await run(read(2))).toEqual([1]);
+    expect(errors).toEqual([]);
+  });
+
+  test("makes a survivor wait only for the shards of which it has no copy", async () => {
+    const { sim, stores, run, start, errors } = await cluster(3, { shards: 24 });
+    for (const peer of sim.peers.slice(1)) sim.crash(peer);
+    const values = [];
+    const reads = KEYS.map(async (key) => values.push(await stores[0].get(key)));
+    await sim.runForAsync(5_000);
+    expect(values.length).toBeGreaterThan(0);
+    expect(values.length).toBeLessThan(KEYS.length);
+    for (const index of [1, 2]) start(index);
+    await run(Promise.all(reads));
+    expect([new Set(values), errors]).toEqual([new Set([1]), []]);
+  });
+
+  test("opens ten seconds after the first start, and reports that keys may be old", async () => {
+    const { sim, run, start, read, errors } = await afterCrashes();
+    start(0);
+    await sim.runForAsync(8_000);
+    const startMs = sim.nowMs;
+    start(1);
+    expect(await run(read(1))).toEqual([2]);
+    expect(sim.nowMs - startMs).toBeLessThan(2_500);
+    await sim.runForAsync(1_000);
+    expect(errors[0]).toMatch(/keys may be missing or old/);
+  });
+
+  test("makes no call and no ready() fail at its default", async () => {
+    const { run, start, read } = await afterCrashes();
+    await run(start(0, { timeoutMs: 900 }).ready({ timeoutMs: 4_000 }));
+    expect(await run(read(0))).toContain(1);
+  });
+
+  test("waits in full for a given recoveryMs", async () => {
+    const { run, start, read } = await afterCrashes();
+    start(0, { recoveryMs: 60_000 });
+    await expect(run(read(0))).rejects.toThrow(/waits for members to return/);
+  });
+
+  test("waits for the member that left last, which waits for nobody", async () => {
+    const { sim, run, start, write, read, errors } = await cluster(2);
+    await run(sim.peer(0).peer.leave());
+    await write(1, 2);
+    await run(sim.peer(1).peer.leave());
+    await run(start(1, { recoveryMs: 60_000 }).ready({ timeoutMs: 5_000 }));
+    await run(sim.peer(1).peer.leave());
+    start(0);
+    const values = read(0);
+    await sim.runForAsync(6_000);
+    start(1);
+    expect([await run(values), errors]).toEqual([[2], []]);
+  });
+
+  test("gets the journals of members that have not opened the store yet", async () => {
+    const { run, boot, start, read, errors } = await afterCrashes();
+    for (const index of [1, 2]) boot(index);
+    start(0);
+    expect([await run(read(0)), errors]).toEqual([[2], []]);
+  });
+});
+
+describe("without a disk", () => {
+  test("new members that crash together lose nothing beside older ones", async () => {
+    const { sim, run, start, read } = await cluster(5, { running: 2, dataDir: "" });
+    await sim.runForAsync(15_000);
+    for (const index of [2, 3, 4]) start(index);
+    await sim.runForAsync(60_000);
+    for (const peer of sim.peers.slice(2)) sim.crash(peer);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("members that name the same machine are not each other's backups", async () => {
+    const { sim, run, boot, open, read } = await cluster(4, { running: 1, dataDir: "" });
+    for (const index of [1, 2, 3]) {
+      boot(index);
+      sim.peer(index).peer.updateInfo({ name: "", metadata: { machine: "node-1" } });
+      open(index);
+    }
+    await sim.runForAsync(3_000);
+    for (const peer of sim.peers.slice(1)) sim.crash(peer);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("members keep and pass on the last holder's copies, without becoming holders", async () => {
+    const { sim, run, boot, start, read, shareOf, errors } = await cluster(4, {
+      running: 1,
+      dataDir: "",
+      shards: 64,
+    });
+    for (const index of [1, 2]) {
+      boot(index);
+      await sim.runForAsync(3_000);
+      await run(sim.peer(index - 1).peer.leave());
+    }
+    expect(sim.peer(2).peer.storeStats()).toMatchObject([{ holders: [] }]);
+    await run(start(3).ready());
+    expect([await run(read(3)), shareOf(2), errors]).toEqual([[1], undefined, []]);
+  });
+
+  test("a member with hold: false keeps nothing, and the loss is reported", async () => {
+    const { sim, run, start, errors, shareOf } = await cluster(2, { running: 1, dataDir: "" });
+    await run(start(1, { hold: false }).ready());
+    await run(sim.peer(0).peer.leave());
+    expect([shareOf(1).bytes, errors]).toEqual([0, [expect.stringMatching(/are lost/)]]);
+  });
+});
