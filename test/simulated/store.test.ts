@@ -169,6 +169,67 @@ test("bad input gets an error that names it, and changes nothing", async () => {
   await expect(run(unheld.get("k"))).rejects.toThrow(/no member holds it/);
 });
 
+test("one caller takes a value, and deleteIf deletes only the version that it names", async () => {
+  const { store, stores, run } = await cluster(3);
+  await run(Promise.all([store.set("token", "secret"), store.set("k", 1)]));
+  const taken = await run(Promise.all(stores.map((each) => each.take("token"))));
+  expect(taken.sort()).toEqual(["secret", undefined, undefined]);
+  const { version } = await run(store.entry("k"));
+  const calls = [store.deleteIf("k", version - 1), store.deleteIf("k", version), store.get("k")];
+  expect(await run(Promise.all(calls))).toEqual([false, true, undefined]);
+  await expect(store.deleteIf("k")).rejects.toThrow(/the version is undefined/);
+});
+
+test("with minMembers, a lone member acknowledges no write and takes over no shard", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3, options: { minMembers: 2 } });
+  const [store] = sim.peers.map(({ peer }) =>
+    peer.runtime.features.stores.open("s", { timeoutMs: 1_000 }, SHARDS),
+  );
+  await settle(sim, store.ready());
+  sim.partition([sim.peer(0)], sim.peers.slice(1));
+  await sim.runForAsync(10_000);
+  const writes = range(60).map((key) => store.set(`${key}`, 1).catch(({ code }) => code));
+  expect(new Set(await settle(sim, Promise.all(writes)))).toEqual(
+    new Set(["REQUEST_FAILED", "NOT_OWNER"]),
+  );
+});
+
+test("a holder that wakes from a pause answers no read from its old copy", async () => {
+  const { sim, stores, run } = await cluster(3);
+  const keys = range(40).map(String);
+  sim.pause(sim.peer(1));
+  await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
+  sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
+  sim.resetConnections(sim.peer(1));
+  const reads = Promise.all(keys.map((key) => stores[1].get(key)));
+  sim.resume(sim.peer(1));
+  await sim.runForAsync(200);
+  sim.heal();
+  expect(new Set(await run(reads))).toEqual(new Set([1]));
+});
+
+test("a member with hold: false calls, and keeps no copy", async () => {
+  const { sim, open, run } = await cluster(2);
+  sim.restart(sim.peer(1));
+  await run(open(sim.peer(1), { hold: false }).set("k", 1));
+  expect(sim.peer(1).peer.storeStats()).toMatchObject([
+    { holders: [sim.peer(0).address], shardsWithoutBackup: SHARDS, own: { bytes: 0 } },
+  ]);
+});
+
+test.each([
+  [2, 1],
+  [5, 1.4],
+  [10, 2.8],
+])("%i holders have room for %f times maxBytes", async (peers, times) => {
+  const sim = new Simulator({ seed: 1, peers });
+  const [store] = sim.peers.map(({ peer }) => peer.store("s", { maxBytes: 100_000 }));
+  await settle(sim, store.ready());
+  const writes = range(1_000 * times).map((key) => store.set(`${key}`.padEnd(98), 1));
+  const taken = (await settle(sim, Promise.allSettled(writes))).filter(({ value }) => value);
+  expect((taken.length * 200) / 100_000).toBeCloseTo(times, 0.8);
+});
+
 test("holders with different options report that, and evict nothing", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const errors = [];
@@ -305,14 +366,12 @@ describe("after a split of two against three", () => {
     expect(values).toEqual(keys.map((_, index) => (index < 20 ? "later" : undefined)));
   });
 
-  test("a delete stands although its tombstone is forgotten", async () => {
-    let deleted = [];
+  test("a delete stands after more than ten minutes", async () => {
     const values = await split(async (_, large, run, sim) => {
-      deleted = await run(all(async (key) => (await large.get(key)) && large.delete(key)));
+      await run(all((key, index) => index < 20 && large.delete(key)));
       await sim.runForAsync(610_000);
     });
-    expect(deleted).toContain(true);
-    expect(values).toEqual(deleted.map((isDeleted) => (isDeleted ? undefined : "before")));
+    expect(values).toEqual(keys.map((_, index) => (index < 20 ? undefined : "before")));
   });
 });
 
