@@ -11,7 +11,9 @@ const VALUE = "v".repeat(198);
 const delays = monitorEventLoopDelay({ resolution: 1 });
 let peer: Peer;
 let store: Store;
+let journaled: Store;
 let redis: Redis;
+let durableRedis: Redis;
 
 /** Eleven bytes. */
 const keyOf = (index: number): string => `key${10_000_000 + index}`;
@@ -19,6 +21,8 @@ const keyOf = (index: number): string => `key${10_000_000 + index}`;
 const CALLS: Record<string, (key: string, turn: number) => Promise<unknown>> = {
   get: (key) => store.get(key),
   set: (key) => store.set(key, VALUE),
+  journalSet: (key) => journaled.set(key, VALUE),
+  durableRedisSet: (key) => Promise.all([durableRedis.set(key, VALUE), durableRedis.wait(1, 0)]),
   request: (key, turn) => peer.request(holders[turn % holders.length] ?? "", "get", key),
   redisGet: (key) => redis.get(key),
   redisSet: (key) => Promise.all([redis.set(key, VALUE), redis.wait(1, 0)]),
@@ -34,20 +38,22 @@ async function inLanes(count: number, call: () => Promise<unknown> | false): Pro
 }
 
 serve({
-  async start(seeds: string[], hold: boolean) {
-    peer = await Peer.start({ address: "127.0.0.1:0", seeds });
+  async start(seeds: string[], hold: boolean, dataDir?: string) {
+    peer = await Peer.start({ address: "127.0.0.1:0", seeds, dataDir });
     peer.handle("get", {}, () => VALUE);
-    store = peer.store("bench", { hold, maxBytes: 2 ** 30 });
-    await store.ready();
+    store = peer.store("bench", { hold, maxBytes: 2 ** 30, journal: false });
+    journaled = peer.store("journaled", { hold, maxBytes: 2 ** 30 });
+    await Promise.all([store.ready(), journaled.ready()]);
     holders = peer.storeStats()[0]?.holders ?? [];
     delays.enable();
     return peer.address;
   },
-  connect(address: string) {
+  connect(address: string, durableAddress: string) {
+    durableRedis = new Redis(`redis://${durableAddress}`);
     redis = new Redis(`redis://${address}`);
   },
-  async fill(keys: number, hasRedis: boolean) {
-    for (const kind of hasRedis ? ["set", "redisSet"] : ["set"]) {
+  async fill(keys: number, kinds: string[]) {
+    for (const kind of kinds) {
       let next = 0;
       await inLanes(256, () => next < keys && (CALLS[kind]?.(keyOf(next++), 0) ?? false));
     }
@@ -63,6 +69,7 @@ serve({
     while (peer.storeStats()[0]?.holders.length !== holderCount) await sleep(20);
     await store.ready();
   },
+  journaledBytes: () => peer.storeStats()[1]?.own?.bytes,
   heapBytes() {
     globalThis.gc?.();
     return process.memoryUsage().heapUsed;

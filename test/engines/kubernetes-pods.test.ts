@@ -25,6 +25,16 @@ async function addPod(namespace: string, name: string, status: object, app = "sh
   await server.admin("PATCH", `${pods}/${name}/status`, { status });
 }
 
+test("the API server accepts the shop's manifest, with no unknown field", async () => {
+  await server.namespace("shop", rules);
+  for (const document of parseAllDocuments(read("examples/shop/kubernetes.yaml"))) {
+    const { apiVersion, kind } = document.toJS();
+    const group = apiVersion === "v1" ? "/api/v1" : `/apis/${apiVersion}`;
+    const path = `${group}/namespaces/shop/${kind.toLowerCase()}s?fieldValidation=Strict`;
+    expect(await server.admin("POST", path, document.toJS())).toMatchObject({ kind });
+  }
+});
+
 test("pods that are not ready count, and those that ended or have no address do not", async () => {
   const options = await server.namespace("listed", rules);
   await addPod("listed", "starting", { phase: "Pending", podIP: "127.0.0.2" });

@@ -16,7 +16,7 @@ const BOUND_MS = 120_000;
 /** No version check, and no agent that reports to PM2's makers. */
 const OFFLINE = ["PM2_DISCRETE_MODE", "PM2_DISABLE_VERSION_CHECK", "PM2_NO_INTERACTION"];
 
-test("a reload, scaling and kill -9 lose no session, and the singleton runs once", async () => {
+test("a reload, scaling and kill -9 of one or all lose no session, and the singleton runs once", async () => {
   const cwd = newProject(testFolder());
   await npmInstall(cwd, "--ignore-scripts", "pm2@7.0.4");
   const [port, first] = await freePorts(7);
@@ -26,7 +26,8 @@ test("a reload, scaling and kill -9 lose no session, and the singleton runs once
     Object.assign(app, { cwd: "${ROOT}", log_file: "${log}", merge_logs: true, disable_source_map_support: true });
     app.log_date_format = "YYYY-MM-DDTHH:mm:ss.SSS";
     Object.assign(app.env, { GOSSIP_LISTEN: "127.0.0.1:${first}", GOSSIP_SEEDS: "127.0.0.1:${first}" });
-    Object.assign(app.env, { GOSSIP_PROFILE: "wan", NODE_ENV: "production", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });`;
+    Object.assign(app.env, { GOSSIP_PROFILE: "wan", NODE_ENV: "production", HOST: "127.0.0.1", PORT: ${port}, RATE_LIMIT: 1e9 });
+    app.env.GOSSIP_DATA_DIR = "${join(cwd, "data")}";`;
   writeFileSync(join(cwd, "shop.config.cjs"), config);
   const env = { ...Object.fromEntries(OFFLINE.map((name) => [name, "true"])), PM2_HOME: cwd };
   const pm2 = (words) => startNode([PM2, ...words.split(" ")], { cwd, env: { ...env, TZ: "UTC" } });
@@ -67,4 +68,11 @@ test("a reload, scaling and kill -9 lose no session, and the singleton runs once
   for (const cookie of cookies) await eventually(() => visit(cookie), BOUND_MS);
   expect([...statuses], logged()).toEqual([200]);
   await eventually(() => expect(turns().join()).toMatch(/^(run( \D+\d+),end\2,)+run[^,]+$/));
+
+  const pids = (await pm2("pid shop").ended).stdout.match(/^\d+$/gm);
+  expect(pids).toHaveLength(4);
+  for (const each of pids) process.kill(Number(each), "SIGKILL");
+  await started(14);
+  for (const cookie of cookies) await eventually(() => visit(cookie), BOUND_MS);
+  expect([...statuses], logged()).toEqual([200]);
 });
