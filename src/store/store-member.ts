@@ -258,15 +258,16 @@ export class StoreMember implements CalledStore {
     );
     if (!hasKeys || this.directory.hasTaker) return;
     const { membership } = this.#context.mesh.context;
-    // In a deploy, the youngest members stay.
     const candidates = this.#context
       .workers()
       .filter(
         (address) =>
           address !== membership.address && !isOlderRelease(membership.capabilitiesOf(address)),
       )
-      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a))
-      .slice(0, MAX_HEIR_CANDIDATES);
+      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
+    // The youngest member outlasts a deploy, and the oldest a bad release.
+    candidates.unshift(...candidates.splice(-1));
+    candidates.splice(MAX_HEIR_CANDIDATES);
     if (candidates.length === 0) return;
     await new Promise<void>((resolve) => this.run(() => this.core.bequeath(candidates, resolve)));
     // A candidate may have opened the store meanwhile.

@@ -312,3 +312,11 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
   expect(caller.run("get", "k")).toBe("1");
   expect(calls.map(({ result }) => result)).toEqual(["unsupported", "unsupported"]);
 });
+
+test("a holder that has given its copy to an heir does not take it back", () => {
+  const { net, caller, holder } = store(1);
+  holder.directory.copiesOf = () => new Map([[caller.address, { tenure: 1, round: 0 }]]);
+  holder.core.bequeath([caller.address], () => {});
+  net.settle();
+  expect([holder.core.bequest.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
+});

@@ -42,8 +42,8 @@ async function cluster(peers, { running = peers, dataDir = "disk", shards = 8, .
 }
 
 /** Member 0 has the value 1 in its journal, the others have 2, and all are down. */
-async function afterCrashes(options?) {
-  const world = await cluster(3, options);
+async function afterCrashes(peers = 3) {
+  const world = await cluster(peers, { running: 3 });
   world.sim.crash(world.sim.peer(0));
   await world.write(1, 2);
   world.crashAll();
@@ -153,6 +153,25 @@ describe("the journal", () => {
     expect(errors.join()).toMatch(/journal was stale/);
   });
 
+  test("expires nothing for a step of the clock before the crash", async () => {
+    const { sim, run, start, read, crashAll } = await cluster(1, { ttlMs: 600_000 });
+    sim.jumpClock(sim.peer(0), 7_200_000);
+    await sim.runForAsync(3_000);
+    crashAll();
+    start(0);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("takes its lifetimes from running members after a start with a wrong clock", async () => {
+    const { sim, run, start, read } = await cluster(2, { ttlMs: 600_000 });
+    sim.crash(sim.peer(1));
+    sim.jumpClock(sim.peer(1), 7_200_000);
+    await run(start(1).ready());
+    await sim.runForAsync(3_000);
+    sim.crash(sim.peer(0));
+    expect(await run(read(1))).toEqual([1]);
+  });
+
   test("reports a slow disk, which holds up no move", async () => {
     const { sim, stores, run, start, errors } = await cluster(3, { running: 2 });
     sim.slowDisk(sim.peer(2), 600_000);
@@ -223,6 +242,18 @@ describe("the recovery gate", () => {
     const { run, start, read } = await afterCrashes();
     await run(start(0, { timeoutMs: 900 }).ready({ timeoutMs: 4_000 }));
     expect(await run(read(0))).toContain(1);
+  });
+
+  test("is not opened by calls that have spent their time during the outage", async () => {
+    const { sim, run, start, read } = await afterCrashes(4);
+    start(3, { hold: false });
+    read(3).catch(() => {});
+    await sim.runForAsync(12_000);
+    start(0);
+    const values = read(0);
+    await sim.runForAsync(6_000);
+    for (const index of [1, 2]) start(index);
+    expect(await run(values)).toEqual([2]);
   });
 
   test("waits in full for a given recoveryMs", async () => {

@@ -88,6 +88,20 @@ test("journal: false loads an earlier journal, and then removes it", async () =>
   await expect.poll(() => filesIn(dataDir, /journal/)).toEqual([]);
 });
 
+test("a journal stays while the process lacks file descriptors", async () => {
+  const { peer, store, errors } = await open(testFolder());
+  await store.ready();
+  const { disk } = peer.runtime.setup.storeFolder;
+  let failures = 0;
+  disk.sync = () => {
+    failures += 1;
+    return Promise.reject(Object.assign(new Error("too many open files"), { code: "EMFILE" }));
+  };
+  await store.set("a", 1);
+  await expect.poll(() => failures).toBeGreaterThan(1);
+  expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
+});
+
 test("a journal of format 1 opens whole", async () => {
   const { dataDir, file } = await crashed();
   cpSync(new URL("../released/store-journal-1.bin", import.meta.url), file);

@@ -77,6 +77,7 @@ class Member {
       silenceMs: 500,
       isPaused: () => this.isPaused,
       mayWriteAlone: () => this.mayWriteAlone,
+      mayInherit: () => true,
       afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),
     };
@@ -135,6 +136,7 @@ class Member {
       membership: {
         address,
         generation: () => 0,
+        statusOf: () => "live",
         wallMs: (now) => 1e9 + now,
         capabilitiesOf: (of) => net.members.find((each) => each.address === of)?.capabilities ?? 0,
       },

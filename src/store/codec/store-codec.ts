@@ -75,7 +75,8 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
     return writeAll(writer, FRAME.answers, frame.answers, items.writeAnswer);
   if (frame.kind === "calls") {
     writeAll(writer, FRAME.from, [frame.from], items.writeCaller);
-    return writeAll(writer, FRAME.calls, frame.calls, items.writeCall);
+    writeAll(writer, FRAME.calls, frame.calls, items.writeCall);
+    return writeAll(writer, FRAME.receipts, frame.releases, items.writeReceipt);
   }
   if (frame.kind !== "writes") {
     writer.number(FRAME.shard, frame.shard);
@@ -134,6 +135,7 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
       kind,
       from,
       calls: items.readAll(fields, FRAME.calls, (item) => items.callOf(item, from)),
+      releases: items.readAll(fields, FRAME.receipts, items.receiptOf),
     };
   }
   const records = items.readAll(fields, FRAME.records, items.recordOf);

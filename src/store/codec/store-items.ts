@@ -56,6 +56,7 @@ export function writeCall(writer: ByteWriter, call: Call): void {
   writer.text(ITEM.key, operation.key);
   if (operation.value !== undefined) writer.latin1(ITEM.value, operation.value);
   writer.number(ITEM.stamp, (operation.ifVersion ?? -1) + 1);
+  writer.number(ITEM.touched, call.ageMs);
   writer.number(ITEM.timeMs, operation.ttlMs);
   writer.number(ITEM.id, id);
   writer.number(ITEM.claimId, claimId);
@@ -117,7 +118,15 @@ export function callOf(item: Item, from: Caller): Call {
   const ifVersion = stamp === 0 ? undefined : stamp - 1;
   const operation = { name, shard, key, value, ttlMs: timeMs, ifVersion };
   const timeoutMs = Math.min(item.timeoutMs, MAX_TIMEOUT_MS);
-  return { operation, id, claimId, timeoutMs, oldestId: item.oldestId || from.oldestId, readId };
+  return {
+    operation,
+    id,
+    claimId,
+    timeoutMs,
+    ageMs: item.touched,
+    oldestId: item.oldestId || from.oldestId,
+    readId,
+  };
 }
 
 export function answerOf(item: Item): Answer {

@@ -12,7 +12,7 @@ const MAX_WAITING_BYTES = 32 * 1_024 * 1_024;
 
 /** What the admission of calls needs from the holder. */
 export interface AdmissionParts {
-  hasRoom(channel: Channel): boolean;
+  hasRoom(job: Job): boolean;
   admit(job: Job, now: number): void;
   onOverflow(job: Job): void;
 }
@@ -29,7 +29,7 @@ export class CallAdmission {
   add(job: Job, now: number): void {
     const { channel } = job;
     const known = this.#queues.get(channel);
-    if (known === undefined && this.#parts.hasRoom(channel)) return this.#parts.admit(job, now);
+    if (known === undefined && this.#parts.hasRoom(job)) return this.#parts.admit(job, now);
     const queue = known ?? { jobs: new LinkedQueue<Job>(), bytes: 0 };
     if (queue.bytes > MAX_WAITING_BYTES) return this.#parts.onOverflow(job);
     this.#queues.set(channel, queue);
@@ -41,7 +41,7 @@ export class CallAdmission {
     for (const [channel, queue] of this.#queues) {
       for (let job = queue.jobs.first; job !== undefined; job = queue.jobs.first) {
         const isOver = now >= job.endsAtMs || channel.isOver;
-        if (!isOver && !this.#parts.hasRoom(channel)) break;
+        if (!isOver && !this.#parts.hasRoom(job)) break;
         queue.jobs.shift();
         queue.bytes -= sizeOf(job.call.operation);
         if (!isOver) this.#parts.admit(job, now);

@@ -8,6 +8,7 @@ import type { QueueNode } from "../../base/core/linked-queue.js";
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Channel } from "./channel.js";
 import { isOlderRelease, isUnknownToOlderRelease } from "./older-release.js";
+import { answerOf } from "./operations.js";
 import type { StoreContext } from "./store-context.js";
 import { newId } from "./store-context.js";
 import type { Answer, AnswersFrame, Call, Caller, Operation } from "./store-frames.js";
@@ -16,6 +17,7 @@ import { ITEM_BYTES, sizeOf } from "./store-record.js";
 /** Each write releases the receipts before it. After a burst of this size, a frame of its own releases the last ones. */
 const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
+const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
 
 /** An answer with times on this member's clock, or why there is none. */
 export type CallResult = Answer | "timed-out" | "unsupported";
@@ -112,8 +114,10 @@ export class Calls {
       this.#end(pending, answer, now);
     }
     if (receiptBytes > 0) {
-      this.#receiptBytes.set(channel, (this.#receiptBytes.get(channel) ?? 0) + receiptBytes);
+      const bytes = (this.#receiptBytes.get(channel) ?? 0) + receiptBytes;
+      this.#receiptBytes.set(channel, bytes);
       this.#releaseAtMs = Math.min(this.#releaseAtMs, now + RELEASE_MS);
+      if (bytes >= RELEASED_AT_ONCE_BYTES) this.#releaseReceipts();
     }
     channel.onAnswers();
     channel.calls.fill(now);
@@ -170,8 +174,16 @@ export class Calls {
   }
 
   #releaseReceipts(): void {
-    for (const [channel, bytes] of this.#receiptBytes)
-      if (bytes >= RELEASED_BYTES) channel.send({ kind: "calls", from: this.#from, calls: [] });
+    for (const [channel, bytes] of this.#receiptBytes) {
+      if (bytes < RELEASED_BYTES) continue;
+      const releases = this.#idsByShard.map((ids, shard) => ({
+        caller: this.#caller,
+        oldestId: ids.first ?? this.#lastId + 1,
+        shard,
+        answer: answerOf(0, "done"),
+      }));
+      channel.send({ kind: "calls", from: this.#from, calls: [], releases });
+    }
     this.#receiptBytes.clear();
     this.#releaseAtMs = Infinity;
   }
@@ -216,6 +228,7 @@ export class Calls {
       id,
       claimId,
       timeoutMs: Math.max(0, Math.floor(endsAtMs - now)),
+      ageMs: Math.max(0, Math.floor(now - endsAtMs + this.#context.rules.timeoutMs)),
       oldestId: this.#idsOf(operation).first ?? id,
       readId: needsReceipt ? reads.lastId : 0,
     };

@@ -18,6 +18,7 @@ export interface ChangeLog {
   add(change: CopyChange): void;
   /** The holders to wait for after a restart have changed. */
   onRosterChanged(): void;
+  onClockStepped(): void;
   /** Writes the changes so far, all or none. No frame leaves before that. */
   flush(): void;
   /** Calls back once the changes so far would survive a power cut, or the disk has failed or is too slow. */

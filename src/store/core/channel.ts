@@ -101,7 +101,7 @@ export class Channel {
 
   addCall(call: Call, from: Caller): void {
     this.#closeIfFull("calls");
-    this.#open.calls ??= this.#begin<CallsFrame>({ kind: "calls", from, calls: [] });
+    this.#open.calls ??= this.#begin<CallsFrame>({ kind: "calls", from, calls: [], releases: [] });
     this.#open.calls.body.calls.push(call);
     this.#open.calls.bytes += sizeOf(call.operation);
   }

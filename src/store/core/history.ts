@@ -64,8 +64,9 @@ export class History {
 
   /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */
   latestDeleteMissedBy(other: History): number {
-    // A process that has run as a cluster of its own must not empty the cluster that it joins.
-    if (this.since > other.since && !this.wasLost) return 0;
+    // A process that has run as a cluster of its own must not empty the cluster that it joins, nor the reverse.
+    const younger = this.since > other.since ? this : other;
+    if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
     let latest = 0;
     for (const { term, forgotten } of this.#marks.values()) {
       const mark = other.#marks.get(term);

@@ -9,6 +9,7 @@ import type { Copy } from "./copy.js";
 import type { LocalCopies } from "./local-copies.js";
 import { Losses } from "./losses.js";
 import { MemoryBudget } from "./memory-budget.js";
+import { isWrite } from "./operations.js";
 import { Probation } from "./probation.js";
 import { MAX_RECEIPT_BYTES } from "./receipts.js";
 import type { Job } from "./shard-jobs.js";
@@ -17,7 +18,7 @@ import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
 import { Silence, TICKS_UNTIL_SILENT } from "./silence.js";
 import type { StoreContext } from "./store-context.js";
-import type { CallsFrame } from "./store-frames.js";
+import type { Call, CallsFrame } from "./store-frames.js";
 import { clockAt } from "./store-frames.js";
 
 /** With this many frames waiting for a link, its calls wait too. */
@@ -63,10 +64,10 @@ export class Holder {
     this.#probation = new Probation(context);
     this.losses = new Losses(context);
     this.#admission = new CallAdmission({
-      hasRoom: ({ backlog }) =>
-        backlog <= MAX_BACKLOG &&
+      hasRoom: ({ channel, call }) =>
+        channel.backlog <= MAX_BACKLOG &&
         this.budget.queuedBytes <= MAX_QUEUED_BYTES &&
-        context.usage.receiptBytes <= MAX_RECEIPT_BYTES,
+        (context.usage.receiptBytes <= MAX_RECEIPT_BYTES || !needsRoomForReceipt(call)),
       admit: (job, now) => this.#admit(job, now),
       onOverflow: ({ channel }) => context.mesh.reject("store-overloaded", channel.address),
     });
@@ -112,9 +113,9 @@ export class Holder {
     this.#silence.onHeard(address);
   }
 
-  onCalls(channel: Channel, { calls, from }: CallsFrame, now: number): void {
+  onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
-    if (calls.length === 0) for (const { jobs } of this.#open.values()) jobs.releaseReceipts(from);
+    for (const release of releases) this.#open.get(release.shard)?.jobs.releaseReceipts(release);
     for (const call of calls)
       this.#admission.add({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
   }
@@ -244,4 +245,9 @@ export class Holder {
     this.#sweepAtMs = now + SWEEP_PERIOD_MS / (swept < SWEPT_RECORDS ? 1 : 10);
     this.losses.report();
   }
+}
+
+/** A caller's oldest call to a shard releases its earlier receipts there. */
+function needsRoomForReceipt({ operation, id, oldestId }: Call): boolean {
+  return isWrite(operation) && id > oldestId;
 }

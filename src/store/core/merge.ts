@@ -11,6 +11,9 @@ import { clockAt } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { asOf, compareVersions, prefixIn, sizeOf } from "./store-record.js";
 
+/** Expiries differ this much only by the time that records take to arrive. */
+const SAME_EXPIRY_MS = 100;
+
 /** A record, and the history of the copy that has it. */
 interface Side {
   readonly record: StoreRecord;
@@ -59,7 +62,10 @@ export class Merge {
     const own = this.#copy.records.get(record.key);
     if (own === undefined || compareVersions(own, record) !== 0) return false;
     this.#sharedKeys.add(record.key);
-    if (this.#copy.isDoubtful) this.#copy.receive(record);
+    const { isDoubtful, isRecovered } = this.#copy;
+    const hasBetterClock = isDoubtful || (isRecovered && !this.#summary.isRecovered);
+    if (hasBetterClock && Math.abs(own.expiresAtMs - record.expiresAtMs) > SAME_EXPIRY_MS)
+      this.#copy.put(record);
     return true;
   }
 
@@ -71,8 +77,11 @@ export class Merge {
     for (const each of records) {
       const record = asOf(each, clockAt(now));
       if (!this.#isWanted(record, missedDelete, clockAt(now))) continue;
-      copy.receive(record);
-      if (!copy.usage.isOverflowing) this.#sharedKeys.add(record.key);
+      // A member that returns early may hold far more shards than it will keep, and must drop nothing of them.
+      if (this.#summary.isRecovered && copy.bytes < copy.usage.maxRecordBytes) copy.put(record);
+      else copy.receive(record);
+      if (!copy.hasHoles || copy.records.get(record.key) !== undefined)
+        this.#sharedKeys.add(record.key);
       this.hasChanged = true;
       this.#hasNewClear ||= prefixIn(record.key) !== undefined;
     }

@@ -7,7 +7,7 @@ import type { Caller, Receipt } from "./store-frames.js";
 import { ITEM_BYTES } from "./store-record.js";
 
 export const MAX_TIMEOUT_MS = 60_000;
-/** A holder admits no call while the receipts of all its copies take more. */
+/** While the receipts of all its copies take more, a holder admits only one write of a caller to each shard. */
 export const MAX_RECEIPT_BYTES = 64 * 1_024 * 1_024;
 /** Only a faulty holder sends this much for one shard. */
 const MAX_SHARD_BYTES = 8 * MAX_RECEIPT_BYTES;

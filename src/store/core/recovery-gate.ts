@@ -67,6 +67,13 @@ export class RecoveryGate implements Gate {
     return [...this.#restored, ...this.#roster];
   }
 
+  /** A replay may take seconds, in which a member without a journal must not open the shards empty. */
+  announceLoading(id: number, now: number): void {
+    const { registry, directory } = this.#context;
+    this.#announced = "loading";
+    registry.set(JOURNALS_TABLE, directory.name, encodeFields([0, false, [id], []]), now);
+  }
+
   restore(roster: readonly number[]): void {
     this.#restored = roster;
   }
@@ -87,7 +94,7 @@ export class RecoveryGate implements Gate {
     if (this.#awaited.size + this.#givenUp.size === 0) return "open";
     const { isComplete, since, wasLost } = copy.history;
     // A member without its disk may have started first, and taken itself for a new cluster.
-    const isNew = !wasLost && since > stampAt(this.#context, now) - 1_000 * this.#recoveryMs;
+    const isNew = !wasLost && since > stampAt(this.#context, now) - 1_000 * DEFAULT_RECOVERY_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
     if (hasAllWrites && !mayHaveOpenedEarly) return "open";

@@ -8,10 +8,10 @@ import type { AckListener, Batch, Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
 import type { MemoryBudget } from "./memory-budget.js";
 import type { Effect, ShardView } from "./operations.js";
-import { answerOf, execute, isWrite, NO_RECORDS, read, recordsOf } from "./operations.js";
+import { execute, isWrite, NO_RECORDS, read, recordsOf } from "./operations.js";
 import type { StoreContext } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
-import type { Answer, Call, Caller, Receipt, Summary } from "./store-frames.js";
+import type { Answer, Call, Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { asOf, forgotten, sizeOf } from "./store-record.js";
 
@@ -54,7 +54,6 @@ export class ShardJobs implements ShardView, AckListener {
   /** By key: its latest pending call, and its latest pending record. */
   readonly #overlay = new Map<string, { last: PendingJob; record: StoreRecord | undefined }>();
   #target: Target;
-  #patientUntilMs = Infinity;
 
   constructor(context: StoreContext, copy: Copy, budget: MemoryBudget) {
     this.term = newId(context);
@@ -81,17 +80,16 @@ export class ShardJobs implements ShardView, AckListener {
     return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
   }
 
-  /** When a waiting call has used two thirds of its time. */
-  get patientUntilMs(): number {
-    return this.#waiting.size === 0 ? Infinity : this.#patientUntilMs;
+  /** Whether a waiting call has used two thirds of its time by then. Calls from before `sinceMs` do not count. */
+  isOverdue(atMs: number, sinceMs: number): boolean {
+    for (const { call, endsAtMs } of this.#waiting) {
+      const madeAtMs = endsAtMs - call.timeoutMs - call.ageMs;
+      if (madeAtMs >= sinceMs && atMs >= endsAtMs - call.timeoutMs / 3) return true;
+    }
+    return false;
   }
 
   add(job: Job): void {
-    const patientUntilMs = job.endsAtMs - job.call.timeoutMs / 3;
-    const isFirst = this.#waiting.size === 0;
-    this.#patientUntilMs = isFirst
-      ? patientUntilMs
-      : Math.min(this.#patientUntilMs, patientUntilMs);
     this.#budget.queuedBytes += sizeOf(job.call.operation);
     this.#waiting.push(job);
   }
@@ -156,10 +154,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   /** Drops the receipts that a caller no longer needs, here and at the backup. */
-  releaseReceipts(from: Caller): void {
-    const { receipts, shard } = this.#copy;
-    if (receipts.release(from) && typeof this.#target === "object")
-      this.#target.addWrite(undefined, { ...from, shard, answer: answerOf(0, "done") });
+  releaseReceipts(release: Receipt): void {
+    if (this.#copy.receipts.release(release) && typeof this.#target === "object")
+      this.#target.addWrite(undefined, release);
   }
 
   onAck(): void {

@@ -17,6 +17,9 @@ import { newId } from "./store-context.js";
 import type { Listing } from "./store-directory.js";
 import type { PageFrame, RefusalFrame, SummaryFrame } from "./store-frames.js";
 
+/** Covers the rounding of the start of a process, and of the age of a call. */
+const START_SLACK_MS = 100;
+
 /** What the replicas of a shard work with. */
 export interface ReplicasParts {
   readonly context: StoreContext;
@@ -73,6 +76,7 @@ export class ShardReplicas {
   awaited(): string[] {
     const { target, owesAnswer } = this.#backup;
     return [...this.#replicas.values()]
+      .filter((replica) => !isUnpulledJournal(replica))
       .filter((replica) => replica.owesAnswer || (replica === target && owesAnswer))
       .map(({ address }) => address);
   }
@@ -104,8 +108,11 @@ export class ShardReplicas {
     const all = [...this.#replicas.values()];
     for (const replica of all) this.#adopt(replica, now);
     for (const replica of all) this.#mergeIfEqual(replica, now);
-    this.#pullNext(all);
-    this.isServing = !all.some((replica) => this.#mustWaitFor(replica)) && this.#passesGate(now);
+    const needed = all.filter((replica) => this.#mustWaitFor(replica));
+    // Shards move with each member that returns, so journals are pulled only once the gate is open.
+    const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
+    this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
+    this.isServing = isGateOpen && needed.length === 0;
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
     this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
@@ -215,12 +222,15 @@ export class ShardReplicas {
     if (replica.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
     const { summary, receipts } = replica.stage.answer;
+    // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
+    if (copy.isRecovered && !summary.isRecovered) return;
+    const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
     if (summary.isAllSeen && !copy.isDoubtful && copy.history.includes(summary))
-      return this.#onMerged(replica, summary.digest);
+      return this.#onMerged(replica, digest);
     if (!copy.hasDigest(summary.digest)) return;
     copy.receipts.merge(receipts, now);
     copy.absorb(summary);
-    this.#onMerged(replica, summary.digest);
+    this.#onMerged(replica, digest);
   }
 
   /**
@@ -279,11 +289,14 @@ export class ShardReplicas {
     return this.#gate !== "closed";
   }
 
-  /** At its default, the gate makes no call fail. It is looked at with each tick. */
+  /** At its default, the gate makes no call fail. A call from before this process started has waited for the outage. */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
     const nextTickAtMs = now + context.silenceMs / TICKS_UNTIL_SILENT;
-    return context.rules.recoveryMs === undefined && nextTickAtMs >= jobs.patientUntilMs;
+    const { membership } = context.mesh;
+    const startedAtMs =
+      now - Math.max(0, membership.wallMs(now) - membership.generation()) - START_SLACK_MS;
+    return context.rules.recoveryMs === undefined && jobs.isOverdue(nextTickAtMs, startedAtMs);
   }
 
   #noteCovered(listing: Listing | undefined): void {
@@ -326,4 +339,8 @@ export class ShardReplicas {
     replica.mergedRound = undefined;
     replica.channel?.send({ kind: "release", shard: this.#shard, round: replica.round });
   }
+}
+
+function isUnpulledJournal({ stage }: Replica): boolean {
+  return stage.name === "differing" && stage.answer.summary.isRecovered;
 }

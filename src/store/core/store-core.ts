@@ -117,13 +117,15 @@ export class StoreCore {
 
   onClockStepped(): void {
     for (const { copy } of this.copies.all.values()) copy.isDoubtful = true;
+    this.copies.log?.onClockStepped();
   }
 
   update(now: number): void {
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.bequest?.update(now);
     this.calls.update(now);
-    this.holder?.update(now);
+    // Or it would adopt the copies of its heirs, and release them.
+    if (this.bequest === undefined) this.holder?.update(now);
     this.#own.flush(now);
     this.holder?.budget.update(now);
     for (const channel of this.#due) {

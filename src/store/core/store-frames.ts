@@ -41,7 +41,9 @@ export interface Call {
   readonly id: number;
   /** The holder's claim. A call that outlives it is dropped, because its caller has turned to the next holder. */
   readonly claimId: number;
+  /** The time that is left, and the time since it was made. */
   readonly timeoutMs: number;
+  readonly ageMs: number;
   /** The lowest id for which the caller still waits at this shard. */
   readonly oldestId: number;
   /**
@@ -121,11 +123,12 @@ export interface Adoption {
   readonly round: number;
 }
 
-/** Without calls, it only says which receipts the caller no longer needs. */
 export interface CallsFrame {
   readonly kind: "calls";
   readonly from: Caller;
   readonly calls: Call[];
+  /** Receipts without an answer, which release the earlier ones of their shards. */
+  readonly releases: readonly Receipt[];
 }
 
 export interface AnswersFrame {

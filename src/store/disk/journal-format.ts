@@ -178,6 +178,9 @@ export class SegmentReader {
   }
 
   #skipHeader(bytes: Buffer): number {
+    // After a power cut, a new file may have its length but only zeros.
+    this.#isTorn ||= bytes.subarray(0, SEGMENT_HEADER.length).every((byte) => byte === 0);
+    if (this.#isTorn) return 0;
     if (bytes.toString("latin1", 0, MAGIC.length) !== MAGIC) throw new Error("is not a journal");
     const found = bytes.readUInt32LE(MAGIC.length);
     if (found !== VERSION)

@@ -73,8 +73,14 @@ export class JournalSegments {
     const [segments, isListSynced] = [[...this.#unsynced], this.#isListSynced];
     this.#unsynced.clear();
     this.#isListSynced = true;
-    for (const segment of segments)
-      if (this.#segments.includes(segment)) await this.#disk.sync(segment.name);
+    try {
+      for (const segment of segments)
+        if (this.#segments.includes(segment)) await this.#disk.sync(segment.name);
+    } catch (error) {
+      for (const segment of segments) this.#unsynced.add(segment);
+      this.#isListSynced = false;
+      throw error;
+    }
     if (!isListSynced) await this.#disk.sync();
   }
 
@@ -104,16 +110,17 @@ export class JournalSegments {
   }
 
   #create(): { name: string; file: GrowingFile } {
-    this.close();
     this.#emptyNames = this.#emptyNames.filter(
       (name) => !ignoreFailure(() => this.#disk.removeNow(name)),
     );
     this.#lastNumber += 1;
     const name = `${this.#stem}.${String(this.#lastNumber).padStart(NUMBER_DIGITS, "0")}.journal`;
-    this.#file = this.#disk.create(name);
+    const file = this.#disk.create(name);
+    this.close();
+    this.#file = file;
     this.#emptyNames.push(name);
     this.#isListSynced = false;
-    return { name, file: this.#file };
+    return { name, file };
   }
 }
 

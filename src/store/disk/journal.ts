@@ -4,16 +4,19 @@
 // Invariant: the files replay to the copies as of the last flush. If the disk fails, they are removed before a change
 // that they lack is acknowledged, and the store goes on in memory.
 
-import { thrownText } from "../../base/core/thrown.js";
+import type { Clock } from "../../base/clock.js";
+import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import type { ChangeLog, CopyChange } from "../core/change-log.js";
 import type { Copy, Usage } from "../core/copy.js";
 import { clockAt } from "../core/store-frames.js";
+import { sizeOf } from "../core/store-record.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { BlockWriter } from "./journal-format.js";
 import type { JournalSegments } from "./journal-segments.js";
 import type { StoreFolder } from "./store-folder.js";
 
 const SYNC_PERIOD_MS = 1_000;
+const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
 /** An append blocks the application. One slow one may be a pause of the process, so it takes several in a row. */
 const SLOW_APPEND = { ms: 200, count: 3 };
@@ -52,10 +55,14 @@ export class Journal implements ChangeLog {
   #hasChanges = false;
   #compaction: Iterator<void> | "written" | undefined;
   #bytesSincePage = 0;
+  /** The bytes that the last compaction wrote for its records, over what they count. Keys in UTF-8 may be longer. */
+  #expansion = 1;
+  /** The time of day less the monotonic clock, as the files have it. */
+  #clockOffsetMs: number;
   #isSyncing = false;
   /** Those that wait for the next sync, and for the one under way. */
-  #waiting: (() => void)[] = [];
-  #syncing: (() => void)[] = [];
+  readonly #waiting: (() => void)[] = [];
+  readonly #syncing: (() => void)[] = [];
   #slowAppends = 0;
   #retryMs = RETRY_MS.first;
   #isClosed = false;
@@ -63,6 +70,7 @@ export class Journal implements ChangeLog {
   constructor(parts: JournalParts, isComplete: boolean) {
     this.#parts = parts;
     this.#isComplete = isComplete;
+    this.#clockOffsetMs = offsetOf(parts.folder.clock);
   }
 
   /** Why the journal does not keep its promise now. */
@@ -83,8 +91,12 @@ export class Journal implements ChangeLog {
     } catch (error) {
       return this.#fail(thrownText(error));
     }
-    const isWhole = this.#isComplete && this.#failure === undefined;
-    if (!this.#isClosed) this.#beginSegment(!isWhole || segments.count >= COMPACTED_AT.segments);
+    if (this.#isClosed) return;
+    // Each start adds a segment. A process that keeps crashing must still finish a compaction.
+    const hasManySegments = segments.count >= COMPACTED_AT.segments;
+    this.#isComplete &&= this.#failure === undefined && !hasManySegments;
+    this.#beginSegment(!this.#isComplete);
+    if (hasManySegments) await new Promise<void>((resolve) => this.whenSynced(resolve));
   }
 
   add(change: CopyChange): void {
@@ -94,6 +106,10 @@ export class Journal implements ChangeLog {
 
   onRosterChanged(): void {
     if (this.#parts.segments.isOpen) this.#write({ type: "roster", ...this.#parts.roster() });
+  }
+
+  onClockStepped(): void {
+    if (this.#parts.segments.isOpen) this.#compactIfDue();
   }
 
   flush(): void {
@@ -147,11 +163,13 @@ export class Journal implements ChangeLog {
   }
 
   #compactIfDue(): void {
-    const { segments, usage } = this.#parts;
+    const { segments, usage, folder } = this.#parts;
     if (this.#compaction !== undefined || this.#timers.has("page")) return;
-    const dataBytes = usage.recordBytes + usage.receiptBytes;
-    if (segments.bytes > COMPACTED_AT.timesData * dataBytes + COMPACTED_AT.spareBytes)
-      this.#after("page", 0, () => this.#beginSegment(true));
+    const dataBytes = this.#expansion * usage.recordBytes + usage.receiptBytes;
+    const isLarge = segments.bytes > COMPACTED_AT.timesData * dataBytes + COMPACTED_AT.spareBytes;
+    // A replay would take a step of the clock as time that has passed for the earlier lifetimes.
+    const hasClockStepped = Math.abs(offsetOf(folder.clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
+    if (isLarge || hasClockStepped) this.#after("page", 0, () => this.#beginSegment(true));
   }
 
   #beginSegment(isCompacting: boolean): void {
@@ -164,6 +182,8 @@ export class Journal implements ChangeLog {
     try {
       segments.begin(this.#block.take());
     } catch (error) {
+      if (wasOpen && lacksDescriptors(error))
+        return this.#after("page", SYNC_PERIOD_MS, () => this.#beginSegment(isCompacting));
       return this.#fail(thrownText(error));
     }
     this.#syncSoon();
@@ -175,14 +195,21 @@ export class Journal implements ChangeLog {
 
   /** A copy that is made meanwhile has all its changes in the new segment anyway. */
   *#rewrite(copies: readonly Copy[]): Generator<void> {
+    let [writtenBytes, countedBytes] = [0, 1];
+    this.#clockOffsetMs = offsetOf(this.#parts.folder.clock);
     for (const copy of copies) {
       for (const key of copy.records.keys()) {
         const record = copy.log === this ? copy.records.get(key) : undefined;
-        if (record !== undefined) this.#write({ type: "put", record });
+        if (record === undefined) continue;
+        const before = this.#block.bytes;
+        this.#write({ type: "put", record });
+        writtenBytes += this.#block.bytes - before;
+        countedBytes += sizeOf(record);
         yield;
       }
       if (copy.log === this) copy.logSummary();
     }
+    this.#expansion = Math.max(1, writtenBytes / countedBytes);
     this.#write({ type: "complete" });
   }
 
@@ -209,17 +236,20 @@ export class Journal implements ChangeLog {
     if (this.#isSyncing) return this.#syncSoon();
     this.flush();
     const endsCompaction = this.#compaction === "written";
+    let isPostponed = false;
     this.#isSyncing = true;
-    if (this.#isComplete) this.#syncing = this.#waiting.splice(0);
+    if (this.#isComplete) this.#syncing.push(...this.#waiting.splice(0));
     this.#after("slow", SLOW_SYNC_MS, () => this.#onSlow());
     try {
       await segments.sync();
       if (endsCompaction && this.#compaction === "written") await this.#endCompaction();
     } catch (error) {
-      this.#fail(thrownText(error));
+      isPostponed = lacksDescriptors(error);
+      if (!isPostponed) this.#fail(thrownText(error));
     }
     this.#isSlow = !this.#cancel("slow");
     this.#isSyncing = false;
+    if (isPostponed) return this.#syncSoon();
     this.#release(this.#syncing);
     const isAwaited =
       this.#compaction === "written" || (this.#waiting.length > 0 && this.#isComplete);
@@ -280,4 +310,13 @@ export class Journal implements ChangeLog {
     this.#timers.get(timer)?.();
     return this.#timers.delete(timer);
   }
+}
+
+/** A flood of connections passes, and appends go on meanwhile. */
+function lacksDescriptors(error: unknown): boolean {
+  return thrownCode(error) === "EMFILE" || thrownCode(error) === "ENFILE";
+}
+
+function offsetOf(clock: Clock): number {
+  return clock.wallClockMs() - clock.now();
 }

@@ -97,6 +97,7 @@ export class StoreDisk {
     const [folder, store] = [this.#folder, this.#store];
     const { gate, missing, usage } = store.core;
     const replay = new JournalReplay(folder, this.#loaded);
+    if (names.length > 0) store.run((now) => gate.announceLoading(id, now));
     await replay.run(names, id);
     if (this.#isClosed) return;
     await this.#reportReplay(replay, names);
