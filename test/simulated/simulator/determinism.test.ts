@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "196eff59ad2400cd after 12836 steps, suspicion: seed 1",
+        "ec241d289055b7db after 12836 steps, suspicion: seed 1",
         "18d548cbd6d7657c after 3038 steps, suspicion: seed 2",
         "da0b31134a721e0c after 10751 steps, suspicion: seed 3",
         "090ff693cf1b41a2 after 118111 steps, suspicion: seed 17",
-        "f729dc8f14b056b4 after 31316 steps, suspicion: seed 119",
+        "da610416e01269b1 after 31340 steps, suspicion: seed 119",
         "7e24c01f56131667 after 10724 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
