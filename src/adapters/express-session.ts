@@ -1,14 +1,19 @@
 // `gossip/express-session`: sessions of express-session and @fastify/session in a store. It imports neither.
 
 import { EventEmitter } from "node:events";
-import type { Peer } from "../peer/peer.js";
-import type { Store } from "../store/store.js";
-import type { StoreAdapterOptions } from "./store-keys.js";
-import { callBack, fittingKey, openStore } from "./store-keys.js";
+import type { Store, StoreEntry } from "../store/store.js";
+import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
+import { type SessionClasses, sessionClasses } from "./session-classes.js";
+import { SessionSaves } from "./session-saves.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+import { callBack, fittingKey } from "./store-keys.js";
 
-export type { StoreAdapterOptions } from "./store-keys.js";
+export type { StoreAdapterOptions } from "./adapter-store.js";
+export type { PeerOrPromise } from "./starting-peer.js";
 
 const DEFAULT_TTL_MS = 86_400_000;
+/** A key outlives its cookie by the time that the write took. A larger difference comes from a touch. */
+const WRITE_DELAY_MS = 250;
 
 /** A session or a request of the host. */
 // biome-ignore lint/suspicious/noExplicitAny: it must fit the types of both hosts, which applications extend
@@ -22,25 +27,27 @@ export class SessionStore extends EventEmitter {
   readonly store: Store;
   /** Set by express-session: gives a request a new session. */
   declare generate: (request: HostObject) => void;
-  #classes: { readonly Session: HostObject; readonly cookiePrototype: object } | undefined;
+  readonly #saves: SessionSaves;
+  #classes: SessionClasses | undefined;
 
   /** @internal */
   constructor(store: Store) {
     super();
     this.store = store;
+    this.#saves = new SessionSaves(store, (id, session, version) =>
+      this.#save(id, session, version),
+    );
   }
 
   /** A session, or null. */
   get(id: string, callback?: SessionCallback<HostObject>): Promise<HostObject> {
-    return callBack(
-      this.store.get(fittingKey(id)).then((session) => session ?? null),
-      callback,
-    );
+    return callBack(this.store.entry(fittingKey(id)).then(sessionOf), callback);
   }
 
   /** Saves a session until its cookie expires. */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    return callBack(this.#save(id, session).then(dropResult), callback);
+    const save = async (): Promise<void> => void (await this.#save(id, copyOf(session)));
+    return callBack(save(), callback);
   }
 
   /** For @fastify/session: saves a session unless it was destroyed or regenerated. Then the code is `ENOENT`. */
@@ -50,16 +57,8 @@ export class SessionStore extends EventEmitter {
     session: HostObject,
     callback?: SessionCallback,
   ): Promise<void> {
-    const replace = async (): Promise<void> => {
-      const entry: HostObject = await this.store.entry(fittingKey(id));
-      const stored = entry && (entry.value.__fastifySessionMetadata?.generation ?? id);
-      if (entry === undefined || stored !== generation) {
-        const message = "the session was destroyed or regenerated, so this change is not saved";
-        throw Object.assign(new Error(message), { code: "ENOENT" });
-      }
-      if (!(await this.#save(id, session, entry.version))) await replace();
-    };
-    return callBack(replace(), callback);
+    const save = async (): Promise<void> => await this.#saves.add(id, generation, copyOf(session));
+    return callBack(save(), callback);
   }
 
   /** Extends a session. It never brings back one that has ended. */
@@ -124,7 +123,8 @@ export class SessionStore extends EventEmitter {
 
   /** Gives a request the session with this data. */
   createSession(request: HostObject, data: HostObject): HostObject {
-    const { Session, cookiePrototype } = this.#classes ?? this.#learnClasses(request);
+    this.#classes ??= sessionClasses((sample) => this.generate(sample), request);
+    const { Session, cookiePrototype } = this.#classes;
     const { expires, originalMaxAge } = data.cookie;
     const defaults = { path: "/", expires: null, httpOnly: true };
     const cookie = Object.assign(Object.create(cookiePrototype), defaults, data.cookie);
@@ -135,20 +135,9 @@ export class SessionStore extends EventEmitter {
     return request.session;
   }
 
-  /** A session that is thrown away shows the classes of the application's own copy of express-session. */
-  #learnClasses(request: HostObject): { Session: HostObject; cookiePrototype: object } {
-    const sample = Object.create(request);
-    this.generate(sample);
-    this.#classes = {
-      Session: sample.session.constructor,
-      cookiePrototype: Object.getPrototypeOf(sample.session.cookie),
-    };
-    return this.#classes;
-  }
-
   #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
     return this.#write(id, session, (key, ttlMs) =>
-      this.store.set(key, JSON.parse(JSON.stringify(session)), { ttlMs, ifVersion }),
+      this.store.set(key, session, { ttlMs, ifVersion }),
     );
   }
 
@@ -161,7 +150,7 @@ export class SessionStore extends EventEmitter {
     const expires = session?.cookie?.expires;
     const ttlMs = expires ? new Date(expires).getTime() - Date.now() : undefined;
     if (ttlMs !== undefined && ttlMs <= 0) return await this.store.delete(fittingKey(id));
-    return await write(fittingKey(id), ttlMs);
+    return await write(fittingKey(id), Number.isNaN(ttlMs) ? undefined : ttlMs);
   }
 }
 
@@ -171,8 +160,20 @@ export class SessionStore extends EventEmitter {
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
-export function sessionStore(peer: Peer, options: StoreAdapterOptions = {}): SessionStore {
+export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): SessionStore {
   return new SessionStore(openStore(peer, { name: "sessions", ttlMs: DEFAULT_TTL_MS }, options));
+}
+
+/** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */
+function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
+  const { value: session = null, expiresAt = 0 } = entry ?? {};
+  if (expiresAt > Date.parse(session?.cookie?.expires) + WRITE_DELAY_MS)
+    session.cookie.expires = new Date(expiresAt).toISOString();
+  return session;
+}
+
+function copyOf(session: HostObject): HostObject {
+  return JSON.parse(JSON.stringify(session));
 }
 
 function dropResult(): void {}

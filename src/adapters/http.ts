@@ -4,9 +4,12 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { knownOptions } from "../base/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { isTakingWork } from "../routing/core/working-members.js";
+import { isPromise, type PeerOrPromise, started } from "./starting-peer.js";
 
 export type { ClosableServer } from "./server-closer.js";
-export { type ShutdownOptions, shutDownOnSignal } from "./shutdown.js";
+export { type ShutdownOptions, shutDown } from "./shutdown.js";
+export { shutDownOnSignal } from "./signals.js";
+export type { PeerOrPromise } from "./starting-peer.js";
 
 /** The paths of {@link healthHandler}. */
 export interface HealthHandlerOptions {
@@ -43,14 +46,23 @@ export function readinessOf(peer: Peer): Readiness {
 }
 
 /** Answers `/livez` and `/readyz`. Other requests go to `next`, or get 404 if there is none. */
-export function healthHandler(peer: Peer, options: HealthHandlerOptions = {}): HealthHandler {
-  knownOptions("healthHandler", options, ["livePath", "readyPath"], peer.logger);
+export function healthHandler(
+  peer: PeerOrPromise,
+  options: HealthHandlerOptions = {},
+): HealthHandler {
+  let readiness = (): Readiness => ({ isReady: false, reason: "its peer has not started" });
+  const onStarted = (running: Peer): void => {
+    knownOptions("healthHandler", options, ["livePath", "readyPath"], running.logger);
+    readiness = () => readinessOf(running);
+  };
+  if (isPromise(peer)) started(peer).then(onStarted, () => {});
+  else onStarted(peer);
   const { livePath = "/livez", readyPath = "/readyz" } = options;
   return (request, response, next) => {
     const [path] = (request.url ?? "").split("?");
     if (path === livePath) answer(response, 200, { status: "live" });
     else if (path === readyPath) {
-      const { isReady, reason } = readinessOf(peer);
+      const { isReady, reason } = readiness();
       answer(response, isReady ? 200 : 503, { status: isReady ? "ready" : "not ready", reason });
     } else if (next === undefined) answer(response, 404, { status: "not found" });
     else next();

@@ -1,12 +1,15 @@
 // `gossip/keyv`: a storage adapter of Keyv 4 to 6, which also serves cache-manager and Apollo. It does not import Keyv.
 
 import { EventEmitter } from "node:events";
-import type { Peer } from "../peer/peer.js";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
 import type { Store } from "../store/store.js";
-import type { StoreAdapterOptions } from "./store-keys.js";
-import { fittingKey, openStore } from "./store-keys.js";
+import { openStore, type Report, reporter, type StoreAdapterOptions } from "./adapter-store.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+import { fittingKey } from "./store-keys.js";
 
-export type { StoreAdapterOptions } from "./store-keys.js";
+export type { StoreAdapterOptions } from "./adapter-store.js";
+export type { PeerOrPromise } from "./starting-peer.js";
 
 /** What Keyv has serialized. */
 // biome-ignore lint/suspicious/noExplicitAny: each version of Keyv has another type for it
@@ -20,11 +23,13 @@ export class KeyvStore extends EventEmitter {
   namespace: string | undefined = undefined;
   /** Keyv 4 and 5 iterate only over the dialects that they know. */
   readonly opts = { dialect: "redis", url: "" };
+  readonly #report: Report;
 
   /** @internal */
-  constructor(store: Store) {
+  constructor(store: Store, report: Report) {
     super();
     this.store = store;
+    this.#report = report;
   }
 
   /** A value, or undefined. */
@@ -32,15 +37,26 @@ export class KeyvStore extends EventEmitter {
     return await this.store.get(this.#keyOf(key));
   }
 
-  /** Writes a value. Without a lifetime in milliseconds it gets the store's. */
+  /** Writes a value. Without a lifetime in milliseconds it gets the store's. A failed write deletes the key. */
   async set(key: string, value: KeyvData, ttl?: number): Promise<boolean> {
     if (ttl !== undefined && ttl < 0) return await this.delete(key).then(() => true);
-    return await this.store.set(this.#keyOf(key), value, { ttlMs: ttl || undefined });
+    const stored = this.#keyOf(key);
+    try {
+      return await this.store.set(stored, value, { ttlMs: Number(ttl) || undefined });
+    } catch (error) {
+      // Keyv swallows the error, so the application would go on reading the value that it has replaced.
+      this.#report(`a write to the store ${this.store.name} failed`, error);
+      const deleted = this.store.delete(stored).catch(() => {});
+      const hasTimedOut =
+        error instanceof GossipError && ["NOT_OWNER", "REQUEST_FAILED"].includes(error.code);
+      if (!hasTimedOut) await deleted;
+      throw error;
+    }
   }
 
   /** Resolves with true if the key was there. */
   async delete(key: string): Promise<boolean> {
-    return await this.store.delete(this.#keyOf(key));
+    return await this.#invalidation(this.store.delete(this.#keyOf(key)));
   }
 
   /** Whether the key is there. */
@@ -50,7 +66,7 @@ export class KeyvStore extends EventEmitter {
 
   /** Deletes the keys of this namespace. */
   async clear(): Promise<void> {
-    await this.store.clear({ prefix: this.#keyOf("") });
+    await this.#invalidation(this.store.clear({ prefix: this.#keyOf("") }));
   }
 
   /** The values of several keys. */
@@ -84,6 +100,12 @@ export class KeyvStore extends EventEmitter {
     }
   }
 
+  #invalidation<Result>(call: Promise<Result>): Promise<Result> {
+    return kept(call, (error) =>
+      this.#report(`a delete in the store ${this.store.name} failed`, error),
+    );
+  }
+
   #keyOf(key: string): string {
     return fittingKey(JSON.stringify(this.namespace ?? "") + key);
   }
@@ -94,6 +116,7 @@ export class KeyvStore extends EventEmitter {
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
-export function keyvStore(peer: Peer, options: StoreAdapterOptions = {}): KeyvStore {
-  return new KeyvStore(openStore(peer, { name: "cache", whenFull: "evict" }, options));
+export function keyvStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): KeyvStore {
+  const store = openStore(peer, { name: "cache", whenFull: "evict" }, options);
+  return new KeyvStore(store, reporter(peer, options));
 }

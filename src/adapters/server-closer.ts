@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
-import { clearInterval, setInterval } from "../base/platform-timers.js";
+import { clearInterval, monotonicMs, setInterval } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 
 const LOOK_PERIOD_MS = 50;
@@ -21,14 +21,15 @@ export interface ClosableServer {
 
 /** Closes one server. */
 export class ServerCloser {
-  readonly #peer: Peer;
+  readonly #guard: Pick<Peer, "callOut">;
   readonly #server: ClosableServer;
   /** The same server if it is one of `node:http` or `node:https`. */
   readonly #http: Server | undefined;
   readonly #sockets = new Set<Socket>();
 
-  constructor(peer: Peer, server: ClosableServer) {
-    this.#peer = peer;
+  /** @internal */
+  constructor(guard: Pick<Peer, "callOut">, server: ClosableServer) {
+    this.#guard = guard;
     this.#server = server;
     if (!("getConnections" in server && "keepAliveTimeout" in server)) return;
     this.#http = server as unknown as Server;
@@ -51,19 +52,18 @@ export class ServerCloser {
 
   /** Stops accepting connections, and resolves once no request is running. */
   async drain(): Promise<void> {
-    const { now } = this.#peer.environment;
-    const startMs = now();
+    const startMs = monotonicMs();
     let timer: NodeJS.Timeout | undefined;
     const close = (onDone: () => void): void => {
       const look = (): void => {
-        this.#closeIdle(now() - startMs >= SILENT_MS);
+        this.#closeIdle(monotonicMs() - startMs >= SILENT_MS);
         this.#http?.getConnections((error, count) => {
           if (!error && count > 0 && count <= [...this.#sockets].filter(isLasting).length) onDone();
         });
       };
       // Keep-alive connections outlast their last response, so close idle ones repeatedly.
       timer = setInterval(
-        () => void this.#peer.callOut("closing idle connections", look),
+        () => void this.#guard.callOut("closing idle connections", look),
         LOOK_PERIOD_MS,
       );
       // An HTTP server's own `close` begins with `closeIdleConnections`.
@@ -71,13 +71,13 @@ export class ServerCloser {
         Server.prototype.close.call(this.#http, () => onDone());
       else this.#server.close(() => onDone());
     };
-    await this.#peer.callOut("closing a server", () => new Promise<void>(close));
+    await this.#guard.callOut("closing a server", () => new Promise<void>(close));
     clearInterval(timer);
   }
 
   cutRequests(): void {
     const requests = [...this.#sockets].filter((socket) => !isLasting(socket));
-    void this.#peer.callOut("closing the connections of a server", () => {
+    void this.#guard.callOut("closing the connections of a server", () => {
       if (requests.length === this.#sockets.size) this.#server.closeAllConnections?.();
       for (const socket of requests) socket.destroy();
     });

@@ -1,21 +1,21 @@
-// Graceful shutdown on a signal, for `gossip/http`.
+// The steps of a graceful shutdown.
 
-import { constants } from "node:os";
 import { knownOptions } from "../base/call-options.js";
-import { GossipError } from "../base/core/errors.js";
-import { monotonicMs, nextTick, nextTurn, pause } from "../base/platform-timers.js";
+import { Callbacks } from "../base/callbacks.js";
+import { SILENT_LOGGER } from "../base/logger.js";
+import { monotonicMs, nextTurn, pause } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { checkDuration, checkOption } from "./option-checks.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
+import { isPromise, type PeerOrPromise, started } from "./starting-peer.js";
 
 /** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
 /** With `timeoutMs`, the part of the hand-over's time that running handlers may use. */
 const HANDLERS_SHARE = 0.75;
-/** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
-const ECHO_MS = 500;
+const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
 
-/** Options of {@link shutDownOnSignal}. */
+/** Options of `shutDownOnSignal` and {@link shutDown}. */
 export interface ShutdownOptions {
   /** Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for `onShutdown`. */
   readonly servers?: readonly ClosableServer[] | undefined;
@@ -36,132 +36,116 @@ export interface ShutdownOptions {
   readonly onShutdown?: (() => void | Promise<void>) | undefined;
 }
 
-/** The shutdowns of all peers of this process: the last one ends it. */
-const underWay = new Set<Promise<void>>();
-/** The default listeners for SIGINT, of all peers. */
-const interruptListeners = new WeakSet<object>();
-
 /**
- * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
- * waits for running request handlers, leaves the cluster, and ends the process with that signal. A
- * second signal ends the process at once. Returns a function that removes the signal listeners.
+ * Takes the steps of `shutDownOnSignal` now, for a framework's hook to await. It resolves once the peer has stopped,
+ * and does not end the process.
  *
  * @throws GossipError INVALID_OPTION
  */
-export function shutDownOnSignal(peer: Peer, options: ShutdownOptions = {}): () => void {
-  const names = ["servers", "signals", "noticeMs", "timeoutMs", "onShutdown"];
-  checkOptions(knownOptions("shutDownOnSignal", options, names, peer.logger));
-  const { signals = ["SIGTERM"], servers = [] } = options;
-  const closers = servers.map((server) => new ServerCloser(peer, server));
-  let hasBegun = false;
-  let echoUntilMs = 0;
-  // The listener stays. Process 1 ignores a signal without one, and libraries such as signal-exit
-  // end the process when theirs is the only one.
-  const onSignal = (signal: NodeJS.Signals): void => {
-    if (monotonicMs() < echoUntilMs) return;
-    if (hasBegun) endBy(signal);
-    hasBegun = true;
-    if (underWay.size === 0) process.on("uncaughtException", ignoreEndedWait);
-    const ending = shutDown(peer, closers, options).finally(() => {
-      underWay.delete(ending);
-      if (underWay.size === 0) endBy(signal);
-    });
-    underWay.add(ending);
-  };
-  const onInterrupt = (): void => {
-    if (process.listeners("SIGINT").some((listener) => !interruptListeners.has(listener))) {
-      // It runs first and withdraws, so that the other listeners find themselves alone.
-      process.removeListener("SIGINT", onInterrupt);
-      return;
-    }
-    const isFirst = !hasBegun;
-    onSignal("SIGINT");
-    if (isFirst) echoUntilMs = monotonicMs() + ECHO_MS;
-  };
-  interruptListeners.add(onInterrupt);
-  for (const signal of new Set(signals)) process.on(signal, onSignal);
-  if (options.signals === undefined) process.prependListener("SIGINT", onInterrupt);
-  return () => {
-    process.removeListener("SIGINT", onInterrupt);
-    for (const signal of signals) process.removeListener(signal, onSignal);
-  };
-}
-
-/** A shutdown ends waits such as `await peer.ready()`. Their errors would end the process before it has saved its data. */
-function ignoreEndedWait(error: unknown): void {
-  if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
-  if (process.listenerCount("uncaughtException") > 1) return;
-  process.removeListener("uncaughtException", ignoreEndedWait);
-  nextTick(() => {
-    throw error;
-  });
-}
-
-function checkOptions(options: ShutdownOptions): void {
-  const { servers = [], signals = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
-  const areServers =
-    Array.isArray(servers) && servers.every((each) => typeof each?.close === "function");
-  const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
-  checkOption("servers", areServers, "an array of servers with a method close");
-  checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
-  checkOption("onShutdown", typeof onShutdown === "function", "a function");
-  checkDuration("noticeMs", noticeMs);
-  checkDuration("timeoutMs", timeoutMs === Infinity ? undefined : timeoutMs);
-}
-
-/** Runs the `exit` listeners, and dies by the signal. Process 1 cannot, and exits with the shell's code for it. */
-function endBy(signal: NodeJS.Signals): never {
-  process.once("exit", () => {
-    process.removeAllListeners(signal);
-    process.kill(process.pid, signal);
-  });
-  process.exit(128 + constants.signals[signal]);
-}
-
-async function shutDown(
-  peer: Peer,
-  closers: readonly ServerCloser[],
-  options: ShutdownOptions,
+export async function shutDown(
+  peer: PeerOrPromise,
+  options: Omit<ShutdownOptions, "signals"> = {},
 ): Promise<void> {
-  const { noticeMs = 1_000, timeoutMs, onShutdown } = options;
-  peer.runtime.announceShutdown();
-  try {
-    void peer.cordon("it shuts down", { untilRestart: true });
-  } catch {
-    // The peer has stopped, or its protocol has no cordon. The leave informs the others.
+  const shutdown = new Shutdown("shutDown", peer, options);
+  await shutdown.run();
+  await shutdown.peer?.stop();
+}
+
+/**
+ * The shutdown of one peer and its servers. If the peer has not started, the application's steps still run.
+ *
+ * @internal
+ */
+export class Shutdown {
+  /** Undefined until it has started. */
+  peer: Peer | undefined;
+  readonly #starting: Promise<void> | undefined;
+  readonly #options: ShutdownOptions;
+  readonly #closers: readonly ServerCloser[];
+  #noticeEndMs = 0;
+
+  constructor(
+    call: string,
+    peer: PeerOrPromise,
+    options: ShutdownOptions,
+    otherNames: readonly string[] = [],
+  ) {
+    checkOptions(options);
+    const onStarted = (running: Peer): void => {
+      knownOptions(call, options, [...OPTIONS, ...otherNames], running.logger);
+      this.peer = running;
+    };
+    if (isPromise(peer)) this.#starting = started(peer).then(onStarted, () => {});
+    else onStarted(peer);
+    this.#options = options;
+    this.#closers = (options.servers ?? []).map((server) => new ServerCloser(this, server));
   }
-  for (const closer of closers) closer.endKeepAlive();
-  await pause(noticeMs);
-  const { now } = peer.environment;
-  const startMs = now();
+
+  /** Calls the application, and reports what it throws. */
+  callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
+    return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
+  }
+
+  async run(): Promise<void> {
+    const { noticeMs = 1_000, timeoutMs, onShutdown } = this.#options;
+    if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
+    else this.#announce();
+    for (const closer of this.#closers) closer.endKeepAlive();
+    await pause(noticeMs);
+    this.#noticeEndMs = monotonicMs();
+    const drains = this.#closers.map((closer) => closer.drain());
+    await this.#inTime(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
+    for (const closer of this.#closers) closer.cutRequests();
+    // Before `onShutdown`, which may close the database that a shard's `close` writes to.
+    if (this.peer !== undefined) await this.#handOver(this.peer);
+    const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
+    await this.#inTime(cleanUp, DEADLINES_MS.onShutdown);
+    const left = this.peer?.leave() ?? Promise.resolve();
+    await (timeoutMs === undefined ? this.#inTime(left, DEADLINES_MS.leave) : left);
+    // If the leave has not ended, this reports the shards that are left. Process warnings need a turn.
+    void this.peer?.stop();
+    await nextTurn();
+  }
+
+  #announce(): void {
+    this.peer?.runtime.announceShutdown();
+    try {
+      void this.peer?.cordon("it shuts down", { untilRestart: true });
+    } catch {
+      // The peer has stopped, or its protocol has no cordon. The leave informs the others.
+    }
+  }
+
+  async #handOver(peer: Peer): Promise<void> {
+    const { shards } = peer.runtime.features;
+    if (!(await this.#inTime(peer.handlersSettled(), DEADLINES_MS.requests)))
+      shards.abandonHandlers();
+    const handedOver = peer.handOver();
+    // Shards take requests until they move, so a handler may have started since.
+    if (!(await this.#inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
+      shards.abandonHandlers();
+    await this.#inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
+  }
+
   /** Resolves with false if the work has not ended. */
-  const inTime = async (
-    work: Promise<unknown>,
-    deadlineMs: number,
-    share = 1,
-  ): Promise<boolean> => {
+  async #inTime(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<boolean> {
+    const { timeoutMs } = this.#options;
     const ended = work.then(() => true);
     if (timeoutMs === Infinity) return await ended;
     const over = new AbortController();
-    const leftMs = timeoutMs === undefined ? startMs + deadlineMs - now() : timeoutMs * share;
+    const leftMs =
+      timeoutMs === undefined ? this.#noticeEndMs + deadlineMs - monotonicMs() : timeoutMs * share;
     const late = pause(Math.max(0, leftMs), over.signal);
     return await Promise.race([ended, late.then(() => false)]).finally(() => over.abort());
-  };
-  await inTime(Promise.all(closers.map((closer) => closer.drain())), DEADLINES_MS.requests);
-  for (const closer of closers) closer.cutRequests();
-  const { shards } = peer.runtime.features;
-  if (!(await inTime(peer.handlersSettled(), DEADLINES_MS.requests))) shards.abandonHandlers();
-  // Before `onShutdown`, which may close the database that `close` writes to.
-  const handedOver = peer.handOver();
-  // Shards take requests until they move, so a handler may have started since.
-  if (!(await inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE))) shards.abandonHandlers();
-  await inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
-  await inTime(
-    peer.callOut("onShutdown", async () => await onShutdown?.()),
-    DEADLINES_MS.onShutdown,
-  );
-  await (timeoutMs === undefined ? inTime(peer.leave(), DEADLINES_MS.leave) : peer.leave());
-  // If the leave has not ended, this reports the shards that are left. Process warnings need a turn.
-  void peer.stop();
-  await nextTurn();
+  }
+}
+
+function checkOptions(options: ShutdownOptions): void {
+  const { servers = [], noticeMs, timeoutMs, onShutdown = () => {} } = options;
+  const areServers =
+    Array.isArray(servers) && servers.every((each) => typeof each?.close === "function");
+  checkOption("servers", areServers, "an array of servers with a method close");
+  checkOption("onShutdown", typeof onShutdown === "function", "a function");
+  checkDuration("noticeMs", noticeMs);
+  checkDuration("timeoutMs", timeoutMs === Infinity ? undefined : timeoutMs);
 }

@@ -1,31 +1,13 @@
-// What the adapters of a store share: their options, and keys of any length.
+// What the adapters of a store share: keys of any length, and callbacks.
 
 import { createHash } from "node:crypto";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
 import { nextTick } from "../base/platform-timers.js";
-import type { Peer } from "../peer/peer.js";
-import type { Store, StoreOptions } from "../store/store.js";
-import { checkOption } from "./option-checks.js";
-
-/** The options of an adapter's store. */
-export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
-  /** The name of the store. Default: `sessions`, `rate-limits` or `cache`. */
-  readonly name?: string | undefined;
-}
-
-export function openStore(
-  peer: Peer,
-  defaults: StoreAdapterOptions,
-  given: StoreAdapterOptions,
-): Store {
-  checkOption("the first argument", typeof peer?.store === "function", "a peer from Peer.start");
-  const chosen = Object.entries(given).filter(([, value]) => value !== undefined);
-  const { name = "", ...options } = { ...defaults, ...Object.fromEntries(chosen) };
-  return peer.store(name, options);
-}
 
 /** A host's key may be a whole URL or query, so a long one ends in its hash. */
-export function fittingKey(key: string): string {
+export function fittingKey(given: string): string {
+  // Hosts pass on whatever the application's functions return.
+  const key = String(given);
   if (key !== "" && key.isWellFormed() && Buffer.byteLength(key) <= MAX_KEY_BYTES) return key;
   return `${key.slice(0, 300).toWellFormed()}#${hashOf(key)}`;
 }

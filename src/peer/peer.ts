@@ -58,6 +58,7 @@ import { changedInfo, type InfoChange } from "./options/info-validation.js";
 import type { PeerOptions } from "./options/options.js";
 import { PeerRuntime } from "./peer-runtime.js";
 import { PeerView } from "./peer-view.js";
+import { pendingStart } from "./pending-start.js";
 import type { CordonOptions } from "./readiness.js";
 import { checkedKeys, type SharedKeys } from "./security/shared-keys.js";
 import type { TlsOptions } from "./security/tls-files.js";
@@ -103,7 +104,7 @@ export class Peer extends PeerView implements AsyncDisposable {
    * directory. Whatever the signal was aborted with.
    */
   static start(options: PeerOptions): Promise<Peer> {
-    return startListening(options, (setup) => new Peer(setup));
+    return pendingStart(startListening(options, (setup) => new Peer(setup)));
   }
 
   /**

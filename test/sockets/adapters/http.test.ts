@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { fileURLToPath } from "node:url";
-import { healthHandler, readinessOf } from "gossip/http";
+import { healthHandler, readinessOf, shutDown } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
 import { startNode } from "../../support/child.js";
 import { startCluster, startPeer } from "../../support/peers.js";
@@ -79,6 +79,42 @@ test("a second signal ends the process at once, whatever the first one waits for
     child.kill("SIGTERM");
   }
   expect(await child.ended).toMatchObject({ code: null, signal: "SIGTERM" });
+});
+
+test.each([
+  ["one repeat is ignored", "repeat()", "down\n"],
+  ["a second repeat ends the process", "repeat(); repeat()", ""],
+  ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
+])("beside a framework's listener, %s", async (_, listener, stdout) => {
+  const program = `
+    import { execSync } from "node:child_process";
+    import { Peer } from "gossip";
+    import { shutDownOnSignal } from "gossip/http";
+    const repeat = () => process.kill(process.pid, "SIGTERM");
+    process.once("SIGTERM", () => { ${listener} });
+    const peer = Peer.start({ address: "127.0.0.1:0" });
+    shutDownOnSignal(peer, { noticeMs: ${stdout ? 100 : 600_000}, onShutdown: () => console.log("down") });
+    repeat();`;
+  await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
+  expect(await child.ended).toMatchObject({ signal: "SIGTERM", stdout, stderr: "" });
+});
+
+test("shutDown waits for the start, takes the steps, and leaves the process running", async () => {
+  const starting = startPeer();
+  const steps: unknown[] = [];
+  const close = (onClosed: () => void) => {
+    steps.push("closed");
+    onClosed();
+  };
+  const onShutdown = async () => void steps.push(readinessOf(await starting).reason);
+  await shutDown(starting, { noticeMs: 0, servers: [{ close }], onShutdown });
+  expect(steps).toEqual(["closed", "cordoned: it shuts down"]);
+  await expect(starting.then((peer) => peer.store("a"))).rejects.toMatchObject({ code: "STOPPED" });
+});
+
+test("a process whose peer is starting is not ready", async () => {
+  const url = await serve(healthHandler(new Promise(() => {})));
+  expect((await fetch(`${url}/readyz`)).status).toBe(503);
 });
 
 const TWO_PEERS = `

@@ -1,0 +1,92 @@
+// Opens the store of an adapter, and reports the errors that its host would hide.
+
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
+import { warnOnce } from "../base/logger.js";
+import type { KeyFilter } from "../base/values/state-values.js";
+import type { Peer } from "../peer/peer.js";
+import { Store, type StoreOptions } from "../store/store.js";
+import { checkPeer, isPromise, type PeerOrPromise, started } from "./starting-peer.js";
+
+/** Without `onError`, one kind of failure is reported once in this time. */
+const REPORT_PERIOD_MS = 60_000;
+
+const USE_NAME = "give name, which selects a store with keys of its own";
+const USE_PEER = "remove it, because the peer replaces the Redis client";
+/** The options of the hosts' Redis stores, with their counterparts. */
+const REDIS_OPTIONS = new Map([
+  ["prefix", USE_NAME],
+  ["keyPrefix", USE_NAME],
+  ["db", USE_NAME],
+  ["namespace", `pass it to Keyv, or ${USE_NAME}`],
+  ["nameSpace", "give prefix"],
+  ["ttl", "give ttlMs, in milliseconds"],
+  ["disableTTL", "give ttlMs: Infinity"],
+  ["connectionTimeout", "give timeoutMs"],
+  ["client", USE_PEER],
+  ["redis", USE_PEER],
+  ["sendCommand", USE_PEER],
+  ["storeClient", USE_PEER],
+  ["url", USE_PEER],
+]);
+
+/** The options of an adapter's store. */
+export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "codec"> {
+  /** The name of the store. Default: `sessions`, `rate-limits`, `cache` or `next`. */
+  readonly name?: string | undefined;
+}
+
+/** Reports what has failed, like a fault of the store. */
+export type Report = (what: string, cause: unknown) => void;
+
+export function openStore(
+  peer: PeerOrPromise,
+  defaults: StoreAdapterOptions,
+  given: StoreAdapterOptions,
+): Store {
+  const chosen = Object.entries(given).filter(([, value]) => value !== undefined);
+  const own = chosen.filter(([option]) => !REDIS_OPTIONS.has(option));
+  const { name = "", ...options } = { ...defaults, ...Object.fromEntries(own) };
+  const open = (running: Peer): Store => {
+    for (const [option] of chosen) {
+      const advice = REDIS_OPTIONS.get(option);
+      if (advice) warnOnce(running.logger, `store ignores the option ${option}: ${advice}`);
+    }
+    return running.store(name, options);
+  };
+  if (!isPromise(peer)) return open(checkPeer(peer));
+  const opening = started(peer).then(open);
+  opening.catch((error) => reporter(peer, {})(`the store ${name} did not open`, error));
+  return waitingStore(name, opening);
+}
+
+/** A store whose calls wait until it is open, and keep their order. */
+function waitingStore(name: string, opening: Promise<Store>): Store {
+  const waiting = Object.create(Store.prototype);
+  for (const method of Object.getOwnPropertyNames(Store.prototype)) {
+    if (method === "constructor") continue;
+    waiting[method] = (...given: unknown[]) =>
+      kept(opening.then((store) => Reflect.get(store, method).apply(store, given)));
+  }
+  async function* keys(filter?: KeyFilter): AsyncGenerator<string> {
+    yield* (await opening).keys(filter);
+  }
+  return Object.assign(waiting, { name, keys });
+}
+
+/** It reports nothing after a failed start, which the application already knows of. */
+export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions): Report {
+  const quietUntilMs = new Map<string, number>();
+  return (what, cause) => {
+    const code = cause instanceof GossipError ? cause.code : "INVALID_VALUE";
+    const report = ({ environment, runtime }: Peer): void => {
+      const nowMs = environment.now();
+      if (onError === undefined && nowMs < (quietUntilMs.get(what + code) ?? nowMs)) return;
+      quietUntilMs.set(what + code, nowMs + REPORT_PERIOD_MS);
+      const error = new GossipError(code, `${what}: ${thrownText(cause)}`, { cause });
+      runtime.features.shards.report(error, onError);
+    };
+    void kept(started(peer).then(report));
+  };
+}

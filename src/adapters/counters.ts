@@ -1,0 +1,110 @@
+// The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
+
+import { kept } from "../base/callbacks.js";
+import type { Peer } from "../peer/peer.js";
+import type { Store } from "../store/store.js";
+import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
+import { type PeerOrPromise, started } from "./starting-peer.js";
+import { fittingKey, hashOf } from "./store-keys.js";
+
+/** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
+export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
+  /** Limiters with the same prefix share their counters. Without one, limiters with different rules count apart. */
+  readonly prefix?: string | undefined;
+}
+
+/** The hits in a window, and the milliseconds until it ends. */
+export interface Hits {
+  readonly current: number;
+  readonly ttl: number;
+}
+
+/** The limiters of one peer that have the same store and prefix. */
+interface Group {
+  readonly firstRule: string;
+  hasOtherRules: boolean;
+  unknownRuleCount: number;
+  /** Fixed at its first use, so that a limiter that is made later resets no counter. */
+  firstSuffix?: string;
+}
+
+const groupsByPeer = new WeakMap<Peer, Map<string, Group>>();
+
+/** Counters with a fixed window. */
+export class Counters {
+  readonly store: Store;
+  readonly #peer: Promise<Peer>;
+
+  constructor(peer: PeerOrPromise, { prefix: _, ...options }: RateLimitOptions) {
+    this.store = openStore(peer, { name: "rate-limits", whenFull: "evict" }, options);
+    this.#peer = started(peer);
+  }
+
+  /**
+   * Registers a limiter, and returns a function for the suffix of its prefix. That is empty unless another rule has
+   * the same prefix, so a lone limiter shares its keys with 0.3.0. Unknown rules are numbered in order.
+   */
+  register(prefix: string, settings: readonly unknown[] | "unknown"): () => Promise<string> {
+    const name = `${this.store.name} ${prefix}`;
+    const registered = this.#peer.then((peer) => {
+      const groups = groupsByPeer.get(peer) ?? new Map<string, Group>();
+      const rule = ruleOf(
+        settings === "unknown" ? [groups.get(name)?.unknownRuleCount ?? 0] : settings,
+      );
+      const group = groups.get(name) ?? {
+        firstRule: rule,
+        hasOtherRules: false,
+        unknownRuleCount: 0,
+      };
+      groupsByPeer.set(peer, groups.set(name, group));
+      if (settings === "unknown") group.unknownRuleCount += 1;
+      group.hasOtherRules ||= rule !== group.firstRule;
+      return { rule, group };
+    });
+    void kept(registered);
+    return async () => {
+      const { rule, group } = await registered;
+      if (rule !== group.firstRule) return `~${rule}`;
+      group.firstSuffix ??= group.hasOtherRules ? `~${rule}` : "";
+      return group.firstSuffix;
+    };
+  }
+
+  async read(key: string): Promise<Hits> {
+    return hitsOf(await this.store.entry(fittingKey(key)));
+  }
+
+  async add(key: string, windowMs: number, by = 1): Promise<Hits> {
+    if (windowMs <= 0) return { current: by, ttl: 0 };
+    return hitsOf(await this.store.increment(fittingKey(key), by, { ttlMs: lifetimeOf(windowMs) }));
+  }
+
+  /** A counter must not stay below zero if its window has ended meanwhile, or other refunds came first. */
+  async refund(key: string): Promise<Hits> {
+    const hits = await this.read(key);
+    if (hits.current <= 0) return hits;
+    const left = await this.add(key, 1, -1);
+    return left.current < 0 ? await this.add(key, 1) : left;
+  }
+
+  async endWindowIn(key: string, durationMs: number): Promise<void> {
+    await this.store.touch(fittingKey(key), lifetimeOf(durationMs));
+  }
+}
+
+/** A short name for a limiter's settings. A function counts with its source, which is the same in every process. */
+export function ruleOf(settings: readonly unknown[]): string {
+  return hashOf(settings.map(String).join("/")).slice(0, 8);
+}
+
+/** Hosts pass on strings and NaN from the environment. In their own stores, a window of NaN never ends. */
+function lifetimeOf(windowMs: number): number {
+  return windowMs < Number.MAX_SAFE_INTEGER ? Math.max(1, windowMs) : Number.MAX_SAFE_INTEGER;
+}
+
+function hitsOf(entry: { value: unknown; expiresAt: number | undefined } | undefined): Hits {
+  return {
+    current: Number(entry?.value ?? 0),
+    ttl: Math.max(0, (entry?.expiresAt ?? 0) - Date.now()),
+  };
+}

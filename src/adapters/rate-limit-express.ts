@@ -1,0 +1,99 @@
+// The store of express-rate-limit and express-slow-down.
+
+import { kept } from "../base/callbacks.js";
+import { reporter } from "./adapter-store.js";
+import { Counters, type Hits, type RateLimitOptions, ruleOf } from "./counters.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+import { fittingKey } from "./store-keys.js";
+
+/** The options that decide what a limiter counts. */
+const RULE = [
+  "keyGenerator",
+  "skip",
+  "skipFailedRequests",
+  "skipSuccessfulRequests",
+  "requestWasSuccessful",
+];
+
+/** The hits of a client, as express-rate-limit takes them. */
+export interface ExpressHits {
+  /** The hits in this window. */
+  totalHits: number;
+  /** When the window ends. */
+  resetTime: Date | undefined;
+}
+
+/** The `store` of express-rate-limit. */
+export interface ExpressRateLimitStore {
+  /** Begins each key. */
+  prefix: string;
+  /** Takes the limiter's options. */
+  init(options: { readonly windowMs: number; readonly limit?: unknown }): void;
+  /** The hits, without adding one. */
+  get(key: string): Promise<ExpressHits | undefined>;
+  /** Adds a hit. */
+  increment(key: string): Promise<ExpressHits>;
+  /** Takes a hit back. */
+  decrement(key: string): Promise<void>;
+  /** Forgets a client. */
+  resetKey(key: string): Promise<void>;
+  /** Forgets all clients of this limiter. */
+  resetAll(): Promise<void>;
+}
+
+/**
+ * For express-rate-limit: `rateLimit({ store: expressRateLimitStore(peer), … })`. Each limiter needs its own.
+ *
+ * @throws GossipError INVALID_OPTION or STOPPED
+ */
+export function expressRateLimitStore(
+  peer: PeerOrPromise,
+  options: RateLimitOptions = {},
+): ExpressRateLimitStore {
+  const counters = new Counters(peer, options);
+  const report = reporter(peer, options);
+  const onFailure = (error: unknown): void =>
+    report("a rate limiter did not take hits back", error);
+  let windowMs = 60_000;
+  let suffixOf = async (): Promise<string> => "";
+  const keyOf = async (key: string): Promise<string> => {
+    const suffix = await suffixOf();
+    // The host compares the prefixes of its limiters, to detect a request that is counted twice.
+    if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
+    return `express:${store.prefix}:${key}`;
+  };
+  const infoOf = ({ current, ttl }: Hits): ExpressHits => ({
+    totalHits: current,
+    resetTime: new Date(Date.now() + ttl),
+  });
+  const reset = async (key: string): Promise<void> =>
+    void (await counters.store.delete(fittingKey(await keyOf(key))));
+  const resetAll = async (): Promise<void> =>
+    await counters.store.clear({ prefix: await keyOf("") });
+  const store: ExpressRateLimitStore = {
+    prefix: options.prefix ?? "",
+    init(limiter) {
+      ({ windowMs } = limiter);
+      store.prefix = options.prefix ?? ruleOf([windowMs, limiter.limit]);
+      if (options.prefix !== undefined) return;
+      // express-slow-down sets the limit to 0, and hides its own options from the store.
+      const rule = limiter.limit === 0 ? "unknown" : RULE.map((name) => Reflect.get(limiter, name));
+      suffixOf = counters.register(`express:${store.prefix}`, rule);
+    },
+    async get(key) {
+      const hits = await counters.read(await keyOf(key));
+      return hits.ttl === 0 ? undefined : infoOf(hits);
+    },
+    increment: async (key) => infoOf(await counters.add(await keyOf(key), windowMs)),
+    async decrement(key) {
+      // The host calls it after the response, where most of its versions leave a rejection unhandled.
+      await keyOf(key)
+        .then((stored) => counters.refund(stored))
+        .catch(onFailure);
+    },
+    // Applications do not await these, because the host's own store cannot fail.
+    resetKey: (key) => kept(reset(key), onFailure),
+    resetAll: () => kept(resetAll(), onFailure),
+  };
+  return store;
+}

@@ -1,0 +1,103 @@
+// The store of @fastify/rate-limit.
+
+import { Counters, type Hits, type RateLimitOptions } from "./counters.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+import { callBack } from "./store-keys.js";
+
+/** The options that decide what a limiter counts, and for how long. */
+const RULE = [
+  "max",
+  "timeWindow",
+  "continueExceeding",
+  "exponentialBackoff",
+  "keyGenerator",
+  "nameSpace",
+];
+
+/** Gets the hits of a client, and the milliseconds until its window ends. */
+export type FastifyCallback = (
+  error: Error | null,
+  result?: { current: number; ttl: number },
+) => void;
+
+/** An instance of the `store` of @fastify/rate-limit. */
+export interface FastifyRateLimitStore {
+  /** Adds a hit. */
+  incr(key: string, callback: FastifyCallback, timeWindow?: number, max?: number): void;
+  /** The hits, without adding one. */
+  read(key: string, callback: FastifyCallback): void;
+  /** Takes a hit back. */
+  decr(key: string, callback: FastifyCallback): void;
+  /** The counters of one route. */
+  child(routeOptions: object): FastifyRateLimitStore;
+}
+
+interface FastifySettings {
+  readonly timeWindow?: number;
+  readonly continueExceeding?: boolean;
+  readonly exponentialBackoff?: boolean;
+  readonly routeInfo?: { readonly method?: string; readonly url?: string };
+}
+
+/**
+ * For @fastify/rate-limit: `app.register(rateLimit, { store: fastifyRateLimitStore(peer), … })`.
+ *
+ * @throws GossipError INVALID_OPTION or STOPPED
+ */
+export function fastifyRateLimitStore(
+  peer: PeerOrPromise,
+  options: RateLimitOptions = {},
+): new (
+  settings: object,
+) => FastifyRateLimitStore {
+  const counters = new Counters(peer, options);
+  return class RouteStore implements FastifyRateLimitStore {
+    readonly #settings: FastifySettings;
+    readonly #prefix: string;
+    readonly #suffixOf: () => Promise<string>;
+
+    constructor(settings: FastifySettings = {}, routePrefix?: string) {
+      this.#settings = settings;
+      this.#prefix = routePrefix ?? `fastify:${options.prefix ?? ""}`;
+      const isShared = routePrefix === undefined && options.prefix !== undefined;
+      const rule = isShared ? [] : RULE.map((name) => Reflect.get(settings, name));
+      this.#suffixOf = counters.register(this.#prefix, rule);
+    }
+
+    incr(key: string, callback: FastifyCallback, timeWindow?: number, max = Infinity): void {
+      const windowMs = timeWindow ?? this.#settings.timeWindow ?? 60_000;
+      this.#call(key, callback, (stored) => this.#add(stored, windowMs, max));
+    }
+
+    read(key: string, callback: FastifyCallback): void {
+      this.#call(key, callback, (stored) => counters.read(stored));
+    }
+
+    decr(key: string, callback: FastifyCallback): void {
+      this.#call(key, callback, (stored) => counters.refund(stored));
+    }
+
+    child(route: FastifySettings): FastifyRateLimitStore {
+      return new RouteStore(
+        route,
+        `${this.#prefix}:${route.routeInfo?.method}${route.routeInfo?.url}`,
+      );
+    }
+
+    #call(key: string, callback: FastifyCallback, call: (stored: string) => Promise<Hits>): void {
+      const hits = this.#suffixOf().then((suffix) => call(`${this.#prefix}${suffix}:${key}`));
+      void callBack(hits, callback);
+    }
+
+    async #add(key: string, windowMs: number, max: number): Promise<Hits> {
+      const { continueExceeding, exponentialBackoff } = this.#settings;
+      const hits = await counters.add(key, windowMs);
+      const { current } = hits;
+      if (current <= max || !(continueExceeding || exponentialBackoff)) return hits;
+      const factor = continueExceeding ? 1 : 2 ** (current - max - 1);
+      const ttl = Math.min(windowMs * factor, Number.MAX_SAFE_INTEGER);
+      await counters.endWindowIn(key, ttl);
+      return { current, ttl };
+    }
+  };
+}

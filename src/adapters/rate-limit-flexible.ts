@@ -1,0 +1,99 @@
+// A limiter of rate-limiter-flexible. It extends the base class of that library's stores, which has the blocks, the
+// delays and the insurance.
+
+import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
+import { checkOption } from "./option-checks.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+import { fittingKey } from "./store-keys.js";
+
+/** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
+export interface FlexibleLibrary<Settings, Limiter> {
+  /** Only its base class is used, which the library does not export. */
+  readonly RateLimiterRedis: new (
+    settings: Settings,
+  ) => Limiter;
+  /** The class of results, which the library and applications test with `instanceof`. */
+  readonly RateLimiterRes: new (
+    remaining: number,
+    msBeforeNext: number,
+    consumed: number,
+    isFirst: boolean,
+  ) => unknown;
+}
+
+type StoreLimiter = new (
+  settings: object,
+) => {
+  readonly points: number;
+  readonly duration: number;
+  readonly blockDuration: number;
+};
+
+interface Counter {
+  readonly value: unknown;
+  readonly expiresAt: number | undefined;
+}
+
+/**
+ * For rate-limiter-flexible, whose exports are the second argument. Returns a class that replaces `RateLimiterRedis`,
+ * and needs no `storeClient`.
+ *
+ * @throws GossipError INVALID_OPTION or STOPPED
+ */
+export function flexibleRateLimiter<Settings, Limiter>(
+  peer: PeerOrPromise,
+  library: FlexibleLibrary<Settings, Limiter>,
+  options: RateLimitOptions = {},
+): new (
+  settings: Omit<Settings, "storeClient">,
+) => Limiter {
+  const isLibrary = [library?.RateLimiterRedis, library?.RateLimiterRes].every(
+    (each) => typeof each === "function",
+  );
+  checkOption("the second argument", isLibrary, "the exports of rate-limiter-flexible");
+  const { store } = new Counters(peer, options);
+  const Base: StoreLimiter = Object.getPrototypeOf(library.RateLimiterRedis);
+
+  class RateLimiterGossip extends Base {
+    readonly #prefix: string;
+
+    constructor(settings: { readonly keyPrefix?: string } = {}) {
+      super(settings);
+      const rule = ruleOf([this.points, this.duration, this.blockDuration]);
+      this.#prefix = `flexible:${options.prefix ?? (settings.keyPrefix === undefined ? rule : "")}:`;
+    }
+
+    async _upsert(
+      key: string,
+      points: number,
+      durationMs: number,
+      isReplacing: boolean,
+    ): Promise<unknown> {
+      const lifetime = { ttlMs: durationMs > 0 ? durationMs : Infinity };
+      if (isReplacing) return await store.set(this.#keyOf(key), Number(points), lifetime);
+      return await store.increment(this.#keyOf(key), Number(points), lifetime);
+    }
+
+    async _get(key: string): Promise<Counter | null> {
+      return (await store.entry(this.#keyOf(key))) ?? null;
+    }
+
+    _delete(key: string): Promise<boolean> {
+      return store.delete(this.#keyOf(key));
+    }
+
+    _getRateLimiterRes(_key: string, added: number, { value, expiresAt }: Counter): unknown {
+      const consumed = Number(value);
+      const remaining = Math.max(0, this.points - consumed);
+      const leftMs = expiresAt === undefined ? -1 : Math.max(0, expiresAt - Date.now());
+      return new library.RateLimiterRes(remaining, leftMs, consumed, consumed === added);
+    }
+
+    #keyOf(key: string): string {
+      return fittingKey(this.#prefix + key);
+    }
+  }
+  return RateLimiterGossip as new (
+    settings: object,
+  ) => Limiter;
+}

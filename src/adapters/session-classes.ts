@@ -1,0 +1,26 @@
+// Finds the classes of the application's own copy of express-session, which applications may have extended.
+
+export interface SessionClasses {
+  readonly Session: new (request: object, data: object) => unknown;
+  readonly cookiePrototype: object;
+}
+
+/** `generate` is the function that express-session has given to the store. */
+export function sessionClasses(
+  generate: (request: object) => void,
+  request: object,
+): SessionClasses {
+  const { cache = {} } = process.getBuiltinModule("node:module").createRequire(process.execPath);
+  const [host, ...otherCopies] = Object.keys(cache)
+    .filter((path) => /express-session[\\/]index\.js$/.test(path))
+    .map((path) => cache[path]?.exports);
+  if (host?.Cookie !== undefined && otherCopies.length === 0)
+    return { Session: host.Session, cookiePrototype: host.Cookie.prototype };
+  // In a bundle only a new session shows them, at the cost of one call of the application's `genid`.
+  const sample = Object.create(request);
+  generate(sample);
+  return {
+    Session: sample.session.constructor,
+    cookiePrototype: Object.getPrototypeOf(sample.session.cookie),
+  };
+}

@@ -1,0 +1,107 @@
+// Runs the shutdown on a signal, and then ends the process.
+
+import { constants } from "node:os";
+import { GossipError } from "../base/core/errors.js";
+import { monotonicMs, nextTick } from "../base/platform-timers.js";
+import { checkOption } from "./option-checks.js";
+import { Shutdown, type ShutdownOptions } from "./shutdown.js";
+import type { PeerOrPromise } from "./starting-peer.js";
+
+/** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
+const ECHO_MS = 500;
+
+/** The shutdowns of all peers of this process: the last one ends it. */
+const underWay = new Set<Promise<void>>();
+/** The default listeners for SIGINT, of all peers. */
+const interruptListeners = new WeakSet<object>();
+const ownListeners = new WeakSet<object>();
+let expectedRepeat: NodeJS.Signals | undefined;
+
+/**
+ * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
+ * waits for running request handlers, leaves the cluster, and ends the process with that signal. A
+ * second signal ends the process at once, unless a framework in this process repeats the first.
+ * Returns a function that removes the signal listeners.
+ *
+ * @throws GossipError INVALID_OPTION
+ */
+export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions = {}): () => void {
+  const { signals = ["SIGTERM"] } = options;
+  const areSignals = Array.isArray(signals) && signals.every((each) => each in constants.signals);
+  checkOption("signals", areSignals, 'an array of names such as "SIGTERM"');
+  const shutdown = new Shutdown("shutDownOnSignal", peer, options, ["signals"]);
+  let hasBegun = false;
+  let { exit } = process;
+  let echoUntilMs = 0;
+  // The listener stays. Process 1 ignores a signal without one, and libraries such as signal-exit
+  // end the process when theirs is the only one.
+  const onSignal = (signal: NodeJS.Signals): void => {
+    if (monotonicMs() < echoUntilMs) return;
+    if (hasBegun) endBy(signal, exit);
+    hasBegun = true;
+    // The adapter for Next.js replaces it during the shutdown.
+    ({ exit } = process);
+    if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
+    if (underWay.size === 0) {
+      process.on("uncaughtException", ignoreEndedWait);
+      if (process.listeners(signal).some((listener) => !ownListeners.has(listener)))
+        dropRepeat(signal);
+    }
+    const ending = shutdown.run().finally(() => {
+      underWay.delete(ending);
+      if (underWay.size === 0) endBy(signal, exit);
+    });
+    underWay.add(ending);
+  };
+  const onInterrupt = (): void => {
+    if (process.listeners("SIGINT").some((listener) => !interruptListeners.has(listener))) {
+      // It runs first and withdraws, so that the other listeners find themselves alone.
+      process.removeListener("SIGINT", onInterrupt);
+      return;
+    }
+    onSignal("SIGINT");
+  };
+  interruptListeners.add(onInterrupt);
+  ownListeners.add(onSignal).add(onInterrupt);
+  // First, because another listener may repeat the signal at once.
+  for (const signal of new Set(signals)) process.prependListener(signal, onSignal);
+  if (options.signals === undefined) process.prependListener("SIGINT", onInterrupt);
+  return () => {
+    process.removeListener("SIGINT", onInterrupt);
+    for (const signal of signals) process.removeListener(signal, onSignal);
+  };
+}
+
+/**
+ * Frameworks such as Nest raise the signal again when their hooks have run. A listener cannot tell who sent a signal,
+ * so the repeat is dropped where it is sent.
+ */
+function dropRepeat(signal: NodeJS.Signals): void {
+  const kill = process.kill.bind(process);
+  expectedRepeat = signal;
+  process.kill = (pid, sent = "SIGTERM") => {
+    if (pid !== process.pid || sent !== expectedRepeat) return kill(pid, sent);
+    expectedRepeat = undefined;
+    return true;
+  };
+}
+
+/** A shutdown ends waits such as `await peer.ready()`. Their errors would end the process before it has saved its data. */
+function ignoreEndedWait(error: unknown): void {
+  if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
+  if (process.listenerCount("uncaughtException") > 1) return;
+  process.removeListener("uncaughtException", ignoreEndedWait);
+  nextTick(() => {
+    throw error;
+  });
+}
+
+/** Runs the `exit` listeners, and dies by the signal. Process 1 cannot, and exits with the shell's code for it. */
+function endBy(signal: NodeJS.Signals, exit: typeof process.exit): never {
+  expectedRepeat = undefined;
+  process.once("exit", () => {
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+  });
+  return exit(128 + constants.signals[signal]);
+}

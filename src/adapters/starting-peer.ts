@@ -1,0 +1,45 @@
+// A peer that may still be starting, for programs without top-level `await`.
+
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
+import type { Peer } from "../peer/peer.js";
+import { startBehind } from "../peer/pending-start.js";
+import { checkOption } from "./option-checks.js";
+
+/** A peer, or the promise of one, as `Peer.start` returns it. */
+export type PeerOrPromise = Peer | PromiseLike<Peer>;
+
+const starts = new WeakMap<PeerOrPromise, Promise<Peer>>();
+
+export function isPromise(peer: PeerOrPromise): peer is PromiseLike<Peer> {
+  return typeof Object(peer).then === "function";
+}
+
+/** @throws GossipError INVALID_OPTION */
+export function checkPeer(peer: Peer): Peer {
+  const advice = "a peer from Peer.start, or its promise";
+  checkOption("the first argument", typeof peer?.store === "function", advice);
+  return peer;
+}
+
+/** Rejects with STOPPED and the cause if the start fails, but never as an unhandled rejection. */
+export function started(peer: PeerOrPromise): Promise<Peer> {
+  if (!isPromise(peer)) return Promise.resolve(peer);
+  const start = starts.get(peer) ?? kept(waitFor(peer));
+  starts.set(peer, start);
+  return start;
+}
+
+async function waitFor(promise: PromiseLike<Peer>): Promise<Peer> {
+  const start = startBehind(promise);
+  try {
+    return checkPeer(await (start ?? promise));
+  } catch (cause) {
+    const message = `the peer did not start: ${thrownText(cause)}`;
+    const error = new GossipError("STOPPED", message, { cause });
+    // Waiting for the application's own promise has marked it as handled, so Node reports nothing.
+    if (start === undefined) process.emitWarning(error);
+    throw error;
+  }
+}

@@ -1,0 +1,156 @@
+// The adapters of a store. test/packed compares them with their hosts' own stores.
+
+import { promisify } from "node:util";
+import session from "express-session";
+import { sessionStore } from "gossip/express-session";
+import { keyvStore } from "gossip/keyv";
+import {
+  expressRateLimitStore,
+  fastifyRateLimitStore,
+  nestThrottlerStorage,
+} from "gossip/rate-limit";
+import { expect, test, vi } from "vitest";
+import { ROOT } from "../../files/packages.js";
+import { startNode } from "../../support/child.js";
+import { startCluster, startPeer } from "../../support/peers.js";
+
+const HOUR_MS = 3_600_000;
+
+function expressLimiter(peer, rule: object, options = {}) {
+  const store = expressRateLimitStore(peer, options);
+  store.init({ windowMs: HOUR_MS, limit: 3, ...rule });
+  return async () => (await store.increment("ada")).totalHits;
+}
+
+function fastifyLimiter(peer, rule: object, options = {}) {
+  const root = new (fastifyRateLimitStore(peer, options))(rule);
+  const store = "routeInfo" in rule ? root.child(rule) : root;
+  return async () => (await promisify((done) => store.incr("ada", done, HOUR_MS))()).current;
+}
+
+test.each([
+  ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
+  ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 100 }]],
+])(
+  "%s limiters count apart in any order of creation, unless they have one prefix",
+  async (_, limiter, rules) => {
+    const [a, b] = await startCluster(2);
+    const apart = [
+      ...rules.map((rule) => limiter(a, rule)),
+      ...rules.toReversed().map((rule) => limiter(Promise.resolve(b), rule)),
+    ];
+    const shared = rules.map((rule) => limiter(a, rule, { prefix: "both" }));
+    const counts = [];
+    for (const hit of [apart[0], ...apart, ...shared]) counts.push(await hit());
+    expect(counts).toEqual([1, 2, 1, 2, 3, 1, 2]);
+  },
+);
+
+test("lone limiters keep the keys of 0.3.0", async () => {
+  const peer = await startPeer();
+  await expressLimiter(peer, {})();
+  await fastifyLimiter(peer, { max: 3 })();
+  await fastifyLimiter(peer, { max: 5, routeInfo: { method: "GET", url: "/a" } })();
+  await nestThrottlerStorage(peer).increment("ada", HOUR_MS, 3, HOUR_MS, "default");
+  const keys = [];
+  for await (const key of peer.store("rate-limits").keys()) keys.push(key);
+  expect(keys.sort()).toEqual([
+    "express:TDnjfuLr:ada",
+    "fastify::GET/a:ada",
+    "fastify::ada",
+    "nest::default:ada",
+  ]);
+});
+
+test.each([`${HOUR_MS}`, NaN, Infinity])("a limiter counts in a window of %s", async (windowMs) => {
+  const hit = expressLimiter(await startPeer(), { windowMs });
+  expect([await hit(), await hit()]).toEqual([1, 2]);
+});
+
+test("Nest passes only the limit of a burst, and starts afresh after the block", async () => {
+  const storage = nestThrottlerStorage(await startPeer());
+  const hit = () => storage.increment("ada", HOUR_MS, 3, 300, "default");
+  const burst = await Promise.all(Array.from({ length: 20 }, hit));
+  expect(burst.filter(({ isBlocked }) => !isBlocked)).toHaveLength(3);
+  await expect.poll(hit).toMatchObject({ isBlocked: false, totalHits: 1 });
+});
+
+test("a refund that fails is reported, and does not reject", async () => {
+  const peer = await startPeer();
+  const codes = [];
+  const store = expressRateLimitStore(peer, { onError: ({ code }) => codes.push(code) });
+  await peer.stop();
+  await store.decrement("ada");
+  await expect.poll(() => codes).toEqual(["STOPPED"]);
+});
+
+test.each([
+  ["INVALID_VALUE", 1_100_000],
+  ["STORE_FULL", 200_000],
+])(
+  "a cache write that fails with %s deletes the old value, and is reported",
+  async (code, length) => {
+    const onError = vi.fn();
+    const cache = keyvStore(startPeer(), { onError, maxBytes: 100_000, whenFull: "refuse" });
+    await cache.set("page", "old");
+    await expect(cache.set("page", "x".repeat(length))).rejects.toMatchObject({ code });
+    expect(await cache.get("page")).toBeUndefined();
+    expect(onError).toHaveBeenCalledWith(expect.objectContaining({ code }));
+  },
+);
+
+test("parallel saves of a session share their writes, and one that is too large fails alone", async () => {
+  const sessions = sessionStore(await startPeer());
+  await sessions.set("id", {});
+  const set = vi.fn(sessions.store.set);
+  sessions.store.set = set;
+  const saves = Array.from({ length: 100 }, (_, count) =>
+    sessions.compareAndSet("id", "id", { count }),
+  );
+  const large = sessions.compareAndSet("id", "id", { text: "x".repeat(1_100_000) });
+  await Promise.all(saves);
+  await expect(large).rejects.toMatchObject({ code: "INVALID_VALUE" });
+  expect(await sessions.get("id")).toEqual({ count: 99 });
+  expect(set.mock.calls.length).toBeLessThan(10);
+});
+
+test("a loaded session has the expiry of its last touch, and costs no call of the application", async () => {
+  const store = sessionStore(startPeer());
+  const own = vi.fn();
+  session({ store, genid: own, cookie: own, secret: "s", resave: false, saveUninitialized: false });
+  await store.set("id", { cookie: new session.Cookie({ maxAge: HOUR_MS }) });
+  await store.touch("id", { cookie: new session.Cookie({ maxAge: 3 * HOUR_MS }) });
+  const loaded = await promisify(store.load).call(store, "id");
+  expect(loaded).toBeInstanceOf(session.Session);
+  expect(loaded.cookie.maxAge).toBeGreaterThan(2 * HOUR_MS);
+  expect(own).not.toHaveBeenCalled();
+  expect(await store.ids()).toEqual(["id"]);
+});
+
+test("the warning for an option of a Redis store names its counterpart", async () => {
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  sessionStore(await startPeer({ logger }), { prefix: "shop:", ttl: 60 });
+  expect(logger.warn.mock.calls.join()).toMatch(
+    /prefix: give name.*ttl: give ttlMs, in milliseconds/,
+  );
+});
+
+test.each([
+  ["unhandled", "start", ""],
+  ["caught", "start", 'peer.catch(({ code }) => console.log("caught", code))'],
+  ["warning", "start.then()", ""],
+])("a failed start reaches the application once: %s", async (how, promise, handler) => {
+  const program = `
+    process.on("unhandledRejection", ({ code }) => console.log("unhandled", code));
+    process.on("warning", ({ cause }) => cause && console.log("warning", cause.code));
+    const start = require("gossip").Peer.start({ address: "no address" });
+    const peer = ${promise};
+    ${handler};
+    require("gossip/http").shutDownOnSignal(peer);
+    require("gossip/http").healthHandler(peer);
+    require("gossip/rate-limit").expressRateLimitStore(peer).init({});
+    require("gossip/keyv").keyvStore(peer).set("a", 1).catch(({ code, cause }) => console.log(code, cause.code));`;
+  await using child = startNode(["--input-type=commonjs", "--eval", program], { cwd: ROOT });
+  const lines = (await child.ended).stdout.trim().split("\n");
+  expect(lines.sort()).toEqual(["STOPPED INVALID_ADDRESS", `${how} INVALID_ADDRESS`]);
+});
