@@ -6,7 +6,7 @@ import { defineConfig } from "vitest/config";
 
 /** Slow files that only compute, in virtual time. Beside them, a test in real time would starve. */
 const SIMULATIONS = "{src,test/simulated}/**/*.slow.test.ts";
-const PACKED = "test/packed/!(pm2).test.ts";
+const PACKED = "test/packed/!(pm2|frameworks).test.ts";
 /** Some tests start a dozen processes or threads in turn. */
 const LONG_TIMEOUT_MS = 180_000;
 /** What runs once more with `detector: "worker"`. */
@@ -45,7 +45,7 @@ export default defineConfig({
       { find: /^gossip$/, replacement: sourceOf("index.ts") },
       { find: /^gossip\/(simulator|metrics)$/, replacement: sourceOf("$1/index.ts") },
       {
-        find: /^gossip\/(cron|events|express-session|grpc|http|keyv|kubernetes|postgres|rate-limit|socket\.io|undici)$/,
+        find: /^gossip\/(cron|events|express-session|grpc|http|keyv|kubernetes|next|postgres|rate-limit|socket\.io|undici)$/,
         replacement: sourceOf("adapters/$1.ts"),
       },
       { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("internal/$1.ts") },
@@ -88,7 +88,11 @@ export default defineConfig({
       // The tests of one file run beside each other, so more files would be too much for two cores.
       project("faults", 6, ["test/faults/*.test.ts"], { maxWorkers: 2 }),
       project("packed", 7, [PACKED], { maxConcurrency: 2, ...timeouts(480_000) }),
-      project("pm2", 8, ["test/packed/pm2.test.ts"], timeouts(480_000)),
+      // Their processes run at default options, so they get the machine to themselves.
+      project("deployed", 8, ["test/packed/{pm2,frameworks}.test.ts"], {
+        maxWorkers: 1,
+        ...timeouts(480_000),
+      }),
     ],
   },
 });

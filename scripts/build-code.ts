@@ -3,7 +3,7 @@
 import { cpSync, rmSync } from "node:fs";
 import { bundleCode } from "./build/code.js";
 import { bundleDashboard } from "./build/dashboard.js";
-import { writeDist } from "./build/dist.js";
+import { isDeclaration, writeDist } from "./build/dist.js";
 import { LICENSES_FILE, licensesText } from "./build/licenses.js";
 
 const AGENT = "packages/agent";
@@ -11,7 +11,7 @@ const AGENT = "packages/agent";
 const parts = await Promise.all([bundleCode(), bundleDashboard()]);
 const licenses = licensesText(parts.flatMap(({ inputs }) => inputs));
 const files = [...parts.flatMap(({ files }) => files), { path: LICENSES_FILE, contents: licenses }];
-writeDist(files, (path) => !path.endsWith(".d.ts"));
+writeDist(files, (path) => !isDeclaration(path));
 
 // gossip-agent keeps the files of its releases at their paths, and npm packs no links.
 for (const path of ["LICENSE", "deploy", "proto", "schemas", "dist/dashboard", LICENSES_FILE]) {

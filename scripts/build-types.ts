@@ -1,8 +1,8 @@
 // Writes the declarations that the public entry points lead to, and no others. It checks no types: `check:static` does.
 
-import { dirname, relative, resolve } from "node:path";
+import { basename, dirname, relative, resolve } from "node:path";
 import ts from "typescript";
-import { type BuiltFile, INSTALLED, MANIFEST, writeDist } from "./build/dist.js";
+import { type BuiltFile, INSTALLED, isDeclaration, MANIFEST, writeDist } from "./build/dist.js";
 
 const entries = Object.values(MANIFEST.exports).flatMap(
   ({ types }) => types?.replace(/dist(.*)d\.ts$/, "src$1ts") ?? [],
@@ -37,7 +37,13 @@ for (const source of sources) {
     }
   }
 }
-writeDist(files, (path) => path.endsWith(".d.ts"));
+// CommonJS programs get the same declarations, so that both kinds of module can exchange a peer.
+for (const { types } of Object.values(MANIFEST.exports)) {
+  if (types === undefined) continue;
+  const contents = `export * from "./${basename(types, ".d.ts")}.js";\n`;
+  files.push({ path: types.replace(/ts$/, "cts"), contents });
+}
+writeDist(files, isDeclaration);
 
 function declarationOf(source: string): { path: string; contents: string } {
   const written: { path: string; contents: string }[] = [];

@@ -5,6 +5,7 @@ import { readFileSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { type BuildOptions, type Plugin, transform } from "esbuild";
+import { commonJsCopies, REQUIRE } from "./commonjs.js";
 import { type BuiltFile, type Bundle, bundle, INSTALLED, MANIFEST } from "./dist.js";
 
 const LIBRARY = resolve("src/index.ts");
@@ -23,10 +24,6 @@ const AGENT_ENTRIES = [
 
 /** The thread of `detector: "worker"`. */
 const WORKER = "peer/worker/worker-main";
-
-/** Bundled CommonJS requires Node's modules. This is lazy, so that an application can bundle `gossip/admin` as CommonJS. */
-const REQUIRE = `import { createRequire as __createRequire } from "node:module";
-const require = (id) => __createRequire(import.meta.url)(id);`;
 
 const FOR_NODE: BuildOptions = {
   platform: "node",
@@ -93,8 +90,9 @@ export async function bundleCode(): Promise<Bundle> {
     }),
   ]);
   const parts = [library, ...others];
+  const modules = parts.flatMap(({ files }) => files);
   return {
-    files: [...parts.flatMap(({ files }) => files), coveredLines(library.files)],
+    files: [...modules, ...(await commonJsCopies(modules)), coveredLines(library.files)],
     inputs: parts.flatMap(({ inputs }) => inputs),
   };
 }

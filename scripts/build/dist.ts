@@ -29,6 +29,10 @@ export const INSTALLED = [
   ...Object.keys({ ...MANIFEST.dependencies, ...MANIFEST.peerDependencies }),
 ];
 
+export function isDeclaration(path: string): boolean {
+  return /\.d\.c?ts$/.test(path);
+}
+
 /** Runs esbuild in memory. */
 export async function bundle(options: BuildOptions): Promise<Bundle> {
   const { outputFiles, metafile } = await build({

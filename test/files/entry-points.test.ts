@@ -6,16 +6,20 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { ENTRIES, ROOT } from "./packages.js";
 
+test.each(["await import", "require"])("every entry point loads by %s", (load) => {
+  const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
+  const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
+  const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
+  expect(printed.trim().split("\n")).toEqual(ENTRIES);
+});
+
 // Node 20 can require an ES module from 20.19 on.
-test.each(["await import", ...("require_module" in process.features ? ["require"] : [])])(
-  "every entry point loads by %s",
-  (load) => {
-    const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
-    const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
-    const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
-    expect(printed.trim().split("\n")).toEqual(ENTRIES);
-  },
-);
+test.runIf("require_module" in process.features)("require and import give the same classes", () => {
+  const program =
+    'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
+  const argv = ["--input-type=commonjs", "--eval", program];
+  expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
+});
 
 test("importing gossip loads no package, and nothing of the agent or the simulator", () => {
   const files = new Set([join(ROOT, "dist/index.js")]);

@@ -55,12 +55,12 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("are at most 8, with 10 MB", () => {
+  test("are at most 8, with 12 MB", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
     const sizes = filesIn(modules).map((path) => statSync(join(modules, path)).size);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(10e6);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(12e6);
   });
 
   test("have the contracts and licences, and no source map, document or test", () => {
@@ -114,11 +114,12 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   function check(project: string, file: string, resolution: string, globals: readonly string[]) {
     const compilerOptions = {
       strict: true,
+      esModuleInterop: true,
       noEmit: true,
       skipLibCheck: false,
       skipDefaultLibCheck: true,
       target: "es2022",
-      module: resolution === "bundler" ? "esnext" : resolution,
+      module: { bundler: "esnext", node10: "commonjs" }[resolution] ?? resolution,
       moduleResolution: resolution,
       lib: globals.includes("dom") ? ["es2022", "dom"] : ["es2022"],
       types: globals.includes("node") ? ["node"] : [],
@@ -140,12 +141,16 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     },
   );
 
-  test("checks every entry point", async () => {
-    const file = `entries-${age}.ts`;
-    const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);
-    writeFileSync(join(FULL, file), lines.join("\n"));
-    expect(await check(FULL, file, "nodenext", ["node"])).toBe("");
-  });
+  // TypeScript 7 has dropped node10.
+  test.each(age === "oldest" ? ["nodenext", "node10"] : ["nodenext"])(
+    "checks every entry point in %s resolution",
+    async (resolution) => {
+      const file = `entries-${age}-${resolution}.ts`;
+      const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);
+      writeFileSync(join(FULL, file), lines.join("\n"));
+      expect(await check(FULL, file, resolution, ["node"])).toBe("");
+    },
+  );
 });
 
 describe.concurrent("a bundle of the library and the admin service", () => {
@@ -174,6 +179,25 @@ describe.concurrent("an application's test", () => {
     ["vitest's processes", [...vitest, "--pool=forks"]],
     ["vitest's contexts of node:vm", [...vitest, "--pool=vmThreads"]],
   ])("passes in %s", async (_, argv) => {
-    expect(JSON.parse(await node(FULL, ...argv))).toMatchObject({ numPassedTests: 1 });
+    expect(JSON.parse(await node(FULL, ...argv, "application.spec"))).toMatchObject({
+      numPassedTests: 1,
+    });
   });
+
+  test.each(["20.17", "22", "newest"])(
+    "passes in stock Jest on Node %s, and leaves no open handle",
+    async (version) => {
+      const program = await install(await findRelease(version));
+      const jest = [
+        "node_modules/jest/bin/jest.js",
+        "commonjs.spec",
+        "--json",
+        "--detectOpenHandles",
+      ];
+      expect(JSON.parse(await run(program, FULL, ...jest))).toMatchObject({
+        numPassedTests: 8,
+        openHandles: [],
+      });
+    },
+  );
 });

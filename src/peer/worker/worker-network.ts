@@ -56,7 +56,7 @@ export class WorkerNetwork implements PeerNetwork {
     this.#channel = new ApplicationEnd(this.#notices);
     const { handles } = this.#channel;
     const heartbeats = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
-    this.#worker = new Worker(workerFile(), {
+    const workerOptions: WorkerOptions = {
       workerData: {
         handles,
         heartbeats,
@@ -68,7 +68,9 @@ export class WorkerNetwork implements PeerNetwork {
       execArgv: [],
       ...withoutNodeOptions(),
       resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
-    });
+    };
+    // Turbopack takes the argument of `new Worker` for an import, and fails to resolve it.
+    this.#worker = Reflect.construct(Worker, [workerFile(), workerOptions]);
     this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
     // If the worker dies, pending waits end and later calls throw STOPPED.
     this.#worker.once("exit", () => {

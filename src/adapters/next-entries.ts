@@ -1,0 +1,20 @@
+// Converts the cache entries of Next.js, which contain buffers and maps, to the bytes of a store.
+
+import { promisify } from "node:util";
+import { deserialize, serialize } from "node:v8";
+import { brotliCompress, brotliDecompress, constants } from "node:zlib";
+import { MAX_VALUE_BYTES } from "../store/core/store-frames.js";
+import type { CacheEntry } from "./next-host.js";
+
+/** Only an entry that would not fit is compressed, because that costs time at each hit. */
+export async function encodeEntry(entry: CacheEntry | null): Promise<Uint8Array> {
+  const bytes = serialize({ entry });
+  if (bytes.length <= MAX_VALUE_BYTES) return bytes;
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 4 };
+  return serialize({ compressed: await promisify(brotliCompress)(bytes, { params }) });
+}
+
+export async function decodeEntry(bytes: Uint8Array): Promise<CacheEntry | null> {
+  const { entry, compressed } = deserialize(bytes);
+  return compressed ? deserialize(await promisify(brotliDecompress)(compressed)).entry : entry;
+}

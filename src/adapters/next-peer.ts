@@ -1,0 +1,73 @@
+// Starts one peer for each Next.js server, and stops it after the server.
+
+import { subscribe } from "node:diagnostics_channel";
+import { kept } from "../base/callbacks.js";
+import { GossipError } from "../base/core/errors.js";
+import type { PeerOptions } from "../peer/options/options.js";
+import { Peer } from "../peer/peer.js";
+import { pendingStart } from "../peer/pending-start.js";
+import { isBuilding, isDeveloping } from "./next-host.js";
+import type { ShutdownOptions } from "./shutdown.js";
+import { shutDownOnSignal } from "./signals.js";
+import { started } from "./starting-peer.js";
+
+/** Global, because each bundle and each hot reload evaluates this module again. */
+const RUNNING = Symbol.for("gossip.next.peer");
+const SIGNALS = ["SIGTERM", "SIGINT"] as const;
+/** The exit code of Next.js after a SIGTERM. */
+const SIGTERM_CODE = 143;
+
+/**
+ * The one peer of a Next.js server. The first call starts it, and later calls ignore their options. Under `next start`
+ * and in a standalone server, it shuts down with the server. In a build it starts nothing, and rejects with NOT_READY.
+ */
+export function nextPeer(
+  options: PeerOptions,
+  shutdown: Omit<ShutdownOptions, "servers" | "signals"> = {},
+): Promise<Peer> {
+  if (isBuilding()) {
+    const message =
+      "no peer runs while Next.js builds: await connection() from next/server before you use it";
+    return kept(pendingStart(Promise.reject(new GossipError("NOT_READY", message))));
+  }
+  const running: Promise<Peer> | undefined = Reflect.get(globalThis, RUNNING);
+  if (running !== undefined) return running;
+  const peer = Peer.start(options);
+  Reflect.set(globalThis, RUNNING, peer);
+  // The next hot reload may correct the options. `next dev` kills its server, so that gets no shutdown.
+  if (isDeveloping()) started(peer).catch(() => Reflect.deleteProperty(globalThis, RUNNING));
+  else shutDownWithServer(peer, shutdown);
+  return peer;
+}
+
+/**
+ * Next.js has no shutdown hook. Its signal listener closes the server, waits for the work of `after`, and calls
+ * `process.exit`. So that listener becomes a step of the shutdown, and its exit ends only that step.
+ */
+function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void {
+  const cleanUp = process
+    .listeners("SIGTERM")
+    .find(
+      (listener) => listener.name === "cleanup" && process.listeners("SIGINT").includes(listener),
+    );
+  // A custom server handles the signals itself.
+  if (cleanUp === undefined) return;
+  const close = (onClosed: () => void): void => {
+    const { exit } = process;
+    Reflect.set(process, "exit", (code?: number) => {
+      if (code !== SIGTERM_CODE) exit(code);
+      process.exit = exit;
+      onClosed();
+    });
+    cleanUp("SIGTERM");
+  };
+  shutDownOnSignal(peer, { ...options, signals: SIGNALS, servers: [{ close }] });
+  for (const signal of SIGNALS) process.removeListener(signal, cleanUp).once(signal, endKeepAlive);
+}
+
+/** A proxy would otherwise keep its connections busy until they are cut. */
+function endKeepAlive(): void {
+  subscribe("http.server.request.start", (message) => {
+    Object(message).response.shouldKeepAlive = false;
+  });
+}
