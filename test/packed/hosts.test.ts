@@ -8,7 +8,7 @@ import { minVersion } from "semver";
 import { expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
 import { GOSSIP, ROOT } from "../files/packages.js";
-import { npmInstall, run } from "./projects.js";
+import { npmInstall, PINNED, run } from "./projects.js";
 
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 const [LOWEST, NEWEST] = [
@@ -24,7 +24,7 @@ test.concurrent.for([
   const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   writeFileSync(join(folder, "package.json"), "{}");
-  await npmInstall(folder, "--ignore-scripts", ...specs);
+  await npmInstall(folder, "--ignore-scripts", PINNED, ...specs);
   const { resolve } = createRequire(join(folder, "package.json"));
   const config = join(folder, "vitest.config.mjs");
   const paths = Object.fromEntries([...HOSTS, "socket.io"].map((name) => [name, resolve(name)]));

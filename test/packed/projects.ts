@@ -8,6 +8,9 @@ import { ROOT } from "../files/packages.js";
 
 const RUN_TIMEOUT_MS = 400_000;
 
+/** Fixes the versions of ranges and of indirect dependencies, so that no later release fails a test. */
+export const PINNED = "--before=2026-12-28";
+
 /** Only these tests need them, so `npm ci` does not install them. */
 const OWN_TOOLS = [
   "@rollup/plugin-commonjs@29.1.2",

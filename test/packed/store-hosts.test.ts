@@ -17,7 +17,7 @@ import {
 import { Redis } from "ioredis";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
-import { npmInstall } from "./projects.js";
+import { npmInstall, PINNED } from "./projects.js";
 
 const VERSIONS = {
   "express-session": ["1.17.0", "1"],
@@ -43,7 +43,7 @@ const folders = await Promise.all(
     const folder = mkdtempSync(join(tmpdir(), "gossip-store-hosts-"));
     const hosts = Object.entries(VERSIONS).map(([name, versions]) => `${name}@${versions[age]}`);
     writeFileSync(join(folder, "package.json"), "{}");
-    await npmInstall(folder, "--ignore-scripts", "--legacy-peer-deps", ...hosts, ...OTHERS);
+    await npmInstall(folder, "--ignore-scripts", "--legacy-peer-deps", PINNED, ...hosts, ...OTHERS);
     return folder;
   }),
 );

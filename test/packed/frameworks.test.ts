@@ -1,0 +1,175 @@
+// The recipes of docs/FRAMEWORKS.md, on the packed package and the real frameworks.
+
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { packBuilt } from "../../scripts/npm.js";
+import { ROOT } from "../files/packages.js";
+import { startNode } from "../support/child.js";
+import { blocksOf } from "../support/markdown.js";
+import { node, npmInstall, PINNED } from "./projects.js";
+import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
+
+const HOSTS = [
+  "express@5.3.0 express-session@1.19.0 express-rate-limit@8.7.6",
+  "fastify@5.12.10 @fastify/cookie@11.1.6 @fastify/session@11.2.2 @fastify/rate-limit@11.3.0",
+  "@nestjs/common@11.2.14 @nestjs/core@11.2.14 @nestjs/platform-express@11.2.14 @nestjs/throttler@6.8.0",
+  "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@20.19.43 @types/express-session@1.19.0",
+  "next@16.5.3 react@19.3.1 react-dom@19.3.1 better-auth@1.7.30",
+].flatMap((line) => line.split(" "));
+const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
+const NEXT = "node_modules/next/dist/bin/next";
+/** Next.js would ask the registry for its newer versions. */
+const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
+
+beforeAll(async () => {
+  cpSync(`${ROOT}test/packed/frameworks`, FOLDER, { recursive: true });
+  for (const code of ["js", "typescript"].flatMap((language) =>
+    blocksOf("docs/FRAMEWORKS.md", language),
+  )) {
+    const path = join(FOLDER, code.slice("// ".length, code.indexOf("\n")));
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, code);
+  }
+  writeFileSync(
+    join(FOLDER, "offline.cjs"),
+    'globalThis.fetch = () => Promise.reject(new Error("offline"));',
+  );
+  writeFileSync(join(FOLDER, "package.json"), "{}");
+  await npmInstall(FOLDER, "--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER), ...HOSTS);
+  const flags =
+    "--module nodenext --target es2023 --types node --strict --skipLibCheck --experimentalDecorators";
+  await node(FOLDER, `${ROOT}node_modules/typescript/bin/tsc`, ...flags.split(" "), "nest.ts");
+});
+afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
+
+function cookieOf({ headers }: Response): string | undefined {
+  return headers.get("set-cookie")?.split(";")[0];
+}
+
+async function mainOf(replicas: Replicas, index: number, path: string): Promise<string> {
+  const response = await replicas.fetch(index, path);
+  expect(response.status, replicas.children[index].stderr).toBe(200);
+  const text = await response.text();
+  return /<main[^>]*>(.*?)<\/main>/.exec(text)?.[1] ?? text;
+}
+
+test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
+  "%s keeps its sessions and counters",
+  async (file) => {
+    const replicas = await Replicas.of(FOLDER, file);
+    await replicas.startBoth();
+    const users = Array.from({ length: 10 }, () => ({ cookie: "", visits: 0 }));
+    let remaining = Infinity;
+    const visit = async (index: number): Promise<void> => {
+      for (const user of users) {
+        const response = await replicas.fetch(index, "/", { headers: { cookie: user.cookie } });
+        user.cookie = cookieOf(response) ?? user.cookie;
+        user.visits += 1;
+        expect(await response.text()).toBe(`${user.visits}`);
+        const left = Number(response.headers.get("x-ratelimit-remaining"));
+        expect(left).toBeLessThan(remaining);
+        remaining = left;
+      }
+    };
+    await visit(0);
+    await replicas.restartAndKill(visit);
+  },
+);
+
+test("better-auth keeps its sessions and limits, and accepts a one-time token once", async () => {
+  const replicas = await Replicas.of(FOLDER, "auth.mjs");
+  await replicas.startBoth();
+  let cookie = "";
+  const call = (index: number, path: string, body?: object): Promise<Response> =>
+    replicas.fetch(index, `/api/auth/${path}`, {
+      headers: {
+        cookie,
+        origin: replicas.urls[index],
+        "content-type": "application/json",
+        "x-forwarded-for": "192.0.2.1",
+      },
+      ...(body && { method: "POST", body: JSON.stringify(body) }),
+    });
+  const user = { name: "user", email: "user@example.com" };
+  cookie = cookieOf(await call(0, "sign-up/email", { ...user, password: "a long password" }));
+  const token = await (await call(1, "one-time-token/generate")).json();
+  const uses = await Promise.all(
+    [0, 1, 0, 1].map((index) => call(index, "one-time-token/verify", token)),
+  );
+  expect(uses.map(({ status }) => status).sort()).toEqual([200, 400, 400, 400]);
+  expect((await call(0, "ok")).status).toBe(200);
+  await replicas.restartAndKill(async (index) => {
+    expect(await (await call(index, "get-session")).json()).toMatchObject({ user });
+    expect((await call(index, "ok")).status).toBe(429);
+  });
+  await call(1, "sign-out", {});
+  expect(await (await call(1, "get-session")).json()).toBeNull();
+});
+
+test("Next.js builds without a peer, shares its cache, and cuts no request", async () => {
+  const replicas = await Replicas.of(FOLDER, NEXT, "start", "--hostname=127.0.0.1");
+  // A peer would fail on this address, which is taken.
+  const env = { ...ENVIRONMENT, ...OFFLINE, GOSSIP_LISTEN: replicas.watcher.address };
+  const build = await startNode([NEXT, "build"], { cwd: FOLDER, env }).ended;
+  expect(build.code, build.stdout + build.stderr).toBe(0);
+  expect(build.stdout + build.stderr).not.toMatch(/Gossip|node_modules\/gossip/);
+  await replicas.startBoth();
+  const read = (index: number, path: string) => mainOf(replicas, index, path);
+  const pages = new Map<string, string>();
+  const agreeOnNew = async (path: string): Promise<void> => {
+    const old = pages.get(path);
+    await expect.poll(() => read(1, path), PATIENCE).not.toBe(old);
+    const versions = async () =>
+      new Set([await read(0, path), await read(1, path), await read(0, path)]).size;
+    await expect.poll(versions, PATIENCE).toBe(1);
+    pages.set(path, await read(0, path));
+  };
+  for (const path of ["/built", "/items/tea", "/items/milk", "/items/large", "/data"])
+    await agreeOnNew(path);
+  expect(pages.get("/built")).toContain("phase-production-build");
+  for (const [query, path] of [
+    ["path=/built", "/built"],
+    ["path=/items/tea", "/items/tea"],
+    ["tag=tea", "/items/tea"],
+    ["tag=data", "/data"],
+    ["tag=milk&profile=max", "/items/milk"],
+  ]) {
+    await read(0, `/revalidate?${query}`);
+    await agreeOnNew(path);
+  }
+  // A second render in the background may still replace it.
+  pages.delete("/items/milk");
+
+  let visits = 0;
+  const check = async (index: number): Promise<void> => {
+    visits += 1;
+    expect(await read(index, "/visits")).toBe(`${visits}`);
+    for (const [path, text] of pages) expect(await read(index, path), path).toBe(text);
+  };
+  await check(1);
+  expect(await read(0, "/slow")).toBe("2");
+  await replicas.children[0].ended;
+  visits += 2;
+  await replicas.start(0);
+  await check(0);
+  await replicas.restartAndKill(check);
+});
+
+test("a hot reload of Next.js keeps the peer", async () => {
+  const replicas = await Replicas.of(FOLDER, NEXT, "dev", "--hostname=127.0.0.1");
+  await replicas.start(0, { NODE_ENV: "development", ...OFFLINE });
+  // Only this signal also ends the child process in which the server runs.
+  onTestFinished(async () => {
+    replicas.children[0].kill("SIGTERM");
+    await replicas.children[0].ended;
+  });
+  await mainOf(replicas, 0, "/items/tea");
+  expect(await mainOf(replicas, 0, "/visits")).toBe("1");
+  appendFileSync(join(FOLDER, "gossip.mjs"), "export const edition = 2;");
+  appendFileSync(join(FOLDER, "app/visits/route.js"), "export const POST = GET;");
+  const post = async () => (await replicas.fetch(0, "/visits", { method: "POST" })).text();
+  await expect.poll(post, PATIENCE).toBe("2");
+  expect(replicas.watcher.members().size).toBe(2);
+});

@@ -1,0 +1,3 @@
+export default function Page() {
+  return <main>{`${process.env.NEXT_PHASE ?? "server"} ${Math.random()}`}</main>;
+}
