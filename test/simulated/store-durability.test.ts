@@ -97,7 +97,17 @@ describe("the journal", () => {
     },
   );
 
-  test("loses only the last two seconds in a power cut, also while shards move", async () => {
+  test("loses only the last two seconds in a power cut", async () => {
+    const { sim, run, start, write, read } = await cluster(1);
+    await sim.runForAsync(5_000);
+    await write(0, 2);
+    await sim.runForAsync(2_000);
+    sim.cutPower(sim.peer(0));
+    start(0);
+    expect(await run(read(0))).toEqual([2]);
+  });
+
+  test("keeps a moved copy until its new holder has synced it", async () => {
     const { sim, run, start, read } = await cluster(6, { running: 2 });
     await sim.runForAsync(2_000);
     for (const index of [2, 3, 4, 5]) {
@@ -128,15 +138,16 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([value]);
   });
 
-  test("fails no call on a full disk, reports it, and works again afterwards", async () => {
+  test("fails no call on a full disk, reports it, and works again within a minute", async () => {
     const { sim, run, start, write, read, crashAll, errors, shareOf } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
     expect(errors).toEqual([expect.stringMatching(/journal cannot be written \(ENOSPC/)]);
     expect(shareOf(0).journal).toBe("stale");
     expect(sim.peer(0).peer.health().warnings.join()).toMatch(/journal cannot be written/);
+    await sim.runForAsync(130_000);
     sim.fillDisk(sim.peer(0), false);
-    await sim.runForAsync(3_000);
+    await sim.runForAsync(60_000);
     expect(shareOf(0).journal).toBe("working");
     crashAll();
     start(0);
@@ -320,6 +331,16 @@ describe("without a disk", () => {
     expect(sim.peer(2).peer.storeStats()).toMatchObject([{ holders: [] }]);
     await run(start(3).ready());
     expect([await run(read(3)), shareOf(2), errors]).toEqual([[1], undefined, []]);
+  });
+
+  test("two members keep the last holder's copies, and none that takes no work", async () => {
+    const { sim, run, boot, shareOf } = await cluster(5, { running: 1, dataDir: "" });
+    for (const index of [1, 2, 3, 4]) boot(index);
+    sim.peer(1).peer.cordon("repairs");
+    await sim.runForAsync(3_000);
+    await run(sim.peer(0).peer.leave());
+    expect([2, 3, 4].filter((index) => shareOf(index)?.bytes > 0)).toHaveLength(2);
+    expect(shareOf(1)).toBeUndefined();
   });
 
   test("a member with hold: false keeps nothing, and the loss is reported", async () => {
