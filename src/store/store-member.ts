@@ -176,7 +176,7 @@ export class StoreMember implements CalledStore {
     const { join, registry } = this.#context;
     let isConfirmed = false;
     const over = new AbortController();
-    join.fitInto(options.timeoutMs);
+    join.fitInto(options.timeoutMs, options.signal !== undefined);
     // Only then does this peer know all holders.
     const onConfirmed = (): void => {
       isConfirmed = true;

@@ -198,9 +198,8 @@ test("a holder that wakes from a pause answers no read from its old copy", async
   const { sim, stores, run } = await cluster(3);
   const keys = range(40).map(String);
   sim.pause(sim.peer(1));
-  await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
   sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
-  sim.resetConnections(sim.peer(1));
+  await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
   const reads = Promise.all(keys.map((key) => stores[1].get(key)));
   sim.resume(sim.peer(1));
   await sim.runForAsync(200);
