@@ -96,6 +96,10 @@ export const IDLE_LINK_MS = 10_000;
 /** A link is closed once it has received nothing for both this time and this number of periods. */
 export const STALE_LINK_MS = 60_000;
 export const STALE_LINK_PERIODS = 20;
+/** The same time for a link that serves only messages. Calls spread over many members, so each link is used rarely. */
+export const MESSAGE_LINK_MS = 5 * 60_000;
+/** A link that a feature keeps is probed after this much silence, so that neither end closes it as stale. */
+export const KEEP_ALIVE_MS = 45_000;
 /** How long a peer counts as a newcomer, which dials its neighbours without waiting for them. */
 export const NEWCOMER_MS = 5_000;
 /** The probe timeout, in periods, for the member that a peer joins through. It is capped at `NEWCOMER_MS`. */

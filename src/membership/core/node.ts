@@ -1,6 +1,7 @@
 // The protocol as a pure state machine. It gets an input and the time, and returns effects. `wiring.ts` lists the
 // modules that do the work, and docs/PROTOCOL.md states the rules.
 
+import { KEEP_ALIVE_MS } from "../../base/core/native-timing.js";
 import type { PeerInfo } from "../../base/core/record.js";
 import { Dispatcher } from "./dispatcher.js";
 import type { Fact } from "./links/facts.js";
@@ -77,8 +78,11 @@ export class Node extends NodeView {
     this.#enter(now);
     const link = control.linkTo(address, now);
     if (link !== undefined) link.usedAtMs = now;
-    if (isAwaited)
-      for (const each of links.readyBefore(address, Infinity)) silentLinks.watch(each, now);
+    for (const each of links.allTo(address)) {
+      control.keepForMessages(each);
+      const mustAnswer = isAwaited || now - each.heardAtMs > KEEP_ALIVE_MS;
+      if (each.isReady && mustAnswer) silentLinks.watch(each, now);
+    }
   }
 
   /** Messages were sent on that link. Returns true if the next timeout has moved. */

@@ -232,7 +232,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
 
   /** The short way for messages on a busy link. Returns false if the core must see the frame. */
   #passMessages(linkId: number, frame: Frame, now: number): boolean {
-    if (frame.type !== "messages") return false;
+    if (frame.type !== "messages" || frame.data.length === 0) return false;
     this.checkClock();
     if (this.#isDrainDue || !this.#core.passMessages(linkId, now)) return false;
     this.messages.onData(linkId, frame.data);

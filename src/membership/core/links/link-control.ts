@@ -36,7 +36,8 @@ export class LinkControl implements Module {
     },
     messages: (link, { data }, now) => {
       link.usedAtMs = now;
-      this.#context.outbox.emit({ type: "messages", linkId: link.id, data });
+      if (data.length === 0) link.isForMessages = true;
+      else this.#context.outbox.emit({ type: "messages", linkId: link.id, data });
     },
     "silent-original": (_, frame) => this.#context.outbox.emit(frame),
   };
@@ -127,6 +128,13 @@ export class LinkControl implements Module {
   openOther(address: string, now: number): LinkState | undefined {
     if (this.#context.links.isFull) return undefined;
     return this.open(address, { type: "other" }, false, now);
+  }
+
+  /** Keeps a link open between rare messages. An empty piece of the message stream asks the other end to do so too. */
+  keepForMessages(link: LinkState): void {
+    if (link.isForMessages || this.#context.table.neighbours().has(link.address ?? "")) return;
+    link.isForMessages = true;
+    this.send(link, { type: "messages", data: new Uint8Array() });
   }
 
   send(link: Pick<LinkState, "id">, frame: Frame): void {

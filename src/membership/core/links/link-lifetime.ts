@@ -4,6 +4,7 @@
 import {
   IDLE_LINK_MS,
   LINK_PATIENCE_MS,
+  MESSAGE_LINK_MS,
   STALE_LINK_MS,
   STALE_LINK_PERIODS,
 } from "../../../base/core/native-timing.js";
@@ -31,7 +32,12 @@ export function lifetimeOf(
   now: number,
 ): LinkLifetime {
   const { links, neighbours, pingPeriodMs } = context;
-  const staleMs = Math.max(STALE_LINK_MS, STALE_LINK_PERIODS * pingPeriodMs);
+  const isNeighbour = neighbours.has(link.address ?? "");
+  const isKept = link.isForMessages && !isNeighbour && links.hasSpareRoom;
+  const staleMs = Math.max(
+    isKept ? MESSAGE_LINK_MS : STALE_LINK_MS,
+    STALE_LINK_PERIODS * pingPeriodMs,
+  );
   const silentMs = now - link.heardAtMs;
   // The opener of a second link soon closes it. If we missed that close, the dead link would hide a break of the other
   // one.
@@ -43,7 +49,7 @@ export function lifetimeOf(
     return { type: "refuse", reason: "no hello came in time" };
   }
   if (!link.isOutbound || !link.isReady || link.address === undefined) return KEEP;
-  const isUnneeded = !neighbours.has(link.address) && now - link.usedAtMs > IDLE_LINK_MS;
+  const isUnneeded = !isNeighbour && !isKept && now - link.usedAtMs > IDLE_LINK_MS;
   const isSecond =
     links.isSuperfluous(link) &&
     now - link.openedAtMs > LINK_PATIENCE_MS &&

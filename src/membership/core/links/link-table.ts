@@ -34,6 +34,8 @@ export interface LinkState {
   readonly openedAtMs: number;
   /** For an outbound link, whether it merges two clusters. */
   isMerging: boolean;
+  /** A feature has asked for it, at either end. */
+  isForMessages: boolean;
   /** When it was last used for real work. */
   usedAtMs: number;
   /** When it last received a frame. */
@@ -76,6 +78,11 @@ export class LinkTable {
   /** True at the link limit. */
   get isFull(): boolean {
     return this.#links.size >= this.#limit;
+  }
+
+  /** True while links may stay open in case they are needed again. */
+  get hasSpareRoom(): boolean {
+    return this.#links.size <= this.#limit / 2;
   }
 
   get size(): number {
@@ -230,6 +237,7 @@ export class LinkTable {
       capabilities: undefined,
       openedAtMs: now,
       isMerging: false,
+      isForMessages: false,
       usedAtMs: now,
       heardAtMs: now,
       handledAtMs: now,
