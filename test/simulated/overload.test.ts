@@ -28,3 +28,25 @@ test.each(["its opener", "the other end"])("an idle link stays while %s keeps it
   links.release(kept.address, "keeping");
   expect(sim.runUntil(() => !links.to(kept.address), { withinMs: 900_000 })).toBeDefined();
 });
+
+/** The first members each write an entry and confirm it. */
+function confirmAt(sim: Simulator, count: number): { frames: number; tookMs: number } {
+  const before = sum(sim, "messagesSent");
+  let confirmed = 0;
+  for (const { peer } of sim.peers.slice(0, count)) {
+    const { mesh, features } = peer.runtime;
+    features.registry.set("t", `${sim.nowMs}`, Uint8Array.of(1));
+    mesh.run((now) => features.registry.core.confirm(() => confirmed++, now));
+  }
+  const tookMs = sim.runUntil(() => confirmed === count, { withinMs: 5_000 });
+  expect(confirmed).toBe(count);
+  sim.runFor(1_000);
+  return { frames: sum(sim, "messagesSent") - before, tookMs };
+}
+
+test("the confirmations of many members share frames, and a single one waits for no batch", () => {
+  const sim = settled(24);
+  const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
+  expect(many.frames).toBeLessThan(6 * single.frames);
+  expect(single.tookMs).toBeLessThan(20);
+});

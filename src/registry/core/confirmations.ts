@@ -4,11 +4,14 @@
 import { setLatest } from "../../base/core/latest-entries.js";
 import type { Spares } from "../../mesh/core/confirmation.js";
 import { ConfirmationTally } from "../../mesh/core/confirmation.js";
+import type { Batching } from "./batching.js";
 import type { RegistryContext } from "./registry-context.js";
 import { type AcksFrame, type ConfirmFrame, type Head, headLists } from "./registry-frames.js";
 import type { RegistryLinks } from "./registry-links.js";
 
 const FIRST_RETRY_MS = 100;
+/** While the registry is busy, acknowledgements wait for a batch at each hop. */
+const BUSY_RETRY_MS = 500;
 const MAX_RETRY_MS = 2_000;
 
 /** Called when a confirmation is complete. */
@@ -32,6 +35,8 @@ interface OwnRequest {
 interface HeardRequest {
   readonly frame: ConfirmFrame;
   readonly linkId: number;
+  /** The links that have brought it. Undefined once it has been passed on, or if it need not be. */
+  heardOn: Set<number> | undefined;
   isAcknowledged: boolean;
   acks: Head[];
 }
@@ -40,6 +45,7 @@ interface HeardRequest {
 export interface ConfirmationsParts {
   readonly context: RegistryContext;
   readonly links: RegistryLinks;
+  readonly batching: Batching;
   hasReached(head: Head): boolean;
   /** Sends our unsent changes, and returns our head. */
   commit(): Head;
@@ -47,6 +53,8 @@ export interface ConfirmationsParts {
 
 /** Our confirmations, and our part in those of other members. */
 export class Confirmations {
+  /** When {@link relay} has something to send. */
+  relayAtMs = Number.POSITIVE_INFINITY;
   readonly #parts: ConfirmationsParts;
   readonly #heard = new Map<string, HeardRequest>();
   /** Requests of others for which an acknowledgement has to be sent, now or later. */
@@ -61,6 +69,8 @@ export class Confirmations {
   #seq = 0;
   #retryMs = FIRST_RETRY_MS;
   #retryAtMs = Number.POSITIVE_INFINITY;
+  /** When we last asked, or got an acknowledgement that was missing. */
+  #progressAtMs = 0;
   /** The generation in which each member last acknowledged any request. */
   readonly #acknowledged = new Map<string, number>();
   #queuedAtMs = 0;
@@ -115,24 +125,22 @@ export class Confirmations {
     const isFromAsker = links.used.get(linkId)?.address === owner;
     // Equality, so that a forged high round cannot silence the asker. The window stops late copies.
     const behind = last?.head.generation === generation ? last.round - frame.round : -1;
+    if (behind === 0) this.#heard.get(owner)?.heardOn?.add(linkId);
     if (behind === 0 || (behind > 0 && behind < 1_024 && !isFromAsker)) return;
     if (last !== undefined && generation < last.head.generation && !this.#isListed(frame.head))
       return;
-    const request = { frame, linkId, isAcknowledged: false, acks: [] };
+    const heardOn = frame.isRelayed ? new Set([linkId]) : undefined;
+    const request = { frame, linkId, heardOn, isAcknowledged: false, acks: [] };
     setLatest(this.#heard, owner, request, context.maxMembers);
     this.#open.add(owner);
     this.#isDue = true;
-    if (!frame.isRelayed) return;
-    for (const link of links.used.values()) {
-      if (link.linkId !== linkId && link.address !== owner) context.send(link.linkId, frame);
-    }
   }
 
-  onAcks({ asker, round, heads }: AcksFrame): void {
+  onAcks({ asker, round, heads }: AcksFrame, now: number): void {
     const { context } = this.#parts;
     this.#isDue = true;
     if (asker === context.address) {
-      for (const head of heads) if (this.#isListed(head)) this.#onAck(head, round);
+      for (const head of heads) if (this.#isListed(head)) this.#onAck(head, round, now);
       return;
     }
     const request = this.#heard.get(asker);
@@ -141,14 +149,15 @@ export class Confirmations {
     this.#open.add(asker);
   }
 
-  nextAtMs(): number {
+  /** When {@link sendRequest} has something to do. */
+  get askAtMs(): number {
     return this.#mayBegin && this.#queued.size > 0 ? this.#queuedAtMs : this.#retryAtMs;
   }
 
-  /** Requests begin here and not in `update`, so that the calls of one turn share a request. */
-  onTimeout(now: number): void {
+  /** Begins one request for all waiting calls, or repeats the current one. */
+  sendRequest(now: number): void {
     if (!this.#mayBegin || this.#queued.size === 0) {
-      if (now >= this.#retryAtMs) this.#ask(true, now);
+      if (now >= this.#retryAtMs) this.#retry(now);
       return;
     }
     const { context, links, commit } = this.#parts;
@@ -167,10 +176,19 @@ export class Confirmations {
     this.#ask(!links.reachesAll, now);
   }
 
+  /** Passes on the requests of others, and sends the acknowledgements that are ready. */
+  relay(): void {
+    this.relayAtMs = Number.POSITIVE_INFINITY;
+    for (const asker of this.#open) {
+      this.#passOn(asker);
+      if (this.#answer(asker)) this.#open.delete(asker);
+    }
+  }
+
   update(now: number): void {
     if (!this.#isDue) return;
     this.#isDue = false;
-    for (const asker of this.#open) if (this.#answer(asker)) this.#open.delete(asker);
+    if (this.#open.size > 0) this.relayAtMs = now;
     if (this.#own.length === 0) return;
     for (const own of this.#own) this.#settle(own, now);
     this.#own = this.#own.filter(({ waiters }) => waiters.size > 0);
@@ -179,11 +197,13 @@ export class Confirmations {
   }
 
   /** The first acknowledgement stays, because our copy may never reach the latest head of a busy member. */
-  #onAck(head: Head, round: number): void {
+  #onAck(head: Head, round: number, now: number): void {
     const { owner, generation } = head;
     setLatest(this.#acknowledged, owner, generation, this.#parts.context.maxMembers);
-    for (const { firstRound, acks } of this.#own) {
-      if (round >= firstRound && acks.get(owner)?.generation !== generation) acks.set(owner, head);
+    for (const { firstRound, acks, confirmation } of this.#own) {
+      if (round < firstRound || acks.get(owner)?.generation === generation) continue;
+      acks.set(owner, head);
+      if (confirmation.confirmed.get(owner) !== generation) this.#progressAtMs = now;
     }
   }
 
@@ -211,15 +231,33 @@ export class Confirmations {
     });
   }
 
+  /** A new round voids the acknowledgements that are on their way, so a busy registry waits until none arrive. */
+  #retry(now: number): void {
+    const stalledAtMs = this.#progressAtMs + BUSY_RETRY_MS;
+    if (now >= stalledAtMs || !this.#parts.batching.isBusy(now)) this.#ask(true, now);
+    else this.#retryAtMs = Math.min(stalledAtMs, now + FIRST_RETRY_MS);
+  }
+
   #ask(isRelayed: boolean, now: number): void {
     const { context, links } = this.#parts;
     this.#round += 1;
+    this.#progressAtMs = now;
     const head = { owner: context.address, generation: context.generation(), seq: this.#seq };
     for (const linkId of links.used.keys()) {
       context.send(linkId, { type: "registry-confirm", head, round: this.#round, isRelayed });
     }
     this.#retryAtMs = now + this.#retryMs;
     this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
+  }
+
+  #passOn(asker: string): void {
+    const { context, links } = this.#parts;
+    const request = this.#heard.get(asker);
+    if (request?.heardOn === undefined) return;
+    for (const { linkId, address } of links.used.values()) {
+      if (!request.heardOn.has(linkId) && address !== asker) context.send(linkId, request.frame);
+    }
+    request.heardOn = undefined;
   }
 
   /** Sends the acknowledgements that are ready. Returns false while ours is not. */

@@ -84,17 +84,19 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     if (!isQueued) this.#sendPage(link, owner);
   }
 
-  override nextAtMs(): number {
-    return Math.min(this.#announceAtMs, super.nextAtMs());
+  get announceAtMs(): number {
+    return this.#announceAtMs;
+  }
+
+  sendAnnouncements(now: number): void {
+    if (now < this.#announceAtMs) return;
+    const heads = Array.from(this.#changed, (owner) => this.#headOf(owner));
+    this.#changed.clear();
+    this.#announceAtMs = Number.POSITIVE_INFINITY;
+    for (const link of this.used.values()) this.#sendHeads(link, heads);
   }
 
   update(now: number): void {
-    if (now >= this.#announceAtMs) {
-      const heads = Array.from(this.#changed, (owner) => this.#headOf(owner));
-      this.#changed.clear();
-      this.#announceAtMs = Number.POSITIVE_INFINITY;
-      for (const link of this.used.values()) this.#sendHeads(link, heads);
-    }
     this.follow(this.#context.members.neighbours, now);
     this.sendPages(now);
   }

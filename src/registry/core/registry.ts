@@ -5,6 +5,7 @@ import { textOfBytes } from "../../base/core/byte-text.js";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
 import { CapableMembers } from "../../mesh/core/capable-members.js";
 import type { Spares } from "../../mesh/core/confirmation.js";
 import type {
@@ -13,6 +14,7 @@ import type {
   ServiceFacts,
   ServiceFrames,
 } from "../../mesh/core/service.js";
+import { Batching } from "./batching.js";
 import { Confirmations, type OnConfirmed } from "./confirmations.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
@@ -42,6 +44,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly #links: RegistryLinks;
   readonly #copies: RegistryCopies;
   readonly #confirmations: Confirmations;
+  readonly #batching = new Batching();
   #unsent: Change[] = [];
   #writtenAtMs = 0;
   /** Until the first entry or frame, the registry does not even read the member list. */
@@ -52,16 +55,18 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       for (const head of heads) if (this.#admits(head, now)) this.#copies.onOffer(link, head);
     }),
     "registry-changes": this.#handler((link, frame, now) => {
+      this.#onActive(frame.head, now);
       if (this.#admits(frame.head, now)) this.#copies.onChanges(link, frame, now);
     }),
     "registry-fetch": this.#handler((link, { head, offset }, now) => {
-      this.#commit();
+      if (head.owner === this.#context.address) this.#commit();
       this.#links.onFetch(link, head, offset, now);
     }),
-    "registry-confirm": this.#handler(({ linkId }, frame) =>
-      this.#confirmations.onConfirm(linkId, frame),
-    ),
-    "registry-acks": this.#handler((_, frame) => this.#confirmations.onAcks(frame)),
+    "registry-confirm": this.#handler(({ linkId }, frame, now) => {
+      this.#onActive(frame.head, now);
+      this.#confirmations.onConfirm(linkId, frame);
+    }),
+    "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
   };
 
   readonly facts: ServiceFacts;
@@ -84,6 +89,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#confirmations = new Confirmations({
       context,
       links,
+      batching: this.#batching,
       hasReached: (head) => this.#copies.hasReached(head),
       commit: () => this.#commit(),
     });
@@ -131,21 +137,20 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   nextAtMs(): number {
-    if (this.#unsent.length > 0) return this.#writtenAtMs;
+    const sendAtMs = Math.min(this.#ownAtMs, this.#relayAtMs);
     return Math.min(
+      Math.max(sendAtMs, this.#batching.nextAtMs),
       this.#links.nextAtMs(),
       this.#copies.nextAtMs(),
-      this.#confirmations.nextAtMs(),
     );
   }
 
   onTimeout(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
-    this.#commit();
     this.#links.onTimeout();
     this.#copies.onTimeout(now);
-    this.#confirmations.onTimeout(now);
+    if (now >= this.#ownAtMs) this.#sendBatch(true, now);
   }
 
   update(now: number): void {
@@ -154,6 +159,35 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
+    // A busy registry takes its own changes along, or relaying could use up every batch.
+    if (now >= this.#relayAtMs) this.#sendBatch(this.#batching.isBusy(now), now);
+  }
+
+  /** When our own changes or requests are due. They wait for a timeout, so that those of one turn go together. */
+  get #ownAtMs(): number {
+    return this.#unsent.length > 0 ? this.#writtenAtMs : this.#confirmations.askAtMs;
+  }
+
+  /** When something is due on behalf of other members. */
+  get #relayAtMs(): number {
+    return Math.min(this.#links.announceAtMs, this.#confirmations.relayAtMs);
+  }
+
+  #sendBatch(hasOwn: boolean, now: number): void {
+    if (now < this.#batching.nextAtMs) return;
+    if (hasOwn) {
+      this.#commit();
+      this.#confirmations.sendRequest(now);
+    }
+    this.#links.sendAnnouncements(now);
+    this.#confirmations.relay();
+    this.#batching.onSent(now);
+  }
+
+  /** A full mesh relays nothing, so batches would only delay it. */
+  #onActive({ owner }: Head, now: number): void {
+    if (this.#context.members.generations.size >= FULL_MESH_MEMBERS)
+      this.#batching.onActive(owner, now);
   }
 
   /** Every frame activates the registry and its link. */
