@@ -5,6 +5,7 @@ import type { FailureDetection } from "../peer/options/options.js";
 import { OUTCOME_KEPT_MS } from "../routing/core/routing-timing.js";
 import { CheckerSet } from "./checkers/checker-set.js";
 import type { Violation } from "./checkers/violation.js";
+import { crowdedSlowness, machineOf } from "./faults/crowded-machines.js";
 import { playEpilogue } from "./faults/epilogue.js";
 import {
   applyFaultPlan,
@@ -94,7 +95,7 @@ export async function runRandom(options: RandomRunOptions): Promise<RandomRunRes
 export async function tryRandom(options: RandomRunOptions): Promise<RandomRunResult> {
   const { seed, faultsForMs, observer } = options;
   const shape = drawShape(options);
-  const plan = drawFaultPlan(seed, { endMs: shape.faultsEndMs, hasLiar: shape.hasLiar });
+  const plan = drawFaultPlan(seed, { ...shape, endMs: shape.faultsEndMs });
   const chosen = plan
     .filter(({ number }) => options.faults?.includes(number) ?? true)
     .filter(({ atMs }) => atMs < (faultsForMs ?? Number.POSITIVE_INFINITY));
@@ -212,8 +213,10 @@ class RandomWorld {
   async play(): Promise<void> {
     const { checkers } = this;
     const { pingPeriodMs } = this.#shape;
+    for (const peer of this.sim.peers) this.#restoreCpu(peer);
     await this.#runFor(this.#untilMs);
     this.#endFaults();
+    if (this.#shape.isCrowded) return this.#checkOverloadEnds();
     if (this.#shards !== undefined) {
       await this.#shards.finishLeaves();
       // A seed may have left meanwhile.
@@ -234,6 +237,20 @@ class RandomWorld {
     playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
   }
 
+  /** Crowded machines are promised no short times, but must be at rest a minute after the last fault. */
+  #checkOverloadEnds(): void {
+    const { sim, checkers } = this;
+    const restAtMs = sim.nowMs + AGREEMENT_WITHIN_MS;
+    if (checkers.checkAgreement(AGREEMENT_WITHIN_MS) === undefined) return;
+    sim.runFor(Math.max(restAtMs - sim.nowMs, SETTLE_PERIODS * this.#shape.pingPeriodMs));
+    if (checkers.checkAgreement(AGREEMENT_WITHIN_MS) !== undefined) checkers.checkAtRest();
+  }
+
+  #restoreCpu(peer: SimPeer): void {
+    const slowness = this.#shape.isCrowded ? crowdedSlowness(this.#shape.peers) : 1;
+    if (peer.host.cpuFactor !== slowness) this.sim.slow(peer, slowness);
+  }
+
   /** Applications go on meanwhile, where there are any. */
   async #runFor(durationMs: number): Promise<void> {
     if (this.#applications === undefined) this.sim.runFor(durationMs);
@@ -249,7 +266,7 @@ class RandomWorld {
       if (host.isAsleep) sim.wake(peer);
       if (host.isPaused) sim.resume(peer);
       if (host.isBlocked) sim.unblock(peer);
-      if (host.cpuFactor !== 1) sim.slow(peer, 1);
+      this.#restoreCpu(peer);
       if (host.clockRate !== 1) sim.driftClock(peer, 1);
       if (host.bytesPerMs !== undefined) sim.narrow(peer, undefined);
     }
@@ -286,6 +303,7 @@ class RandomWorld {
       },
       optionsOf: (index) =>
         hasTwin && index === peers - 1 ? { advertiseAddress: addressOf(peers - 2) } : undefined,
+      ...(this.#shape.isCrowded && { cpuOf: machineOf }),
       costs,
       network: this.#shape.network,
     });

@@ -41,6 +41,8 @@ export interface RunShape {
   readonly hasLiar: boolean;
   /** Whether the processes have applications that publish and ask. */
   readonly hasApplications: boolean;
+  /** Whether the peers share three slow machines unevenly, also after the faults. */
+  readonly isCrowded: boolean;
 }
 
 /** A ping period of most runs, and the time in which their faults happen. */
@@ -67,6 +69,8 @@ const CONVERGED_SHARE = 1 / 8;
 const APPLICATIONS_SHARE = 7 / 8;
 /** Each asks all others now and then. */
 const MOST_WITH_APPLICATIONS = 24;
+/** Of the runs with only native membership. Applications would need more CPU than a crowded machine has. */
+const CROWDED_SHARE = 1 / 2;
 
 /** Draws the shape of a run. */
 export function drawShape({ seed, peers: given, failureDetection }: GivenShape): RunShape {
@@ -79,6 +83,8 @@ export function drawShape({ seed, peers: given, failureDetection }: GivenShape):
   const groups = drawGroups(random, peers, protocol);
   const hasLiar = drawLiar(seed, peers, groups) && protocol === "suspicion" && !isSlow;
   const faultsEndMs = isSlow ? SLOW_END_MS : FAST_END_MS;
+  const isPlain = protocol === "suspicion" && !isSlow && !hasLiar;
+  const hasApplications = drawApplications(seed, peers, groups) && isPlain;
   return {
     peers,
     ...groups,
@@ -93,8 +99,8 @@ export function drawShape({ seed, peers: given, failureDetection }: GivenShape):
     startOverMs: drawIf(random, 1 / 4) ? random() * 0.3 * FAST_END_MS : 0,
     startsConverged: drawConverged(seed, groups),
     hasLiar,
-    hasApplications:
-      drawApplications(seed, peers, groups) && protocol === "suspicion" && !isSlow && !hasLiar,
+    hasApplications,
+    isCrowded: drawCrowded(seed, groups) && isPlain && !hasApplications,
   };
 }
 
@@ -137,11 +143,15 @@ function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGro
   return drawIf(forkRandom(seed, "has liar"), LIAR_SHARE);
 }
 
-/** Drawn from its own generator, as is the next. */
+/** Drawn from its own generator, as are the next two. */
 function drawConverged(seed: number, groups: ReturnType<typeof drawGroups>): boolean {
   const { originals, strangers, hasTwin } = groups;
   if (originals > 0 || strangers > 0 || hasTwin) return false;
   return drawIf(forkRandom(seed, "starts converged"), CONVERGED_SHARE);
+}
+
+function drawCrowded(seed: number, { originals, hasTwin }: ReturnType<typeof drawGroups>): boolean {
+  return originals === 0 && !hasTwin && drawIf(forkRandom(seed, "is crowded"), CROWDED_SHARE);
 }
 
 function drawApplications(

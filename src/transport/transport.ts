@@ -145,6 +145,8 @@ export interface LinkListener {
   onFrame(frame: Uint8Array): void;
   /** Called each time the network takes frames from the queue. */
   onDrained(): void;
+  /** The link has begun to use its {@link LinkRequest.graceMs}. */
+  onOverdue?(): void;
   /** Called once, and nothing after it. */
   onEnd(end: LinkEnd): void;
 }
@@ -159,6 +161,8 @@ export interface LinkRequest {
   readonly method: string;
   /** How long to wait for the other side's first frame. */
   readonly timeoutMs: number;
+  /** How much longer to wait if TCP has connected by then. */
+  readonly graceMs?: number | undefined;
 }
 
 /** Whether a port is open: `silent` when nothing came back in time. */

@@ -1,6 +1,7 @@
 // What rest, mass changes and overload cost, in virtual time.
 
 import { expect, test } from "vitest";
+import { machineOf } from "../../src/simulator/faults/crowded-machines.js";
 import { Simulator } from "../../src/simulator/index.js";
 
 const sum = (sim: Simulator, counter: "dials" | "messagesSent"): number =>
@@ -49,4 +50,52 @@ test("the confirmations of many members share frames, and a single one waits for
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
   expect(many.frames).toBeLessThan(6 * single.frames);
   expect(single.tookMs).toBeLessThan(20);
+});
+
+const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
+
+test("a crowded machine is at rest a minute after it stood still, and health tells of the congestion", () => {
+  const sim = settled(60, { cpuOf: machineOf });
+  const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
+  for (const peer of sim.peers) sim.slow(peer, 25);
+  for (const peer of fullest) sim.pause(peer);
+  sim.runFor(8_000);
+  for (const peer of fullest) sim.resume(peer);
+  sim.runFor(8_000);
+  const wasSeen = sim.peers.some(seesCongestion);
+  sim.runFor(52_000);
+  const before = sum(sim, "dials");
+  sim.runFor(10_000);
+  expect(sum(sim, "dials") - before).toBeLessThan(10);
+  expect([sim.agrees, wasSeen, sim.peers.some(seesCongestion)]).toEqual([true, true, false]);
+});
+
+test.each([
+  ["crash", 1_000],
+  ["killHost", 14_000],
+])("a congestion does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
+  const sim = settled(8);
+  const paused = sim.peers.slice(-3);
+  for (const peer of paused) sim.pause(peer);
+  sim.runFor(20_000);
+  for (const peer of paused) sim.resume(peer);
+  sim.expectAgreement({ withinMs: 2_000 });
+  expect(sim.peers.some(seesCongestion)).toBe(true);
+  sim[fault](sim.peer(1));
+  sim.expectAgreement({ withinMs });
+});
+
+test("a minority that hears only itself removes nobody from the majority's lists", () => {
+  const sim = settled(24);
+  const deaf = sim.peers.slice(5, 13);
+  const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
+  const removed = new Set<string>();
+  sim.observe({
+    onMemberEvent(observer, { type, member }) {
+      if (type === "member-failed" && healthy.includes(observer)) removed.add(member.address);
+    },
+  });
+  sim.cut(healthy, deaf);
+  sim.runFor(10_000);
+  expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });

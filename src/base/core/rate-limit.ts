@@ -37,9 +37,9 @@ export class RateLimit {
     this.#tokens -= amount;
   }
 
-  /** Refunds one token. */
-  giveBack(): void {
-    this.#tokens += 1;
+  /** Refunds tokens. */
+  giveBack(amount = 1): void {
+    this.#tokens += amount;
   }
 
   /** When the next token is available; `now` if one already is. */

@@ -220,7 +220,8 @@ export class NodeView {
 
   /** The problems that need an operator, with what to do. */
   warnings(now: number): string[] {
-    return this.#parts.warnings.messages(now);
+    const { warnings, control } = this.#parts;
+    return [...warnings.messages(now), ...control.congestion.warnings(now)];
   }
 
   /** Lifeguard's score of our own health: 0 is good, 8 is worst. */

@@ -76,7 +76,7 @@ export class Node extends NodeView {
   useLink(address: string, isAwaited: boolean, now: number): void {
     const { control, links, silentLinks } = this.#parts;
     this.#enter(now);
-    const link = control.linkTo(address, now);
+    const link = control.urgentLinkTo(address, now);
     if (link !== undefined) link.usedAtMs = now;
     for (const each of links.allTo(address)) {
       control.keepForMessages(each);
@@ -151,6 +151,9 @@ export class Node extends NodeView {
       case "frame":
         if (input.remoteIp !== undefined) links.setRemoteIp(input.linkId, input.remoteIp);
         this.#onFrame(input.linkId, input.frame, now);
+        break;
+      case "link-overdue":
+        control.onOverdue(input.linkId, now);
         break;
       case "link-ended":
         control.onEnded(input.linkId, input.end, input.reason, now);

@@ -161,8 +161,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   #openLink(effect: Extract<NodeEffect, { type: "open-link" }>): void {
-    const { linkId, address, timeoutMs, foundBy } = effect;
-    const request = { address, method: LINK_METHOD, timeoutMs, foundBy };
+    const { linkId, address, timeoutMs, graceMs, foundBy } = effect;
+    const request = { address, method: LINK_METHOD, timeoutMs, graceMs, foundBy };
     const link = this.environment.transport.openLink(request, this.#listenerOf(linkId));
     this.links.add(linkId, link, address);
   }
@@ -223,6 +223,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
         this.links.sendWaiting(linkId);
         this.messages.onDrained(linkId);
       },
+      onOverdue: () => this.handle({ type: "link-overdue", linkId }),
       onEnd: (end) => {
         if (this.links.release(linkId) === undefined) return;
         this.#onLinkEnd(linkId, end);

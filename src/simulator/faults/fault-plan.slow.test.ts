@@ -56,7 +56,8 @@ function faultOf(kind: PlannedKind, more: Partial<PlannedFault> = {}): PlannedFa
 }
 
 describe("a plan", () => {
-  const planOf = (seed: number) => drawFaultPlan(seed, { endMs: END_MS, hasLiar: seed % 8 === 0 });
+  const planOf = (seed: number) =>
+    drawFaultPlan(seed, { endMs: END_MS, hasLiar: seed % 8 === 0, isCrowded: seed % 8 === 1 });
   const plans = Array.from({ length: SEEDS }, (_, seed) => planOf(seed));
 
   test("is the same for the same seed, and another for another", () => {

@@ -4,6 +4,7 @@
 
 import { type Random, randomIndex } from "../../base/core/random.js";
 import { forkRandom } from "../world/random.js";
+import { stalledMachine } from "./crowded-machines.js";
 import type { FaultKindSpec, PlannedFault, Stage } from "./fault.js";
 import { hostileFault } from "./hostile-fault.js";
 import { LONG_FAULTS } from "./long-faults.js";
@@ -15,8 +16,13 @@ export type { PlannedFault, Stage } from "./fault.js";
 
 /** The kinds that a run draws its faults from. */
 const DRAWN = { ...PROCESS_FAULTS, ...NETWORK_FAULTS, ...OPERATOR_ACTS } as const;
-/** Every kind of planned fault, by its name. A member that lies is drawn with the shape of a run. */
-const KINDS = { ...DRAWN, ...LONG_FAULTS, "hostile-member": hostileFault } as const;
+/** Every kind of planned fault, by its name. The last two are drawn with the shape of a run. */
+const KINDS = {
+  ...DRAWN,
+  ...LONG_FAULTS,
+  "hostile-member": hostileFault,
+  "stalled-machine": stalledMachine,
+} as const;
 
 /** One of the kinds of planned faults. */
 export type PlannedKind = keyof typeof KINDS;
@@ -43,10 +49,15 @@ export interface PlanShape {
   readonly endMs: number;
   /** Whether a member lies meanwhile. */
   readonly hasLiar?: boolean | undefined;
+  /** Whether the peers share machines, of which one stands still. */
+  readonly isCrowded?: boolean | undefined;
 }
 
 /** Draws a plan. */
-export function drawFaultPlan(seed: number, { endMs, hasLiar }: PlanShape): PlannedFault[] {
+export function drawFaultPlan(
+  seed: number,
+  { endMs, hasLiar, isCrowded }: PlanShape,
+): PlannedFault[] {
   const random = forkRandom(seed, "faults");
   const kinds = drawKinds(random);
   const count = FEWEST + randomIndex(MORE, random);
@@ -62,6 +73,9 @@ export function drawFaultPlan(seed: number, { endMs, hasLiar }: PlanShape): Plan
     const fault = drawFault(plan.length, LONG_KINDS, endMs, long);
     const atMs = Math.floor(fault.atMs / 4);
     plan.push({ ...fault, atMs, durationMs: endMs - atMs });
+  }
+  if (isCrowded === true) {
+    plan.push(drawFault(plan.length, ["stalled-machine"], endMs, forkRandom(seed, "machine")));
   }
   return plan;
 }

@@ -153,6 +153,10 @@ export class Connection implements InboundConnection {
     this.backward = new OneWay(world, to, from, state);
   }
 
+  get isReady(): boolean {
+    return this.#isReady;
+  }
+
   get isEnded(): boolean {
     return this.#end !== undefined;
   }

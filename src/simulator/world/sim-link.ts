@@ -2,6 +2,7 @@
 // CPU and bytes charged as measured.
 
 import { GossipError } from "../../base/core/errors.js";
+import { awaitHello } from "../../transport/hello-timeout.js";
 import type { Link, LinkEnd, LinkListener, LinkRequest } from "../../transport/transport.js";
 import { Connection, type OneWay } from "./connection.js";
 import type { ConnectionEnd, Host } from "./host.js";
@@ -176,15 +177,13 @@ export class SimLink {
     this.#connection = new Connection(world, from, to);
     this.near = new LinkSide(world, from, this.#connection.forward, this, true);
     this.#far = new LinkSide(world, to, this.#connection.backward, this, false);
-    const { address, timeoutMs } = request;
-    this.#cancelTimeout = from.setTimer(() => {
-      const message = `${address} said nothing within ${timeoutMs} ms`;
-      const error = new GossipError("CALL_TIMEOUT", message);
-      // The other side is told as soon as something gets through, for it may have accepted by then.
-      if (this.#isAccepted) this.near.giveUp();
-      else this.#release();
-      this.near.end({ type: "timed-out", error });
-    }, timeoutMs);
+    this.#cancelTimeout = awaitHello(request, {
+      now: () => from.monotonicMs(),
+      setTimer: (onTimeout, delayMs) => from.setTimer(onTimeout, delayMs),
+      isConnected: () => this.near.isOpen && this.#connection.isReady,
+      onOverdue: () => this.near.listener?.onOverdue?.(),
+      onTimeout: (waitedMs) => this.#onSilence(request.address, waitedMs),
+    });
     this.#connection.onEnd((end) => this.#onConnectionEnd(end));
     this.#dial(to);
   }
@@ -241,6 +240,14 @@ export class SimLink {
     if (side === this.near) to.work(0, () => this.#far.end(end));
     else this.#from.work(0, () => this.#endNear(end));
     if (side === this.near) this.#release();
+  }
+
+  #onSilence(address: string, waitedMs: number): void {
+    const error = new GossipError("CALL_TIMEOUT", `${address} said nothing within ${waitedMs} ms`);
+    // The other side is told as soon as something gets through, for it may have accepted by then.
+    if (this.#isAccepted) this.near.giveUp();
+    else this.#release();
+    this.near.end({ type: "timed-out", error });
   }
 
   #dial(to: Host): void {

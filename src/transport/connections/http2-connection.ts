@@ -38,6 +38,8 @@ interface Attempt {
 
 /** An outbound connection. */
 export class Http2Connection {
+  /** True once TCP has connected, which needs only the other side's kernel. */
+  isConnected = false;
   readonly #target: TlsTarget;
   readonly #setup: ConnectionSetup;
   readonly #dial: Dial<Attempt> | undefined;
@@ -147,11 +149,11 @@ export class Http2Connection {
         else onFailed(error);
       };
       const connecting = { onConnected, onFailed: onSessionFailed };
-      return new ClientSession(
-        openSocket(to, setup),
-        { target: this.#target, tls, offer },
-        connecting,
-      );
+      const socket = openSocket(to, setup);
+      socket.once("connect", () => {
+        this.isConnected = true;
+      });
+      return new ClientSession(socket, { target: this.#target, tls, offer }, connecting);
     };
     const attempt: Attempt = {
       session: open(this.#setup),

@@ -44,6 +44,8 @@ const FIRST_CALL_TIMEOUT_MS = 60_000;
 const IDLE_TIMEOUT_MS = 60 * 60 * 1_000;
 /** TCP keepalive finds connections whose other side has vanished. */
 const TCP_KEEPALIVE_MS = 60_000;
+/** A session takes many times the memory of a socket. Beyond this many connections, a silent one gets none. */
+export const EAGER_SESSIONS = 1_024;
 
 /** The options of a {@link GrpcServer}. */
 export interface GrpcServerOptions {
@@ -216,6 +218,15 @@ export class GrpcServer {
     }
     const connection = new InboundConnection(socket, this.#patience, holder);
     this.#sockets.get(nameOf(socket))?.place.serve(connection);
+    if (this.#sockets.size <= EAGER_SESSIONS || this.#acceptor !== undefined)
+      return this.#beginSession(socket, connection);
+    socket.once("readable", () => {
+      if (socket.destroyed || socket.readableLength === 0) connection.cut();
+      else this.#beginSession(socket, connection);
+    });
+  }
+
+  #beginSession(socket: Socket, connection: InboundConnection): void {
     // Emitted synchronously, during the `emit` below.
     this.#http2.once("session", (session: ServerHttp2Session) => {
       connection.onSession(session);

@@ -8,20 +8,13 @@ import { clearTimeout, monotonicMs, setImmediate, setTimeout } from "../../base/
 import { type ConnectionSetup, Http2Connection } from "../connections/http2-connection.js";
 import { expiredError, linkEnd } from "../grpc-errors.js";
 import { type GrpcStatus, STATUS } from "../grpc-status.js";
+import { awaitHello } from "../hello-timeout.js";
 import type { TlsIdentity } from "../tls/tls-identity.js";
 import type { TransportTls } from "../tls/transport-tls.js";
 import type { Link, LinkEnd, LinkListener, LinkRequest } from "../transport.js";
 import { MAX_HELLO_BYTES } from "./grpc-message.js";
 import { OutboundStream } from "./outbound-stream.js";
 import { LINGER_MS, WriteBatches } from "./write-batches.js";
-
-/**
- * A timer this late means that the process stalled or is overloaded, so the silence may not be the other side's fault.
- * The timeout then restarts, a few times at most. Otherwise a slow process would time out its links faster than it can
- * open them.
- */
-const STALL_MS = 100;
-const MAX_STALLS = 4;
 
 /** The connection settings of a link, and the accounts charged for its input. */
 export interface LinkSetup extends ConnectionSetup {
@@ -41,7 +34,6 @@ export class OutboundLink implements Link, Holder {
   #stream: OutboundStream | undefined;
   #state: "open" | "closing" | "ended" = "open";
   #hasHeard = false;
-  #stalls = 0;
   /** The timeout for the first frame, then for the close. */
   #timer: NodeJS.Timeout | undefined;
   holder: TlsIdentity | undefined;
@@ -82,7 +74,7 @@ export class OutboundLink implements Link, Holder {
     const connection = new Http2Connection(this.#request, setup);
     const { method } = this.#request;
     this.#connection = connection;
-    this.#waitForFirst();
+    this.#waitForFirst(connection);
     this.#stream = new OutboundStream(
       connection,
       { method, maxMessageBytes: this.#maxMessageBytes, maxFirstBytes: MAX_HELLO_BYTES },
@@ -136,19 +128,21 @@ export class OutboundLink implements Link, Holder {
     this.#listener.onFrame(frame);
   }
 
-  #waitForFirst(): void {
-    const { timeoutMs } = this.#request;
-    const dueAtMs = monotonicMs() + timeoutMs;
-    this.#timer = setTimeout(() => {
-      const isLate = monotonicMs() > dueAtMs + STALL_MS;
-      if (isLate && this.#stalls < MAX_STALLS) {
-        this.#stalls += 1;
-        this.#waitForFirst();
-        return;
-      }
-      // Timers fire before waiting frames are read. Read those first.
-      setImmediate(() => this.#onSilence());
-    }, timeoutMs);
+  #waitForFirst(connection: Http2Connection): void {
+    awaitHello(this.#request, {
+      now: monotonicMs,
+      setTimer: (onTimeout, delayMs) => {
+        const onRead = (): void => {
+          if (this.#state === "open" && !this.#hasHeard) onTimeout();
+        };
+        // Timers fire before waiting frames are read. Read those first.
+        this.#timer = setTimeout(() => setImmediate(onRead), delayMs);
+        return () => clearTimeout(this.#timer);
+      },
+      isConnected: () => connection.isConnected,
+      onOverdue: () => this.#listener.onOverdue?.(),
+      onTimeout: (waitedMs) => this.#onSilence(waitedMs),
+    });
   }
 
   #onFirstFrame(): void {
@@ -162,10 +156,8 @@ export class OutboundLink implements Link, Holder {
     });
   }
 
-  #onSilence(): void {
-    if (this.#state !== "open" || this.#hasHeard) return;
-    const { address, timeoutMs } = this.#request;
-    const message = `${address} did not answer within ${timeoutMs} ms`;
+  #onSilence(waitedMs: number): void {
+    const message = `${this.#request.address} did not answer within ${waitedMs} ms`;
     this.#end({ type: "timed-out", error: new GossipError("CALL_TIMEOUT", message) });
   }
 

@@ -115,6 +115,7 @@ export class FaultBarrier {
           onEnd({ type: "closed" });
         }
       },
+      onOverdue: () => void this.#attempt(what, () => listener.onOverdue?.()),
       onDrained: () => void this.#attempt(what, () => listener.onDrained()),
       onEnd,
     };

@@ -104,8 +104,8 @@ describe("golden hashes", { timeout: 120_000 }, () => {
       [
         "6dcdaeb2e976f371 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
         "9f145842ec094962 after 1242 steps, suspicion: a join of 30 through one seed",
-        "06912098f03a3a02 after 10981 steps, suspicion: a partition under loss, between zones, with encryption",
-        "6153032186bd46d6 after 14495 steps, suspicion: troubled processes among originals",
+        "1fdad423630ba5d6 after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
+        "a5373c7dc4d5d6d7 after 14819 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "ec241d289055b7db after 12836 steps, suspicion: seed 1",
-        "18d548cbd6d7657c after 3038 steps, suspicion: seed 2",
+        "b4d65af62f5d1e27 after 12839 steps, suspicion: seed 1",
+        "eaead51c38d8767f after 4049 steps, suspicion: seed 2",
         "da0b31134a721e0c after 10751 steps, suspicion: seed 3",
-        "090ff693cf1b41a2 after 118111 steps, suspicion: seed 17",
-        "da610416e01269b1 after 31340 steps, suspicion: seed 119",
-        "7e24c01f56131667 after 10724 steps, suspicion: seed 4000000000",
+        "a6328feb1868b9fb after 124659 steps, suspicion: seed 17",
+        "0c81fe419ee33caa after 31336 steps, suspicion: seed 119",
+        "3f612371354cf67b after 13673 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

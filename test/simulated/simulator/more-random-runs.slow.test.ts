@@ -14,8 +14,9 @@ describe("random runs", () => {
   test("keep all invariants under each kind of fault that those seeds lack", async () => {
     const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));
     for (let seed = LAST_SEED + 1; missing.size > 0 && seed <= 1_000; seed += 1) {
-      const { faultsEndMs: endMs, hasLiar } = drawShape({ seed });
-      if (!drawFaultPlan(seed, { endMs, hasLiar }).some(({ kind }) => missing.has(kind))) continue;
+      const { faultsEndMs: endMs, hasLiar, isCrowded } = drawShape({ seed });
+      if (!drawFaultPlan(seed, { endMs, hasLiar, isCrowded }).some(({ kind }) => missing.has(kind)))
+        continue;
       const result = await runRandom({ seed });
       expect(result.violations, `seed ${seed}`).toEqual([]);
       for (const kind of result.fired) missing.delete(kind);

@@ -5,6 +5,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import * as platformTimers from "../../../src/base/platform-timers.js";
+import { EAGER_SESSIONS } from "../../../src/transport/grpc/grpc-server.js";
 import type { TransportLimits } from "../../../src/transport/grpc/grpc-transport.js";
 import type { CallHandler, ListenOptions } from "../../../src/transport/transport.js";
 import { eventually } from "../../support/eventually.js";
@@ -292,6 +293,14 @@ describe("limits on callers", () => {
     for (let count = 0; count < 5; count += 1) silent.push(await RawCaller.connect(address));
     for (const one of silent.slice(0, 2)) await one.waitForClose();
     await expectServing(address);
+  });
+
+  test("among many connections, a silent one gets no session, and a caller is served", async () => {
+    const address = await startServer(echo);
+    for (let count = 0; count < EAGER_SESSIONS; count += 1) await RawCaller.connect(address);
+    const silent = await RawCaller.connect(address);
+    await expectServing(address);
+    expect(silent.framesOf(FRAME.settings, 0)).toEqual([]);
   });
 
   test("a call beyond maxCallsPerConnection is refused, and harms no other", async () => {

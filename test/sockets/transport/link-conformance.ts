@@ -240,6 +240,21 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect((await (await mute.first()).ended()).type).toBe("broken");
   });
 
+  test("with a grace is overdue first, if its connection was accepted", async () => {
+    const { address } = await startSilentHost();
+    const events: string[] = [];
+    newTransport().openLink(
+      { address, method: LINK, timeoutMs: 300, graceMs: 100 },
+      {
+        onFrame: () => {},
+        onDrained: () => {},
+        onOverdue: () => events.push("overdue"),
+        onEnd: ({ type }) => events.push(type),
+      },
+    );
+    await eventually(() => expect(events).toEqual(["overdue", "timed-out"]));
+  });
+
   test("with its transport is told nothing, and one that is opened then is none", async () => {
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
     const caller = newTransport();

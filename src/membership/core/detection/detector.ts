@@ -135,8 +135,10 @@ export class Detector implements Module {
         const link = context.control.openBeside(address, now);
         if (link !== undefined) context.prober.probeOver(link, address, false, now);
       },
+      congestion: context.control.congestion,
       checks: this.#checks,
       isolation: this.#isolation,
+      suspects: () => this.#suspicions.keys(),
       lastDeadAtMs: () => this.#deadAtMs,
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
@@ -175,6 +177,7 @@ export class Detector implements Module {
     } else {
       // Dead members never answer, so the fault is ours or our network's.
       this.#isolation.onOwnFault(now);
+      this.#context.control.congestion.onLateAck(address, sentAtMs, now);
     }
     this.#onAnswered(address, now);
   }
@@ -306,6 +309,9 @@ export class Detector implements Module {
 
   /** One suspicion coordinator is enough; the others wait for its outcome. */
   #askDelayMs(address: string, result: Confirmation, now: number): number {
+    // A slow member usually answers meanwhile, and its watchers are spared the dials.
+    const patienceMs = this.#context.control.congestion.patienceMs(now);
+    if (result === "silent" && patienceMs > 0) return patienceMs / 2;
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
     if (result !== "refused") return 0;
@@ -335,6 +341,8 @@ export class Detector implements Module {
     this.#end(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
+    // In congestion, late acks say nothing about a member's line.
+    if (this.#context.control.congestion.isSeen(now)) return;
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
   }
 
@@ -362,7 +370,8 @@ export class Detector implements Module {
   /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
     const { table, prober, control } = this.#context;
-    const link = control.linkTo(watcher, now);
+    const isPortClosed = this.#suspicions.get(address)?.ownResult === "refused";
+    const link = isPortClosed ? control.urgentLinkTo(watcher, now) : control.linkTo(watcher, now);
     if (link === undefined) return undefined;
     const seq = prober.pending.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;

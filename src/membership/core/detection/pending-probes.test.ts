@@ -7,7 +7,7 @@ import { newExchangeOutcomes, PendingProbes } from "./pending-probes.js";
 
 const [OWN, BOB, CAROL] = [addressOf(1), addressOf(2), addressOf(3)];
 const NOW = 1_000;
-const FORGOTTEN_MS = 10_000;
+const FORGOTTEN_MS = 30_000;
 
 function setup() {
   const links = new LinkTable(OWN, 16);

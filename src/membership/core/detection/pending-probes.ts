@@ -1,7 +1,7 @@
 // Tracks the probes under way. The other end of a link acks a probe at once. A probe without a timely ack
 // counts as missed; a late ack still counts as an answer.
 
-import { DIFFERENCE_TIMEOUT_MS } from "../../../base/core/native-timing.js";
+import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
 import type { LinkState } from "../links/link-table.js";
 
 /** A probe gets extra time after this many stalls at most, so that a peer that always stalls still finds failures. */
@@ -124,7 +124,7 @@ export class PendingProbes {
     for (const probe of this.#pending.values()) {
       if (now < probe.deadlineMs) continue;
       // Never drop a probe before it counts as missed: its waiter would wait for ever.
-      if (now >= probe.sentAtMs + DIFFERENCE_TIMEOUT_MS) this.#pending.delete(probe.seq);
+      if (now >= probe.sentAtMs + LATE_ACK_MS) this.#pending.delete(probe.seq);
       if (probe.isMissed) continue;
       probe.isMissed = true;
       if (probe.isExchange) this.#outcomes.unanswered += 1;

@@ -4,14 +4,17 @@
 import {
   ACK_PATIENCE_MS,
   ASK_ALL_MS,
+  CONGESTED_PAUSE_MS,
   COORDINATOR_PATIENCE_MS,
   FIRST_ASKED,
   JUST_DEAD_PERIODS,
   REFUSED_ALONE_MS,
 } from "../../../base/core/native-timing.js";
+import type { Congestion } from "../links/congestion.js";
 import type { IndirectResult } from "../links/frames.js";
 import type { History, ProbeResult } from "../table/history.js";
 import type { MemberRecord } from "../table/member-record.js";
+import { FULL_MESH_MEMBERS } from "../table/rings.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
 import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
@@ -31,8 +34,11 @@ interface Question {
 /** The dependencies of a {@link Suspicion}. */
 export interface SuspicionContext extends Pick<IsolationContext, "table" | "timing" | "health"> {
   readonly history: History;
+  readonly congestion: Congestion;
   readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
+  /** All members that this peer suspects. */
+  suspects(): Iterable<string>;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
   /** Also probes over a fresh link, if the existing one brought no answer. */
@@ -173,17 +179,19 @@ export class Suspicion {
   }
 
   #lookAgain(now: number): void {
-    const { isolation, timing, checks, probeAfresh } = this.#context;
+    const { isolation, timing, checks, congestion, probeAfresh } = this.#context;
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#lookAtMs && !isBack) return;
     // Other peers answer us again, so the member must be probed once more before any declaration.
     if (isBack) this.#soundSinceMs = now;
     this.#wasProven = isProven;
-    this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
+    const pauseMs = (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
+    const isSpared = this.ownResult === "silent" && congestion.isSeen(now);
+    this.#lookAtMs = now + (isSpared ? Math.max(pauseMs, CONGESTED_PAUSE_MS) : pauseMs);
     checks.begin(this.#record.address, undefined, now);
     // The link may be at fault instead of the member. The checks that others request do not wait for this.
-    probeAfresh(this.#record.address, now);
+    if (now >= this.#askAtMs || !isSpared) probeAfresh(this.#record.address, now);
   }
 
   /** A watcher that does not answer us gets checked itself. */
@@ -247,8 +255,22 @@ export class Suspicion {
       this.#ask(watchers, now);
       if (this.#questions.size > 0) return;
     }
-    const isAgreed = watchers.size === 0 || isConfirmed;
+    const isAgreed = (watchers.size === 0 || isConfirmed) && !this.#mayBeDeaf(watchers);
     declareFailed(address, this.#reason(watchers.size), isAgreed, now);
+  }
+
+  /**
+   * Members that hear only each other confirm each other's suspicions, and replace the watchers that they suspect. So
+   * the confirmations must far outnumber the members that do not answer us. In a full mesh, every receiver of the
+   * declaration watches the member itself.
+   */
+  #mayBeDeaf(watchers: ReadonlySet<string>): boolean {
+    const { table, suspects } = this.#context;
+    if (this.ownResult === "refused" || table.liveCount <= FULL_MESH_MEMBERS) return false;
+    const unheard = new Set([...watchers, ...this.#unanswering, ...suspects()]);
+    for (const address of [this.#record.address, ...this.#confirmations.keys()])
+      unheard.delete(address);
+    return this.#confirmations.size <= 2 * unheard.size;
   }
 
   /** A question may have gone down with its link long ago: watchers that are linked now are asked once more. */
@@ -276,14 +298,16 @@ export class Suspicion {
 
   /** How long we wait before we decide. */
   #waitMs(watchers: number, now: number): number {
-    const { timing, health, lastDeadAtMs } = this.#context;
+    const { timing, health, congestion, lastDeadAtMs } = this.#context;
     let waitMs = suspicionMs(this.#confirmations.size, confirmationsNeeded(watchers), timing);
     if (this.ownResult === "refused" && watchers === 0) {
       // Members that have just left are no longer watchers, but may still report that this one left too.
       const isAfterOther = now - lastDeadAtMs() < JUST_DEAD_PERIODS * timing.pingPeriodMs;
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
-    return waitMs * health.factor;
+    // In congestion all watchers find a slow member silent, so their agreement proves little.
+    const patienceMs = this.ownResult === "silent" ? congestion.patienceMs(now) : 0;
+    return Math.max(waitMs * health.factor, patienceMs);
   }
 
   /** A readable reason for the declaration. */

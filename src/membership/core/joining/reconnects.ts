@@ -83,7 +83,9 @@ export class Reconnects implements Module {
     const { control, dials, links, exchanges } = this.#context;
     for (let address = dials.take(now); address !== undefined; address = dials.take(now)) {
       if (links.readyTo(address) === undefined) {
-        control.open(address, { type: "dial" }, true, now);
+        // Without budget the address is dropped. A later period or exchange suggests it again.
+        if (now < control.congestion.dialAtMs(address, now)) dials.end(address);
+        else control.open(address, { type: "dial" }, true, now);
         continue;
       }
       // It reaches us. Its ack tells whether we reach it.

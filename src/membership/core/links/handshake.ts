@@ -66,8 +66,10 @@ export class Handshake implements Module {
     const { table, links, control, timing, state, outbox } = this.#context;
     const { address, generation, process, capabilities, originals } = hello;
     this.#reply(link, now);
+    control.congestion.onGreeted(link, now);
     links.noteBypass(link, now - timing.maxSuspicionMs, now);
     link.capabilities = capabilities;
+    control.askToKeep(link);
     this.#context.capabilities.onHello(address, capabilities);
     outbox.emit({ type: "link-ready", linkId: link.id, address, process, capabilities });
     if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });

@@ -2,15 +2,17 @@
 
 import { parseAddress } from "../../../base/core/address.js";
 import { OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
+import { HELLO_GRACE_MS } from "../../../base/core/native-timing.js";
 import type { MemberRecord } from "../table/member-record.js";
 import type { TableChange } from "../table/membership-table.js";
 import { wholeRecord } from "../table/own-member.js";
+import { Congestion } from "./congestion.js";
 import type { DialEnded, LinkEnded } from "./facts.js";
 import type { Frame, Hello } from "./frames.js";
 import { PROTOCOL_VERSION } from "./hello-validation.js";
 import { LinkBackoff } from "./link-backoff.js";
 import { lifetimeOf } from "./link-lifetime.js";
-import { isHung, type LinkPurpose, type LinkState } from "./link-table.js";
+import { HUNG_PROBES, isHung, type LinkPurpose, type LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
@@ -26,6 +28,7 @@ export type LinkControlContext = ModuleContext<
 /** Opens and closes links. */
 export class LinkControl implements Module {
   readonly backoff: LinkBackoff;
+  readonly congestion: Congestion;
   readonly #context: LinkControlContext;
   readonly #requestRates: RequestRates;
 
@@ -44,12 +47,14 @@ export class LinkControl implements Module {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#closeIdle(now),
+    stalled: ({ durationMs }) => this.congestion.delayBy(durationMs),
     "member-changed": ({ change }) => this.#onMemberChanged(change),
   };
 
   constructor(context: LinkControlContext) {
     this.#context = context;
     this.backoff = new LinkBackoff(context.limits.maxLinks, context.random);
+    this.congestion = new Congestion(context);
     this.#requestRates = new RequestRates(context.limits.maxRequestsPerSecond);
   }
 
@@ -62,7 +67,11 @@ export class LinkControl implements Module {
     counters.linksOpened += 1;
     const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
-    outbox.emit({ type: "open-link", linkId: link.id, address, timeoutMs, foundBy });
+    // The other purposes have callers that wait for the outcome.
+    const graceMs =
+      purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
+    this.congestion.onDial(link, now);
+    outbox.emit({ type: "open-link", linkId: link.id, address, timeoutMs, graceMs, foundBy });
     this.send(link, this.hello(link, now));
     if (wantsExchange) outbox.report({ type: "exchange", link, address });
     return link;
@@ -116,6 +125,14 @@ export class LinkControl implements Module {
     return this.openOther(address, now) ?? held;
   }
 
+  /** The same for messages and for settling a closed port. A first link never waits for the budget, or a failover would. */
+  urgentLinkTo(address: string, now: number): LinkState | undefined {
+    const link = this.linkTo(address, now);
+    if (link !== undefined || this.#context.links.isFull) return link;
+    if (now < this.backoff.untilMs(address)) return undefined;
+    return this.open(address, { type: "other" }, false, now);
+  }
+
   /** A second link to a member whose link brought no answer. */
   openBeside(address: string, now: number): LinkState | undefined {
     const { links } = this.#context;
@@ -124,17 +141,24 @@ export class LinkControl implements Module {
     return isInDoubt ? this.openOther(address, now) : undefined;
   }
 
-  /** Opens a new link, unless the link limit is reached. */
+  /** Opens a new link, unless the link limit is reached or the budget for congestion is spent. */
   openOther(address: string, now: number): LinkState | undefined {
-    if (this.#context.links.isFull) return undefined;
+    if (this.#context.links.isFull || now < this.congestion.dialAtMs(address, now))
+      return undefined;
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** Keeps a link open between rare messages. An empty piece of the message stream asks the other end to do so too. */
+  /** Keeps a link open between rare messages. */
   keepForMessages(link: LinkState): void {
     if (link.isForMessages || this.#context.table.neighbours().has(link.address ?? "")) return;
     link.isForMessages = true;
-    this.send(link, { type: "messages", data: new Uint8Array() });
+    this.askToKeep(link);
+  }
+
+  /** An empty piece of the message stream asks the other end to keep the link too, if its hello has any capability. */
+  askToKeep(link: LinkState): void {
+    if (link.isForMessages && (link.capabilities ?? 0) !== 0)
+      this.send(link, { type: "messages", data: new Uint8Array() });
   }
 
   send(link: Pick<LinkState, "id">, frame: Frame): void {
@@ -204,6 +228,16 @@ export class LinkControl implements Module {
     return false;
   }
 
+  /** An overdue link stays, but counts as a failed attempt, so that it takes no place among `maxDials`. */
+  onOverdue(linkId: number, now: number): void {
+    const link = this.#context.links.get(linkId);
+    if (link?.address === undefined || link.isReady) return;
+    link.missed = Math.max(link.missed, HUNG_PROBES);
+    this.congestion.onOverdue(link);
+    this.backoff.onFailed(link.address, now);
+    this.#endDial(link, "failed", "no hello came in time");
+  }
+
   /** The transport reports the end of a link. */
   onEnded(linkId: number, end: LinkEndType, reason: string, now: number): void {
     const { links, former, state, outbox } = this.#context;
@@ -232,6 +266,7 @@ export class LinkControl implements Module {
     const { links, outbox } = this.#context;
     links.delete(link.id);
     this.#requestRates.delete(link.id);
+    this.congestion.onEnded(link);
     if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
     const isLast = links.to(link.address ?? "") === undefined;
     outbox.report({ type: "link-ended", link, end, reason, isLast });

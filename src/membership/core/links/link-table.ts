@@ -55,7 +55,7 @@ export interface LinkState {
 }
 
 /** A link hangs after this many missed probes: TCP is backing off, or the other end is gone. */
-const HUNG_PROBES = 2;
+export const HUNG_PROBES = 2;
 
 /** True if opening a fresh link is better than waiting for this one. */
 export function isHung({ missed }: LinkState): boolean {

@@ -30,6 +30,8 @@ export type NodeInput =
       readonly end: LinkEndType;
       readonly reason: string;
     }
+  /** A link of ours has connected, but no hello has come in time. It goes on waiting. */
+  | { readonly type: "link-overdue"; readonly linkId: number }
   /** The result of a port probe. */
   | {
       readonly type: "port-probe-ended";
@@ -68,6 +70,8 @@ export type NodeEffect =
       readonly linkId: number;
       readonly address: string;
       readonly timeoutMs: number;
+      /** How much longer an overdue link waits. */
+      readonly graceMs?: number | undefined;
       /** The host of the seed that resolved to this address. */
       readonly foundBy?: string | undefined;
     }

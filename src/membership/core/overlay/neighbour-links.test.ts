@@ -44,6 +44,7 @@ beforeEach(() => {
       control: {
         open: (address) => opened.push(address),
         backoff: new LinkBackoff(16, seededRandom(1)),
+        congestion: { dialAtMs: (_address, now) => now },
       },
     },
     0,

@@ -103,6 +103,7 @@ export class NeighbourLinks implements Module {
     const dueAtMs = Math.max(
       sinceMs + this.#patienceMs(address, now),
       this.#context.control.backoff.untilMs(address),
+      this.#context.control.congestion.dialAtMs(address, now),
     );
     if (now < dueAtMs) this.#dueAtMs = Math.min(this.#dueAtMs, dueAtMs);
     else if (this.#rate.take(now)) {

@@ -57,6 +57,8 @@ export class Refutation implements Module {
   readonly #context: RefutationContext;
   readonly #rejoinBackoff = new RejoinBackoff();
   #round: Round = { asked: new Set(), isOpen: false, timely: new Set() };
+  /** The members of the round whose probe has not been repeated. */
+  #repeatable = new Set<string>();
   /** The latest declaration, the watchers that hold it, and whether it may still count as a failure. */
   #declaration = { generation: -1, incarnation: -1, heldBy: new Set<string>(), mayCount: false };
   /** The outcomes of our latest probes. */
@@ -68,6 +70,11 @@ export class Refutation implements Module {
     "probe-missed": ({ address, sentAtMs }) => this.onMissed(address, sentAtMs),
     "probe-answered": ({ address, isTimely, sentAtMs }, now) => {
       if (isTimely) this.onTimely(address, now, sentAtMs);
+    },
+    // After a stall, the round begins on links whose goodbye is still unread.
+    "probe-lost": ({ address }, now) => {
+      if (this.#rejoinBackoff.isOn && this.#repeatable.delete(address))
+        this.#context.prober.probe(address, now);
     },
     stalled: ({ durationMs }, now) => {
       this.#stalledAtMs = now;
@@ -253,6 +260,7 @@ export class Refutation implements Module {
     const others = isOpen ? this.#someThatAnswered() : [];
     const asked = others.length > 0 ? new Set(others) : neighbours;
     this.#round = { asked, isOpen, timely: new Set() };
+    this.#repeatable = new Set(asked);
     for (const address of asked) this.#context.prober.probe(address, now);
   }
 
