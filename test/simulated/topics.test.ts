@@ -150,6 +150,7 @@ test.each([2, 3])(
     }
     await sim.runForAsync(180_000);
     expect([new Set(got), got.length]).toEqual([new Set([0]), 6_000]);
+    expect(publisher.native.own.incarnation, "times that it was declared failed").toBe(0);
   },
 );
 

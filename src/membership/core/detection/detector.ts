@@ -184,10 +184,14 @@ export class Detector implements Module {
 
   /** The member did not answer in time. */
   #onMissed(address: string, now: number): void {
-    const { table, history } = this.#context;
+    const { table, history, links, timing } = this.#context;
     // For a dead member this is no news, and would push the cause of its death out of the history.
     if (table.live(address) !== undefined) history.add(address, { type: "probe-missed" }, now);
-    this.#qualityChecks.onResult(address, false, now);
+    // An ack that waits behind the member's own messages shows a full line, not a lossy one.
+    const isLineFull = links
+      .allTo(address)
+      .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
+    this.#qualityChecks.onResult(address, isLineFull, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
     else this.#onResult(address, "silent", [], now);
   }

@@ -31,6 +31,7 @@ export class SilentLinks implements Module {
     heard: ({ link, frame }, now) => {
       this.onHeard(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
+      link.bulkAtMs = now;
       // On a narrow line the sender's own probe waits behind its messages, so it must hear from us meanwhile.
       const quietMs = now - (this.#probedAtMs.get(link) ?? Number.NEGATIVE_INFINITY);
       if (link.isReady && quietMs >= this.#context.timing.probeTimeoutMs) this.#probe(link, now);

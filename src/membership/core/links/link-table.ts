@@ -40,6 +40,8 @@ export interface LinkState {
   usedAtMs: number;
   /** When it last received a frame. */
   heardAtMs: number;
+  /** When it last received a large piece of the message stream. */
+  bulkAtMs: number;
   /** When the modules were last told of one. */
   handledAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
@@ -240,6 +242,7 @@ export class LinkTable {
       isForMessages: false,
       usedAtMs: now,
       heardAtMs: now,
+      bulkAtMs: Number.NEGATIVE_INFINITY,
       handledAtMs: now,
       missed: 0,
       bypassedAtMs: Number.NEGATIVE_INFINITY,
