@@ -336,7 +336,7 @@ describe("without a disk", () => {
   test("two members keep the last holder's copies, and none that takes no work", async () => {
     const { sim, run, boot, shareOf } = await cluster(5, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3, 4]) boot(index);
-    sim.peer(1).peer.cordon("repairs");
+    void sim.peer(1).peer.cordon("repairs");
     await sim.runForAsync(3_000);
     await run(sim.peer(0).peer.leave());
     expect([2, 3, 4].filter((index) => shareOf(index)?.bytes > 0)).toHaveLength(2);

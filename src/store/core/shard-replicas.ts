@@ -94,17 +94,8 @@ export class ShardReplicas {
   }
 
   update(now: number): void {
-    const { context, local, isSilent } = this.#parts;
-    const candidates = context.directory.backupsOf(this.#shard, context.mesh.membership.address);
-    const chosen = candidates.findIndex((address) => !isSilent(address));
-    // The silent candidates before it stay, so that we notice when they answer again.
-    this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
-    const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
-    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
-    // A replaced backup must stop listing its copy as current.
-    const { target } = this.#backup;
-    if (typeof target === "object" && target !== backup) this.#restart(target);
-
+    const { context, local } = this.#parts;
+    const backup = this.#chooseBackup(now);
     const all = [...this.#replicas.values()];
     for (const replica of all) this.#adopt(replica, now);
     for (const replica of all) this.#mergeIfEqual(replica, now);
@@ -139,6 +130,21 @@ export class ShardReplicas {
     this.#parts.copies.announce(this.#parts.local, now);
     for (const replica of this.#replicas.values()) this.#remove(replica);
     this.#backup.rollBack();
+  }
+
+  /** The best candidate that answers; undefined if there is no other holder. */
+  #chooseBackup(now: number): Replica | undefined {
+    const { context, isSilent } = this.#parts;
+    const candidates = context.directory.backupsOf(this.#shard, context.mesh.membership.address);
+    const chosen = candidates.findIndex((address) => !isSilent(address));
+    // The silent candidates before it stay, so that we notice when they answer again.
+    this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
+    const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
+    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+    // A replaced backup must stop listing its copy as current.
+    const { target } = this.#backup;
+    if (typeof target === "object" && target !== backup) this.#restart(target);
+    return backup;
   }
 
   /** Keeps one replica for each listed copy and each of these candidates. */
