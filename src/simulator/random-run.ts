@@ -17,6 +17,7 @@ import { drawShape, type RunShape } from "./run-shape.js";
 import { Applications, type ApplicationsContext } from "./workloads/applications.js";
 import { ShardApplications } from "./workloads/shard-applications.js";
 import { StoreApplications } from "./workloads/store-applications.js";
+import { playStoreRun } from "./workloads/store-run.js";
 import { startConverged } from "./world/converged-start.js";
 import { type Costs, MEASURED_COSTS } from "./world/costs.js";
 import { addressOf } from "./world/host.js";
@@ -27,6 +28,8 @@ import { Simulator } from "./world/simulator.js";
 
 /** Shards would triple the cost of larger runs. */
 const MOST_PEERS_WITH_SHARDS = 12;
+/** A store run costs about a second. */
+const SEEDS_PER_STORE_RUN = 4;
 
 /** Identifies a run. Anything that is not given is drawn from the seed. */
 export interface RandomRunOptions {
@@ -40,6 +43,8 @@ export interface RandomRunOptions {
   readonly faultsForMs?: number | undefined;
   /** Whether its applications have shards, a singleton and a store. Default: in small runs. */
   readonly hasShards?: boolean | undefined;
+  /** Whether a store run follows, if the seed has one and nothing has failed. Default: no. */
+  readonly hasStoreRun?: boolean | undefined;
   /** The CPU time and bytes of each operation. Default: as measured. */
   readonly costs?: Costs | undefined;
   /** An observer in addition to the checkers. */
@@ -67,6 +72,8 @@ export interface RandomRunResult {
   readonly violations: readonly Violation[];
   /** Undefined where the run came to its end. */
   readonly thrown: ThrownInRun | undefined;
+  /** The story of the store run, if that has failed. */
+  readonly storeStory?: readonly string[];
   /** Always empty: every violation is in `violations`. */
   readonly known: readonly string[];
   /** Removals of members that ran and were reached by some, but not by most. */
@@ -117,6 +124,9 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
   } catch (error) {
     thrown = { atMs: sim.nowMs, error };
   }
+  const hasPassed = thrown === undefined && checkers.violations.length === 0;
+  const hasStoreRun = options.hasStoreRun && seed % SEEDS_PER_STORE_RUN === 0;
+  const store = hasStoreRun && hasPassed ? await playStoreRun(seed) : undefined;
   return {
     seed,
     peers: shape.peers,
@@ -126,6 +136,7 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     faultsForMs,
     fired,
     violations: [...checkers.violations],
+    ...(store?.violation && { violations: [store.violation], storeStory: store.story }),
     known: [],
     thrown,
     doubtfulRemovals: checkers.doubtfulRemovals,

@@ -30,6 +30,8 @@ function failureOf({ thrown, violations }: RandomRunResult): string | undefined 
 
 /** The smallest run that was found to fail in the same way. */
 export async function shrink(failed: RandomRunResult): Promise<RandomRunResult> {
+  // A store run depends on the seed alone.
+  if (failed.storeStory !== undefined) return failed;
   const shrinking = new Shrinking(failed);
   await shrinking.dropFaults();
   await shrinking.dropPeers();

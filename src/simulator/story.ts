@@ -31,6 +31,7 @@ interface Ending extends Concerned {
 
 /** The story of a run that failed, line by line. The run is made once more for it. */
 export async function storyOf(failed: RandomRunResult): Promise<string[]> {
+  if (failed.storeStory !== undefined) return [...failed.storeStory];
   const ending = endingOf(failed);
   if (ending === undefined) return [];
   const { seed, peers, failureDetection, faults, faultsForMs } = failed;

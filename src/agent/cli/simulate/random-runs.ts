@@ -84,7 +84,13 @@ async function simulateOne(
   faultsForMs: number | undefined,
 ): Promise<void> {
   const { seed, peers, json } = options;
-  const result = await tryRandom({ seed, peers, faults: faults.numbers, faultsForMs });
+  const result = await tryRandom({
+    seed,
+    peers,
+    faults: faults.numbers,
+    faultsForMs,
+    hasStoreRun: true,
+  });
   checkFaults(result, faults);
   const { thrown, violations, ...rest } = result;
   const isFailed = violations.length > 0 || thrown !== undefined;

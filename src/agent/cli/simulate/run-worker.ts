@@ -22,7 +22,7 @@ async function obey(order: RunOrder): Promise<void> {
 async function run(seed: number, peers: number | undefined): Promise<RunOutcome> {
   const [{ tryRandom, replayCommand, shrink, storyOf }, { thrownStack }] = await loading;
   try {
-    const result = await tryRandom({ seed, peers });
+    const result = await tryRandom({ seed, peers, hasStoreRun: true });
     const { fired, violations, doubtfulRemovals, thrown } = result;
     const outcome = {
       ...{ seed, fired, violations, doubtfulRemovals },

@@ -1,0 +1,28 @@
+// Store runs pass, and fail once the store is broken.
+
+import { afterEach, expect, test, vi } from "vitest";
+import { tryRandom } from "../../../src/simulator/random-run.js";
+import { shrink } from "../../../src/simulator/shrink.js";
+import { storyOf } from "../../../src/simulator/story.js";
+import { playStoreRun } from "../../../src/simulator/workloads/store-run.js";
+import { JournalSegments } from "../../../src/store/disk/journal-segments.js";
+import { Store } from "../../../src/store/store.js";
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each([1, 2, 3, 4, 34])("the store run of seed %i keeps every promise", async (seed) => {
+  const { violation, story } = await playStoreRun(seed);
+  expect(violation, story.join("\n")).toBeUndefined();
+});
+
+test("a store run catches a journal that drops its writes", async () => {
+  vi.spyOn(JournalSegments.prototype, "append").mockImplementation(() => {});
+  expect((await playStoreRun(3)).violation?.message).toMatch(/before the last of these calls/);
+});
+
+test("a random run fails with its store run, and tells that story", async () => {
+  vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
+  const failed = await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true });
+  expect(failed.violations).toMatchObject([{ invariant: "store" }]);
+  expect((await storyOf(await shrink(failed))).at(-1)).toMatch(/BROKEN: store: .*take from/);
+});
