@@ -341,6 +341,8 @@ export type Store = Message$1<"gossip.v1.Store"> & {
   records: Store_Item[];
 
   /**
+   * With KIND_CALLS they have no answer, and only release those before their `oldest_id`.
+   *
    * @generated from field: repeated gossip.v1.Store.Item receipts = 14;
    */
   receipts: Store_Item[];
@@ -501,7 +503,7 @@ export type Store_Item = Message$1<"gossip.v1.Store.Item"> & {
   stamp: bigint;
 
   /**
-   * The stamp of the latest touch.
+   * The stamp of the latest touch. Of a call: the milliseconds since it was made.
    *
    * @generated from field: uint64 touched = 6;
    */
