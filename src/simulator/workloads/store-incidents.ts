@@ -83,7 +83,8 @@ export const pause: Incident = async (cluster, load) => {
 /** The results of the other members stay exact. */
 export const cutOff: Incident = async (cluster, load) => {
   const [idle, ...others] = cluster.shuffled();
-  load.excuses = { idle };
+  // Of two members, each is cut off.
+  load.excuses = { idle, timingOut: others.length === 1 ? others : [] };
   await separate(cluster, load, [idle], others);
 };
 
