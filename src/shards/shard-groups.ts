@@ -242,10 +242,14 @@ export class ShardGroups implements Feature, Service {
     await Promise.all(this.#publicHosts.map(([group, host]) => this.end(group, host)));
   }
 
-  report(error: GossipError, onError: HoldingOptions["onError"]): void {
+  report(
+    error: GossipError,
+    onError: HoldingOptions["onError"],
+    isLoss = error.code === "STATE_LOST",
+  ): void {
     const { callbacks, logger } = this.context;
     this.#faults += 1;
-    if (error.code === "STATE_LOST") {
+    if (isLoss) {
       this.#losses += 1;
       const loss = { message: error.message, at: this.context.environment.wallClockMs() };
       if (this.latestLosses.push(loss) > MAX_KEPT_LOSSES) this.latestLosses.shift();

@@ -109,8 +109,11 @@ export class ShardHost<State = unknown> {
         this.#later(() => this.#fetch(from, { shard, claimId }, controller.signal));
         return () => controller.abort(FETCH_ENDED);
       },
-      onStateLost: (shard, cause) =>
-        this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard),
+      onStateLost: (shard, cause) => {
+        // An internal group moves its state itself, and reports its own losses.
+        if (hosted.isInternal !== true)
+          this.faults.add("STATE_LOST", `the state is lost, because ${cause}`, shard);
+      },
       onCountMismatch: (other, otherCount) => {
         const what = `count is ${count} here and ${otherCount} at ${other}, so this member holds no shard: use one count, or a new name`;
         this.#countFault = `${groupText(group)}: ${what}`;

@@ -102,7 +102,7 @@ export class StoreMember implements CalledStore {
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
-      report: (code, message) => this.reportLater(code, message),
+      report: (code, message) => this.#reportLater(code, message),
     };
     this.core = new StoreCore(host);
     this.caller = new StoreCaller(context, this);
@@ -238,7 +238,7 @@ export class StoreMember implements CalledStore {
     const fault =
       other &&
       `it has ${own} here, and ${textOfRules(other)} at ${other.address}. Give all holders the same options`;
-    if (fault && this.#optionsFault === undefined) this.reportLater("INVALID_OPTION", fault);
+    if (fault && this.#optionsFault === undefined) this.#reportLater("INVALID_OPTION", fault);
     this.#optionsFault = fault;
   }
 
@@ -302,8 +302,15 @@ export class StoreMember implements CalledStore {
     this.#context.shards.report(new GossipError(code, `${this.subject}: ${message}`), this.onError);
   }
 
+  /** Nothing is lost yet, so it counts as no loss. It stands among the warnings while it lasts. */
+  onJournalFailed(fault: string): void {
+    const { mesh, shards } = this.#context;
+    const error = new GossipError("STATE_LOST", `${this.subject}: its journal ${fault}`);
+    this.run(() => mesh.context.later(() => shards.report(error, this.onError, false)));
+  }
+
   /** The application must not be called during a step of the core. */
-  reportLater(code: GossipErrorCode, message: string): void {
+  #reportLater(code: GossipErrorCode, message: string): void {
     this.run(() => this.#context.mesh.context.later(() => this.report(code, message)));
   }
 
@@ -349,7 +356,7 @@ export class StoreMember implements CalledStore {
     try {
       write();
     } catch (error) {
-      this.reportLater("REGISTRY_FULL", thrownText(error));
+      this.#reportLater("REGISTRY_FULL", thrownText(error));
     }
   }
 }

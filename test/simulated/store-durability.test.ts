@@ -144,6 +144,7 @@ describe("the journal", () => {
     await write(0, 2);
     expect(errors).toEqual([expect.stringMatching(/journal cannot be written \(ENOSPC/)]);
     expect(shareOf(0).journal).toBe("stale");
+    expect(sim.peer(0).peer.stats().stateLosses).toBe(0);
     expect(sim.peer(0).peer.health().warnings.join()).toMatch(/journal cannot be written/);
     await sim.runForAsync(130_000);
     sim.fillDisk(sim.peer(0), false);
@@ -189,7 +190,10 @@ describe("the journal", () => {
     await run(start(2).ready());
     await sim.runForAsync(4_000);
     await run(stores[0].ready({ timeoutMs: 1_000 }));
-    expect(errors).toEqual([expect.stringMatching(/to sync/)]);
+    expect([sim.peer(2).peer.health().warnings, errors]).toEqual([
+      [expect.stringMatching(/to sync/)],
+      [],
+    ]);
   });
 
   test.each([

@@ -36,7 +36,8 @@ export interface JournalParts {
   roster(): Roster;
   /** Calls into the core. */
   run(call: () => void): void;
-  onFault(fault: string): void;
+  onFailed(fault: string): void;
+  onSlow(fault: string): void;
 }
 
 type Timer = "sync" | "slow" | "page" | "retry";
@@ -75,7 +76,7 @@ export class Journal implements ChangeLog {
 
   /** Why the journal does not keep its promise now. */
   get fault(): string | undefined {
-    const slow = `takes over ${SLOW_SYNC_MS} ms to sync, so a power cut would lose more than the last seconds: use a faster disk`;
+    const slow = `takes over ${SLOW_SYNC_MS} ms to sync, so a power cut would lose more than the last seconds: use a faster disk, or give the process more CPU`;
     return this.#failure ?? (this.#isSlow ? slow : undefined);
   }
 
@@ -268,7 +269,7 @@ export class Journal implements ChangeLog {
   #onSlow(): void {
     const isNews = this.fault === undefined;
     this.#isSlow = true;
-    if (isNews) this.#parts.onFault(this.fault ?? "");
+    if (isNews) this.#parts.onSlow(this.fault ?? "");
     this.#releaseAll();
   }
 
@@ -276,7 +277,7 @@ export class Journal implements ChangeLog {
     if (this.#isClosed) return;
     const isNews = this.#failure === undefined;
     this.#failure = `cannot be written (${cause}). The store goes on in memory, where a crash of all members would lose it: free or repair the disk`;
-    if (isNews) this.#parts.onFault(this.#failure);
+    if (isNews) this.#parts.onFailed(this.#failure);
     if (this.#block.bytes > 0) this.#block.take();
     this.#parts.segments.close();
     this.#compaction = undefined;

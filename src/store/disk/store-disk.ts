@@ -28,7 +28,7 @@ export interface SavedStore {
   /** Calls into the core. */
   run(call: (now: number) => void): void;
   report(code: "STATE_LOST", message: string): void;
-  reportLater(code: "STATE_LOST", message: string): void;
+  onJournalFailed(fault: string): void;
 }
 
 /** The files of one store. No method rejects. */
@@ -114,7 +114,8 @@ export class StoreDisk {
       copies: () => [...this.#loaded.all.values(), ...this.#localCopies()],
       roster: () => ({ ids: gate.roster, missing: missing.list(folder.clock.now()) }),
       run: (call: () => void) => store.run(call),
-      onFault: (fault: string) => store.reportLater("STATE_LOST", `its journal ${fault}`),
+      onFailed: (fault: string) => store.onJournalFailed(fault),
+      onSlow: (fault: string) => store.logger.warn({}, `${store.subject}: its journal ${fault}`),
     };
     this.journal = new Journal(parts, isSound && replay.isComplete);
     this.#loaded.logTo(this.journal);
