@@ -1,0 +1,142 @@
+// Kills the processes of a store under load, and exits with 1 if a key is ever wrong. Needs faketime.
+//   --only NAME   one incident: restart, lost-disk, old-disk or bad-release
+//   --rounds N    how often each incident happens
+// The members listen on loopback, from port 21000 on. The timeline goes to stderr.
+
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { Checker } from "./crashes/checker.js";
+import { Cluster, type Member, note } from "./crashes/cluster.js";
+import { type Figures, printColumns } from "./support/report.js";
+
+interface Round {
+  readonly cluster: Cluster;
+  readonly checker: Checker;
+  readonly index: number;
+  readonly rounds: number;
+}
+
+interface Incident {
+  readonly rounds: number;
+  start(cluster: Cluster): Promise<unknown>;
+  play(round: Round): Promise<void>;
+}
+
+const RETURN_SPREAD_MS = 8000;
+/** Long enough for later members to be on probation. */
+const WARM_UP_MS = 12_000;
+
+const INCIDENTS: Readonly<Record<string, Incident>> = {
+  restart: { rounds: 20, start: startWithDisks, play: (round) => restart(round, 0) },
+  "lost-disk": { rounds: 6, start: startWithDisks, play: (round) => restart(round, 1) },
+  "old-disk": { rounds: 1, start: startWithFakeClocks, play: returnAfterThreeDays },
+  "bad-release": {
+    rounds: 6,
+    start: (cluster) => cluster.start([undefined, undefined, undefined]),
+    play: crashNewReplicas,
+  },
+};
+
+const folder = mkdtempSync(join(tmpdir(), "gossip-crashes-"));
+process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+const newDataDir = (): string => mkdtempSync(join(folder, "member-"));
+const clockFile = join(folder, "clock");
+
+function startWithDisks(cluster: Cluster): Promise<Member[]> {
+  return cluster.start(Array.from({ length: 4 }, newDataDir));
+}
+
+function startWithFakeClocks(cluster: Cluster): Promise<Member[]> {
+  // The faketime command forks, so a kill would miss the member.
+  const library = execFileSync("faketime", ["-m", "-f", "+0", "printenv", "LD_PRELOAD"]);
+  cluster.env = {
+    LD_PRELOAD: library.toString().trim(),
+    FAKETIME_TIMESTAMP_FILE: clockFile,
+    FAKETIME_CACHE_DURATION: "1",
+  };
+  setClocksAhead(0);
+  return startWithDisks(cluster);
+}
+
+function setClocksAhead(hours: number): void {
+  writeFileSync(`${clockFile}.new`, `+${hours}h`);
+  renameSync(`${clockFile}.new`, clockFile);
+}
+
+async function restart({ cluster, index }: Round, lostDisks: number): Promise<void> {
+  const victims = cluster.sample(index % 2 === 0 ? 4 : 2);
+  const dataDirs = victims.map(({ dataDir }, rank) => (rank < lostDisks ? newDataDir() : dataDir));
+  const successors = await cluster.load(dataDirs);
+  await cluster.kill(victims);
+  await cluster.join(successors, RETURN_SPREAD_MS);
+}
+
+async function returnAfterThreeDays({ cluster, checker, index }: Round): Promise<void> {
+  const [absent, caller] = cluster.sample(2) as [Member, Member];
+  await cluster.kill([absent]);
+  await checker.pause();
+  await checker.deleteHalf();
+  await displaceDeletes(caller);
+  note(`bytes with all deletes: ${await cluster.callAll("bytes")}`);
+  // A step of over a day would make the members forget each other.
+  for (let hours = 12; hours <= 72; hours += 12) {
+    setClocksAhead(72 * index + hours);
+    await sleep(6000);
+  }
+  note(`bytes three days later: ${await cluster.callAll("bytes")}`);
+  checker.resume();
+  await cluster.start([absent.dataDir]);
+  await sleep(10_000);
+}
+
+/** Members keep the latest 4 MiB of deletes for a missing holder. This gives each about 8 MiB. */
+async function displaceDeletes({ child }: Member): Promise<void> {
+  for (let batch = 0; batch < 60; batch += 1) {
+    const keys = Array.from({ length: 200 }, (_, index) => `${batch}-${index}`.padEnd(1000));
+    await Promise.all(keys.map((key) => child.call("set", key, 0)));
+    await Promise.all(keys.map((key) => child.call("delete", key)));
+  }
+}
+
+async function crashNewReplicas({ cluster, index, rounds }: Round): Promise<void> {
+  const replicas = await cluster.start([undefined, undefined]);
+  // From 1 to 60 s, with more rounds near the start, when shards move.
+  await sleep(1000 * 60 ** (index / Math.max(1, rounds - 1)));
+  await cluster.kill(replicas);
+}
+
+async function measure(incident: Incident, rounds: number): Promise<Figures> {
+  const cluster = new Cluster();
+  const checker = new Checker(cluster);
+  await incident.start(cluster);
+  await cluster.callAll("ready");
+  checker.resume();
+  await sleep(WARM_UP_MS);
+  for (let index = 0; index < rounds; index += 1) {
+    await incident.play({ cluster, checker, index, rounds });
+    await cluster.callAll("ready");
+    note(`the store is ready after round ${index + 1}`);
+    await sleep(1000 + Math.random() * 3000);
+  }
+  await checker.finish(cluster.members[0] as Member);
+  await cluster.kill(cluster.members);
+  if (Object.values(checker.faults).some((count) => count > 0)) process.exitCode = 1;
+  return { rounds, ...checker.calls, ...checker.faults };
+}
+
+const { values: flags } = parseArgs({
+  options: { only: { type: "string" }, rounds: { type: "string" } },
+});
+const chosen = Object.entries(INCIDENTS).filter(([name]) => name === (flags.only ?? name));
+if (chosen.length === 0) throw new Error(`--only takes ${Object.keys(INCIDENTS).join(", ")}`);
+if (!/^[1-9]\d*$/.test(flags.rounds ?? "1")) throw new Error("--rounds takes a positive integer");
+
+const columns: Record<string, Figures> = {};
+for (const [name, incident] of chosen) {
+  columns[name] = await measure(incident, Number(flags.rounds ?? incident.rounds));
+}
+printColumns(columns);
