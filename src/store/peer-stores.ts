@@ -100,8 +100,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   constructor(context: StoresContext) {
     this.#context = { ...context, service: this };
     context.mesh.add(this, storeCodec);
-    context.registry.core.observe(JOURNALS_TABLE, (name, owner) => {
-      this.members.get(name)?.core.gate.onAnnouncement(owner);
+    context.registry.core.observe(JOURNALS_TABLE, (name, owner, _value, now) => {
+      this.members.get(name)?.core.gate.onAnnouncement(owner, now);
       void this.#offerJournal(name);
     });
   }

@@ -241,6 +241,17 @@ describe("the recovery gate", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
+  test("counts a survivor's wait from the first start, also of a member without its disk", async () => {
+    const { sim, run, start, read } = await cluster(3, { shards: 24 });
+    for (const peer of sim.peers.slice(1)) sim.crash(peer);
+    await sim.runForAsync(6_000);
+    start(1, {}, "lost");
+    const values = read(0);
+    await sim.runForAsync(7_000);
+    start(2);
+    expect(await run(values)).toEqual([1]);
+  });
+
   test("opens ten seconds after the first start, and reports that keys may be old", async () => {
     const { sim, run, start, read, errors } = await afterCrashes();
     start(0);

@@ -55,7 +55,7 @@ export class RecoveryGate implements Gate {
   constructor(context: StoreHost, onChanged: () => void) {
     this.#context = context;
     this.#onChanged = onChanged;
-    for (const address of context.directory.journals.keys()) this.onAnnouncement(address);
+    for (const address of context.directory.journals.keys()) this.onAnnouncement(address, 0);
   }
 
   /** The number of journals for which some member waits. */
@@ -101,11 +101,15 @@ export class RecoveryGate implements Gate {
     return this.#awaited.size > 0 ? "wait" : "unsure";
   }
 
-  onAnnouncement(address: string): void {
+  onAnnouncement(address: string, now: number): void {
     const { directory, mesh } = this.#context;
     if (address === mesh.membership.address) return;
     const text = directory.journals.get(address);
     const id = this.#others.get(address)?.id ?? 0;
+    const isStart =
+      text !== undefined && !this.#others.has(address) && !announcementIn(text).hasLostTwo;
+    if (isStart && this.#wait?.hasSeenStart === false)
+      this.#wait = { endsAtMs: now + this.#recoveryMs, hasSeenStart: true };
     if (text !== undefined) this.#others.set(address, announcementIn(text));
     else this.#others.delete(address);
     if (text === undefined && id !== 0 && mesh.membership.statusOf(address) !== "left")
@@ -130,7 +134,7 @@ export class RecoveryGate implements Gate {
     const others = [...this.#others.values()];
     const present = new Set([this.#ownId ?? 0, ...others.map(({ id }) => id)]);
     for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
-    for (const id of present) this.#onPresent(id, now);
+    for (const id of present) this.#onPresent(id);
     const own = this.#updateWait(present, now);
     const all = [...own, ...others.flatMap(({ awaited }) => awaited)];
     this.#awaited = new Set(all.filter((id) => !present.has(id) && !this.#givenUp.has(id)));
@@ -154,11 +158,10 @@ export class RecoveryGate implements Gate {
     return [this.#awaited.size > 0, this.#hasLostTwo, this.#isSomeoneStarting].join();
   }
 
-  #onPresent(id: number, now: number): void {
+  #onPresent(id: number): void {
     if (id !== 0 && id !== this.#ownId) this.#roster.add(id);
     this.#givenUp.delete(id);
-    if (this.#failed.delete(id) && this.#wait?.hasSeenStart === false)
-      this.#wait = { endsAtMs: now + this.#recoveryMs, hasSeenStart: true };
+    this.#failed.delete(id);
   }
 
   /** Returns the journals of the roster for which this member still waits. */
