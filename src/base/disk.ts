@@ -61,6 +61,7 @@ export function realDisk(dir: string): Disk {
   };
 }
 
+/** @internal */
 export async function readWhole(disk: Disk, name: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   for await (const chunk of disk.read(name)) chunks.push(chunk);

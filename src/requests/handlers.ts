@@ -84,7 +84,9 @@ const HANDLER_OPTIONS = [...FORMAT_OPTIONS, "concurrency", "maxWaiting"];
 const MAX_HANDLER_BOUND = 65_536;
 
 /** Every handler starts from this context, whichever request or socket happened to trigger it. */
-const EMPTY_CONTEXT = new AsyncResource("GossipHandlers").emitDestroy(); // Or Jest reports an open handle.
+const EMPTY_CONTEXT = new AsyncResource("GossipHandlers");
+// Or Jest reports an open handle. In Bun this call returns nothing.
+EMPTY_CONTEXT.emitDestroy();
 
 /** The context of one request. An AbortController costs as much as the rest of a request, so it is made on demand. */
 export class RunningRequest implements RequestContext {
