@@ -59,7 +59,8 @@ export default defineConfig({
     ...(!process.argv.some((flag) => /^--max-?workers/i.test(flag)) && {
       maxWorkers: availableParallelism() + 1,
     }),
-    testTimeout: 30_000,
+    // No test asserts a speed, and large simulations are slow on a busy machine.
+    testTimeout: 90_000,
     hookTimeout: 30_000,
     expect: { poll: { timeout: 20_000 } },
     teardownTimeout: 10_000,

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { MessagePort } from "node:worker_threads";
 import { Peer } from "gossip";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { TestAuthority } from "../support/certificates.js";
 import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
@@ -14,6 +14,11 @@ import { startPeer } from "../support/peers.js";
 const BLOCKED_PEER = fileURLToPath(new URL("blocked-peer.js", import.meta.url));
 const BUILT = new URL("../../dist/index.js", import.meta.url);
 const detector = "worker";
+
+// Vitest transforms the built library at its first import, which on a busy machine takes much of a test's time.
+beforeAll(async () => {
+  await import(BUILT.href);
+}, 180_000);
 
 /** Does not give way to the event loop. */
 function nap(): void {
