@@ -4,6 +4,7 @@ import { kept } from "../base/callbacks.js";
 import type { Peer } from "../peer/peer.js";
 import type { Store } from "../store/store.js";
 import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
+import { DEFAULT_STORES } from "./default-stores.js";
 import { type PeerOrPromise, started } from "./starting-peer.js";
 import { fittingKey, hashOf } from "./store-keys.js";
 
@@ -36,7 +37,7 @@ export class Counters {
   readonly #peer: Promise<Peer>;
 
   constructor(peer: PeerOrPromise, { prefix: _, ...options }: RateLimitOptions) {
-    this.store = openStore(peer, { name: "rate-limits", whenFull: "evict" }, options);
+    this.store = openStore(peer, DEFAULT_STORES.rateLimits, options);
     this.#peer = started(peer);
   }
 

@@ -3,6 +3,7 @@
 import { EventEmitter } from "node:events";
 import type { Store, StoreEntry } from "../store/store.js";
 import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
+import { DEFAULT_STORES } from "./default-stores.js";
 import { type SessionClasses, sessionClasses } from "./session-classes.js";
 import { SessionSaves } from "./session-saves.js";
 import type { PeerOrPromise } from "./starting-peer.js";
@@ -11,7 +12,6 @@ import { callBack, fittingKey } from "./store-keys.js";
 export type { StoreAdapterOptions } from "./adapter-store.js";
 export type { PeerOrPromise } from "./starting-peer.js";
 
-const DEFAULT_TTL_MS = 86_400_000;
 /** A key outlives its cookie by the time that the write took. A larger difference comes from a touch. */
 const WRITE_DELAY_MS = 250;
 
@@ -161,7 +161,7 @@ export class SessionStore extends EventEmitter {
  * @throws GossipError INVALID_OPTION or STOPPED
  */
 export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): SessionStore {
-  return new SessionStore(openStore(peer, { name: "sessions", ttlMs: DEFAULT_TTL_MS }, options));
+  return new SessionStore(openStore(peer, DEFAULT_STORES.sessions, options));
 }
 
 /** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */

@@ -5,6 +5,7 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Store } from "../store/store.js";
 import { openStore, type Report, reporter, type StoreAdapterOptions } from "./adapter-store.js";
+import { DEFAULT_STORES } from "./default-stores.js";
 import type { PeerOrPromise } from "./starting-peer.js";
 import { fittingKey } from "./store-keys.js";
 
@@ -117,6 +118,6 @@ export class KeyvStore extends EventEmitter {
  * @throws GossipError INVALID_OPTION or STOPPED
  */
 export function keyvStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): KeyvStore {
-  const store = openStore(peer, { name: "cache", whenFull: "evict" }, options);
+  const store = openStore(peer, DEFAULT_STORES.cache, options);
   return new KeyvStore(store, reporter(peer, options));
 }

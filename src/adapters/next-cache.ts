@@ -5,6 +5,7 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Store } from "../store/store.js";
 import { openStore, type Report, reporter, type StoreAdapterOptions } from "./adapter-store.js";
+import { DEFAULT_STORES } from "./default-stores.js";
 import { decodeEntry, encodeEntry } from "./next-entries.js";
 import {
   buildOf,
@@ -32,7 +33,7 @@ export function nextCacheHandler(
 ): new (context: {
   readonly serverDistDir: string;
 }) => object {
-  const store = openStore(peer, { name: "next", whenFull: "evict" }, options);
+  const store = openStore(peer, DEFAULT_STORES.next, options);
   // Next.js aborts a prerender in whose context the clock is read.
   const outsideRender = AsyncLocalStorage.snapshot();
   let shared: SharedCache | undefined;

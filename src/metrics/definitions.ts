@@ -335,7 +335,7 @@ function byShare(
   help: string,
   key: Exclude<keyof StoreShare, "journal">,
 ): MetricDefinition {
-  return byStore(name, help, ({ own }) => own?.[key] ?? 0);
+  return byStore(name, help, ({ own }) => Number(own?.[key] ?? 0));
 }
 
 function sumsBy<Stats extends { readonly name: string }>(

@@ -23,7 +23,7 @@ import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
 import type { StoreShare } from "./store-member.js";
 import { StoreMember } from "./store-member.js";
-import { invalidOption, settingsOf } from "./store-options.js";
+import { invalidOption, rulesIn, settingsOf } from "./store-options.js";
 import { StoreValues } from "./store-values.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
 
@@ -132,6 +132,19 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     member.onError = onError ?? member.onError;
     member.open(settings, hold);
     return new Store(member, values, options);
+  }
+
+  /**
+   * For the admin service: calls a store with its holders' default lifetime, and leaves this member's role and options
+   * as they are. Undefined if nobody holds it.
+   */
+  visit(name: string): Store | undefined {
+    const [rules] = this.#directoryOf(name).holders.values();
+    const isHeld = rules !== undefined || this.members.get(name)?.role === "holder";
+    const member = isHeld ? this.#heirOf(name) : undefined;
+    if (member === undefined) return undefined;
+    const values = new StoreValues(member.subject, {}, member.logger);
+    return new Store(member, values, { ttlMs: rulesIn(rules ?? "").ttlMs || undefined });
   }
 
   stats(): StoreStats[] {

@@ -28,6 +28,7 @@ export interface CalledStore {
 export class StoreCaller {
   hits = 0;
   misses = 0;
+  writes = 0;
   readonly #context: MemberContext;
   readonly #store: CalledStore;
 
@@ -90,6 +91,7 @@ export class StoreCaller {
     }
     if (name === "get" && answer.value === undefined) this.misses += 1;
     else if (name === "get") this.hits += 1;
+    else if (name !== "keys") this.writes += 1;
     return answer;
   }
 

@@ -41,6 +41,10 @@ export interface StoreShare {
   readonly hits: number;
   /** Its reads that found none. */
   readonly misses: number;
+  /** Its writes and deletes. */
+  readonly writes?: number;
+  /** Whether it makes room by evicting keys, which needs `"evict"` at all holders. */
+  readonly isEvicting?: boolean;
   /** The keys that it has evicted. */
   readonly evictions: number;
   /** The writes that it has refused for lack of room. */
@@ -141,6 +145,8 @@ export class StoreMember implements CalledStore {
       heldShards: holder?.shardCount ?? 0,
       hits: this.caller.hits,
       misses: this.caller.misses,
+      writes: this.caller.writes,
+      isEvicting: holder?.budget.mayEvict ?? false,
       evictions: holder?.budget.evictions ?? 0,
       refusedWrites: holder?.budget.refusals ?? 0,
       lostShards: holder?.losses.shards ?? 0,
