@@ -24,24 +24,27 @@ export function keyHashOf(key: string): number {
 /** Members among whom keys are shared out. It does not change. */
 export class OwnerSet {
   readonly #members: readonly OwnerCandidate[];
-  readonly #hashes: Uint32Array;
+  /** Computed on demand, because most sets of a changing cluster are replaced before they are read. */
+  #hashes: Uint32Array | undefined;
+  #epoch: string | undefined;
   readonly #isWeighted: boolean;
-  /** A hash of the set: the same at all that share the same keys out in the same way. */
-  readonly epoch: string;
 
   constructor(candidates: Iterable<OwnerCandidate>) {
     this.#members = Array.from(candidates).filter(({ weight }) => weight > 0);
-    this.#hashes = Uint32Array.from(this.#members, ({ address, id }) =>
-      hashText(id ?? address, MEMBER_SEED),
-    );
     this.#isWeighted = this.#members.some(({ weight }) => weight !== 1);
+  }
+
+  /** A hash of the set: the same at all that share the same keys out in the same way. */
+  get epoch(): string {
+    if (this.#epoch !== undefined) return this.#epoch;
     let [high, low] = [0, 0];
     for (const { address, id, weight } of this.#members) {
       const text = id === undefined ? `${address} ${weight}` : `${address} ${weight} ${id}`;
       high = (high + mixed(hashText(text, EPOCH_SEED))) >>> 0;
       low = (low + mixed(hashText(text, MEMBER_SEED))) >>> 0;
     }
-    this.epoch = hex(high) + hex(low);
+    this.#epoch = hex(high) + hex(low);
+    return this.#epoch;
   }
 
   /** The address of who owns the key with that hash; undefined where there are no members. */
@@ -70,6 +73,9 @@ export class OwnerSet {
   }
 
   #score(index: number, keyHash: number): number {
+    this.#hashes ??= new Uint32Array(
+      this.#members.map(({ address, id }) => hashText(id ?? address, MEMBER_SEED)),
+    );
     const hash = mixed((this.#hashes[index] ?? 0) ^ keyHash);
     if (!this.#isWeighted) return hash;
     // Weighted rendezvous score: -weight / ln(u), with u uniform in (0, 1).

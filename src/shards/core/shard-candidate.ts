@@ -53,6 +53,8 @@ export class ShardCandidate {
   #stallRound: number | undefined;
   #isAdmitted = false;
   #isOutvoted = false;
+  /** The candidacies from which the owners were built. */
+  #candidacies: readonly Candidacy[] = [];
   #owners = new OwnerSet([]);
   readonly #targets = new Map<number, string | undefined>();
   #published: string | undefined;
@@ -118,13 +120,7 @@ export class ShardCandidate {
       const [weight, reserveWeight] = isBroken || isWaiting ? [0, own] : [own, 0];
       this.#publish({ count, id, weight, reserveWeight, isMerging, ...flags }, now);
     }
-    const addresses = [...this.#candidates.keys()];
-    const healthy = this.#ownerSet(addresses, ({ weight }) => weight);
-    const hasHealthy = healthy.ownerOf(0) !== undefined;
-    const owners = hasHealthy ? healthy : this.#ownerSet(addresses, (each) => each.reserveWeight);
-    if (owners.epoch === this.#owners.epoch) return;
-    this.#owners = owners;
-    this.#targets.clear();
+    if (this.#haveCandidaciesChanged()) this.#updateOwners();
   }
 
   startRound(now: number): void {
@@ -183,6 +179,25 @@ export class ShardCandidate {
 
   get #candidates(): ReadonlyMap<string, Candidacy> {
     return this.#context.directory.candidatesOf(this.#context.group);
+  }
+
+  /** The directory makes a new object for each change. */
+  #haveCandidaciesChanged(): boolean {
+    let index = 0;
+    for (const candidacy of this.#candidates.values()) {
+      if (candidacy !== this.#candidacies[index]) return true;
+      index += 1;
+    }
+    return index !== this.#candidacies.length;
+  }
+
+  #updateOwners(): void {
+    this.#candidacies = [...this.#candidates.values()];
+    const addresses = [...this.#candidates.keys()];
+    const healthy = this.#ownerSet(addresses, ({ weight }) => weight);
+    const hasHealthy = healthy.ownerOf(0) !== undefined;
+    this.#owners = hasHealthy ? healthy : this.#ownerSet(addresses, (each) => each.reserveWeight);
+    this.#targets.clear();
   }
 
   #hashOf(shard: number): number {
