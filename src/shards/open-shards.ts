@@ -70,6 +70,18 @@ export class OpenShards<State> {
     return this.#shards.size;
   }
 
+  /** Names the shard whose handler has hung for longest. Keys may be secrets. */
+  get warning(): string | undefined {
+    const all = Array.from(this.#shards, ([shard, { handlers }]) => ({
+      shard,
+      hungMs: handlers.hungMs,
+    }));
+    const [worst] = all.filter(({ hungMs }) => hungMs > 0).sort((a, b) => b.hungMs - a.hungMs);
+    if (worst === undefined) return undefined;
+    const problem = `a handler of shard ${worst.shard} has hung for ${Math.floor(worst.hungMs / 1_000)} s, and oneAtATime keeps later requests waiting`;
+    return `${problem}: make it end when its signal aborts, or restart this member`;
+  }
+
   /** Waits for its turn, calls `onStart`, and opens the shard. Rejects with the fault of `open`. */
   open(shard: number, handedOver: Uint8Array | undefined, onStart: () => void): Promise<void> {
     return this.#queue.run(shard, async () => {
@@ -83,7 +95,12 @@ export class OpenShards<State> {
           });
           // Another copy may have served meanwhile, so the application must not save this one.
           if (inTime.aborted) void this.#discard(shard, state, "conflict");
-          else this.#shards.set(shard, { state, life, handlers: new ShardHandlers() });
+          else
+            this.#shards.set(shard, {
+              state,
+              life,
+              handlers: new ShardHandlers(this.#environment),
+            });
         });
       } catch (error) {
         life.abort(error);

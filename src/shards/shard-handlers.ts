@@ -4,6 +4,12 @@ import { GossipError } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { isThenable } from "../base/traces.js";
 import { inEmptyContext, RunningRequest } from "../requests/handlers.js";
+import type { Environment } from "../transport/host/environment.js";
+
+/** A handler that holds a lane counts as hung after this time, if its caller has given up. */
+const ABANDONED_MS = 3_000;
+/** Or after this time, if requests wait behind it. */
+const BLOCKING_MS = 10_000;
 
 /** The code by which a holder refuses a request that has waited, and has not run. */
 export const NOT_HELD = "GOSSIP_SHARD_NOT_HELD";
@@ -19,12 +25,33 @@ interface Job {
   reject(error: unknown): void;
 }
 
+interface Run {
+  readonly startedAtMs: number;
+  /** The jobs behind it in its lane, if it has one. */
+  readonly queue: LinkedQueue<Job> | undefined;
+}
+
 /** The handlers of one shard. Those of one lane run one at a time. */
 export class ShardHandlers {
-  readonly #running = new Set<Job>();
+  readonly #clock: Pick<Environment, "now">;
+  readonly #running = new Map<Job, Run>();
   /** The jobs that wait, for each lane in which one runs. */
   readonly #lanes = new Map<string, LinkedQueue<Job>>();
   readonly #onIdle: (() => void)[] = [];
+
+  constructor(clock: Pick<Environment, "now">) {
+    this.#clock = clock;
+  }
+
+  /** How long the oldest hung handler has held its lane, or 0. */
+  get hungMs(): number {
+    for (const [{ request }, { startedAtMs, queue }] of this.#running) {
+      const runMs = this.#clock.now() - startedAtMs;
+      if (queue === undefined || runMs < ABANDONED_MS) continue;
+      if (request.signal.aborted || (queue.size > 0 && runMs >= BLOCKING_MS)) return runMs;
+    }
+    return 0;
+  }
 
   get isIdle(): boolean {
     return this.#running.size === 0;
@@ -58,7 +85,7 @@ export class ShardHandlers {
   abandon(): void {
     const error = new GossipError("SHARD_FAILED", "the shard closed before the handler finished");
     this.refuseWaiting();
-    for (const { request, reject } of this.#running) {
+    for (const { request, reject } of this.#running.keys()) {
       RunningRequest.abort(request, error);
       reject(error);
     }
@@ -69,7 +96,7 @@ export class ShardHandlers {
   async #runLane(first: Job, lane: string | undefined): Promise<void> {
     const queue = lane === undefined ? undefined : this.#lanes.get(lane);
     for (let job: Job | undefined = first; job !== undefined; job = queue?.shift()) {
-      this.#running.add(job);
+      this.#running.set(job, { startedAtMs: this.#clock.now(), queue });
       try {
         job.resolve(await (job === first ? job.handler() : startQueued(job)));
       } catch (error) {

@@ -9,6 +9,7 @@ import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { BulkAnswer } from "../requests/handlers.js";
 import type { Requests } from "../requests/requests.js";
+import { RunFailures } from "./core/run-failures.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardClaims } from "./core/shard-claims.js";
 import type { ShardDirectory } from "./core/shard-directory.js";
@@ -60,6 +61,7 @@ export class ShardHost<State = unknown> {
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
   readonly #aside = new StepAside();
+  readonly #runFailures = new RunFailures();
   /** Whether `close` may return bytes. */
   readonly #hasState: boolean;
   #countFault: string | undefined;
@@ -116,7 +118,7 @@ export class ShardHost<State = unknown> {
       },
       onCountMismatch: (other, otherCount) => {
         const what = `count is ${count} here and ${otherCount} at ${other}, so this member holds no shard: use one count, or a new name`;
-        this.#countFault = `${groupText(group)}: ${what}`;
+        this.#countFault = what;
         this.faults.add("INVALID_OPTION", what);
       },
     });
@@ -127,9 +129,12 @@ export class ShardHost<State = unknown> {
     return this.#claims.isOpen(shard) && !this.#stopped.signal.aborted;
   }
 
-  /** Why this member holds no shard although it is a candidate. */
+  /** A problem that needs an operator, with its remedy. */
   get warning(): string | undefined {
-    return this.#claims.isOutvoted ? this.#countFault : undefined;
+    const fault = this.#claims.isOutvoted
+      ? this.#countFault
+      : (this.shards.warning ?? this.#runFailures.warning(this.#context.environment.now()));
+    return fault && `${groupText(this.#group)}: ${fault}`;
   }
 
   /** Whether work must wait until a stall is checked, or a conflict is settled. */
@@ -158,7 +163,8 @@ export class ShardHost<State = unknown> {
   }
 
   /** A run of a singleton's function has failed. After a long run, earlier failures do not count. */
-  onRunFailed(startedAtMs: number, wasLong: boolean): void {
+  onRunFailed(cause: unknown, startedAtMs: number, wasLong: boolean): void {
+    this.#runFailures.add(thrownText(cause), startedAtMs, this.#context.environment.now());
     if (wasLong) this.#aside.onSuccess(0);
     else this.#input((now) => this.#aside.onFailure(0, startedAtMs, now));
   }

@@ -177,7 +177,7 @@ class Runner {
       if (!signal.aborted) {
         faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
         this.#setFault(`the function failed: ${thrownText(cause)}`);
-        host.onRunFailed(startedAtMs, environment.now() - startedAtMs > MAX_RESTART_MS);
+        host.onRunFailed(cause, startedAtMs, environment.now() - startedAtMs > MAX_RESTART_MS);
       } else if (!isAbort(cause, signal))
         faults.add("SHARD_FAILED", "the function failed as it ended", 0, cause);
     }
