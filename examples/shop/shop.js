@@ -1,5 +1,5 @@
 // A shop with sessions, a rate limit, a cache, live news and one job, in several processes and without Redis.
-// It reads PORT, SESSION_SECRET and the GOSSIP_* variables.
+// It reads PORT, SESSION_SECRET, HOLD_STORES and the GOSSIP_* variables.
 
 import { createServer } from "node:http";
 import { setTimeout as pause } from "node:timers/promises";
@@ -16,17 +16,19 @@ import Keyv from "keyv";
 import { Server } from "socket.io";
 
 const { PORT = 3000, SESSION_SECRET = "only for trying it out", RATE_LIMIT = 600 } = process.env;
+// With HOLD_STORES=false, agents hold the stores, and a replica needs no disk.
+const hold = process.env.HOLD_STORES !== "false";
 
 const peer = await Peer.start(optionsFromEnv());
 const app = express();
 const server = createServer(app);
 const io = new Server(server, { adapter: createAdapter(peer) });
-const prices = new Keyv({ store: keyvStore(peer), ttl: 60_000 });
+const prices = new Keyv({ store: keyvStore(peer, { hold }), ttl: 60_000 });
 
-app.use(rateLimit({ store: expressRateLimitStore(peer), limit: Number(RATE_LIMIT) }));
+app.use(rateLimit({ store: expressRateLimitStore(peer, { hold }), limit: Number(RATE_LIMIT) }));
 app.use(
   session({
-    store: sessionStore(peer),
+    store: sessionStore(peer, { hold }),
     secret: SESSION_SECRET,
     resave: false,
     saveUninitialized: false,

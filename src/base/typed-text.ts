@@ -19,7 +19,7 @@ const UNITS: readonly (readonly [symbol: string, ms: number, spellings: RegExp])
 const DURATION_PART = /(\d{1,12}(?:\.\d{1,6})?|\.\d{1,6})\s*([a-z]+)\s*/giy;
 
 /** `100ms`, `1.5 s`, `2 minutes` or `1m30s` in milliseconds; undefined for anything else, or beyond a timer's range. */
-export function durationMsOf(typed: string): number | undefined {
+export function durationMsOf(typed: string, maxMs = MAX_TIMER_MS): number | undefined {
   const text = typed.trim();
   let [totalMs, length] = [0, 0];
   for (const [part, count, unit = ""] of text.matchAll(DURATION_PART)) {
@@ -29,9 +29,7 @@ export function durationMsOf(typed: string): number | undefined {
   // 1.1 * 1000 is not exact in binary.
   const wholeMs = Math.round(totalMs);
   const isWhole = Math.abs(totalMs - wholeMs) < 1e-6;
-  return length > 0 && length === text.length && isWhole && wholeMs <= MAX_TIMER_MS
-    ? wholeMs
-    : undefined;
+  return length > 0 && length === text.length && isWhole && wholeMs <= maxMs ? wholeMs : undefined;
 }
 
 /** A text that {@link durationMsOf} reads as exactly this duration. */

@@ -1,5 +1,6 @@
 // What gossip-agent uses of a peer. It is no public API, and may change in any release.
 
+export { DEFAULT_STORES } from "../adapters/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";
 export {
   addressHint,
@@ -38,6 +39,7 @@ export {
   DEFAULT_PORT,
   DURATION_RULE,
   durationMsOf,
+  itemsOf,
   metadataHints,
   pairOf,
   savedText,
@@ -46,6 +48,7 @@ export {
 } from "../base/typed-text.js";
 export { mostLike } from "../base/typo-suggestions.js";
 export type { StandardSchema } from "../base/values/standard-schema.js";
+export { checkKey } from "../base/values/state-values.js";
 export { VERSION } from "../gen/version.js";
 export type { LinkDetail } from "../membership/core/links/link-details.js";
 export type { HistoryStep } from "../membership/core/table/history.js";
@@ -87,14 +90,17 @@ export {
   NOT_EMPTY,
   pairs,
   parseSetting,
+  readBy,
   record,
   type Setting,
   type SettingValues,
+  SWITCH_SCHEMA,
   TEXT_SCHEMA,
   text,
   toggle,
   type Variables,
   variableOf,
+  wholeNumberOf,
 } from "../peer/settings/setting-types.js";
 export { checkStart } from "../peer/start.js";
 export { DIAGNOSIS_QUESTION, STORES_QUESTION } from "../requests/core/message.js";
@@ -102,6 +108,7 @@ export type { RequestContext, RequestHandler } from "../requests/handlers.js";
 export type { QuestionReply } from "../requests/requests.js";
 export { BLOCKED_REASON } from "../routing/core/working-members.js";
 export { stoppedShards } from "../shards/shard-stats.js";
+export { MAX_VALUE_BYTES } from "../store/core/store-frames.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
 export type { Topic } from "../topics/topic.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";

@@ -124,6 +124,12 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
   byShare("hits_total", "Reads by this peer that found a value", "hits"),
   byShare("misses_total", "Reads by this peer that found none", "misses"),
+  byShare("writes_total", "Writes and deletes by this peer", "writes"),
+  byShare(
+    "evicting",
+    "1 if this peer evicts keys when it is full, instead of refusing writes",
+    "isEvicting",
+  ),
   byShare("evictions_total", "Keys that this peer evicted", "evictions"),
   byShare("refused_writes_total", "Writes that this peer had no room for", "refusedWrites"),
   byShare("lost_shards_total", "Shards that opened here after all copies were lost", "lostShards"),

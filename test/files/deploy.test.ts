@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { STOP_GRACE_MS } from "../../src/agent/cli/agent/agent-run.js";
+import { STOP_GRACE_MS, STORES_HAND_OVER_MS } from "../../src/agent/cli/agent/agent-run.js";
 import { resolveOptions } from "../../src/peer/options/options.js";
 import { gossip } from "../support/command.js";
 import { testFolder } from "../support/folder.js";
@@ -62,7 +62,9 @@ describe("deploy/gossip-agent.service", () => {
   });
 
   test("gives it the time to leave, reloads it, and does not repeat what is wrong", () => {
-    expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(END_MS);
+    expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(
+      END_MS + STORES_HAND_OVER_MS,
+    );
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
     expect(settingIn("Restart")).toBe("on-failure");
     // Or it would not be started again after five failures in a row.
@@ -207,4 +209,29 @@ describe("deploy/kubernetes.yaml", () => {
     expect(template.spec.volumes[1].secret.defaultMode).toBe(0o440);
     expect(container.image).toBe(`gossip:${packageJson.version}`);
   });
+});
+
+test("deploy/kubernetes-stores.yaml holds the shop's stores on a volume, and leaves the time to hand them over", async () => {
+  const folder = testFolder();
+  const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
+  const [service, , { data }, { spec }] = parseAllDocuments(text).map((each) => each.toJS());
+  const {
+    containers: [container],
+    terminationGracePeriodSeconds,
+  } = spec.template.spec;
+  const secret = Buffer.from(crypto.getRandomValues(new Uint8Array(32))).toString("base64");
+  for (const [name, content] of Object.entries({ ...data, keys: secret, token: secret }))
+    writeFileSync(join(folder, name), String(content), { mode: 0o440 });
+  const env = Object.fromEntries(
+    container.env.map(({ name, value = "10.1.2.3" }) => [name, value]),
+  );
+  expect(await settingsOf(container.args, { env })).toMatchObject({
+    seeds: { value: [`${service.metadata.name}:7946`] },
+    dataDir: { value: join(folder, "gossip") },
+    stores: { value: { sessions: { maxBytes: 2 ** 28 }, "rate-limits": {}, cache: {} } },
+  });
+  expect(container.volumeMounts.at(-1).name).toBe(spec.volumeClaimTemplates[0].metadata.name);
+  expect(service.spec.selector).toEqual(spec.template.metadata.labels);
+  expect(terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS + STORES_HAND_OVER_MS);
+  expect(container.image).toBe(`gossip:${packageJson.version}`);
 });

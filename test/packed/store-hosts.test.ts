@@ -17,6 +17,10 @@ import {
 import { Redis } from "ioredis";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../bench/messages/brokers.js";
+import { serve } from "../sockets/admin/clients.js";
+import { startNode } from "../support/child.js";
+import { gossip } from "../support/command.js";
+import { blocksOf } from "../support/markdown.js";
 import { npmInstall, PINNED } from "./projects.js";
 
 const VERSIONS = {
@@ -108,6 +112,44 @@ async function sessionStep(request, store) {
   const stored = await new Promise((resolve) => store.length((_, length) => resolve(length)));
   return { count, stored, hasDate: cookie?.expires instanceof Date };
 }
+
+test("the recipe of REDIS.md keeps a user of connect-redis logged in, for as long as before", async () => {
+  const load = createRequire(join(folders[1], "package.json"));
+  const [before, after] = [
+    new (load("connect-redis").RedisStore)({ client: redis }),
+    sessionStore(peer),
+  ];
+  const settings = { secret: SECRET, cookie: COOKIE, resave: false, saveUninitialized: false };
+  const count = ({ session }, response) => response.json(SESSION_STEPS.add({ session }).count);
+  const app = load("express")();
+  app.get("/before", load("express-session")({ ...settings, store: before }), count);
+  app.get("/after", load("express-session")({ ...settings, store: after }), count);
+  app.get("/move", async (_, response) => {
+    const [id] = await before.ids();
+    await redis.pexpire(`sess:${id}`, 1_200_000);
+    await redis.mset("sess:endless", "{}", "other", "no session");
+    const { stdout: input } = await startNode([script, `redis://${broker.address}`]).ended;
+    const { stdout } = await gossip(["store", "import", "sessions", "--admin", admin.address], {
+      input,
+    });
+    const [moved, endless] = [await after.store.entry(id), await after.store.entry("endless")];
+    const minutes = Math.round((moved.expiresAt - Date.now()) / 60_000);
+    response.send(`${stdout.trim()}: ${minutes} min, ${endless.expiresAt ?? "for ever"}`);
+  });
+  const admin = await serve(peer, { hasStoreAccess: true });
+  const script = join(folders[1], "redis-sessions.mjs");
+  writeFileSync(
+    script,
+    blocksOf("docs/REDIS.md", "js").find((block) => block.includes("scanStream")),
+  );
+  const seen = await visit(app.listen(0, "127.0.0.1"), "before before move after");
+  expect(seen.map(([, , body]) => body)).toEqual([
+    "1",
+    "2",
+    "imported 2 keys: 20 min, for ever",
+    "3",
+  ]);
+});
 
 describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
   const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));

@@ -21,6 +21,8 @@ export interface Ended {
 export interface CommandSetup {
   readonly env?: Readonly<Record<string, string>>;
   readonly cwd?: string;
+  /** Its standard input. */
+  readonly input?: string | Uint8Array;
   /** How many files it may have open. */
   readonly descriptors?: number;
 }
@@ -39,7 +41,7 @@ export function startGossip(argv: readonly string[], setup: CommandSetup = {}) {
 /** Starts `gossip` with these arguments. */
 export function gossipChild(
   argv: readonly string[],
-  { env = {}, cwd, descriptors }: CommandSetup = {},
+  { env = {}, cwd, descriptors, input }: CommandSetup = {},
 ): Child {
   const outer = Object.keys(process.env).filter((name) => name.startsWith("GOSSIP_"));
   const command = [process.execPath, MAIN, ...argv] as const;
@@ -51,9 +53,11 @@ export function gossipChild(
     ...command,
   ] as const;
   const [program, ...args] = descriptors === undefined ? command : bounded;
-  return start(program, args, {
-    stdio: ["ignore", "pipe", "pipe"],
+  const child = start(program, args, {
+    stdio: [input === undefined ? "ignore" : "pipe", "pipe", "pipe"],
     env: { ...Object.fromEntries(outer.map((name) => [name, undefined])), ...ENV, ...env },
     cwd,
   });
+  child.process.stdin?.end(input);
+  return child;
 }

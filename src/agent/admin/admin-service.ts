@@ -50,6 +50,7 @@ import type { ReachFeed } from "./reach-feed.js";
 import type { RemoteHandlers } from "./remote-handlers.js";
 import { listShards } from "./shard-list.js";
 import { stateMethods } from "./state-actions.js";
+import { storeMethods } from "./store-actions.js";
 import { listStores } from "./store-list.js";
 import { topicMethods } from "./topic-reads.js";
 import { ANY_VALUE, isAskedBy, replyMessage, sentValue, timeoutMsOf } from "./values.js";
@@ -92,6 +93,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
     ...controlMethods(parts, checkWritable),
     ...messageMethods(parts, checkWritable),
     ...stateMethods(peer, slots, checkWritable),
+    ...storeMethods(peer, slots, parts.options),
     ...topicMethods(peer, slots, limits),
     diagnose: () => diagnosis.run(),
     getKeySpread: () => keySpread.of(peer),

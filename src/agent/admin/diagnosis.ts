@@ -11,16 +11,15 @@ import {
 import * as v from "valibot";
 import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type Examination, findingsOf } from "./findings.js";
-import { workFindings } from "./work-findings.js";
+import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./member-reports.js";
+import { listStores } from "./store-list.js";
+import { roomFindings, workFindings } from "./work-findings.js";
 
-/** Examining a member opens a link to it. */
-export const MAX_EXAMINED = 512;
 const MAX_AT_ONCE = 128;
 const TIMEOUT_MS = 12_000;
 
 const TEXT = v.pipe(v.string(), v.maxLength(1_000));
 const TEXTS = v.pipe(v.array(TEXT), v.maxLength(1_000));
-export const NUMBER = v.pipe(v.number(), v.minValue(0), v.maxValue(8e15));
 const REPORT = v.object({
   version: TEXT,
   askedAt: NUMBER,
@@ -60,11 +59,15 @@ export class Diagnosis {
     const work = async (): Promise<void> => {
       for (const member of waiting) examined.set(member.address, await this.#examine(member));
     };
-    await Promise.all(Array.from({ length: MAX_AT_ONCE }, work));
+    const [{ stores }] = await Promise.all([
+      listStores(this.#peer),
+      ...Array.from({ length: MAX_AT_ONCE }, work),
+    ]);
     const notJoined = this.#peer.health().reason;
     const findings = findingsOf(this.#peer.details(), examined, notJoined);
     for (const [subject, finding] of workFindings(this.#peer))
       if (before.has(subject)) findings.push(finding);
+    findings.push(...roomFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
     return create(DiagnoseResponseSchema, {
       findings,
@@ -86,9 +89,4 @@ export class Diagnosis {
       return { type: "silent", reason: thrownText(error) };
     }
   }
-}
-
-/** Whether a request failed only because the member does not know it. */
-export function isWithoutHandler(reason: string | undefined): boolean {
-  return reason === "no-handler" || reason === "unsupported";
 }

@@ -11,7 +11,7 @@ const CRITICAL_SKEW_MS = 60_000;
 const BLOCKED_MS = 500;
 const DAY_MS = 86_400_000;
 const EXPIRY_MS = 7 * DAY_MS;
-const NEARLY_FULL = 0.8;
+export const NEARLY_FULL = 0.8;
 const BLOCKED_REMEDY =
   'move long work off the event loop, give it more CPU, or use detector: "worker"';
 

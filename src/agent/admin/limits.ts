@@ -12,7 +12,7 @@ export interface AdminLimits {
   readonly maxCalls: number;
   /** Concurrent streams (except `Handle`), `PollMessages` and `AskAll` calls. Default 64. */
   readonly maxWatchers: number;
-  /** Bytes of one request. Default 1 MiB. */
+  /** Bytes of one request. Default 1 MiB. A write to a store may have 7 MiB more. */
   readonly maxRequestBytes: number;
   /** Bytes of all partly received requests. Default 32 MiB. */
   readonly maxBodyBytes: number;

@@ -42,6 +42,8 @@ export interface AdminOptions {
   readonly tls?: TlsOptions | undefined;
   /** Whether to refuse all actions. Default false. */
   readonly isReadOnly?: boolean | undefined;
+  /** Whether callers that may act can read and write the keys of stores. Default false. */
+  readonly hasStoreAccess?: boolean | undefined;
   /**
    * The directory of the dashboard's files, for bundled applications. Default: this package's.
    * Every file in it is served to every reader.
@@ -60,6 +62,7 @@ export interface ResolvedAdminOptions {
   readonly token: string | undefined;
   readonly tls: TlsOptions | undefined;
   readonly isReadOnly: boolean;
+  readonly hasStoreAccess: boolean;
   readonly dashboardDir: string | undefined;
   readonly limits: AdminLimits;
   readonly logger: Logger;
@@ -101,6 +104,7 @@ const SCHEMA = v.strictObject({
     v.custom<TlsOptions>(isTlsOptions, "must be { ca, cert, key }, each a file as PEM"),
   ),
   isReadOnly: v.optional(v.boolean("must be true or false")),
+  hasStoreAccess: v.optional(v.boolean("must be true or false")),
   dashboardDir: v.optional(v.pipe(v.string("must be a path"), v.nonEmpty("must be a path"))),
   limits: v.optional(v.strictObject(limitEntries)),
   logger: v.optional(v.custom<Logger>((value) => typeof value === "object", "must be a logger")),
@@ -122,6 +126,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
     token: options.token,
     tls: options.tls,
     isReadOnly: options.isReadOnly ?? false,
+    hasStoreAccess: options.hasStoreAccess ?? false,
     dashboardDir: options.dashboardDir,
     limits: { ...DEFAULT_ADMIN_LIMITS, ...Object.fromEntries(limits) },
     logger: options.logger ?? SILENT_LOGGER,

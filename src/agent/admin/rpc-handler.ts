@@ -22,6 +22,7 @@ import type { AdminLimits } from "./limits.js";
 import { RequestBodies } from "./request-bodies.js";
 import { sendText } from "./responses.js";
 import { refuseCaller } from "./rpc-refusal.js";
+import { MAX_LINE_BYTES } from "./store-lines.js";
 import { addToolServices } from "./tool-services.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
@@ -72,6 +73,10 @@ export class RpcHandler {
     router.service(AdminService, methods);
     // A later handler of a path replaces the earlier one.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
+    // A store's largest value must fit.
+    const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };
+    router.rpc(AdminService.method.setStoreEntry, methods.setStoreEntry, roomy);
+    router.rpc(AdminService.method.importStore, methods.importStore, roomy);
     addToolServices(router, peer, slots);
     this.#handlers = new Map(router.handlers.map((handler) => [handler.requestPath, handler]));
   }

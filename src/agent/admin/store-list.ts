@@ -3,36 +3,67 @@
 import { create } from "@bufbuild/protobuf";
 import { type Peer, STORES_QUESTION } from "gossip/internal/peer.js";
 import * as v from "valibot";
-import { type ListStoresResponse, StoreSummarySchema } from "../gen/gossip/admin/v1/admin_pb.js";
-import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./diagnosis.js";
+import {
+  type ListStoresResponse,
+  StoreShareSchema,
+  type StoreSummary,
+  StoreSummarySchema,
+} from "../gen/gossip/admin/v1/admin_pb.js";
+import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./member-reports.js";
 
 const TIMEOUT_MS = 2_000;
 const SUMMED = ["keys", "bytes", "hits", "misses", "evictions", "lostShards"] as const;
-const SHARES = v.array(v.object({ name: v.string(), ...v.entriesFromList(SUMMED, NUMBER) }));
+/** Release 0.3.0 lacks the optional fields. */
+const SHARE = v.object({
+  name: v.string(),
+  ...v.entriesFromList([...SUMMED, "heldShards", "maxBytes"], NUMBER),
+  ...v.entriesFromList(["writes", "journalBytes", "awaitedJournals"], v.optional(NUMBER, 0)),
+  ...v.entriesFromList(["isEvicting", "isShortOfMemory"], v.optional(v.boolean(), false)),
+  fullness: v.optional(NUMBER),
+  journal: v.optional(v.pipe(v.string(), v.maxLength(20)), "off"),
+});
 
 /** Asks not only the holders, because a read counts at its caller. */
 export async function listStores(
   peer: Peer,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<Pick<ListStoresResponse, "stores" | "unanswered">> {
   const stores = peer
     .storeStats()
-    .map(({ holders, ...store }) =>
-      create(StoreSummarySchema, { ...store, holders: [...holders] }),
+    .map(({ name, holders, shards, closedShards, shardsWithoutBackup }) =>
+      create(StoreSummarySchema, {
+        name,
+        holders: [...holders],
+        shards,
+        closedShards,
+        shardsWithoutBackup,
+      }),
     );
   if (stores.length === 0) return { stores, unanswered: 0 };
   const byName = new Map(stores.map((store) => [store.name, store]));
   const all = new Set([...stores.flatMap(({ holders }) => holders), ...peer.members().keys()]);
   const asked = new Set([...all].slice(0, MAX_EXAMINED));
   const where = ({ address }: { address: string }): boolean => asked.has(address);
-  const options = { answer: SHARES, timeoutMs: TIMEOUT_MS, signal, where };
+  const options = { answer: v.array(SHARE), timeoutMs: TIMEOUT_MS, signal, where };
   let unanswered = all.size;
   for await (const reply of peer.ask(STORES_QUESTION, undefined, options)) {
     if (reply.type === "answered" || isWithoutHandler(reply.reason)) unanswered -= 1;
     for (const share of reply.type === "answered" ? reply.value : []) {
       const store = byName.get(share.name);
-      if (store !== undefined) for (const figure of SUMMED) store[figure] += share[figure];
+      if (store !== undefined) addShare(store, reply.from, share);
     }
   }
+  for (const { shares } of stores) shares.sort((a, b) => (a.address < b.address ? -1 : 1));
   return { stores, unanswered };
+}
+
+function addShare(store: StoreSummary, address: string, share: v.InferOutput<typeof SHARE>): void {
+  for (const figure of [...SUMMED, "writes"] as const) store[figure] += share[figure];
+  if (!store.holders.includes(address)) return;
+  const { fullness, isEvicting, isShortOfMemory } = share;
+  store.shares.push(
+    create(StoreShareSchema, { ...share, address, shortOfMemory: isShortOfMemory }),
+  );
+  store.evicting ||= isEvicting;
+  if (fullness !== undefined) store.fullness = Math.max(store.fullness ?? 0, fullness);
 }

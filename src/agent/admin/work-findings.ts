@@ -1,7 +1,8 @@
-// Finds the application's work that has stopped: shards, singletons and stores, as the registry shows them.
+// Finds the application's work that has stopped, as the registry shows it, and stores that are running out of room.
 
 import { type Peer, stoppedShards } from "gossip/internal/peer.js";
-import type { Finding } from "./findings.js";
+import type { StoreSummary } from "../gen/gossip/admin/v1/admin_pb.js";
+import { type Finding, NEARLY_FULL } from "./findings.js";
 
 const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
 
@@ -37,4 +38,28 @@ export function workFindings(peer: Peer): Map<string, Finding> {
     }
   }
   return findings;
+}
+
+/** Each member that is short of memory, and the fullest holder of each store that will refuse writes. */
+export function* roomFindings(
+  peer: Pick<Peer, "detail">,
+  stores: readonly StoreSummary[],
+): Generator<Finding> {
+  const warning = (check: string, address: string, problem: string, remedy: string): Finding => {
+    const name = peer.detail(address)?.info.name ?? "";
+    return { severity: "warning", check, address, name, problem, remedy };
+  };
+  const short = stores.flatMap(({ shares }) => shares.filter((share) => share.shortOfMemory));
+  for (const address of new Set(short.map((share) => share.address))) {
+    const problem = "it is short of memory, so its stores evict keys or refuse writes";
+    const remedy = "raise the limit of its heap or its container, lower maxBytes, or add holders";
+    yield warning("memory", address, problem, remedy);
+  }
+  for (const { name, fullness = 0, evicting, shares } of stores) {
+    const fullest = shares.find((share) => share.fullness === fullness);
+    if (fullest === undefined || evicting || fullness < NEARLY_FULL) continue;
+    const problem = `store "${name}": it is ${Math.floor(100 * fullness)}% full, and refuses writes at 100%`;
+    const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
+    yield warning("store", fullest.address, problem, remedy);
+  }
 }

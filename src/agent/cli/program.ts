@@ -22,6 +22,7 @@ import { rttCommand } from "./commands/rtt.js";
 import { shardsCommand } from "./commands/shards.js";
 import { mapCommand, presenceCommand } from "./commands/state.js";
 import { statsCommand } from "./commands/stats.js";
+import { storeCommand } from "./commands/store.js";
 import { storesCommand } from "./commands/stores.js";
 import { subscribeCommand } from "./commands/subscribe.js";
 import { topCommand } from "./commands/top.js";
@@ -46,6 +47,7 @@ export function program(): Command {
     ownerCommand(),
     shardsCommand(),
     storesCommand(),
+    storeCommand(),
     explainCommand(),
     rttCommand(),
     requestCommand(),

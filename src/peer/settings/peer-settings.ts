@@ -150,7 +150,8 @@ export const PEER_SETTINGS = {
   dataDir: text(
     {
       flag: "--data-dir <path>",
-      description: "a directory that keeps the known members for the next start",
+      description:
+        "a directory that keeps the known members, the maps and the stores for the next start",
     },
     NOT_EMPTY,
   ),

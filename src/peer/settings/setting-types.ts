@@ -83,7 +83,10 @@ function textSchema(check: TextCheck): v.GenericSchema<unknown, string> {
 }
 
 /** Reads a text by a function that returns undefined for a wrong one. */
-function readBy<T>(read: (text: string) => T | undefined, message: string) {
+export function readBy<T>(
+  read: (text: string) => T | undefined,
+  message: string,
+): v.GenericSchema<unknown, T> {
   return v.pipe(
     v.string(message),
     v.check((value) => read(value.trim()) !== undefined, message),
@@ -111,13 +114,18 @@ export function duration(basics: Basics): Setting<number> {
   return single(basics, readBy(durationMsOf, DURATION), durationText);
 }
 
-/** The schema of a whole number. `1.000` is refused, because it is a thousand in many locales. */
+/** `1.000` is refused, because it is a thousand in many locales. */
+export function wholeNumberOf(typed: string, least: number): number | undefined {
+  const value = /^$|\.\d{3}$/.test(typed) ? NaN : Number(typed.replace(/(?<=\d)_(?=\d)/g, ""));
+  return Number.isInteger(value) && value >= least ? value : undefined;
+}
+
+/** The schema of a whole number. */
 export function wholeNumber(least: number): v.GenericSchema<unknown, number> {
-  const read = (typed: string): number | undefined => {
-    const value = /^$|\.\d{3}$/.test(typed) ? NaN : Number(typed.replace(/(?<=\d)_(?=\d)/g, ""));
-    return Number.isInteger(value) && value >= least ? value : undefined;
-  };
-  return readBy(read, `must be a whole number of at least ${least}, in plain digits`);
+  return readBy(
+    (typed) => wholeNumberOf(typed, least),
+    `must be a whole number of at least ${least}, in plain digits`,
+  );
 }
 
 /** A whole number from 1 on. */
@@ -125,13 +133,14 @@ export function count(basics: Basics): Setting<number> {
   return single(basics, wholeNumber(1), String);
 }
 
+export const SWITCH_SCHEMA: v.GenericSchema<unknown, boolean> = readBy((typed) => {
+  if (/^(true|yes|y|on|1)$/i.test(typed)) return true;
+  return /^(false|no|n|off|0)$/i.test(typed) ? false : undefined;
+}, "must be true or false");
+
 /** A switch. */
 export function toggle(basics: Basics): Setting<boolean> {
-  const read = (typed: string): boolean | undefined => {
-    if (/^(true|yes|y|on|1)$/i.test(typed)) return true;
-    return /^(false|no|n|off|0)$/i.test(typed) ? false : undefined;
-  };
-  return single<boolean>(basics, readBy(read, "must be true or false"), String);
+  return single<boolean>(basics, SWITCH_SCHEMA, String);
 }
 
 /** Texts, each accepted by a check. One text may hold several. */
@@ -190,9 +199,15 @@ export function record<T>(
       const entries = Object.entries(input).map(([key, each]): readonly [string, T] | undefined => {
         const result = v.safeParse(value, each);
         if (result.success) return [key, result.output];
-        const [{ message, expected, received }] = result.issues;
+        const [{ message, expected, received, path: inner = [] }] = result.issues;
         const path = { type: "object", origin: "value", input, key, value: each } as const;
-        addIssue({ message, expected: expected ?? "", received, input: each, path: [path] });
+        addIssue({
+          message,
+          expected: expected ?? "",
+          received,
+          input: each,
+          path: [path, ...inner],
+        });
         return undefined;
       });
       return Object.fromEntries(entries.filter((entry) => entry !== undefined));

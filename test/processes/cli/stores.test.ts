@@ -19,7 +19,7 @@ test("the figures of a store are summed over holders and callers, without keys o
   await Promise.all(["secret-key", "secret-key", "absent"].map((key) => store.get(key)));
   await eventually(async () => {
     const { stdout, stderr } = await run("--no-header");
-    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +64\/64 +64 +0\n$/);
+    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +64\/64 +64 +0 +\S+ +\S+\n$/);
   });
   const text = await (await fetch(new URL("/v1/stores", admin.url))).text();
   expect(text).toContain(holder.address);

@@ -106,11 +106,12 @@ test("the admin service accepts each curl of docs/OPERATIONS.md", {
   const peer = await startPeer();
   const live = await startPeer({ seeds: [peer.address] });
   const dead = await startPeer({ seeds: [peer.address] });
+  peer.store("carts");
   live.handle("reindex", {}, () => "done");
   await peer.waitFor((members) => members.size === 3);
   await dead.leave();
   await peer.waitFor((members) => members.size === 2);
-  await using admin = await startAdmin(peer, { address: "127.0.0.1:0" });
+  await using admin = await startAdmin(peer, { address: "127.0.0.1:0", hasStoreAccess: true });
   const lines = linesOf("docs/OPERATIONS.md", /^(curl|call)/).map((line) => {
     const member = line.includes("Forget") ? dead : live;
     return line.replace(/[\w.-]+:79\d\d/g, (shown) =>

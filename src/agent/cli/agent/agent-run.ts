@@ -31,6 +31,8 @@ import type { GivenSettings } from "./settings-precedence.js";
 
 /** How long shutdown may take after the leave has finished or timed out. */
 export const STOP_GRACE_MS = 5_000;
+/** How much longer the leave of an agent with stores may take, to hand over and save its copies. */
+export const STORES_HAND_OVER_MS = 120_000;
 /** How long saving the last change of the info may take. */
 const KEEPING_MS = 2_000;
 /** How long flushing the log may take. */
@@ -110,6 +112,7 @@ async function run(
   { peer, settings, logger }: Started,
   { config, signals, hangups }: Heard,
 ): Promise<void> {
+  for (const [name, options] of Object.entries(settings.stores)) peer.store(name, options);
   // Programs and checks are external, and may fail in the same way repeatedly.
   const repeating = collapsed(logger, monotonicMs);
   for (const [name, program] of Object.entries(settings.handlers)) {
@@ -207,7 +210,8 @@ async function end(reason: string, running: Running): Promise<void> {
   const leaveMs = leaveTimeoutMsOf(settings);
   // Running requests finish before the peer announces its leave.
   const drainMs = Object.keys(settings.handlers).length > 0 ? leaveMs : 0;
-  const boundMs = drainMs + leaveMs + STOP_GRACE_MS;
+  const handOverMs = Object.keys(settings.stores).length > 0 ? STORES_HAND_OVER_MS : 0;
+  const boundMs = drainMs + handOverMs + leaveMs + STOP_GRACE_MS;
   const listenersTimer = setTimeout(() => outOfTime.abort(), leaveMs);
   const timer = setTimeout(() => {
     logger.error(
@@ -244,6 +248,7 @@ async function adminOptionsOf(settings: FullSettings): Promise<AdminOptions> {
     address: admin,
     allowedHosts: adminAllowedHosts,
     isReadOnly: readOnly,
+    hasStoreAccess: settings.adminStores,
     tls: tlsOf(settings),
     token: adminTokenFile === undefined ? undefined : await readToken(adminTokenFile),
   };

@@ -23,6 +23,7 @@ import {
 import * as v from "valibot";
 import { DEFAULT_ADMIN_ADDRESS, DEFAULT_ADMIN_PORT } from "../../admin/options.js";
 import { LOG_FORMATS, LOG_LEVELS } from "./log-choices.js";
+import { STORES_SETTING } from "./store-settings.js";
 
 const ADMIN = {
   clean: (address: string) =>
@@ -48,6 +49,7 @@ const PROGRAM = v.pipe(
 /** Every setting, by its key in the config file. */
 const SETTINGS = {
   ...PEER_SETTINGS,
+  stores: STORES_SETTING,
   forgetInfo: toggle({
     flag: "--forget-info",
     description: "discard the changes that gossip info set saved",
@@ -70,6 +72,11 @@ const SETTINGS = {
     },
     NOT_EMPTY,
   ),
+  adminStores: toggle({
+    flag: "--admin-stores",
+    description:
+      "let those who may act through the admin service read and write the keys of stores",
+  }),
   readOnly: toggle({
     flag: "--read-only",
     description: "refuse all actions through the admin service",
@@ -142,8 +149,10 @@ export const DEFAULT_SETTINGS = {
   name: hostname(),
   metadata: {},
   seeds: [],
+  stores: {},
   admin: DEFAULT_ADMIN_ADDRESS,
   adminAllowedHosts: [],
+  adminStores: false,
   readOnly: false,
   forgetInfo: false,
   checkInterval: 10_000,

@@ -177,6 +177,7 @@ function plainOf(
 
 function faultText(issue: v.BaseIssue<unknown>, path: Path): string {
   if (issue.expected === "never") {
+    if (path[0] === "stores") return `${path.join(".")} ${issue.message}`;
     const key = path.at(-1);
     const known = SETTING_KEYS.join(", ");
     return `${key} is not a setting of the agent: it has ${known}`;

@@ -5,11 +5,10 @@ import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { StateEntry, Value } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
-import { parseCount, parseDuration } from "../common/arguments.js";
-import { givenValue, takingValue, type ValueFlags } from "../common/given-value.js";
+import { parseCount, parseLifetime } from "../common/arguments.js";
+import { requiredValue, takingValue, type ValueFlags, warnIfBytes } from "../common/given-value.js";
 import { teach } from "../common/help.js";
 import { endOnSignal } from "../common/interrupt.js";
-import { usage } from "../common/usage.js";
 import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import { formatDuration, spanMs } from "../output/output.js";
 import { plainTable } from "../output/table.js";
@@ -77,7 +76,7 @@ function subcommand(name: string, description: string, example: string): Command
     .option(
       "--expire-after <duration>",
       "the lifetime of the map's keys, or 0ms for none; by default that of the existing map",
-      (text) => (/^0(ms|s)?$/.test(text) ? 0 : parseDuration(text)),
+      parseLifetime,
     );
   return teach(command, { examples: [[example, description]] });
 }
@@ -98,18 +97,11 @@ async function setKey(
   text: string | undefined,
   flags: StateFlags,
 ): Promise<void> {
-  if (text === undefined && flags.file === undefined) {
-    throw usage("there is no value: give one, or --file, or - for the standard input");
-  }
-  const value = await givenValue(text, flags);
+  const value = await requiredValue(text, flags);
   const request = { ...mapOf(map, flags), key, value, seenByAll: flags.seenByAll === true };
   const answer = await ask(flags, (client, options) => client.setMapEntry(request, options));
   printAnswer("map set", answer, flags, () => {});
-  if (value.kind?.case === "data" && flags.raw !== true) {
-    console.error(
-      `warning: the value is not JSON and is stored as bytes, which most schemas refuse: write a string as '"text"', or give --raw`,
-    );
-  }
+  warnIfBytes(value, flags);
 }
 
 async function deleteKey(map: string, key: string, flags: StateFlags): Promise<void> {
@@ -185,6 +177,6 @@ async function allPages<Page extends { entries: StateEntry[]; next: string }>(
   return all;
 }
 
-function textOf(value: Value | undefined): string {
+export function textOf(value: Value | undefined): string {
   return value === undefined ? "" : printable(valueText(value));
 }

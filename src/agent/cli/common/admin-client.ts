@@ -38,7 +38,10 @@ export interface ClientFlags extends ConnectionFlags, OutputFlags {}
 export type AdminClient = Client<typeof AdminService>;
 
 /** Creates a command that calls an agent, with the flags that such commands share. */
-export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } = {}): Command {
+export function clientCommand(
+  name: string,
+  { timeoutMs = DEFAULT_TIMEOUT_MS, hasFormats = true } = {},
+): Command {
   const command = new Command(name)
     .addOption(
       new Option("--admin <host:port>", "the admin address of the agent to ask")
@@ -58,7 +61,7 @@ export function clientCommand(name: string, { timeoutMs = DEFAULT_TIMEOUT_MS } =
     .addOption(
       fileFlag("--admin-token-file <file>", "a file with the token that actions of the agent need"),
     );
-  return withOutputFlags(command);
+  return hasFormats ? withOutputFlags(command) : command;
 }
 
 function fileFlag(flags: string, description: string): Option {
@@ -102,7 +105,16 @@ export async function* follow<T>(
   }
 }
 
+/** A command's calls share a client, because its token may come from a pipe, which can be read only once. */
+const clients = new WeakMap<ConnectionFlags, AdminClient>();
+
 async function clientFor(flags: ConnectionFlags): Promise<AdminClient> {
+  const client = clients.get(flags) ?? (await newClient(flags));
+  clients.set(flags, client);
+  return client;
+}
+
+async function newClient(flags: ConnectionFlags): Promise<AdminClient> {
   const { admin, adminTokenFile } = flags;
   const tls = await tlsOf(flags);
   const token = adminTokenFile === undefined ? undefined : await readToken(adminTokenFile);

@@ -50,6 +50,12 @@ export function adminFailure(
   const tlsFault = tlsFaultOf(systemCode);
   if (tlsFault !== undefined)
     return absent(`TLS with ${admin} failed (${systemCode}): ${tlsFault}`);
+  // The client of a stream does not read the body of a refusal.
+  if (rawMessage === "HTTP 401" && metadata.get("content-type")?.startsWith("application/json")) {
+    const message =
+      "this agent requires authentication for actions: give its token (--admin-token-file), or a certificate of its CA (--tls-cert and --tls-key)";
+    return new AdminRefusal(message, error);
+  }
   const isToldByAgent = isOfService(metadata, rawMessage);
   if (isToldByAgent && REFUSALS.has(code)) return new AdminRefusal(printable(rawMessage), error);
   if (isToldByAgent) {

@@ -20,6 +20,13 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError(`Write ${DURATION_RULE}.`);
 }
 
+/** A duration, or 0 for a lifetime without an end. It needs no timer, so it may be longer than other durations. */
+export function parseLifetime(text: string): number {
+  const lifetimeMs = text === "0" ? 0 : durationMsOf(text, Number.MAX_SAFE_INTEGER);
+  if (lifetimeMs !== undefined) return lifetimeMs;
+  throw new InvalidArgumentError("Write a duration with its unit, like 90s or 30d, or 0 for ever.");
+}
+
 /** Adds the address of a peer to those given before. */
 export function collectAddress(text: string, addresses: readonly string[] = []): string[] {
   return [...addresses, hostAndPort(text, "10.0.0.5", DEFAULT_PORT)];

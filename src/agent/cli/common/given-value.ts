@@ -61,6 +61,25 @@ export async function givenValue(
   return valueMessage(value);
 }
 
+/** The value of a key, which cannot be left out. */
+export async function requiredValue(
+  text: string | undefined,
+  flags: ValueFlags,
+): Promise<MessageInitShape<typeof ValueSchema>> {
+  if (text === undefined && flags.file === undefined) {
+    throw usage("there is no value: give one, or --file, or - for the standard input");
+  }
+  return await givenValue(text, flags);
+}
+
+export function warnIfBytes(value: MessageInitShape<typeof ValueSchema>, flags: ValueFlags): void {
+  if (value.kind?.case === "data" && flags.raw !== true) {
+    warn(
+      `the value is not JSON and is stored as bytes, which most schemas refuse: write a string as '"text"', or give --raw`,
+    );
+  }
+}
+
 function warn(message: string): void {
   console.error(`warning: ${message}`);
 }

@@ -1,7 +1,7 @@
 // What each command prints of an agent's answer: the message, and the part of it that is a list.
 
 import type { DescMessage } from "@bufbuild/protobuf";
-import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { AdminService, StoreKeySchema } from "../../gen/gossip/admin/v1/admin_pb.js";
 
 const { method } = AdminService;
 
@@ -30,6 +30,11 @@ export const ANSWER_SHAPES = {
   "shards name": { schema: method.listShards.output, rows: "holders" },
   "shards --moves": { schema: method.listShards.output, rows: "moves" },
   stores: { schema: method.listStores.output, rows: "stores" },
+  "store get": { schema: method.getStoreEntry.output },
+  "store set": { schema: method.setStoreEntry.output },
+  "store delete": { schema: method.deleteStoreEntry.output },
+  "store keys": { schema: StoreKeySchema },
+  "store import": { schema: method.importStore.output },
   explain: { schema: method.explain.output },
   rtt: { schema: method.listLinks.output, rows: "links" },
   request: { schema: method.request.output },

@@ -4,25 +4,26 @@ import { Presets, SingleBar } from "cli-progress";
 
 /** Shows the progress of a long task. */
 export interface Progress {
-  update(done: number, total: number): void;
+  update(done: number, total?: number): void;
   /** Prints to standard output without spoiling the bar. */
   print(text: string): void;
   stop(): void;
 }
 
-/** Starts a progress bar with this label. */
-export function startProgress(label: string): Progress {
+/** Starts a progress bar with this label. Without a total it only counts. */
+export function startProgress(label: string, { hasTotal = true } = {}): Progress {
   if (!process.stderr.isTTY) {
     return { update: () => {}, print: (text) => console.log(text), stop: () => {} };
   }
-  const format = `${label} {bar} {value}/{total}, {duration_formatted}`;
+  const format = `${label} ${hasTotal ? "{bar} {value}/{total}" : "{value}"}, {duration_formatted}`;
+  // It changes no mode of the terminal, because Ctrl-C would leave that behind.
   const bar = new SingleBar(
-    { format, stream: process.stderr, clearOnComplete: true, hideCursor: true },
+    { format, stream: process.stderr, clearOnComplete: true, linewrap: true },
     Presets.shades_grey,
   );
   bar.start(1, 0);
   return {
-    update(done, total) {
+    update(done, total = done + 1) {
       bar.setTotal(total);
       bar.update(done);
     },

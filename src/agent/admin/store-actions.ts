@@ -1,0 +1,84 @@
+// The methods of the admin service that read and write the keys of stores.
+
+import { Code, ConnectError } from "@connectrpc/connect";
+import type { Store } from "gossip";
+import { mostLike, type Peer } from "gossip/internal/peer.js";
+import type { AdminMethods } from "./admin-methods.js";
+import { timestampOf } from "./messages.js";
+import type { ResolvedAdminOptions } from "./options.js";
+import { exportStore, importLines, keyPages } from "./store-transfer.js";
+import { sentValue, timeoutMsOf, valueMessage } from "./values.js";
+import type { WatcherSlots } from "./watcher-slots.js";
+
+export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedAdminOptions) {
+  function storeOf(name: string): Store {
+    checkAccess(options);
+    const store = peer.runtime.usable.stores.visit(name);
+    if (store === undefined) throw unknownStore(peer, name);
+    return store;
+  }
+
+  return {
+    async getStoreEntry({ store, key }) {
+      const entry = await storeOf(store).entry(key);
+      if (entry === undefined) {
+        const message = `the store ${JSON.stringify(store)} has no key ${JSON.stringify(key)}`;
+        throw new ConnectError(message, Code.NotFound);
+      }
+      return {
+        value: valueMessage(entry.value),
+        version: BigInt(entry.version),
+        expiresAt: entry.expiresAt === undefined ? undefined : timestampOf(entry.expiresAt),
+      };
+    },
+
+    async setStoreEntry({ store, key, value, ttl, ifVersion }) {
+      const ttlMs = timeoutMsOf(ttl);
+      const written = await storeOf(store).set(key, sentValue(value), {
+        ttlMs: ttlMs === 0 ? Infinity : ttlMs,
+        ifVersion: ifVersion === undefined ? undefined : Number(ifVersion),
+      });
+      return { written };
+    },
+
+    deleteStoreEntry: async ({ store, key }) => ({ deleted: await storeOf(store).delete(key) }),
+
+    async *listStoreKeys({ store, prefix }, { signal }) {
+      for await (const page of slots.hold(signal, keyPages(storeOf(store), prefix, signal)))
+        yield { keys: page.map((key) => ({ key })) };
+    },
+
+    exportStore: ({ store, prefix }, { signal }) =>
+      slots.hold(signal, exportStore(storeOf(store), prefix, signal)),
+
+    importStore: ({ store, lines, overwrite }) => importLines(storeOf(store), lines, overwrite),
+  } satisfies Partial<AdminMethods>;
+}
+
+function checkAccess({ hasStoreAccess, isReadOnly }: ResolvedAdminOptions): void {
+  if (!hasStoreAccess) {
+    const message =
+      "this agent gives no access to the keys of stores: start it with --admin-stores (hasStoreAccess in startAdmin)";
+    throw new ConnectError(message, Code.PermissionDenied);
+  }
+  // A read-only port may be open to everyone, without a token.
+  if (isReadOnly) {
+    const message =
+      "this agent is read-only, and even reading a store counts as an action: start it without --read-only";
+    throw new ConnectError(message, Code.PermissionDenied);
+  }
+}
+
+function unknownStore(peer: Peer, name: string): ConnectError {
+  const others = peer
+    .storeStats()
+    .map((store) => store.name)
+    .filter((other) => other !== name);
+  const likely = mostLike(name, others);
+  const advice =
+    likely === undefined
+      ? "see gossip stores, or start an agent with --store"
+      : `is it ${JSON.stringify(likely)}?`;
+  const message = `the store ${JSON.stringify(name)} is unknown, because no member holds it: ${advice}`;
+  return new ConnectError(message, Code.NotFound);
+}

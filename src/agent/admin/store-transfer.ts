@@ -1,0 +1,106 @@
+// Reads a whole store as lines, and writes such lines to a store.
+
+import { create } from "@bufbuild/protobuf";
+import type { Store } from "gossip";
+import { nextTurn, thrownText } from "gossip/internal/peer.js";
+import {
+  ImportFailureSchema,
+  type ImportStoreResponse,
+  ImportStoreResponseSchema,
+} from "../gen/gossip/admin/v1/admin_pb.js";
+import {
+  type EntryLine,
+  endLine,
+  entryLine,
+  headerLine,
+  invalid,
+  MAX_IMPORT_LINES,
+  parseLine,
+  type StoreLine,
+} from "./store-lines.js";
+
+const PAGE_KEYS = 256;
+const PIECE_BYTES = 1_048_576;
+
+/** Gives at least one page. */
+export async function* keyPages(
+  store: Store,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<string[]> {
+  let page: string[] = [];
+  for await (const key of store.keys({ prefix })) {
+    if (page.push(key) < PAGE_KEYS) continue;
+    yield page;
+    page = [];
+    // This member's own shards answer without I/O, which would starve its other callers.
+    await nextTurn();
+    signal.throwIfAborted();
+  }
+  yield page;
+}
+
+/** The pieces of an export. It reads on only when a piece has been taken. */
+export async function* exportStore(
+  store: Store,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<{ text: string; keys: number }> {
+  let keys = 0;
+  const lineOf = async (key: string): Promise<string> => {
+    const entry = await store.entry(key);
+    if (entry === undefined) return "";
+    keys += 1;
+    return entryLine(key, entry);
+  };
+  yield { text: headerLine(store.name), keys };
+  let readsAtOnce = 1;
+  for await (const page of keyPages(store, prefix, signal)) {
+    while (page.length > 0) {
+      const lines = await Promise.all(page.splice(0, readsAtOnce).map(lineOf));
+      const text = lines.join("");
+      for (let at = 0; at < text.length; at += PIECE_BYTES)
+        yield { text: text.slice(at, at + PIECE_BYTES), keys };
+      // Large values are read a few at a time, to bound the memory.
+      const fitting = Math.ceil((PIECE_BYTES * lines.length) / text.length);
+      readsAtOnce = Math.min(2 * readsAtOnce, fitting, PAGE_KEYS);
+    }
+  }
+  yield { text: endLine(keys), keys };
+}
+
+export async function importLines(
+  store: Store,
+  lines: readonly string[],
+  isOverwriting: boolean,
+): Promise<ImportStoreResponse> {
+  if (lines.length > MAX_IMPORT_LINES) {
+    const message = `there are ${lines.length} lines: send at most ${MAX_IMPORT_LINES} in one call`;
+    throw invalid(message);
+  }
+  const response = create(ImportStoreResponseSchema);
+  const ifVersion = isOverwriting ? undefined : 0;
+  const write = async ({ key, value, expiresAt = Infinity }: EntryLine): Promise<void> => {
+    const ttlMs = expiresAt - Date.now();
+    if (ttlMs <= 0) response.expired += 1;
+    else if (await store.set(key, value, { ttlMs, ifVersion })) response.imported += 1;
+    else response.existing += 1;
+  };
+  const writes = lines.map(parseAt).map((line) => line.type === "entry" && write(line));
+  for (const [index, result] of (await Promise.allSettled(writes)).entries()) {
+    if (result.status === "rejected")
+      response.failure ??= create(ImportFailureSchema, {
+        index,
+        message: thrownText(result.reason),
+      });
+  }
+  return response;
+}
+
+function parseAt(text: string, index: number): StoreLine {
+  try {
+    return parseLine(text);
+  } catch (cause) {
+    throw invalid(`lines[${index}]: ${thrownText(cause)}`, cause);
+  }
+}

@@ -1,0 +1,11 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, test } from "vitest";
+import { StoreSummarySchema } from "../gen/gossip/admin/v1/admin_pb.js";
+import { roomFindings } from "./work-findings.js";
+
+test("a holder that is short of memory is one finding, even if all its stores evict", () => {
+  const shares = [{ address: "a:1" }, { address: "b:1", fullness: 1, shortOfMemory: true }];
+  const store = create(StoreSummarySchema, { evicting: true, fullness: 1, shares });
+  const findings = roomFindings({ detail: () => undefined }, [store, store]);
+  expect([...findings]).toMatchObject([{ check: "memory", address: "b:1" }]);
+});

@@ -1,0 +1,103 @@
+// The setting `stores`: the names of the stores that an agent holds, or each name with its options.
+
+import type { StoreOptions } from "gossip";
+import {
+  DEFAULT_STORES,
+  durationMsOf,
+  itemsOf,
+  printable,
+  readBy,
+  record,
+  type Setting,
+  SWITCH_SCHEMA,
+  wholeNumberOf,
+} from "gossip/internal/peer.js";
+import * as v from "valibot";
+
+type HeldStores = Readonly<Record<string, StoreOptions>>;
+
+const UNIT_BYTES: Readonly<Record<string, number>> = {
+  kb: 1e3,
+  mb: 1e6,
+  gb: 1e9,
+  kib: 2 ** 10,
+  mib: 2 ** 20,
+  gib: 2 ** 30,
+};
+
+const OPTIONS = {
+  ttlMs: milliseconds(1, Infinity),
+  maxBytes: readBy(bytesOf, "must be a whole number of bytes, or a size like 512 MiB"),
+  whenFull: readBy(
+    (typed) => (["refuse", "evict"] as const).find((word) => word === typed.toLowerCase()),
+    "must be refuse or evict",
+  ),
+  journal: SWITCH_SCHEMA,
+  recoveryMs: milliseconds(0, Infinity),
+  timeoutMs: milliseconds(1, 60_000),
+};
+const OPTION_NAMES = Object.keys(OPTIONS).join(", ");
+const OPTIONS_SCHEMA = v.partial(
+  v.strictObject(OPTIONS, ({ expected }) =>
+    expected === "never"
+      ? `is not an option of a store: it has ${OPTION_NAMES}`
+      : `must be empty, or have options: ${OPTION_NAMES}`,
+  ),
+);
+
+export const STORES_SETTING: Setting<HeldStores> = {
+  flag: "--store <name>",
+  description: "a store that the agent holds; the config file can give its options",
+  isRepeatable: true,
+  schema: v.pipe(
+    v.unknown(),
+    v.transform(byName),
+    v.check(
+      (input) => !Array.isArray(input),
+      "must be a list of names, or a map like sessions: { maxBytes: 1 GiB }",
+    ),
+    record(v.nullish(OPTIONS_SCHEMA, {})),
+    v.check(
+      (stores) => Object.keys(stores).every((name) => /^[^\ufffd]{1,128}$/.test(name)),
+      "must have names of 1 to 128 characters, in UTF-8",
+    ),
+    v.transform(withDefaults),
+  ),
+  ofFlags: (texts) => texts.flatMap((each) => (each.trim() === "" ? "" : itemsOf(each))),
+  show: (stores) => printable(Object.entries(stores).map(storeText).join(" ")),
+};
+
+function byName(input: unknown): unknown {
+  const names: unknown = typeof input === "string" ? itemsOf(input) : input;
+  const isNames = Array.isArray(names) && names.every((name) => typeof name === "string");
+  return isNames ? Object.fromEntries(names.map((name) => [name.trim(), {}])) : input;
+}
+
+function withDefaults(given: HeldStores): HeldStores {
+  const stores = { ...given };
+  for (const { name, ...defaults } of Object.values(DEFAULT_STORES))
+    if (name in given) stores[name] = { ...defaults, ...given[name] };
+  return stores;
+}
+
+function storeText([name, options]: readonly [string, StoreOptions]): string {
+  const pairs = Object.entries(options).map((pair) => pair.join("="));
+  return pairs.length === 0 ? name : `${name}(${pairs.join(", ")})`;
+}
+
+function milliseconds(least: number, most: number): v.GenericSchema<unknown, number> {
+  const read = (typed: string): number | undefined => {
+    const isEndless = /^(infinity|\.inf)$/i.test(typed);
+    const value = isEndless ? Infinity : (wholeNumberOf(typed, least) ?? durationMsOf(typed, most));
+    return value !== undefined && value >= least && value <= most ? value : undefined;
+  };
+  return readBy(read, `must be ${least} to ${most} milliseconds, as a number or like 30s`);
+}
+
+function bytesOf(typed: string): number | undefined {
+  // Three decimals would be a group of thousands in many locales. Kubernetes leaves out the B.
+  const [, number, unit = ""] = /^(\d+(?:\.\d\d?)?)\s*([kmg]i?)b?$/.exec(typed.toLowerCase()) ?? [];
+  const bytes =
+    wholeNumberOf(typed, 1) ?? Math.round(Number(number) * (UNIT_BYTES[`${unit}b`] ?? 0));
+  return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : undefined;
+}

@@ -1,0 +1,64 @@
+import { Readable } from "node:stream";
+import { expect, test } from "vitest";
+import { readExport } from "./export-reader.js";
+
+const HEADER = '{"format":"gossip-store","version":1}';
+const ENTRY = '{"key":"é😀","value":"a\u2028b"}';
+const FILE = `${HEADER}\n \n${ENTRY}\n{"end":true,"keys":1}\n`;
+
+/** The numbered lines, and then the failure. */
+async function read(chunks: Iterable<Uint8Array>): Promise<string[]> {
+  const seen = [];
+  try {
+    for await (const batch of readExport(Readable.from(chunks)))
+      for (const { number, text } of batch) seen.push(`${number} ${text}`);
+  } catch (error) {
+    seen.push(error.message);
+  }
+  return seen;
+}
+
+test.each([
+  ["no last line end", Buffer.from(FILE.trim())],
+  ["CRLF and a byte order mark", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`)],
+  ["UTF-16", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`, "utf16le")],
+  ["big-endian UTF-16", Buffer.from(`\ufeff${FILE}`, "utf16le").swap16()],
+  ["no header and no end", Buffer.from(`\n\n${ENTRY}`)],
+])("reads a file with %s, however it is split", async (_, bytes) => {
+  expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
+  expect(await read(Array.from(bytes, (byte) => Uint8Array.of(byte)))).toEqual([`3 ${ENTRY}`]);
+});
+
+test.each([
+  ["not JSON", '{"key":"secret","val'],
+  ["not a JSON object", "[]"],
+  ['no "key"', '{"value":"secret"}'],
+  ["key must have", '{"key":"","value":1}'],
+  ["either", '{"key":"secret"}'],
+  ['"ttl" is unknown', '{"key":"a","value":1,"ttl":5}'],
+  ["milliseconds since 1970", '{"key":"a","value":1,"expiresAt":1800000000}'],
+  ["Base64", '{"key":"a","base64":"a*b="}'],
+  ["too large", '{"key":"a","value":9007199254740993}'],
+  ["1048578 bytes", `{"key":"a","value":"${"x".repeat(2 ** 20)}"}`],
+  ["encoding", '{"key":"\xe9","value":1}'],
+  ["version", '{"format":"gossip-store","version":2}'],
+  ["had 2 keys", '{"end":true,"keys":2}'],
+  ["cut off", HEADER],
+])("gives the lines before a bad one, and then its number: %s", async (fault, line) => {
+  const seen = await read([Buffer.from(`${HEADER}\n${ENTRY}\n`), Buffer.from(line, "latin1")]);
+  expect(seen).toEqual([`2 ${ENTRY}`, expect.stringMatching(`^line 3: .*${fault}`)]);
+  expect(seen[1]).not.toContain("secret");
+});
+
+test("refuses an export that is cut off at any byte", async () => {
+  const bytes = Buffer.from(FILE.trim());
+  for (let length = 0; length < bytes.length; length += 1)
+    expect((await read([bytes.subarray(0, length)])).at(-1)).toMatch(/^line \d: /);
+});
+
+test("stops reading a line without an end", async () => {
+  function* endless() {
+    for (;;) yield Buffer.alloc(65_536, "x");
+  }
+  expect(await read(endless())).toEqual([expect.stringMatching(/^line 1: it has more than/)]);
+});

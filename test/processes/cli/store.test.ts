@@ -1,0 +1,98 @@
+// `gossip store`, and an agent that holds a store.
+
+import { expect, test } from "vitest";
+import { serve } from "../../sockets/admin/clients.js";
+import { startAgent } from "../../support/agent.js";
+import { gossip } from "../../support/command.js";
+import { eventually } from "../../support/eventually.js";
+import { testFolder } from "../../support/folder.js";
+import { read } from "../../support/markdown.js";
+import { startPeer } from "../../support/peers.js";
+
+const SAMPLE = read("test/released/store-export-1.jsonl");
+
+async function startHolder(options = {}) {
+  const peer = await startPeer();
+  const store = peer.store("sample", { ttlMs: 60_000, ...options });
+  const { address } = await serve(peer, { hasStoreAccess: true });
+  const run = ([command, ...argv]: string[], input?: string) =>
+    gossip(["store", command, "sample", ...argv, "--admin", address], { input });
+  return { store, run };
+}
+
+test("an export of version 1 is imported, exported as it was, and printed without control characters", async () => {
+  const { store, run } = await startHolder();
+  await store.set("null", "mine");
+  expect((await run(["import"], SAMPLE)).stdout).toMatch(
+    /^imported 5 keys; skipped 1 that had expired; skipped 1 that existed/,
+  );
+  expect([await store.get("null"), await store.get("bytes")]).toEqual([
+    "mine",
+    Uint8Array.of(0, 255, 10),
+  ]);
+  await run(["import", "--overwrite"], SAMPLE);
+  const linesOf = (text: string) =>
+    text
+      .replace(/\d{13}/, (ms) => `${Math.round(Number(ms) / 10_000)}`)
+      .split("\n")
+      .sort();
+  const living = SAMPLE.replace(/.*"expired".*\n/, "").replace('"keys":7', '"keys":6');
+  expect(linesOf((await run(["export"])).stdout)).toEqual(linesOf(living));
+  expect((await run(["keys", "--prefix", "\u001b"])).stdout).toBe("\\u001b[2J\\u000a😀\n");
+  expect((await run(["get", "\u001b[2J\n😀"])).stdout).toBe("\\u009b\\u2028\n");
+  await run(["delete", "bytes"]);
+  expect(await store.get("bytes")).toBeUndefined();
+});
+
+test("export names what is missing, and prints nothing", async () => {
+  const peer = await startPeer();
+  for (const [missing, options] of [
+    ["--admin-stores", {}],
+    ["--admin-token-file", { token: "a-token-of-sixteen-letters" }],
+  ] as const) {
+    const { address } = await serve(peer, options);
+    const ended = await gossip(["store", "export", "sample", "--admin", address]);
+    expect(ended).toEqual({ code: 4, stdout: "", stderr: expect.stringContaining(missing) });
+  }
+});
+
+test.each([
+  [1, "cut off", '{"key":"b","va'],
+  [4, "is full", JSON.stringify({ key: "b", value: "x".repeat(2 ** 20 - 2) })],
+])(
+  "a failed import exits with %i, and gives the line and the count: %s",
+  async (code, fault, line) => {
+    const { run } = await startHolder({ maxBytes: 100_000 });
+    expect(await run(["import"], `{"key":"a","value":1}\n\n${line}`)).toMatchObject({
+      code,
+      stderr: expect.stringMatching(`^gossip: line 3: .*${fault}.*so far imported 1 key`),
+    });
+  },
+);
+
+test("an agent keeps its store through a crash, and owns no keys for it", async () => {
+  const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
+  {
+    await using killed = await startAgent(flags);
+    await gossip([
+      "store",
+      "set",
+      "sessions",
+      "ada",
+      "[1]",
+      "--ttl",
+      "30d",
+      "--admin",
+      killed.admin,
+    ]);
+  }
+  await using agent = await startAgent(flags);
+  const peer = await startPeer({ seeds: [agent.address] });
+  const { value, expiresAt } = await peer.store("sessions", { hold: false }).entry("ada");
+  expect([value, Math.round((expiresAt - Date.now()) / 86_400_000)]).toEqual([[1], 30]);
+  await eventually(() =>
+    expect(peer.owners("key", { count: 2 })).toMatchObject([{ address: peer.address }]),
+  );
+  agent.signal("SIGTERM");
+  expect(await agent.ended()).toBe(0);
+});
