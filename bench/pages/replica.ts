@@ -1,0 +1,85 @@
+// One replica of the page benchmark. A page fails if its session or an item is missing or wrong.
+
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { Session } from "node:inspector/promises";
+import type { AddressInfo } from "node:net";
+import { promisify } from "node:util";
+import express from "express";
+import { rateLimit } from "express-rate-limit";
+import session from "express-session";
+import { serve } from "../../test/support/child.js";
+import { type Mix, SECRET, sessionIdOf } from "./mixes.js";
+import { CONTENDERS, type Stores } from "./stores.js";
+
+const LIFETIME_MS = 3_600_000;
+const FILL_LANES = 256;
+const TEXT = "v".repeat(160);
+const cookie = { maxAge: LIFETIME_MS };
+const inspector = new Session();
+let stores: Stores;
+
+function writeItem(id: string): Promise<boolean> {
+  return stores.cache.set(`item:${id}`, { id, price: Math.random(), text: TEXT }, LIFETIME_MS);
+}
+
+function application({ sessions, counters, cache }: Stores): express.Express {
+  const app = express();
+  app.use(
+    session({ store: sessions, secret: SECRET, cookie, resave: false, saveUninitialized: false }),
+    rateLimit({ store: counters, limit: 1e9, keyGenerator: (request) => request.session.user }),
+  );
+  app.get("/:user/:items/:write", async (request, response) => {
+    const { user, items, write } = request.params;
+    if (request.session.user !== user) throw new Error(`user ${user} has lost the session`);
+    const ids = items.split(",");
+    let body = "";
+    for (const id of ids) {
+      const item = await cache.get(`item:${id}`);
+      if (item?.id !== id) throw new Error(`item ${id} is missing`);
+      body += `<p>${item.text} ${item.price}</p>`;
+    }
+    if (write === "session") request.session.cart = ids;
+    if (write === "item" && !(await writeItem(ids[0] ?? ""))) throw new Error("a write failed");
+    response.send(`<html>${body}</html>\n`);
+  });
+  return app;
+}
+
+async function writeAll(count: number, write: (index: number) => Promise<unknown>): Promise<void> {
+  let next = 0;
+  const lane = async (): Promise<void> => {
+    while (next < count) await write(next++);
+  };
+  await Promise.all(Array.from({ length: FILL_LANES }, lane));
+}
+
+serve({
+  async start(name: string, address?: string) {
+    const open = CONTENDERS[name];
+    if (!open) throw new Error(`there is no contender ${name}: give gossip, redis or memory`);
+    stores = await open(address);
+    const server = application(stores).listen(0, "127.0.0.1");
+    server.keepAliveTimeout = LIFETIME_MS;
+    await once(server, "listening");
+    return { port: (server.address() as AddressInfo).port, address: stores.peer?.address };
+  },
+  ready: () => stores.peer?.ready(),
+  async fill({ users, items }: Mix) {
+    const save = promisify(stores.sessions.set).bind(stores.sessions);
+    await writeAll(users, (user) =>
+      save(sessionIdOf(user), { cookie: new session.Cookie(cookie), user: String(user), cart: [] }),
+    );
+    await writeAll(items, (id) => writeItem(String(id)));
+  },
+  async startProfile() {
+    inspector.connect();
+    await inspector.post("Profiler.enable");
+    await inspector.post("Profiler.start");
+  },
+  async saveProfile(file: string) {
+    const { profile } = await inspector.post("Profiler.stop");
+    inspector.disconnect();
+    writeFileSync(file, JSON.stringify(profile));
+  },
+});
