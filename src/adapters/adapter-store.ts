@@ -7,7 +7,13 @@ import { warnOnce } from "../base/logger.js";
 import type { KeyFilter } from "../base/values/state-values.js";
 import type { Peer } from "../peer/peer.js";
 import { Store, type StoreOptions } from "../store/store.js";
-import { checkPeer, isPromise, type PeerOrPromise, started } from "./starting-peer.js";
+import {
+  checkPeer,
+  isPromise,
+  onceResolved,
+  type PeerOrPromise,
+  started,
+} from "./starting-peer.js";
 
 /** Without `onError`, one kind of failure is reported once in this time. */
 const REPORT_PERIOD_MS = 60_000;
@@ -64,10 +70,11 @@ export function openStore(
 /** A store whose calls wait until it is open, and keep their order. */
 function waitingStore(name: string, opening: Promise<Store>): Store {
   const waiting = Object.create(Store.prototype);
+  const whenOpen = onceResolved(() => opening);
   for (const method of Object.getOwnPropertyNames(Store.prototype)) {
     if (method === "constructor") continue;
     waiting[method] = (...given: unknown[]) =>
-      kept(opening.then((store) => Reflect.get(store, method).apply(store, given)));
+      whenOpen((store) => Reflect.get(store, method).apply(store, given));
   }
   async function* keys(filter?: KeyFilter): AsyncGenerator<string> {
     yield* (await opening).keys(filter);

@@ -5,7 +5,7 @@ import type { Peer } from "../peer/peer.js";
 import type { Store } from "../store/store.js";
 import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
 import { DEFAULT_STORES } from "./default-stores.js";
-import { type PeerOrPromise, started } from "./starting-peer.js";
+import { onceResolved, type PeerOrPromise, started, type WithValue } from "./starting-peer.js";
 import { fittingKey, hashOf } from "./store-keys.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
@@ -42,10 +42,10 @@ export class Counters {
   }
 
   /**
-   * Registers a limiter, and returns a function for the suffix of its prefix. That is empty unless another rule has
+   * Registers a limiter, and supplies the suffix of its prefix. That is empty unless another rule has
    * the same prefix, so a lone limiter shares its keys with 0.3.0. Unknown rules are numbered in order.
    */
-  register(prefix: string, settings: readonly unknown[] | "unknown"): () => Promise<string> {
+  register(prefix: string, settings: readonly unknown[] | "unknown"): WithValue<string> {
     const name = `${this.store.name} ${prefix}`;
     const registered = this.#peer.then((peer) => {
       const groups = groupsByPeer.get(peer) ?? new Map<string, Group>();
@@ -63,12 +63,12 @@ export class Counters {
       return { rule, group };
     });
     void kept(registered);
-    return async () => {
+    return onceResolved(async () => {
       const { rule, group } = await registered;
       if (rule !== group.firstRule) return `~${rule}`;
       group.firstSuffix ??= group.hasOtherRules ? `~${rule}` : "";
       return group.firstSuffix;
-    };
+    });
   }
 
   async read(key: string): Promise<Hits> {

@@ -25,6 +25,7 @@ export class KeyvStore extends EventEmitter {
   /** Keyv 4 and 5 iterate only over the dialects that they know. */
   readonly opts = { dialect: "redis", url: "" };
   readonly #report: Report;
+  #prefix = { namespace: "", text: '""' };
 
   /** @internal */
   constructor(store: Store, report: Report) {
@@ -108,7 +109,10 @@ export class KeyvStore extends EventEmitter {
   }
 
   #keyOf(key: string): string {
-    return fittingKey(JSON.stringify(this.namespace ?? "") + key);
+    const namespace = this.namespace ?? "";
+    if (namespace !== this.#prefix.namespace)
+      this.#prefix = { namespace, text: JSON.stringify(namespace) };
+    return fittingKey(this.#prefix.text + key);
   }
 }
 

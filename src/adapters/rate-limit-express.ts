@@ -3,7 +3,7 @@
 import { kept } from "../base/callbacks.js";
 import { reporter } from "./adapter-store.js";
 import { Counters, type Hits, type RateLimitOptions, ruleOf } from "./counters.js";
-import type { PeerOrPromise } from "./starting-peer.js";
+import type { PeerOrPromise, WithValue } from "./starting-peer.js";
 import { fittingKey } from "./store-keys.js";
 
 /** The options that decide what a limiter counts. */
@@ -55,21 +55,24 @@ export function expressRateLimitStore(
   const onFailure = (error: unknown): void =>
     report("a rate limiter did not take hits back", error);
   let windowMs = 60_000;
-  let suffixOf = async (): Promise<string> => "";
-  const keyOf = async (key: string): Promise<string> => {
-    const suffix = await suffixOf();
-    // The host compares the prefixes of its limiters, to detect a request that is counted twice.
-    if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
-    return `express:${store.prefix}:${key}`;
-  };
+  let withSuffix: WithValue<string> = (call) => call("");
+  const withKey = <Result>(
+    key: string,
+    call: (stored: string) => Promise<Result>,
+  ): Promise<Result> =>
+    withSuffix((suffix) => {
+      // The host compares the prefixes of its limiters, to detect a request that is counted twice.
+      if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
+      return call(`express:${store.prefix}:${key}`);
+    });
   const infoOf = ({ current, ttl }: Hits): ExpressHits => ({
     totalHits: current,
     resetTime: new Date(Date.now() + ttl),
   });
-  const reset = async (key: string): Promise<void> =>
-    void (await counters.store.delete(fittingKey(await keyOf(key))));
-  const resetAll = async (): Promise<void> =>
-    await counters.store.clear({ prefix: await keyOf("") });
+  const add = (stored: string): Promise<Hits> => counters.add(stored, windowMs);
+  const reset = async (stored: string): Promise<void> =>
+    void (await counters.store.delete(fittingKey(stored)));
+  const resetAll = (prefix: string): Promise<void> => counters.store.clear({ prefix });
   const store: ExpressRateLimitStore = {
     prefix: options.prefix ?? "",
     init(limiter) {
@@ -78,22 +81,20 @@ export function expressRateLimitStore(
       if (options.prefix !== undefined) return;
       // express-slow-down sets the limit to 0, and hides its own options from the store.
       const rule = limiter.limit === 0 ? "unknown" : RULE.map((name) => Reflect.get(limiter, name));
-      suffixOf = counters.register(`express:${store.prefix}`, rule);
+      withSuffix = counters.register(`express:${store.prefix}`, rule);
     },
     async get(key) {
-      const hits = await counters.read(await keyOf(key));
+      const hits = await withKey(key, (stored) => counters.read(stored));
       return hits.ttl === 0 ? undefined : infoOf(hits);
     },
-    increment: async (key) => infoOf(await counters.add(await keyOf(key), windowMs)),
+    increment: async (key) => infoOf(await withKey(key, add)),
     async decrement(key) {
       // The host calls it after the response, where most of its versions leave a rejection unhandled.
-      await keyOf(key)
-        .then((stored) => counters.refund(stored))
-        .catch(onFailure);
+      await withKey(key, (stored) => counters.refund(stored)).catch(onFailure);
     },
     // Applications do not await these, because the host's own store cannot fail.
-    resetKey: (key) => kept(reset(key), onFailure),
-    resetAll: () => kept(resetAll(), onFailure),
+    resetKey: (key) => kept(withKey(key, reset), onFailure),
+    resetAll: () => kept(withKey("", resetAll), onFailure),
   };
   return store;
 }

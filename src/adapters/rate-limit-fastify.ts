@@ -1,7 +1,7 @@
 // The store of @fastify/rate-limit.
 
 import { Counters, type Hits, type RateLimitOptions } from "./counters.js";
-import type { PeerOrPromise } from "./starting-peer.js";
+import type { PeerOrPromise, WithValue } from "./starting-peer.js";
 import { callBack } from "./store-keys.js";
 
 /** The options that decide what a limiter counts, and for how long. */
@@ -54,14 +54,14 @@ export function fastifyRateLimitStore(
   return class RouteStore implements FastifyRateLimitStore {
     readonly #settings: FastifySettings;
     readonly #prefix: string;
-    readonly #suffixOf: () => Promise<string>;
+    readonly #withSuffix: WithValue<string>;
 
     constructor(settings: FastifySettings = {}, routePrefix?: string) {
       this.#settings = settings;
       this.#prefix = routePrefix ?? `fastify:${options.prefix ?? ""}`;
       const isShared = routePrefix === undefined && options.prefix !== undefined;
       const rule = isShared ? [] : RULE.map((name) => Reflect.get(settings, name));
-      this.#suffixOf = counters.register(this.#prefix, rule);
+      this.#withSuffix = counters.register(this.#prefix, rule);
     }
 
     incr(key: string, callback: FastifyCallback, timeWindow?: number, max = Infinity): void {
@@ -85,7 +85,7 @@ export function fastifyRateLimitStore(
     }
 
     #call(key: string, callback: FastifyCallback, call: (stored: string) => Promise<Hits>): void {
-      const hits = this.#suffixOf().then((suffix) => call(`${this.#prefix}${suffix}:${key}`));
+      const hits = this.#withSuffix((suffix) => call(`${this.#prefix}${suffix}:${key}`));
       void callBack(hits, callback);
     }
 

@@ -31,6 +31,28 @@ export function started(peer: PeerOrPromise): Promise<Peer> {
   return start;
 }
 
+/** Makes a call with a value that may not be there yet. */
+export type WithValue<Value> = <Result>(call: (value: Value) => Promise<Result>) => Promise<Result>;
+
+/** The first call asks for the value. Calls keep their order, and cost no wait once the value is there. */
+export function onceResolved<Value>(ask: () => Promise<Value>): WithValue<Value> {
+  let asked: Promise<Value> | undefined;
+  let resolved: { readonly value: Value } | undefined;
+  // A call that comes just after the value must not overtake those that still wait.
+  let waitingCount = 0;
+  return (call) => {
+    if (resolved !== undefined) return call(resolved.value);
+    asked ??= ask();
+    waitingCount += 1;
+    const result = asked.then((value) => {
+      waitingCount -= 1;
+      if (waitingCount === 0) resolved = { value };
+      return call(value);
+    });
+    return kept(result);
+  };
+}
+
 async function waitFor(promise: PromiseLike<Peer>): Promise<Peer> {
   const start = startBehind(promise);
   try {

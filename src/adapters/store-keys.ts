@@ -8,7 +8,9 @@ import { nextTick } from "../base/platform-timers.js";
 export function fittingKey(given: string): string {
   // Hosts pass on whatever the application's functions return.
   const key = String(given);
-  if (key !== "" && key.isWellFormed() && Buffer.byteLength(key) <= MAX_KEY_BYTES) return key;
+  // A code unit takes at most three bytes.
+  const isShort = 3 * key.length <= MAX_KEY_BYTES || Buffer.byteLength(key) <= MAX_KEY_BYTES;
+  if (key !== "" && isShort && key.isWellFormed()) return key;
   return `${key.slice(0, 300).toWellFormed()}#${hashOf(key)}`;
 }
 

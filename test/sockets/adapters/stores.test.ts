@@ -154,3 +154,42 @@ test.each([
   const lines = (await child.ended).stdout.trim().split("\n");
   expect(lines.sort()).toEqual(["STOPPED INVALID_ADDRESS", `${how} INVALID_ADDRESS`]);
 });
+
+test("limiters of express-slow-down, whose rules are hidden, count apart", async () => {
+  const peer = await startPeer();
+  const [one, other] = [0, 1].map(() => expressLimiter(peer, { limit: 0 }));
+  expect([await one(), await one(), await other()]).toEqual([1, 2, 1]);
+});
+
+test("Nest does not count a request that it refuses without a block", async () => {
+  const storage = nestThrottlerStorage(await startPeer());
+  const hit = (limit: number) => storage.increment("ada", HOUR_MS, limit, 0, "default");
+  for (const isBlocked of [false, true, true]) expect(await hit(1)).toMatchObject({ isBlocked });
+  expect(await hit(2)).toMatchObject({ isBlocked: false, totalHits: 2 });
+});
+
+test("a failed delete in the cache is reported", async () => {
+  const peer = await startPeer();
+  const onError = vi.fn();
+  const cache = keyvStore(peer, { onError });
+  await peer.stop();
+  await expect(cache.delete("page")).rejects.toMatchObject({ code: "STOPPED" });
+  await expect.poll(() => onError).toHaveBeenCalledOnce();
+});
+
+test("without onError, a repeated failure is logged once", async () => {
+  const log = vi.fn();
+  const cache = keyvStore(startPeer({ logger: { debug() {}, info() {}, warn: log, error: log } }));
+  for (const value of [undefined, 1n]) await expect(cache.set("page", value)).rejects.toThrow();
+  expect(log.mock.calls.join().match(/a write to the store/g)).toHaveLength(1);
+});
+
+test("a limiter's calls keep their order, before and after the start", async () => {
+  const store = expressRateLimitStore(startPeer());
+  store.init({ windowMs: HOUR_MS, limit: 3 });
+  for (const key of ["before", "after"]) {
+    void store.increment(key);
+    void store.resetKey(key);
+    expect(await store.increment(key)).toMatchObject({ totalHits: 1 });
+  }
+});
