@@ -137,6 +137,21 @@ groups:
         annotations:
           summary: "{{ $value }} shards of the store {{ $labels.store }} have no backup"
           action: Stop no holder now. Start a second one, or check the network between them.
+      - alert: GossipStoreNearlyFull
+        expr: max by (job, namespace, cluster, store) (gossip_store_fill_ratio unless gossip_store_evicting > 0) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The store {{ $labels.store }} is {{ $value | humanizePercentage }} full, and will refuse writes"
+          action: Raise maxBytes or the holders' memory, or give keys a shorter lifetime; see `gossip stores`.
+      - alert: GossipStoreShortOfMemory
+        expr: max without (store) (max_over_time(gossip_store_short_of_memory[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is short of memory, so its stores evict keys or refuse writes"
+          action: Raise the limit of its heap or its container, lower maxBytes, or add holders.
       - alert: GossipStoreFull
         expr: increase(gossip_store_refused_writes_total[15m]) > 0
         labels:

@@ -1,6 +1,9 @@
 // `npx tsx scripts/screenshots.ts`, after a build: redraws docs/images. The overview shows real peers with a sick
-// application, and the other pictures a made-up cluster.
+// application, the stores real peers under load, and the other pictures a made-up cluster.
 
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Peer } from "gossip";
 import type { Browser, Page } from "playwright-core";
@@ -10,6 +13,8 @@ import { addressOf, type MockCluster } from "../test/browser/support/mock-cluste
 import { SMALL_MAPS, sicken } from "../test/support/sick-application.js";
 
 const BUILT = new URL("../dist/index.js", import.meta.url).href;
+const built = await import(BUILT);
+const { startAdmin } = await import(new URL("admin/index.js", BUILT).href);
 const FOLDER = "docs/images";
 const SIZE = 30;
 /** So that a spark is on its second hop when the picture is taken. */
@@ -92,8 +97,6 @@ async function take(browser: Browser, url: string, picture: Picture): Promise<vo
 }
 
 async function takeOverview(browser: Browser): Promise<void> {
-  const built = await import(BUILT);
-  const { startAdmin } = await import(new URL("admin/index.js", BUILT).href);
   const peers: Peer[] = [];
   for (const name of ["shop-1", "shop-2", "shop-3", "worker-1"]) {
     const seeds = peers.map(({ address }) => address);
@@ -113,9 +116,43 @@ async function takeOverview(browser: Browser): Promise<void> {
   for (let user = 0; user < 1_250; user++) await sessions.get(`user-${user}`);
   await sicken(peers[3]);
   await using admin = await startAdmin(peers[0], { address: "127.0.0.1:0" });
-  const picture = { name: "overview", view: "overview", ready: ".findings li", height: 1_110 };
+  const picture = { name: "overview", view: "overview", ready: ".findings li", height: 1_130 };
   await take(browser, admin.url, picture);
   await Promise.all(peers.map((peer) => peer.stop()));
+}
+
+async function takeStores(browser: Browser): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-screenshots-"));
+  const peers: Peer[] = [];
+  for (const name of ["store-0", "store-1", "store-2"]) {
+    const seeds = peers.map(({ address }) => address);
+    const peer = await built.Peer.start({
+      address: "127.0.0.1:0",
+      seeds,
+      info: { name },
+      dataDir: join(folder, name),
+    });
+    peer.store("sessions", { maxBytes: 3_500_000 });
+    peer.store("cache", { maxBytes: 1_000_000, whenFull: "evict" });
+    peers.push(peer);
+  }
+  const stores = [peers[0].store("sessions"), peers[0].store("cache")];
+  for (const store of stores) await store.ready();
+  const stage = async (): Promise<void> => {
+    for (let user = 0; user < 2_800; user++) {
+      for (const store of stores) {
+        await store.set(`user-${user}`, "x".repeat(1_000));
+        for (const age of [0.5, 0.9, 0.8 + Math.random() / 3])
+          await store.get(`user-${Math.floor(age * user)}`);
+      }
+      await sleep(12);
+    }
+  };
+  await using admin = await startAdmin(peers[0], { address: "127.0.0.1:0" });
+  const picture = { name: "stores", view: "stores?store=sessions", ready: ".plot canvas" };
+  await take(browser, admin.url, { ...picture, height: 1_180, stage });
+  await Promise.all(peers.map((peer) => peer.stop()));
+  rmSync(folder, { recursive: true });
 }
 
 async function takePictures(browser: Browser): Promise<void> {
@@ -135,6 +172,7 @@ async function takePictures(browser: Browser): Promise<void> {
 const browser = await launchBrowser();
 try {
   await takeOverview(browser);
+  await takeStores(browser);
   await takePictures(browser);
 } finally {
   await browser.close();

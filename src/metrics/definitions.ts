@@ -122,10 +122,16 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   byShare("keys", "Keys of the shards that this peer holds", "keys"),
   byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
+  highestShare("fill_ratio", "This peer's fullness: at 1 it refuses writes or evicts", "fullness"),
+  highestShare(
+    "short_of_memory",
+    "1 while this peer evicts or refuses for lack of memory",
+    "isShortOfMemory",
+  ),
   byShare("hits_total", "Reads by this peer that found a value", "hits"),
   byShare("misses_total", "Reads by this peer that found none", "misses"),
   byShare("writes_total", "Writes and deletes by this peer", "writes"),
-  byShare(
+  highestShare(
     "evicting",
     "1 if this peer evicts keys when it is full, instead of refusing writes",
     "isEvicting",
@@ -344,13 +350,21 @@ function byShare(
   return byStore(name, help, ({ own }) => Number(own?.[key] ?? 0));
 }
 
+/** For a ratio or a switch, whose sum over the stores that share a label would mean nothing. */
+function highestShare(name: string, help: string, key: keyof StoreShare): MetricDefinition {
+  return metric("gauge", `store_${name}`, help, ["store"], (peer) =>
+    sumsBy("store", peer.storeStats(), ({ own }) => Number(own?.[key] ?? 0), Math.max),
+  );
+}
+
 function sumsBy<Stats extends { readonly name: string }>(
   label: string,
   all: readonly Stats[],
   read: (stats: Stats) => number,
+  add = (sum: number, value: number): number => sum + value,
 ): Sample[] {
   const sums = new Map([[OTHER_NAMES, 0]]);
-  for (const each of all) sums.set(each.name, (sums.get(each.name) ?? 0) + read(each));
+  for (const each of all) sums.set(each.name, add(sums.get(each.name) ?? 0, read(each)));
   return Array.from(sums, ([name, sum]) => [{ [label]: name }, sum] as const);
 }
 

@@ -35,6 +35,10 @@ export interface StoreShare {
   readonly bytes: number;
   /** Its `maxBytes`. */
   readonly maxBytes: number;
+  /** From 0 to 1. At 1 it refuses writes or evicts, for its share of `maxBytes` or for its process's memory. */
+  readonly fullness?: number;
+  /** Whether its process is so near its limit of memory that this store shrinks, or refuses calls or copies. */
+  readonly isShortOfMemory?: boolean;
   /** The shards that it holds. */
   readonly heldShards: number;
   /** Its reads that found a value. */
@@ -142,6 +146,7 @@ export class StoreMember implements CalledStore {
       keys: holder?.keyCount ?? 0,
       bytes: usage.recordBytes + usage.receiptBytes,
       maxBytes: this.rules.maxBytes,
+      fullness: holder?.budget.fullness ?? 0,
       heldShards: holder?.shardCount ?? 0,
       hits: this.caller.hits,
       misses: this.caller.misses,

@@ -29,6 +29,22 @@ test("opens on the doctor's findings, and shows stopped work and lost state", as
   await page.locator('tr[data-type="lost"]').getByText('shards "rooms"').waitFor();
 });
 
+test("Stores shows fullness, holders and rates, and no key or value", async () => {
+  const { peer, admin } = await startAgent();
+  peer.store("cache");
+  const store = peer.store("sessions", { maxBytes: 100_000 });
+  await store.set("secret", "secret".repeat(14_000));
+  const page = await openPage(`${admin.url}/#/stores`);
+  await page.getByRole("link", { name: "sessions" }).click();
+  await rowIn(page, "Holders of sessions", /8\d %.*64 of 64.*off/).waitFor();
+  await eventually(async () => {
+    await store.get("secret");
+    expect(await page.locator(".latest").first().textContent()).toMatch(/^Reads[\d.]*[1-9]/);
+  });
+  expect(await page.content()).not.toContain("secret");
+  await expectUsable(page);
+});
+
 test("State shows maps and presence as text", async () => {
   const { peer, admin } = await startAgent();
   const schema = v.string();

@@ -55,6 +55,13 @@ tests:
       - { series: 'gossip_store_shards_without_backup{job="well"}', values: 0x32 9 9 0x6 }
       - { series: 'gossip_store_refused_writes_total{job="sick"}', values: 0+1x40 }
       - { series: 'gossip_store_refused_writes_total{job="well"}', values: 3x40 }
+      - { series: 'gossip_store_fill_ratio{job="sick"}', values: 0.9x40 }
+      - { series: 'gossip_store_evicting{job="sick"}', values: 0x40 }
+      - { series: 'gossip_store_fill_ratio{job="well",store="sessions"}', values: 0.7x40 }
+      - { series: 'gossip_store_fill_ratio{job="well",store="cache"}', values: 1x40 }
+      - { series: 'gossip_store_evicting{job="well",store="cache"}', values: 1x40 }
+      - { series: 'gossip_store_short_of_memory{job="sick"}', values: 0x32 1 0x7 }
+      - { series: 'gossip_store_short_of_memory{job="well"}', values: 1x9 0x30 }
       - { series: 'gossip_store_journal_stale{job="sick"}', values: 1x40 }
       - { series: 'gossip_store_journal_stale{job="well"}', values: 0x34 1 0x5 }
       - { series: 'gossip_store_awaited_journals{job="sick"}', values: 1x40 }
@@ -85,6 +92,8 @@ tests:
           - { labels: '{alertname="GossipWorkStopped",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreClosed",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreWithoutBackup",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreNearlyFull",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreShortOfMemory",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreFull",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreJournalStale",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreWaitsForMembers",job="sick"}', value: 1 }

@@ -17,6 +17,7 @@ import { Overview } from "./views/overview.js";
 import { OwnersView } from "./views/owners-view.js";
 import { ReachView } from "./views/reach-view.js";
 import { StateView } from "./views/state-view.js";
+import { StoresView } from "./views/stores-view.js";
 import { TimelineView } from "./views/timeline-view.js";
 import { TopicsView } from "./views/topics-view.js";
 
@@ -62,6 +63,8 @@ function CurrentView() {
       return <ChartsView />;
     case "topics":
       return <TopicsView topic={current.topic} />;
+    case "stores":
+      return <StoresView chosen={current.store} />;
     case "state":
       return <StateView chosen={current.chosen} />;
     case "owners":

@@ -39,6 +39,13 @@ export class MemoryBudget {
     this.#tombstones = new Tombstones(context, (key) => this.#recent.delete(key));
   }
 
+  /** The size of its values, over its share. Tombstones yield to them. */
+  get fullness(): number {
+    let bytes = 0;
+    for (const { copy } of this.#open.values()) bytes += copy.records.bytesOf("value");
+    return bytes === 0 ? 0 : Math.min(1, bytes / this.#maxBytes);
+  }
+
   /** This holder's share. It leaves room for a member with far more copies than most, after another has died. */
   get #maxBytes(): number {
     const { rules, directory, shardCount } = this.#context;

@@ -2,7 +2,7 @@
 
 import { peerMetrics } from "gossip/metrics";
 import { expect, test } from "vitest";
-import { serve } from "../../sockets/admin/clients.js";
+import { clientOf, serve } from "../../sockets/admin/clients.js";
 import { gossip } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
@@ -19,7 +19,7 @@ test("the figures of a store are summed over holders and callers, without keys o
   await Promise.all(["secret-key", "secret-key", "absent"].map((key) => store.get(key)));
   await eventually(async () => {
     const { stdout, stderr } = await run("--no-header");
-    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +64\/64 +64 +0 +\S+ +\S+\n$/);
+    expect(stdout + stderr).toMatch(/^s\\\S+ +1 +1 +\d{3} +2 +1 +0 +64\/64 +64 +0 +0% +refuse\n$/);
   });
   const text = await (await fetch(new URL("/v1/stores", admin.url))).text();
   expect(text).toContain(holder.address);
@@ -34,4 +34,27 @@ test("the figures of a store are summed over holders and callers, without keys o
     const answer = JSON.parse((await run("--json")).stdout);
     expect(answer).toMatchObject({ stores: [{ keys: 1 }], unanswered: 1 });
   });
+});
+
+test("a nearly full store shows in the table, the metrics and the doctor; a full cache is no finding", async () => {
+  const [agent, holder] = await startCluster(2);
+  const sessions = holder.store("sessions", { maxBytes: 1_000_000 });
+  const cache = holder.store("cache", { maxBytes: 500_000, whenFull: "evict" });
+  for (let key = 0; key < 84; key += 1)
+    for (const store of [sessions, cache]) await store.set(`${key}`, new Uint8Array(10_000));
+  await eventually(() => expect(agent.storeStats()).toHaveLength(2));
+  const admin = await serve(agent);
+  const { findings } = await clientOf(admin).diagnose({});
+  expect(findings.filter(({ problem }) => problem.includes("full"))).toMatchObject([
+    {
+      address: holder.address,
+      problem: expect.stringMatching(/^store "sessions": it is 8\d% full/),
+    },
+  ]);
+  const { stdout } = await gossip(["stores", "--admin", admin.url]);
+  expect(stdout).toMatch(/^cache .* (9\d|100)% +evict\nsessions .* 8\d% +refuse$/m);
+  const metrics = await peerMetrics(holder).metrics();
+  expect(metrics).toContain('gossip_store_fill_ratio{store="sessions"} 0.8');
+  expect(metrics).toContain('gossip_store_evicting{store="cache"} 1');
+  expect(metrics).toContain('gossip_store_writes_total{store="cache"} 84');
 });

@@ -44,6 +44,38 @@ function percent(number: number): string {
 
 const PERCENT = 100;
 
+/** The charts of one store, from the samples of `stores.ts`. */
+export const STORE_CHARTS: readonly ChartModel[] = [
+  {
+    title: "Calls",
+    about: "Reads, and writes or deletes, by all members.",
+    needs: "reads",
+    series: [rate("Reads", "reads"), rate("Writes", "writes")],
+    format: aSecond,
+  },
+  {
+    title: "Hits",
+    about: "Reads that found a value, and reads that found none.",
+    needs: "hits",
+    series: [rate("Hits", "hits"), rate("Misses", "misses")],
+    format: aSecond,
+  },
+  {
+    title: "Fullness",
+    about: "At 100 % a holder refuses writes, or evicts keys.",
+    needs: "percentFull",
+    series: [value("Fullest holder", "percentFull")],
+    format: percent,
+  },
+  {
+    title: "Evictions",
+    about: "Keys that were dropped to make room.",
+    needs: "evictions",
+    series: [rate("Evicted keys", "evictions")],
+    format: aSecond,
+  },
+];
+
 /** All charts, in their order. */
 const CHARTS: readonly ChartModel[] = [
   {

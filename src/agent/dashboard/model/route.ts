@@ -25,6 +25,7 @@ export type Route =
   | { readonly type: "charts" }
   | { readonly type: "topics"; readonly topic?: string }
   | { readonly type: "state"; readonly chosen?: StateChoice }
+  | { readonly type: "stores"; readonly store?: string }
   | { readonly type: "owners" }
   | { readonly type: "member"; readonly address: string };
 
@@ -47,6 +48,10 @@ export function parseRoute(hash: string): Route {
     case "topics": {
       const topic = new URLSearchParams(query).get("topic") ?? "";
       return topic === "" ? { type } : { type, topic };
+    }
+    case "stores": {
+      const store = new URLSearchParams(query).get("store") ?? "";
+      return store === "" ? { type } : { type, store };
     }
     case "owners":
     case "graph":
@@ -92,6 +97,10 @@ export function hrefTo(to: Route): string {
       return to.topic === undefined
         ? "#/topics"
         : `#/topics?${new URLSearchParams({ topic: to.topic })}`;
+    case "stores":
+      return to.store === undefined
+        ? "#/stores"
+        : `#/stores?${new URLSearchParams({ store: to.store })}`;
     default:
       return `#/${to.type}`;
   }

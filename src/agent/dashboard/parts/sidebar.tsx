@@ -27,6 +27,7 @@ const PLACES: readonly Place[] = [
   { to: { type: "charts" }, name: "Charts", icon: "charts" },
   { to: { type: "topics" }, name: "Topics", icon: "topics" },
   { to: { type: "owners" }, name: "Owners", icon: "owners" },
+  { to: { type: "stores" }, name: "Stores", icon: "stores" },
   { to: { type: "state" }, name: "State", icon: "columns" },
 ];
 

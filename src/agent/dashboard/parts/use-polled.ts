@@ -7,7 +7,7 @@ import { POLL_PERIOD_MS } from "../model/limits.js";
 import { pause } from "../model/pause.js";
 import { useLooking } from "./use-looking.js";
 
-interface Polled<T> {
+export interface Polled<T> {
   /** The last good answer. A failure keeps it. */
   readonly answer?: T | undefined;
   /** What to show while there is no answer. */

@@ -8,6 +8,7 @@ import { countStatuses, table } from "../model/member-snapshot.js";
 import { epochMs } from "../model/member-view.js";
 import { hrefTo } from "../model/route.js";
 import { STATUS_NAMES, STATUSES } from "../model/status.js";
+import { readStores } from "../model/stores.js";
 import { Icon } from "../parts/icon.js";
 import { MemberList } from "../parts/member-link.js";
 import { usePolled } from "../parts/use-polled.js";
@@ -24,7 +25,7 @@ export function Overview() {
     <View title="Overview">
       <Findings />
       <MemberCounts />
-      <StoreCard />
+      <StoreCard {...usePolled(readStores)} />
       <ShardTable groups={answer?.groups ?? []} nameOf={({ name }) => name} />
     </View>
   );

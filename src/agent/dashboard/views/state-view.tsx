@@ -1,4 +1,4 @@
-// The stores, maps and presence sets, and the first entries of a map or set. It only reads.
+// The maps and presence sets, and the first entries of a map or set. It only reads.
 
 import { toJsonString } from "@bufbuild/protobuf";
 import { durationMs, ValueSchema } from "@bufbuild/protobuf/wkt";
@@ -13,7 +13,6 @@ import { MemberLink } from "../parts/member-link.js";
 import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";
 import { View } from "../parts/view.js";
-import { StoreCard } from "./store-card.js";
 
 const SHOWN_ENTRIES = 200;
 
@@ -31,11 +30,7 @@ export function StateView({ chosen }: { readonly chosen: StateChoice | undefined
     );
   };
   return (
-    <View
-      title="State"
-      about="The stores, and the maps and presence sets as this agent holds them."
-    >
-      <StoreCard />
+    <View title="State" about="The maps and presence sets, as this agent holds them.">
       <div class="card-pair">
         <TableCard
           title="Maps"

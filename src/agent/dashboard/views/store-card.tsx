@@ -1,16 +1,19 @@
 // The cluster's stores. Their keys and values may be secrets, so the agent gives only figures.
 
-import type { CallOptions } from "@connectrpc/connect";
-import { admin } from "../model/admin-client.js";
-import { bytes, count, counted } from "../model/format.js";
+import type { ListStoresResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { bytes, count, counted, UNKNOWN } from "../model/format.js";
+import { hrefTo } from "../model/route.js";
+import { Fullness } from "../parts/fullness.js";
 import { TableCard } from "../parts/table-card.js";
-import { usePolled } from "../parts/use-polled.js";
+import type { Polled } from "../parts/use-polled.js";
 
-const readStores = (options: CallOptions) => admin.listStores({}, options);
+interface StoreCardProps extends Polled<ListStoresResponse> {
+  /** The store whose details the view shows. */
+  readonly shown?: string | undefined;
+}
 
 /** One row for each store. */
-export function StoreCard() {
-  const { answer, placeholder } = usePolled(readStores);
+export function StoreCard({ answer, placeholder, shown }: StoreCardProps) {
   const { stores = [], unanswered = 0 } = answer ?? {};
   return (
     <TableCard
@@ -19,15 +22,27 @@ export function StoreCard() {
       empty={answer === undefined ? placeholder : "No member holds a store."}
       rows={stores}
       columns={{
-        Store: ({ name }) => name,
+        Store: ({ name }) => (
+          <a href={hrefTo({ type: "stores", store: name })} aria-current={name === shown}>
+            {name}
+          </a>
+        ),
+        "Fullest holder": ({ fullness, evicting }) => (
+          <Fullness fullness={fullness} isEvicting={evicting} />
+        ),
+        "When full": ({ fullness, evicting }) => {
+          if (fullness === undefined) return UNKNOWN;
+          return evicting ? "evicts" : "refuses";
+        },
         Holders: ({ holders }) => count(holders.length),
         Keys: ({ keys }) => count(keys),
-        Size: (store) => bytes(store.bytes),
-        Hits: ({ hits, misses }) => `${count(hits)} of ${count(hits + misses)}`,
-        Evictions: ({ evictions }) => count(evictions),
-        Closed: ({ closedShards }) => shards(closedShards, "failed"),
-        "Without backup": ({ shardsWithoutBackup }) => shards(shardsWithoutBackup, "warned"),
-        Lost: ({ lostShards }) => shards(lostShards, "failed"),
+        "Size with backups": (store) => bytes(store.bytes),
+        "Reads that hit": ({ hits, misses }) =>
+          hits + misses === 0 ? UNKNOWN : `${Math.round((100 * hits) / (hits + misses))} %`,
+        "Evicted keys": ({ evictions }) => count(evictions),
+        "Closed shards": ({ closedShards }) => shards(closedShards, "failed"),
+        "Shards without backup": ({ shardsWithoutBackup }) => shards(shardsWithoutBackup, "warned"),
+        "Lost shards": ({ lostShards }) => shards(lostShards, "failed"),
       }}
     />
   );
