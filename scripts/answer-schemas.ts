@@ -55,8 +55,10 @@ function fileText(command: string, schema: JsonSchema): string {
 function messageSchema(message: DescMessage): JsonSchema {
   const value = VALUES.get(message.typeName);
   if (value !== undefined) return value;
-  // Fields that may be absent are messages, and those of which there is one or another.
-  const required = message.fields.filter((field) => field.fieldKind !== "message" && !field.oneof);
+  // Fields that may be absent are messages, optional ones, and those of which there is one or another.
+  const required = message.fields.filter(
+    (field) => field.fieldKind !== "message" && !field.oneof && !field.proto.proto3Optional,
+  );
   return {
     type: "object",
     properties: Object.fromEntries(
