@@ -35,7 +35,9 @@ const RECORDS_PER_FRAME = 256;
 const MAX_COUNT_DIFFERENCE = 64;
 /** The rate limit on records sent in whole lists. Beyond it we suggest other members. */
 const LIST_RECORDS_PER_SECOND = 50_000;
-/** The same for their metadata bytes, which are compressed at about ten megabytes per second. */
+/** Hundreds of peers may join at once. Each that is turned away costs a dial and a second list. */
+const LIST_RECORDS_AT_ONCE = 4 * LIST_RECORDS_PER_SECOND;
+/** The rate limit on their metadata bytes, which are compressed at about ten megabytes per second. */
 const LIST_BYTES_PER_SECOND = 2_097_152;
 /** The number of other members that a busy peer suggests. */
 const NAMED_OTHERS = 8;
@@ -83,7 +85,7 @@ export class Exchanges implements Module {
 
   constructor(context: ExchangesContext, now: number) {
     this.#context = context;
-    this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now);
+    this.#listRate = new RateLimit(LIST_RECORDS_PER_SECOND, now, LIST_RECORDS_AT_ONCE);
     this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
   }
 

@@ -5,7 +5,7 @@ import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import { ALICE, BOB, loneParts, readyLink } from "../../../../test/support/lone-parts.js";
 import { MASS_JOIN_MS, NEWCOMER_MS, RUMOR_FLUSH_MS } from "../../../base/core/native-timing.js";
 import { mostBytesOf } from "../replication/frame-batches.js";
-import { MASS_JOIN_BYTES_PER_SECOND } from "./mass-join.js";
+import { MASS_JOIN_BURST_BYTES } from "./mass-join.js";
 
 /** A peer whose seed reports `young` members that have just started, and `old` long-running ones. */
 function told(young: number, old = 0, now = 0) {
@@ -46,14 +46,14 @@ test("a peer leaves about half of the dials to others, for a while", () => {
   const awaited = (now: number) =>
     table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
   expect(awaited(NEWCOMER_MS) / 1_000).toBeCloseTo(0.5, 1);
-  expect(awaited(NEWCOMER_MS + 1)).toBe(0);
+  expect(awaited(4 * NEWCOMER_MS + 1)).toBe(0);
 });
 
 test("rumors also go to non-neighbours, within a byte budget", () => {
   const { massJoin } = told(99);
   const record = forged(ALICE, { name: "x".repeat(1_000) });
-  const half = Array(Math.ceil(MASS_JOIN_BYTES_PER_SECOND / mostBytesOf(record) / 2)).fill(record);
-  const receivers = [0, 0, 0, 1_000].map((now) => massJoin.extraReceivers(half, now));
+  const half = Array(Math.ceil(MASS_JOIN_BURST_BYTES / mostBytesOf(record) / 2)).fill(record);
+  const receivers = [0, 0, 0, 4_000].map((now) => massJoin.extraReceivers(half, now));
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
@@ -63,6 +63,20 @@ test("a stall extends the postponement, but a report from a member other than th
   expect(massJoin.postponedUntilMs(100)).toBe(750);
   massJoin.delayBy(9_000, 9_100);
   expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
+});
+
+test("a seed of hundreds keeps passing newcomers on through a slow start with long gaps", () => {
+  const { massJoin } = told(499);
+  for (let now = 0; now <= 3 * MASS_JOIN_MS; now += 2 * NEWCOMER_MS) {
+    massJoin.onNewMember(forged(BOB, { generation: GENERATION }), BOB, now);
+    expect(massJoin.extraReceivers([], now)).toEqual([ALICE]);
+  }
+});
+
+test("one of hundreds that has stalled keeps its link to the seed, and waits longer for the rest", () => {
+  const { massJoin, link } = told(499);
+  massJoin.delayBy(11_000, 11_000);
+  expect([link.usedAtMs, massJoin.postponedUntilMs(11_000)]).toEqual([11_000, 17_000]);
 });
 
 test("one join per second never counts as a mass join in a cluster of a hundred", () => {

@@ -18,6 +18,11 @@ import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
 /** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
 export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
+/** A busy seed sends seldom, and then much. A peer that misses one batch has to fetch a whole list. */
+export const MASS_JOIN_BURST_BYTES = 4 * MASS_JOIN_BYTES_PER_SECOND;
+/** A join takes longer with more members, so beyond this many its time limits grow, up to {@link MAX_STRETCH} times. */
+const STRETCH_MEMBERS = 125;
+const MAX_STRETCH = 4;
 /** The charge for a frame on top of its records. */
 const FRAME_COST_BYTES = 2_048;
 
@@ -37,6 +42,8 @@ export class MassJoin implements Module {
   #source = "";
   /** When that peer last reported one. No other peer can delay our links to neighbours. */
   #toldAtMs = 0;
+  /** On crowded machines, members start with long gaps. */
+  #hasStalled = false;
 
   readonly facts: FactHandlers = {
     stalled: ({ durationMs }, now) => this.delayBy(durationMs, now),
@@ -45,19 +52,24 @@ export class MassJoin implements Module {
   constructor(context: MassJoinContext, now: number) {
     this.#context = context;
     this.#startedAtMs = now;
-    this.#budget = new RateLimit(MASS_JOIN_BYTES_PER_SECOND, now);
+    this.#budget = new RateLimit(MASS_JOIN_BYTES_PER_SECOND, now, MASS_JOIN_BURST_BYTES);
   }
 
   /** `from` told us of a live member that we had never heard of. */
   onNewMember({ generation }: MemberRecord, from: string, now: number): void {
-    if (this.#context.wallClock.wallMs(now) - generation > MASS_JOIN_MS) return;
+    if (this.#context.wallClock.wallMs(now) - generation > this.#stretched(MASS_JOIN_MS)) return;
     const isNewSeries =
-      now - this.#grownAtMs > NEWCOMER_MS || now - this.#seriesAtMs > MASS_JOIN_MS;
+      now - this.#grownAtMs > this.#stretched(NEWCOMER_MS) ||
+      now - this.#seriesAtMs > this.#stretched(MASS_JOIN_MS);
     if (isNewSeries) [this.#count, this.#source, this.#seriesAtMs] = [0, from, now];
     this.#count += 1;
     this.#grownAtMs = now;
     if (from !== this.#source) return;
     this.#toldAtMs = now;
+    this.#keepSourceLink(now);
+  }
+
+  #keepSourceLink(now: number): void {
     const link = this.#context.links.readyTo(this.#source);
     if (link !== undefined && this.postponedUntilMs(now) !== undefined) link.usedAtMs = now;
   }
@@ -69,11 +81,16 @@ export class MassJoin implements Module {
     this.#seriesAtMs += durationMs;
     this.#grownAtMs += durationMs;
     this.#toldAtMs += durationMs;
+    this.#hasStalled = true;
+    this.#keepSourceLink(now);
   }
 
   /** True during a mass join, and while the overlay forms after it. */
   #isOn(now: number): boolean {
-    return now - this.#grownAtMs <= NEWCOMER_MS && 2 * this.#count >= this.#context.table.liveCount;
+    return (
+      now - this.#grownAtMs <= this.#stretched(NEWCOMER_MS) &&
+      2 * this.#count >= this.#context.table.liveCount
+    );
   }
 
   /** How long rumors of new members wait to be batched. */
@@ -90,8 +107,9 @@ export class MassJoin implements Module {
   postponedUntilMs(now: number): number | undefined {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
       return undefined;
-    const quietAtMs = this.#toldAtMs + QUIET_PAUSES * this.pauseMs(now);
-    const untilMs = Math.min(quietAtMs, this.#startedAtMs + MASS_JOIN_MS);
+    const quietMs = QUIET_PAUSES * this.pauseMs(now);
+    const quietAtMs = this.#toldAtMs + (this.#hasStalled ? this.#stretched(quietMs) : quietMs);
+    const untilMs = Math.min(quietAtMs, this.#startedAtMs + this.#stretched(MASS_JOIN_MS));
     return now < untilMs ? untilMs : undefined;
   }
 
@@ -102,7 +120,7 @@ export class MassJoin implements Module {
   awaitsDial(address: string, now: number): boolean {
     const { table, links } = this.#context;
     if (!this.#isLarge(now) || links.to(address) !== undefined) return false;
-    if (now - this.#startedAtMs > MASS_JOIN_MS + NEWCOMER_MS) return false;
+    if (now - this.#startedAtMs > this.#stretched(MASS_JOIN_MS + NEWCOMER_MS)) return false;
     // One dial at a time, so that an overloaded machine does not add to its own load.
     for (const neighbour of table.neighbours()) if (links.isOpening(neighbour)) return true;
     const own = table.own.address;
@@ -119,6 +137,11 @@ export class MassJoin implements Module {
     return links
       .readyAddresses()
       .filter((address) => !table.neighbours().has(address) && this.#budget.take(now, bytes));
+  }
+
+  #stretched(durationMs: number): number {
+    const stretch = this.#context.table.liveCount / STRETCH_MEMBERS;
+    return durationMs * Math.min(Math.max(1, stretch), MAX_STRETCH);
   }
 
   /** A full mesh needs no special handling, because none of its links is wasted. */
