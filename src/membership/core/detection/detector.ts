@@ -7,6 +7,7 @@ import {
   COORDINATOR_PATIENCE_MS,
   COORDINATOR_STEP_MS,
   RELAPSE_MS,
+  SECOND_PORT_PROBE_MS,
 } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
 import type { ProbeAnswered } from "../links/facts.js";
@@ -29,6 +30,8 @@ import { type Confirmation, Suspicion, type SuspicionContext } from "./suspicion
 const FEW_SUSPECTS = 8;
 /** Maximum number of concurrent suspects that are merely silent. */
 const MANY_SUSPECTS = 64;
+/** A healthy peer finds a port closed within this time. */
+const USUAL_CHECK_MS = 2 * SECOND_PORT_PROBE_MS;
 /** The failure reason of a member that answers only now and then. */
 export const QUALITY_CHECK_REASON = "answers too rarely";
 
@@ -193,7 +196,7 @@ export class Detector implements Module {
       .some(({ bulkAtMs }) => now - bulkAtMs < timing.linkTimeoutMs);
     this.#qualityChecks.onResult(address, isLineFull, now);
     if (this.#checks.has(address)) this.#checks.onMissed(address, now);
-    else this.#onResult(address, "silent", [], now);
+    else this.#onResult(address, "silent", [], 0, now);
   }
 
   /** Another watcher asks us to check a member. */
@@ -278,11 +281,17 @@ export class Detector implements Module {
 
   // Suspicion.
 
-  #onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void {
+  #onResult(
+    address: string,
+    result: ProbeResult,
+    askers: readonly Asker[],
+    tookMs: number,
+    now: number,
+  ): void {
     for (const asker of askers) this.#answer(asker, result, 0);
     if (result === "reachable") return this.#onAnswered(address, now);
     const suspicion = this.#suspicions.get(address);
-    if (suspicion === undefined) return this.#suspect(address, result, now);
+    if (suspicion === undefined) return this.#suspect(address, result, tookMs, now);
     // The fact that ends the suspicion of an earlier boot may still be queued.
     const record = this.#context.table.live(address)?.record;
     if (record === undefined || !suspicion.isOf(record)) return;
@@ -290,7 +299,7 @@ export class Detector implements Module {
     suspicion.evaluate(now);
   }
 
-  #suspect(address: string, result: Confirmation, now: number): void {
+  #suspect(address: string, result: Confirmation, checkMs: number, now: number): void {
     const { table, history, counters, memberEvents } = this.#context;
     const record = table.live(address)?.record;
     if (record === undefined || address === table.own.address) return;
@@ -304,7 +313,7 @@ export class Detector implements Module {
     history.add(address, { type: "suspected", reason }, now);
     memberEvents.onSuspected(record, reason);
     table.setSuspected(address, true);
-    const askAtMs = now + this.#askDelayMs(address, result, now);
+    const askAtMs = now + this.#askDelayMs(address, result, checkMs, now);
     const suspicion = new Suspicion(this.#suspicionContext, record, result, askAtMs, now);
     this.#suspicions.set(address, suspicion);
     if (this.#suspicions.size === 1 && result === "silent") this.#proveOwnNetwork(now);
@@ -312,7 +321,7 @@ export class Detector implements Module {
   }
 
   /** One suspicion coordinator is enough; the others wait for its outcome. */
-  #askDelayMs(address: string, result: Confirmation, now: number): number {
+  #askDelayMs(address: string, result: Confirmation, checkMs: number, now: number): number {
     // A slow member usually answers meanwhile, and its watchers are spared the dials.
     const patienceMs = this.#context.control.congestion.patienceMs(now);
     if (result === "silent" && patienceMs > 0) return patienceMs / 2;
@@ -324,7 +333,9 @@ export class Detector implements Module {
     const hashOf = (watcher: string) => hashText(`${address} ${watcher}`, 0);
     const own = hashOf(table.own.address);
     const before = [...table.otherWatchersOf(address)].filter((watcher) => hashOf(watcher) < own);
-    return before.length * COORDINATOR_STEP_MS;
+    // If our port probes were slow, the first question is too, and after a short step all would dial all.
+    const stepMs = Math.min(2 * (checkMs - USUAL_CHECK_MS), COORDINATOR_PATIENCE_MS);
+    return before.length * Math.max(COORDINATOR_STEP_MS, stepMs);
   }
 
   #onAnswered(address: string, now: number): void {

@@ -170,3 +170,12 @@ describe("a check without a result", () => {
     expect(checks.nextAtMs()).toBe(Number.POSITIVE_INFINITY);
   });
 });
+
+test.each([
+  ["refused", "refused"],
+  ["accepted", "probe"],
+])("a closed port is rechecked by one port probe: %s", (outcome, next) => {
+  checks.recheckPort(BOB, NOW);
+  checks.onPortProbe(BOB, outcome, NOW);
+  expect(doneNow()).toEqual([`probePort ${BOB}`, `${next} ${BOB}`]);
+});

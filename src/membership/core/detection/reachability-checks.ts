@@ -19,6 +19,7 @@ export interface Asker {
 interface Check {
   readonly address: string;
   readonly askers: Asker[];
+  readonly begunAtMs: number;
   /** Consecutive refused dials. */
   refusals: number;
   /** How often the link was reopened during this check. */
@@ -34,7 +35,13 @@ export interface CheckContext {
   /** Sends a probe, opening a link if there is none. */
   probe(address: string, now: number): void;
   probePort(address: string, now: number): void;
-  onResult(address: string, result: ProbeResult, askers: readonly Asker[], now: number): void;
+  onResult(
+    address: string,
+    result: ProbeResult,
+    askers: readonly Asker[],
+    tookMs: number,
+    now: number,
+  ): void;
 }
 
 /** The checks under way, one for each member. */
@@ -61,6 +68,14 @@ export class ReachabilityChecks {
     }
     this.#start(address, asker, now);
     this.#context.probe(address, now);
+  }
+
+  /** Checks that a closed port is still closed. One port probe is enough, and far cheaper than a link. */
+  recheckPort(address: string, now: number): void {
+    if (this.#checks.has(address)) return;
+    const check = this.#start(address, undefined, now);
+    check.refusals = 1;
+    this.#probePort(check, now);
   }
 
   /** The link closed with our probe on it. A member that refuses link after link is not redialled for the whole check. */
@@ -144,6 +159,7 @@ export class ReachabilityChecks {
     const check: Check = {
       address,
       askers: asker === undefined ? [] : [asker],
+      begunAtMs: now,
       refusals: 0,
       relinks: 0,
       portProbeAtMs: undefined,
@@ -161,6 +177,6 @@ export class ReachabilityChecks {
 
   #end(check: Check, result: ProbeResult, now: number): void {
     this.#checks.delete(check.address);
-    this.#context.onResult(check.address, result, check.askers, now);
+    this.#context.onResult(check.address, result, check.askers, now - check.begunAtMs, now);
   }
 }

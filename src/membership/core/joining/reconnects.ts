@@ -3,6 +3,7 @@
 import { RECONNECTING } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
+import type { LocalHealth } from "../detection/local-health.js";
 import type { Exchanges } from "../exchanges/exchanges.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
@@ -15,6 +16,7 @@ const RECENTLY_LOST = 4;
 export interface ReconnectsContext
   extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "dials" | "former" | "links"> {
   readonly control: LinkControl;
+  readonly health: LocalHealth;
   readonly exchanges: Exchanges;
 }
 
@@ -55,12 +57,12 @@ export class Reconnects implements Module {
 
   /** Drops expired tombstones, and may queue dials of a random failed member and of the latest ones. */
   #onReconnectPeriod(now: number): void {
-    const { table, wallClock, dials, random, timing } = this.#context;
+    const { table, wallClock, dials, random, timing, health } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
     const failed = table.failed();
-    // A few peers dial each failed member, however many could.
-    const share = (RECONNECTING * failed.length) / table.liveCount;
+    // A few peers dial each failed member, however many could. An overloaded peer leaves it to the others.
+    const share = (RECONNECTING * failed.length) / table.liveCount / health.factor;
     const address = failed[randomIndex(failed.length, random)];
     if (address !== undefined && random() < share) dials.suggest(address, now);
     if (failed.length > RECENTLY_LOST && random() < RECONNECTING / table.liveCount) {

@@ -59,3 +59,18 @@ test("a tombstone is learnt only until it expires", () => {
   alice.tells(forged(BOB, { status: "left" }));
   expect(lone.record(BOB)?.status).toBe("left");
 });
+
+test.each([
+  ["a healthy peer passes a failure on at once", 0, "failed", 2],
+  ["an overloaded peer batches failures", 5, "failed", 1_000],
+  ["an overloaded peer passes a refutation on at once", 5, "live", 2],
+])("%s", (_, score, status, flushAtMs) => {
+  const parts = loneParts();
+  const [alice] = [ALICE, BOB].map((address) => linkedMember(parts, address));
+  const news = { status, incarnation: 1, expiresAt: GENERATION_MINUTES + 60 };
+  parts.table.merge(forged(addressOf(9)));
+  parts.rumorSender.flush(0);
+  parts.health.score = score;
+  parts.dispatcher.onFrame(alice, rumorOf(forged(addressOf(9), news)), 0);
+  expect(parts.rumors.flushAtMs).toBe(flushAtMs);
+});

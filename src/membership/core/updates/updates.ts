@@ -2,6 +2,7 @@
 
 import { Histogram } from "../../../base/core/histogram.js";
 import type { Detector } from "../detection/detector.js";
+import type { LocalHealth } from "../detection/local-health.js";
 import type { Exchanges } from "../exchanges/exchanges.js";
 import type { Rumors } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -31,6 +32,7 @@ export interface UpdatesContext
   readonly massJoin: MassJoin;
   readonly detector: Detector;
   readonly selfCorrection: SelfCorrection;
+  readonly health: LocalHealth;
   readonly exchanges: Exchanges;
   readonly admission: RecordAdmission;
 }
@@ -217,12 +219,19 @@ export class Updates implements Module {
     // A newcomer with a single link has nobody to pass it on to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
-    const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
+    const pauseMs = isJoin ? massJoin.pauseMs(now) : this.#pauseMsOf(merged);
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
     // A joining peer hears of newcomers later than the member that it joins through.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
+  }
+
+  /** An overloaded peer batches failures, which come in numbers when a machine dies. A refutation never waits. */
+  #pauseMsOf({ status }: MemberRecord): number | undefined {
+    const { health, timing } = this.#context;
+    if (status !== "failed" || health.score < 2) return undefined;
+    return ((health.score - 1) * timing.probeTimeoutMs) / 2;
   }
 
   /**
