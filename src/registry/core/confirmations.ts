@@ -11,7 +11,7 @@ import type { RegistryLinks } from "./registry-links.js";
 
 const FIRST_RETRY_MS = 100;
 /** While the registry is busy, acknowledgements wait for a batch at each hop. */
-const BUSY_RETRY_MS = 500;
+const BUSY_RETRY_PAUSES = 25;
 const MAX_RETRY_MS = 2_000;
 
 /** Called when a confirmation is complete. */
@@ -37,6 +37,8 @@ interface HeardRequest {
   readonly linkId: number;
   /** The links that have brought it. Undefined once it has been passed on, or if it need not be. */
   heardOn: Set<number> | undefined;
+  /** The overlay may be broken, so a retry also takes the spare links. */
+  readonly mayBeRetry: boolean;
   isAcknowledged: boolean;
   acks: Head[];
 }
@@ -130,7 +132,8 @@ export class Confirmations {
     if (last !== undefined && generation < last.head.generation && !this.#isListed(frame.head))
       return;
     const heardOn = frame.isRelayed ? new Set([linkId]) : undefined;
-    const request = { frame, linkId, heardOn, isAcknowledged: false, acks: [] };
+    const mayBeRetry = last?.head.seq === frame.head.seq;
+    const request = { frame, linkId, heardOn, mayBeRetry, isAcknowledged: false, acks: [] };
     setLatest(this.#heard, owner, request, context.maxMembers);
     this.#open.add(owner);
     this.#isDue = true;
@@ -177,10 +180,10 @@ export class Confirmations {
   }
 
   /** Passes on the requests of others, and sends the acknowledgements that are ready. */
-  relay(): void {
+  relay(now: number): void {
     this.relayAtMs = Number.POSITIVE_INFINITY;
     for (const asker of this.#open) {
-      this.#passOn(asker);
+      this.#passOn(asker, now);
       if (this.#answer(asker)) this.#open.delete(asker);
     }
   }
@@ -188,7 +191,7 @@ export class Confirmations {
   update(now: number): void {
     if (!this.#isDue) return;
     this.#isDue = false;
-    if (this.#open.size > 0) this.relayAtMs = now;
+    if (this.#open.size > 0) this.relayAtMs = Math.min(this.relayAtMs, now);
     if (this.#own.length === 0) return;
     for (const own of this.#own) this.#settle(own, now);
     this.#own = this.#own.filter(({ waiters }) => waiters.size > 0);
@@ -233,7 +236,7 @@ export class Confirmations {
 
   /** A new round voids the acknowledgements that are on their way, so a busy registry waits until none arrive. */
   #retry(now: number): void {
-    const stalledAtMs = this.#progressAtMs + BUSY_RETRY_MS;
+    const stalledAtMs = this.#progressAtMs + BUSY_RETRY_PAUSES * this.#parts.batching.pauseMs(now);
     if (now >= stalledAtMs || !this.#parts.batching.isBusy(now)) this.#ask(true, now);
     else this.#retryAtMs = Math.min(stalledAtMs, now + FIRST_RETRY_MS);
   }
@@ -250,11 +253,13 @@ export class Confirmations {
     this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
   }
 
-  #passOn(asker: string): void {
+  #passOn(asker: string, now: number): void {
     const { context, links } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;
-    for (const { linkId, address } of links.used.values()) {
+    for (const link of links.used.values()) {
+      const { linkId, address } = link;
+      if (!request.mayBeRetry && links.isSpare(link, now)) continue;
       if (!request.heardOn.has(linkId) && address !== asker) context.send(linkId, request.frame);
     }
     request.heardOn = undefined;

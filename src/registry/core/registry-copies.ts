@@ -32,6 +32,8 @@ export class RegistryCopies {
   readonly #parts: CopiesParts;
   /** Owners for which a neighbour may have something newer. */
   readonly #stale = new Set<string>();
+  /** Owners that a neighbour is sending. They need no look until that ends, or its link ends or falls silent. */
+  readonly #fetching = new Set<string>();
   /** Owners that were announced, but that the member list does not have in that generation yet. */
   readonly #unlisted = new Set<string>();
   readonly #refusedUntilMs = new Map<string, number>();
@@ -76,7 +78,7 @@ export class RegistryCopies {
   }
 
   onLinksChanged(): void {
-    this.#isDue = true;
+    this.#recheckFetches();
     for (const owner of this.#unlisted) this.#recheck(owner);
   }
 
@@ -109,7 +111,7 @@ export class RegistryCopies {
 
   /** A refusal may have ended, or a link may have fallen silent. */
   onTimeout(now: number): void {
-    this.#isDue = true;
+    this.#recheckFetches();
     for (const [owner, untilMs] of this.#refusedUntilMs) {
       if (untilMs <= now && this.#refusedUntilMs.delete(owner)) this.#recheck(owner);
     }
@@ -121,11 +123,14 @@ export class RegistryCopies {
     for (const owner of this.#stale) if (this.#fetch(owner, now)) this.#stale.delete(owner);
   }
 
-  /** Asks a neighbour that has a newer copy, unless one is answering. Returns true if none has a newer copy. */
+  /** Asks a neighbour that has a newer copy, unless one is answering. Returns false if the owner needs another look. */
   #fetch(owner: string, now: number): boolean {
     if (this.#refusedUntilMs.has(owner)) return true;
     const { context, links } = this.#parts;
-    if (links.isFetching(owner, now)) return false;
+    if (links.isFetching(owner, now)) {
+      this.#fetching.add(owner);
+      return true;
+    }
     const generation = context.members.generations.get(owner);
     const seq = this.#seqOf(owner);
     let isCurrent = true;
@@ -196,7 +201,13 @@ export class RegistryCopies {
     if (link.fetches.delete(owner)) this.#recheck(owner);
   }
 
+  #recheckFetches(): void {
+    this.#isDue = true;
+    for (const owner of this.#fetching) this.#recheck(owner);
+  }
+
   #recheck(owner: string): void {
+    this.#fetching.delete(owner);
     this.#stale.add(owner);
     this.#isDue = true;
   }

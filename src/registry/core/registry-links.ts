@@ -1,8 +1,10 @@
 // The sending side of replication: announces the copies that this peer holds, and serves them in pages.
 
+import { IDLE_LINK_MS } from "../../base/core/native-timing.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink, ReplicaLinks } from "../../mesh/core/replica-links.js";
 import { pageAt } from "../../mesh/core/transfer-window.js";
+import type { Batching } from "./batching.js";
 import type { Delta, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import {
@@ -14,8 +16,8 @@ import {
   sizeOf,
 } from "./registry-frames.js";
 
-/** When every member hears from the owner itself, announcements only repair a loss, and can wait. */
-const LAZY_ANNOUNCE_MS = 200;
+/** Announcements that only repair a loss wait for this many of the pauses between batches. */
+const LAZY_PAUSES = 10;
 
 /** Our fetch of one owner's entries. */
 export interface Fetch {
@@ -30,24 +32,36 @@ export class RegistryLink extends ReplicaLink<Fetch> {
   readonly offers = new Map<string, Head>();
   /** Transfers of several pages to the other end, by owner. Each is one consistent state. */
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
+  /** Owners whose copy has changed since it was last announced here. */
+  readonly unannounced = new Set<string>();
+  usedSinceMs = 0;
+
+  hasOffered({ owner, generation, seq }: Head): boolean {
+    const offer = this.offers.get(owner);
+    return offer?.generation === generation && offer.seq >= seq;
+  }
 }
 
 /** The links of the registry. */
 export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #context: RegistryContext;
   readonly #copies: ReadonlyMap<string, OwnerEntries>;
-  /** Owners whose copy has changed since it was last announced. */
-  readonly #changed = new Set<string>();
-  #announceAtMs = Number.POSITIVE_INFINITY;
+  readonly #batching: Batching;
+  /** Owners with a change that the neighbours may hear of only from us. */
+  readonly #urgent = new Set<string>();
+  #urgentAtMs = Number.POSITIVE_INFINITY;
+  #lazyAtMs = Number.POSITIVE_INFINITY;
 
   constructor(
     context: RegistryContext,
     copies: ReadonlyMap<string, OwnerEntries>,
+    batching: Batching,
     onChange: () => void,
   ) {
-    super(context, { open: (link) => this.#open(link), onChange });
+    super(context, { open: (link, now) => this.#open(link, now), onChange });
     this.#context = context;
     this.#copies = copies;
+    this.#batching = batching;
   }
 
   /** Whether there is a link in use to every member. */
@@ -56,6 +70,11 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     if (members.size > this.used.size) return false;
     const linked = new Set(Array.from(this.used.values(), ({ address }) => address));
     return [...members.keys()].every((address) => linked.has(address));
+  }
+
+  /** A link to a former neighbour that another feature keeps open. The overlay reaches all members without it. */
+  isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
+    return now - usedSinceMs > IDLE_LINK_MS && !this.#context.members.neighbours.has(address);
   }
 
   /** Sends our own changes unasked if they fit one page. Otherwise readers fetch them. */
@@ -68,8 +87,11 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   announce(owner: string, isUrgent: boolean, now: number): void {
-    this.#changed.add(owner);
-    this.#announceAtMs = Math.min(this.#announceAtMs, isUrgent ? now : now + LAZY_ANNOUNCE_MS);
+    for (const { unannounced } of this.used.values()) unannounced.add(owner);
+    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + LAZY_PAUSES * this.#batching.pauseMs(now));
+    if (!isUrgent) return;
+    this.#urgent.add(owner);
+    this.#urgentAtMs = Math.min(this.#urgentAtMs, now);
   }
 
   /** The first page goes at once, so that a small change never waits behind a snapshot. */
@@ -85,15 +107,23 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   get announceAtMs(): number {
-    return this.#announceAtMs;
+    return Math.min(this.#urgentAtMs, this.#lazyAtMs);
   }
 
   sendAnnouncements(now: number): void {
-    if (now < this.#announceAtMs) return;
-    const heads = Array.from(this.#changed, (owner) => this.#headOf(owner));
-    this.#changed.clear();
-    this.#announceAtMs = Number.POSITIVE_INFINITY;
-    for (const link of this.used.values()) this.#sendHeads(link, heads);
+    if (now < this.announceAtMs) return;
+    const urgent = Array.from(this.#urgent, (owner) => this.#headOf(owner));
+    const isAllDue = now >= this.#lazyAtMs;
+    this.#urgent.clear();
+    this.#urgentAtMs = Number.POSITIVE_INFINITY;
+    if (isAllDue) this.#lazyAtMs = Number.POSITIVE_INFINITY;
+    for (const link of this.used.values()) {
+      const isNeeded = !this.isSpare(link, now) && !urgent.every((head) => link.hasOffered(head));
+      if (!isAllDue && !isNeeded) continue;
+      const heads = Array.from(link.unannounced, (owner) => this.#headOf(owner));
+      link.unannounced.clear();
+      this.#sendHeads(link, heads);
+    }
   }
 
   update(now: number): void {
@@ -101,8 +131,9 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     this.sendPages(now);
   }
 
-  #open(ready: ReadyLink): RegistryLink {
+  #open(ready: ReadyLink, now: number): RegistryLink {
     const link = new RegistryLink(ready);
+    link.usedSinceMs = now;
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     this.#sendHeads(link, heads);
     return link;

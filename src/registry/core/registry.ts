@@ -83,7 +83,9 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     this.#context = context;
     this.#own = new OwnerEntries(context.address, 0);
     const copies = new Map([[context.address, this.#own]]);
-    const links = new RegistryLinks(context, copies, () => this.#copies.onLinksChanged());
+    const links = new RegistryLinks(context, copies, this.#batching, () =>
+      this.#copies.onLinksChanged(),
+    );
     this.#links = links;
     this.#copies = new RegistryCopies({ context, copies, links, index: this });
     this.#confirmations = new Confirmations({
@@ -156,6 +158,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   update(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
+    // A frame may come before the timer that tells of a silent link.
+    if (now >= this.#links.nextAtMs()) this.#copies.onTimeout(now);
     this.#copies.update(now);
     this.#links.update(now);
     this.#confirmations.update(now);
@@ -175,13 +179,14 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
 
   #sendBatch(hasOwn: boolean, now: number): void {
     if (now < this.#batching.nextAtMs) return;
+    const readyAtMs = Math.min(this.#ownAtMs, this.#relayAtMs);
     if (hasOwn) {
       this.#commit();
       this.#confirmations.sendRequest(now);
     }
     this.#links.sendAnnouncements(now);
-    this.#confirmations.relay();
-    this.#batching.onSent(now);
+    this.#confirmations.relay(now);
+    this.#batching.onSent(readyAtMs, now);
   }
 
   /** A full mesh relays nothing, so batches would only delay it. */
