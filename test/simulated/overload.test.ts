@@ -1,6 +1,7 @@
 // What rest, mass changes and overload cost, in virtual time.
 
 import { expect, test } from "vitest";
+import { findingsOf } from "../../src/agent/admin/findings.js";
 import { machineOf } from "../../src/simulator/faults/crowded-machines.js";
 import { Simulator } from "../../src/simulator/index.js";
 
@@ -70,10 +71,7 @@ test("a crowded machine is at rest a minute after it stood still, and health tel
   expect([sim.agrees, wasSeen, sim.peers.some(seesCongestion)]).toEqual([true, true, false]);
 });
 
-test.each([
-  ["crash", 1_000],
-  ["killHost", 14_000],
-])("a congestion does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
+function congested(): Simulator {
   const sim = settled(8);
   const paused = sim.peers.slice(-3);
   for (const peer of paused) sim.pause(peer);
@@ -81,6 +79,30 @@ test.each([
   for (const peer of paused) sim.resume(peer);
   sim.expectAgreement({ withinMs: 2_000 });
   expect(sim.peers.some(seesCongestion)).toBe(true);
+  return sim;
+}
+
+test("the doctor makes a finding with a remedy of a peer's congestion", () => {
+  const { peer, address } = congested().peers.find(seesCongestion);
+  // A whole self-report needs real ports.
+  const { warnings } = peer.runtime.engine;
+  const report = { warnings, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
+  const examined = new Map([[address, { type: "reported", report, sentAt: 0, receivedAt: 0 }]]);
+  expect(findingsOf(peer.details(), examined)).toMatchObject([
+    {
+      address,
+      severity: "warning",
+      problem: expect.stringContaining("sees congestion"),
+      remedy: "check the CPU load of their machines and of this one",
+    },
+  ]);
+});
+
+test.each([
+  ["crash", 1_000],
+  ["killHost", 14_000],
+])("a congestion does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
+  const sim = congested();
   sim[fault](sim.peer(1));
   sim.expectAgreement({ withinMs });
 });
