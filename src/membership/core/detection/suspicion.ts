@@ -189,7 +189,9 @@ export class Suspicion {
     const pauseMs = (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
     const isSpared = this.ownResult === "silent" && congestion.isSeen(now);
     this.#lookAtMs = now + (isSpared ? Math.max(pauseMs, CONGESTED_PAUSE_MS) : pauseMs);
-    if (this.ownResult === "refused") return checks.recheckPort(this.#record.address, now);
+    // A link would also find a member that is back, but an overloaded peer cannot afford one for each look.
+    if (this.ownResult === "refused" && this.#context.health.score > 1)
+      return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
     // The link may be at fault instead of the member. The checks that others request do not wait for this.
     if (now >= this.#askAtMs || !isSpared) probeAfresh(this.#record.address, now);
