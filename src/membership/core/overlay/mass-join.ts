@@ -17,7 +17,7 @@ import type { MemberRecord } from "../table/member-record.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
 /** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
-export const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
+const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
 /** A busy seed sends seldom, and then much. A peer that misses one batch has to fetch a whole list. */
 export const MASS_JOIN_BURST_BYTES = 4 * MASS_JOIN_BYTES_PER_SECOND;
 /** A join takes longer with more members, so beyond this many its time limits grow, up to {@link MAX_STRETCH} times. */
