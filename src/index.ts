@@ -155,6 +155,7 @@ export type {
 } from "./shards/singleton.js";
 export type { StoreStats } from "./store/peer-stores.js";
 export type {
+  GetOrSetOptions,
   LifetimeOptions,
   Store,
   StoreEntry,

@@ -269,6 +269,7 @@ export class PeerRuntime {
       members: (where) => this.members.live(where),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
+      hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),
       standing: () => ({
         isJoined: join.hasJoined() && !readiness.isJoining,
         isListening: !join.hasJoined() && join.stage === "agreed" && !readiness.isJoining,

@@ -89,6 +89,12 @@ export class Ownership {
     return minMembers === 1 || hasMinMembers(this.#capable(), minMembers);
   }
 
+  hasMinMembersWithout(addresses: ReadonlySet<string>): boolean {
+    const { minMembers } = this.#context;
+    const others = this.#capable().filter(({ address }) => !addresses.has(address));
+    return minMembers === 1 || hasMinMembers(others, minMembers);
+  }
+
   owner(key: string, where?: MemberFilter): Member | undefined {
     const address = this.setOf(where).ownerOf(keyHashIn(key));
     return address === undefined ? undefined : this.#members?.get(address);

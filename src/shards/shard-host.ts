@@ -6,14 +6,16 @@ import { thrownText } from "../base/core/thrown.js";
 import { pause } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
+import type { OnConfirmed } from "../registry/core/confirmations.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import { BulkAnswer } from "../requests/handlers.js";
 import type { Requests } from "../requests/requests.js";
 import { RunFailures } from "./core/run-failures.js";
+import { type Placement, viewOf } from "./core/placement.js";
 import type { Standing } from "./core/shard-candidate.js";
 import { ShardClaims } from "./core/shard-claims.js";
 import type { ShardDirectory } from "./core/shard-directory.js";
-import type { GroupId } from "./core/shard-entries.js";
+import type { GroupId, Origin } from "./core/shard-entries.js";
 import { CANDIDATES_TABLE } from "./core/shard-entries.js";
 import type { CloseReason, Parcel } from "./core/shard-slot.js";
 import { StepAside } from "./core/step-aside.js";
@@ -25,6 +27,8 @@ import { groupText, ShardFaults } from "./shard-faults.js";
 const FETCH_RETRY_MS = 100;
 /** What a waiting request leaves for the open and for its own run. */
 const OPENING_MS = 2_000;
+/** A member that was replaced while it was blocked takes no shards for this long, and longer after each relapse. */
+const QUIET_MS = 10_000;
 
 /** What the hosts of one peer share. */
 export interface HostContext extends FeatureContext {
@@ -43,6 +47,7 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly count: number;
   /** Another feature owns the group: it retires the host in a leave, and counts the open shards. */
   readonly isInternal?: boolean;
+  readonly placement?: Placement;
   report(error: GossipError): void;
 }
 
@@ -60,6 +65,8 @@ export class ShardHost<State = unknown> {
   readonly #waits: Waits;
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
+  readonly #placement: Placement | undefined;
+  #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
   readonly #runFailures = new RunFailures();
   /** Whether `close` may return bytes. */
@@ -73,12 +80,13 @@ export class ShardHost<State = unknown> {
   #ending: Promise<void> | undefined;
 
   constructor(context: HostContext, hosted: HostedGroup<State>) {
-    const { address, environment, directory, failed, mesh } = context;
-    const { group, count } = hosted;
+    const { address, environment, directory, failed } = context;
+    const { group, count, placement } = hosted;
     const registry = context.registry.core;
     this.isInternal = hosted.isInternal === true;
     this.#context = context;
     this.#group = group;
+    this.#placement = placement;
     this.#timeoutMs = hosted.timeoutMs;
     this.#hasState = hosted.close !== undefined && !group.startsWith("singleton/");
     this.#waits = new Waits(environment);
@@ -88,23 +96,20 @@ export class ShardHost<State = unknown> {
       address,
       group,
       count,
-      directory,
+      directory: placement === undefined ? directory : viewOf(directory, placement, address),
+      placement,
       timeoutMs: hosted.timeoutMs,
       isMerging: hosted.merge !== undefined,
       registry: {
         set: (...entry) => this.#announce(() => registry.set(...entry)),
         delete: (...entry) => registry.delete(...entry),
-        confirm: (onDone, now) =>
-          registry.confirm(onDone, now, registry.sparingAllWithout(CANDIDATES_TABLE, group)),
+        confirm: (onDone, now) => this.confirm(onDone, now),
       },
       wake: () => this.wake(),
       open: (shard, state) => this.#later(() => this.#open(shard, state)),
       close: (shard, reason) => this.#later(() => this.#close(shard, reason)),
       merge: (shard, lost) => this.#later(() => this.#merge(shard, lost)),
-      origin: (now) => ({
-        atMs: Math.floor(mesh.context.membership.wallMs(now)),
-        isMajority: failed.isMajority(now),
-      }),
+      origin: (now, shard) => this.#originOf(shard, now),
       graceEndMs: (holder, now) => (this.#hasState ? failed.graceEndMs(holder, now) : now),
       fetch: (shard, from, claimId) => {
         const controller = new AbortController();
@@ -125,6 +130,17 @@ export class ShardHost<State = unknown> {
     this.wake();
   }
 
+  /** Calls back once all members that matter to the group have this member's claims. Returns a way to cancel. */
+  confirm(onDone: OnConfirmed, now: number): () => void {
+    const { registry, address: own } = this.#context;
+    const placement = this.#placement;
+    const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
+    const ignores =
+      placement &&
+      ((address: string) => placement.setAside.has(address) && !placement.setAside.has(own));
+    return registry.core.confirm(onDone, now, spares, ignores);
+  }
+
   isOpen(shard: number): boolean {
     return this.#claims.isOpen(shard) && !this.#stopped.signal.aborted;
   }
@@ -139,9 +155,14 @@ export class ShardHost<State = unknown> {
 
   /** Whether work must wait until a stall is checked, or a conflict is settled. */
   isPaused(shard: number, now = this.#context.environment.now()): boolean {
+    return this.isStalled(now) || this.#claims.isPaused(shard);
+  }
+
+  /** Whether this process has stood still, and has not checked its claims since. */
+  isStalled(now: number): boolean {
     if (now !== this.#checkedAtMs && this.#noteStall(now)) this.wake();
     this.#checkedAtMs = now;
-    return this.#claims.isPaused(shard);
+    return this.#claims.isStalled;
   }
 
   /** Undefined if a handler may start at once. */
@@ -296,6 +317,7 @@ export class ShardHost<State = unknown> {
     const { environment, standing, stallMs } = this.#context;
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
+    if (this.#placement?.setAside.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
     const isBroken = now < this.#aside.untilMs;
     this.#claims.update({ ...standing(), ...(this.#isRetired && { weight: 0 }), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
@@ -308,6 +330,15 @@ export class ShardHost<State = unknown> {
     this.#waits.look();
   }
 
+  /** Any other claim is that of a member that is set aside, and must lose to this one. */
+  #originOf(shard: number, now: number): Origin {
+    const { mesh, failed, directory } = this.#context;
+    return {
+      atMs: Math.floor(mesh.context.membership.wallMs(now)),
+      isMajority: failed.isMajority(now) || directory.claimsOf(this.#group, shard).size > 1,
+    };
+  }
+
   #noteStall(now: number): boolean {
     const { environment, stallMs } = this.#context;
     const gapMs = Math.max(
@@ -315,6 +346,7 @@ export class ShardHost<State = unknown> {
       environment.wallClockMs() - this.#steppedAt.wallMs,
     );
     if (gapMs < 1.5 * stallMs) return false;
+    if (this.#claims.size > 0) this.#stalledAtMs = now;
     this.#claims.onStall();
     return true;
   }
@@ -342,6 +374,9 @@ export class ShardHost<State = unknown> {
   }
 
   async #close(shard: number, reason: CloseReason): Promise<void> {
+    const nowMs = this.#context.environment.now();
+    const wasReplaced = reason === "conflict" && nowMs - this.#stalledAtMs < QUIET_MS;
+    if (wasReplaced && this.#placement !== undefined) this.#aside.begin(nowMs, QUIET_MS);
     this.#closes.started += 1;
     const state = await this.shards.close(shard, reason);
     this.#closes.ended += 1;

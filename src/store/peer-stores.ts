@@ -2,6 +2,7 @@
 
 import { knownOptions } from "../base/call-options.js";
 import { warnOnce } from "../base/logger.js";
+import { UNLIMITED_MEMORY } from "../base/process-memory.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValueOptions } from "../base/values/value-options.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
@@ -12,17 +13,20 @@ import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/sha
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { storeCodec } from "./codec/store-codec.js";
+import { BlockedMembers, SILENT_TABLE } from "./core/blocked-members.js";
+import { MemoryGuard } from "./core/memory-guard.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
+  SHORTAGES_TABLE,
   StoreDirectory,
 } from "./core/store-directory.js";
 import type { StoreFrame } from "./core/store-frames.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
 import type { StoreShare } from "./store-member.js";
-import { StoreMember } from "./store-member.js";
+import { StoreMember, silenceMsOf } from "./store-member.js";
 import { invalidOption, rulesIn, settingsOf } from "./store-options.js";
 import { StoreValues } from "./store-values.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
@@ -41,6 +45,7 @@ const OPTIONS = [
   "timeoutMs",
   "journal",
   "recoveryMs",
+  "nearCacheBytes",
   "onError",
 ];
 
@@ -70,6 +75,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   readonly frames: ServiceFrames<StoreFrame> = {
     store: (link, frame, now) => {
+      this.#context.blockedMembers.onHeard(link.address, now);
+      if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
       const member =
         frame.kind === "keep" ? this.#heirOf(frame.name) : this.members.get(frame.name);
       member?.core.onFrame(link, frame, now);
@@ -77,13 +84,19 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   };
 
   readonly facts: ServiceFacts = {
-    "link-ready": ({ link }) => this.#onLinkChanged(link),
+    "link-ready": ({ link }) => {
+      this.#context.blockedMembers.onLinkReady(link);
+      this.#onLinkChanged(link);
+    },
     "link-room": ({ link }) => this.#onLinkChanged(link),
     "link-over": ({ link }) => this.#onLinkChanged(link),
     // Too few members may be left to write without a backup.
-    "member-dead": () => {
+    "member-dead": ({ address }, now) => {
+      this.#context.blockedMembers.onHeard(address, now);
+      this.#onBlockedChanged();
       for (const { core } of this.members.values()) core.holder?.onMemberChanged();
     },
+    "member-blocked": () => this.#onBlockedChanged(),
     "clock-stepped": () => {
       for (const { core } of this.members.values()) core.onClockStepped();
     },
@@ -98,7 +111,15 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   };
 
   constructor(context: StoresContext) {
-    this.#context = { ...context, service: this };
+    const guard = new MemoryGuard(context.environment.memory ?? UNLIMITED_MEMORY);
+    const blockedMembers = new BlockedMembers({
+      mesh: context.mesh.context,
+      registry: context.registry.core,
+      silenceMs: silenceMsOf(context),
+      oldestCallAtMs: () => this.#oldestCallAtMs,
+      awaitedSince: (atMs) => this.#awaitedSince(atMs),
+    });
+    this.#context = { ...context, service: this, guard, blockedMembers };
     context.mesh.add(this, storeCodec);
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, _value, now) => {
       this.members.get(name)?.core.gate.onAnnouncement(owner, now);
@@ -152,7 +173,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...this.members.keys()]);
     return [...names].sort().map((name) => {
       const member = this.members.get(name);
-      const directory = this.#directoryOf(name);
+      const directory = member?.directory ?? this.#directoryOf(name);
       const count = shards.directory.countOf(directory.group) ?? SHARD_COUNT;
       const states = Array.from({ length: count }, (_, shard) => directory.stateOf(shard));
       return {
@@ -169,15 +190,18 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   update(now: number): void {
     for (const { core } of this.members.values()) core.update(now);
+    this.#context.blockedMembers.update(now);
   }
 
   nextAtMs(): number {
-    let atMs = Infinity;
+    let atMs = Math.min(this.#context.guard.nextAtMs(), this.#context.blockedMembers.nextAtMs);
     for (const { core } of this.members.values()) atMs = Math.min(atMs, core.nextAtMs());
     return atMs;
   }
 
   onTimeout(now: number): void {
+    this.#context.guard.onTimeout(now);
+    this.#context.blockedMembers.onTimeout(now);
     for (const { core } of this.members.values()) core.onTimeout(now);
   }
 
@@ -185,6 +209,25 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     this.#isClosed = true;
     for (const member of this.members.values()) member.stop();
     this.members.clear();
+    this.#context.guard.stores.clear();
+  }
+
+  get #oldestCallAtMs(): number {
+    let atMs = Infinity;
+    for (const { core } of this.members.values()) atMs = Math.min(atMs, core.calls.oldestAtMs);
+    return atMs;
+  }
+
+  /** A call also waits for the one member that keeps a claim from being confirmed. */
+  #awaitedSince(atMs: number): string[] {
+    if (this.#oldestCallAtMs > atMs) return [];
+    const { awaited } = this.#context.registry.core;
+    const holders = [...this.members.values()].flatMap(({ core }) => core.calls.awaitedSince(atMs));
+    return awaited.length === 1 ? [...holders, ...awaited] : holders;
+  }
+
+  #onBlockedChanged(): void {
+    for (const member of this.members.values()) member.onHoldersChanged();
   }
 
   #add(name: string, shardCount?: number): StoreMember {
@@ -194,6 +237,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const member = new StoreMember(this.#context, directory, Math.min(count, SHARD_COUNT));
     if (this.members.size === 0) this.#observe();
     this.members.set(name, member);
+    member.onHoldersChanged();
     return member;
   }
 
@@ -233,6 +277,11 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
       if (value === undefined) this.members.get(name)?.onUnlisted(owner, now);
       this.members.get(name)?.onHoldersChanged();
+    });
+    registry.observe(SHORTAGES_TABLE, (name) => this.members.get(name)?.onShortagesChanged());
+    registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
+      if (value !== undefined) this.#context.blockedMembers.watch(address, now);
+      this.#onBlockedChanged();
     });
     registry.observe(CANDIDATES_TABLE, (group) => memberOf(group)?.onHoldersChanged());
     registry.observe(CLAIMS_TABLE, (key, _owner, _value, now) => {

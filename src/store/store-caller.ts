@@ -12,6 +12,9 @@ import type { Answer, Operation } from "./core/store-frames.js";
 import { clockAt } from "./core/store-frames.js";
 import type { MemberContext } from "./stores-context.js";
 
+/** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
+const AT_ONCE = { reads: 4_096, ms: 5 };
+
 /** A store, as its calls see it. */
 export interface CalledStore {
   readonly subject: string;
@@ -31,6 +34,10 @@ export class StoreCaller {
   writes = 0;
   readonly #context: MemberContext;
   readonly #store: CalledStore;
+  /** The reads of this turn of the event loop that were answered at once. */
+  #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
+  /** One for all refused calls, whose stack traces would fill the heap too. */
+  #outOfMemory: GossipError | undefined;
 
   constructor(context: MemberContext, store: CalledStore) {
     this.#context = context;
@@ -46,12 +53,45 @@ export class StoreCaller {
       if (this.#store.stage !== "running") throw stopped();
       const { name } = this.#store.directory;
       const operation = make();
-      if (!isTraced(name)) return kept(this.#send(operation, read));
+      if (!isTraced(name)) return this.#start(operation, read);
       const call = { type: "store", name, operation: operation.name, headers: {} } as const;
-      return kept(traced(call, () => this.#send(operation, read)));
+      return kept(traced(call, () => this.#start(operation, read)));
     } catch (error) {
       return kept(Promise.reject(error));
     }
+  }
+
+  #start<Result>(
+    operation: Operation,
+    read: (answer: Answer, now: number) => Result,
+  ): Promise<Result> {
+    if (operation.name === "get") {
+      const now = this.#context.environment.now();
+      const answer = this.#store.core.calls.readAtOnce(operation, now);
+      if (answer !== undefined)
+        return this.#inTurn(read(this.#checked(operation, answer), now), now);
+    }
+    if (!this.#context.guard.refusesCalls) return kept(this.#send(operation, read));
+    this.#outOfMemory ??= new GossipError(
+      "STORE_FULL",
+      `${this.#store.subject} takes no more calls until earlier ones have ended, because this process is nearly out of memory: await them, or give it more memory`,
+    );
+    throw this.#outOfMemory;
+  }
+
+  #inTurn<Result>(result: Result, now: number): Promise<Result> {
+    this.#turn ??= { next: this.#nextTurn(), startMs: now, reads: 0 };
+    const turn = this.#turn;
+    turn.reads += 1;
+    const hasTime = turn.reads < AT_ONCE.reads && now - turn.startMs < AT_ONCE.ms;
+    return hasTime ? Promise.resolve(result) : turn.next.then(() => result);
+  }
+
+  async #nextTurn(): Promise<void> {
+    const { nextTurn, setTimer } = this.#context.environment;
+    // Simulated time must pass too.
+    await (nextTurn?.() ?? new Promise<void>((resolve) => setTimer(resolve, 1)));
+    this.#turn = undefined;
   }
 
   #send<Result>(
@@ -86,12 +126,16 @@ export class StoreCaller {
       throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
     }
     if (answer.outcome === "full") {
-      const message = `${this.#store.subject} is full: raise maxBytes, give keys a lifetime, or set whenFull to "evict"`;
+      const isShort = [...this.#store.directory.shortages.values()].some(
+        (each) => each.refusesWrites,
+      );
+      const remedy = isShort ? "give its holders more memory" : "raise maxBytes";
+      const message = `${this.#store.subject} is full: ${remedy}, give keys a lifetime, or set whenFull to "evict"`;
       throw new GossipError("STORE_FULL", message);
     }
     if (name === "get" && answer.value === undefined) this.misses += 1;
     else if (name === "get") this.hits += 1;
-    else if (name !== "keys") this.writes += 1;
+    else if (name !== "keys" && name !== "reserve") this.writes += 1;
     return answer;
   }
 
@@ -105,6 +149,10 @@ export class StoreCaller {
       );
     if (this.#store.awaitedJournals > 0) {
       const message = `${start}: it waits for members to return with their journals. Start them, or lower recoveryMs`;
+      return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
+    }
+    if (this.#store.directory.lacksRoom(holder, shard)) {
+      const message = `${start}: no holder has the memory for the key's shard. Give them more, or add members`;
       return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
     }
     const message = `${start}: the holder ${holder} or its backup is silent, or it has fewer than minMembers`;

@@ -12,13 +12,16 @@ import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
 import type { LocalCopy } from "./core/local-copies.js";
 import { isOlderRelease } from "./core/older-release.js";
+import { PATIENT_TIMEOUT_MS } from "./core/readers.js";
+import { reviewBlocked } from "./core/set-aside.js";
 import type { StoreHost, StoreRules } from "./core/store-context.js";
 import { StoreCore } from "./core/store-core.js";
 import type { StoreDirectory } from "./core/store-directory.js";
-import { HOLDERS_TABLE } from "./core/store-directory.js";
+import { HOLDERS_TABLE, HURRIED_TABLE } from "./core/store-directory.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import type { CalledStore } from "./store-caller.js";
 import { StoreCaller } from "./store-caller.js";
+import { StoreLoads } from "./store-loads.js";
 import { rulesIn, settingsOf, textOfRules } from "./store-options.js";
 import type { MemberContext } from "./stores-context.js";
 
@@ -26,6 +29,12 @@ import type { MemberContext } from "./stores-context.js";
 const SILENCE_MS = 500;
 /** A leaving member offers its last copies to this many others at most. */
 const MAX_HEIR_CANDIDATES = 6;
+/** A cache that the guard bounds stays a little below that bound. */
+const NEARLY_FULL = 0.9;
+
+export function silenceMsOf({ stallMs }: Pick<MemberContext, "stallMs">): number {
+  return Math.max(SILENCE_MS, stallMs);
+}
 
 /** What one member has of a store, and has done with it. */
 export interface StoreShare {
@@ -73,6 +82,7 @@ export class StoreMember implements CalledStore {
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
   readonly caller: StoreCaller;
+  readonly loads: StoreLoads;
   readonly waits: Waits;
   /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
   role: "heir" | "caller" | "holder" = "heir";
@@ -103,7 +113,12 @@ export class StoreMember implements CalledStore {
         set: (...entry) => this.#announce(() => registry.core.set(...entry)),
         delete: (...entry) => registry.core.delete(...entry),
       },
-      silenceMs: Math.max(SILENCE_MS, context.stallMs),
+      silenceMs: silenceMsOf(context),
+      guard: context.guard,
+      wallClockMs: environment.wallClockMs,
+      wake: () => mesh.run(() => {}, context.service),
+      confirm: (onDone, now) => (this.#host as ShardHost).confirm(onDone, now),
+      isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.bequest !== undefined || this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => context.standing().mayTakeOver,
@@ -114,6 +129,7 @@ export class StoreMember implements CalledStore {
     };
     this.core = new StoreCore(host);
     this.caller = new StoreCaller(context, this);
+    this.loads = new StoreLoads(environment, this);
     this.#disk = context.storeFolder && new StoreDisk(context.storeFolder, this);
   }
 
@@ -139,20 +155,22 @@ export class StoreMember implements CalledStore {
   }
 
   get share(): StoreShare {
-    const { holder, usage } = this.core;
+    const { holder, usage, shortage } = this.core;
+    const { fullness, refusesCopies } = shortage.allowance;
     const journal = this.#disk?.journal;
     const journalState = journal?.fault === undefined ? "working" : "stale";
     return {
       keys: holder?.keyCount ?? 0,
       bytes: usage.recordBytes + usage.receiptBytes,
       maxBytes: this.rules.maxBytes,
-      fullness: holder?.budget.fullness ?? 0,
+      fullness: Math.max(fullness, holder?.budget.fullness ?? 0),
+      isShortOfMemory: fullness > NEARLY_FULL || refusesCopies || usage.guard.refusesCalls,
       heldShards: holder?.shardCount ?? 0,
       hits: this.caller.hits,
       misses: this.caller.misses,
       writes: this.caller.writes,
-      isEvicting: holder?.budget.mayEvict ?? false,
-      evictions: holder?.budget.evictions ?? 0,
+      isEvicting: shortage.evicts,
+      evictions: holder?.eviction.count ?? 0,
       refusedWrites: holder?.budget.refusals ?? 0,
       lostShards: holder?.losses.shards ?? 0,
       journal: journal === undefined ? "off" : journalState,
@@ -167,6 +185,8 @@ export class StoreMember implements CalledStore {
     Object.assign(this.rules, rules);
     this.role = isHolding ? "holder" : "caller";
     this.#context.join.fitInto(rules.timeoutMs);
+    if (rules.timeoutMs < PATIENT_TIMEOUT_MS)
+      this.#announce(() => this.#context.registry.set(HURRIED_TABLE, this.name, new Uint8Array()));
     if (!isHolding) return;
     if (this.#disk !== undefined) return void this.#holdOnceLoaded(this.#disk);
     this.run((now) => this.core.gate.begin(0, now));
@@ -216,14 +236,13 @@ export class StoreMember implements CalledStore {
 
   onClaimChanged(shard: number, now: number): void {
     if (shard >= this.shardCount) return;
-    this.core.calls.onRoutesChanged();
-    this.core.holder?.onClaimChanged(shard, now);
-    this.core.gate.onShardsChanged();
+    this.core.onClaimChanged(shard, now);
     this.waits.lookSoon();
   }
 
   onCopiesChanged(shard: number): void {
     if (shard < this.shardCount) this.core.holder?.onCopiesChanged(shard);
+    if (this.directory.shortages.size > 0) this.#host?.onChanged(shard);
     this.core.gate.onShardsChanged();
     this.waits.lookSoon();
   }
@@ -234,21 +253,27 @@ export class StoreMember implements CalledStore {
     if (status !== "live" && status !== "left") this.core.missing.onFailed(address, now);
   }
 
+  onShortagesChanged(): void {
+    if (this.directory.onShortagesChanged()) this.#onPlacementChanged();
+  }
+
+  /** A holder, a candidacy or the blocked members have changed. */
   onHoldersChanged(): void {
-    const { holder } = this.core;
+    const { holder, shortage } = this.core;
+    const { mesh, blockedMembers, hasMinMembersWithout } = this.#context;
     this.waits.lookSoon();
+    if (reviewBlocked(this.directory, mesh.context, blockedMembers.silent, hasMinMembersWithout))
+      this.#onPlacementChanged();
+    const own = textOfRules(this.rules);
+    const texts = new Set([...this.directory.holders.values(), ...(holder ? [own] : [])]);
+    shortage.evicts =
+      texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
     if (holder === undefined) return;
     if (this.directory.onHoldersChanged()) holder.onMemberChanged();
-    const own = textOfRules(this.rules);
-    const all = Array.from(this.directory.holders, ([address, text]) => ({
-      address,
-      ...rulesIn(text),
-    }));
-    holder.budget.mayEvict = [this.rules, ...all].every(({ whenFull }) => whenFull === "evict");
-    const other = all.find((rules) => textOfRules(rules) !== own);
+    const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
     const fault =
       other &&
-      `it has ${own} here, and ${textOfRules(other)} at ${other.address}. Give all holders the same options`;
+      `it has ${own} here, and ${textOfRules(rulesIn(other))} at ${address}. Give all holders the same options`;
     if (fault && this.#optionsFault === undefined) this.#reportLater("INVALID_OPTION", fault);
     this.#optionsFault = fault;
   }
@@ -303,6 +328,7 @@ export class StoreMember implements CalledStore {
     const wasLeaving = this.stage === "flushing";
     this.stage = "stopped";
     this.waits.stop();
+    this.loads.stop();
     this.core.calls.onTimeout(this.#context.environment.now(), Infinity);
     this.#disk?.close();
     const isKept = this.#disk?.isLoaded === true || (this.core.bequest?.heirCount ?? 0) > 0;
@@ -318,6 +344,12 @@ export class StoreMember implements CalledStore {
     const { mesh, shards } = this.#context;
     const error = new GossipError("STATE_LOST", `${this.subject}: its journal ${fault}`);
     this.run(() => mesh.context.later(() => shards.report(error, this.onError, false)));
+  }
+
+  #onPlacementChanged(): void {
+    this.core.holder?.onMemberChanged();
+    this.#context.registry.core.recheck();
+    this.#host?.onChanged(undefined);
   }
 
   /** The application must not be called during a step of the core. */
@@ -348,7 +380,7 @@ export class StoreMember implements CalledStore {
       this.directory.group,
       this.shardCount,
       { onError },
-      { open: () => {}, isInternal: true },
+      { open: () => {}, isInternal: true, placement: this.directory },
     );
   }
 

@@ -6,6 +6,7 @@ import type { StoreRules } from "./core/store-context.js";
 import { MAX_TTL_MS } from "./core/store-frames.js";
 
 const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
+const DEFAULT_NEAR_CACHE_BYTES = 8 * 1_024 * 1_024;
 const DEFAULT_TIMEOUT_MS = 15_000;
 
 /** The options that holders tell each other. */
@@ -22,6 +23,7 @@ export function settingsOf(given: GivenSettings, earlier: StoreRules | undefined
     maxBytes = DEFAULT_MAX_BYTES,
     whenFull = "refuse",
     timeoutMs = DEFAULT_TIMEOUT_MS,
+    nearCacheBytes = DEFAULT_NEAR_CACHE_BYTES,
     ttlMs,
     recoveryMs,
     journal = whenFull !== "evict",
@@ -32,19 +34,25 @@ export function settingsOf(given: GivenSettings, earlier: StoreRules | undefined
   if (ttlMs !== undefined) lifetimeOf(ttlMs);
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1)
     throw invalidOption(`maxBytes is ${String(maxBytes)}: give a whole number above 0`);
+  if (!Number.isSafeInteger(nearCacheBytes) || nearCacheBytes < 0)
+    throw invalidOption(`nearCacheBytes is ${String(nearCacheBytes)}: give a whole number, or 0`);
   if (whenFull !== "refuse" && whenFull !== "evict")
     throw invalidOption('whenFull must be "refuse" or "evict"');
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 1 && timeoutMs <= MAX_TIMEOUT_MS))
     throw invalidOption(
       `timeoutMs is ${String(timeoutMs)}: give 1 to ${MAX_TIMEOUT_MS} milliseconds`,
     );
-  for (const name of ["maxBytes", "whenFull", "timeoutMs", "journal", "recoveryMs"] as const) {
-    if (earlier === undefined || (given[name] ?? earlier[name]) === earlier[name]) continue;
+  if (earlier !== undefined) checkUnchanged(given, earlier);
+  return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs, journal, recoveryMs, nearCacheBytes };
+}
+
+function checkUnchanged(given: GivenSettings, earlier: StoreRules): void {
+  for (const name of Object.keys(earlier) as (keyof StoreRules)[]) {
+    if (name === "ttlMs" || (given[name] ?? earlier[name]) === earlier[name]) continue;
     throw invalidOption(
       `the store is open with ${name} ${earlier[name] ?? "at its default"}: give the same, or use another name`,
     );
   }
-  return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs, journal, recoveryMs };
 }
 
 /**

@@ -1,5 +1,6 @@
 // What `peer.store` returns: it checks each call, and turns its answer into a value or an error.
 
+import { AsyncResource } from "node:async_hooks";
 import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
@@ -14,14 +15,15 @@ import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
 import { WAIT_OPTIONS } from "../base/waits.js";
-import { keyHashOf } from "../routing/core/owner-set.js";
 import type { Answer, Operation } from "./core/store-frames.js";
+import { hashOf, shardOf } from "./core/store-frames.js";
 import type { StoreMember } from "./store-member.js";
 import { invalidOption, lifetimeOf } from "./store-options.js";
 import type { StoreValues } from "./store-values.js";
 
 /** Scans of this many shards run at once. */
 const SCANS_AT_ONCE = 16;
+const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
 
 /** Options of {@link Peer.store}. */
 export interface StoreOptions<
@@ -43,6 +45,8 @@ export interface StoreOptions<
    * 10,000 ms, but not so long that a call fails. A given time is waited in full.
    */
   readonly recoveryMs?: number | undefined;
+  /** Bounds the answers that this member keeps for repeated reads. They are never stale. Default 8 MiB; 0 keeps none. */
+  readonly nearCacheBytes?: number | undefined;
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
@@ -62,6 +66,12 @@ export interface LifetimeOptions {
 export interface StoreSetOptions extends LifetimeOptions {
   /** Writes only if the key still has this version. 0 means that it is absent. */
   readonly ifVersion?: number | undefined;
+}
+
+/** Options of {@link Store.getOrSet}. */
+export interface GetOrSetOptions extends LifetimeOptions {
+  /** Then the loader's signal is aborted, its call fails, and another call loads. Default 10,000. */
+  readonly loadTimeoutMs?: number | undefined;
 }
 
 /** A value with what the store knows about it. */
@@ -108,8 +118,56 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** The value of a key with its version and its expiry, or undefined. */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    return this.#entry(key, true);
+  }
+
+  /**
+   * As {@link entry}, but the near cache may answer. A touch may have made the lifetime longer than it says.
+   *
+   * @internal
+   */
+  cachedEntry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    return this.#entry(key, false);
+  }
+
+  /**
+   * The value of a key. If it is absent, one call in the whole cluster loads and stores it, and the others wait.
+   * A write or a delete during the load keeps the loaded value from being stored.
+   *
+   * @throws Whatever this call's loader throws. REQUEST_FAILED after `loadTimeoutMs`.
+   */
+  getOrSet(
+    key: string,
+    load: (context: {
+      readonly signal: AbortSignal;
+    }) => PublishedValue<Schema, Value> | PromiseLike<PublishedValue<Schema, Value>>,
+    options: GetOrSetOptions = {},
+  ): Promise<ReceivedValue<Schema, Value>> {
+    const getOrSet = async (): Promise<ReceivedValue<Schema, Value>> => {
+      const { ttlMs, loadTimeoutMs } = this.#known("getOrSet", options, ["ttlMs", "loadTimeoutMs"]);
+      const timeoutMs = loadTimeoutOf(loadTimeoutMs);
+      if (typeof load !== "function")
+        throw invalidOption("getOrSet needs a function that loads the value");
+      const operation = this.#operation("get", key, undefined, ttlMs);
+      let text = await this.#member.caller.call(
+        () => operation,
+        ({ value }) => value,
+      );
+      const run = async (signal: AbortSignal): Promise<string> =>
+        this.#values.encode(await load({ signal }));
+      // The loader may run after those of other calls, and must still see its own request's context.
+      text ??= await this.#member.loads.add({ operation, timeoutMs, run: AsyncResource.bind(run) });
+      return this.#values.decode(key, text) as ReceivedValue<Schema, Value>;
+    };
+    return kept(getOrSet());
+  }
+
+  #entry(
+    key: string,
+    needsExpiry: boolean,
+  ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     return this.#member.caller.call(
-      () => this.#operation("get", key),
+      () => ({ ...this.#operation("get", key), needsExpiry }),
       (answer, now) => {
         if (answer.value === undefined) return undefined;
         const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
@@ -162,9 +220,17 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** Gives a key a new lifetime. Resolves with false if the key is absent: it never brings one back. */
-  touch(key: string, ttlMs?: number): Promise<boolean> {
-    return this.#member.caller.call(() => this.#operation("touch", key, undefined, ttlMs), isDone);
+  /** Gives a key a new lifetime. Resolves with false if the key is absent, or `ifVersion` does not match. */
+  touch(
+    key: string,
+    ttlMs?: number,
+    options?: Pick<StoreSetOptions, "ifVersion">,
+  ): Promise<boolean> {
+    return this.#member.caller.call(() => {
+      const ifVersion = options?.ifVersion;
+      if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
+      return this.#operation("touch", key, undefined, ttlMs, ifVersion);
+    }, isDone);
   }
 
   /** Resolves with true if the key was there. */
@@ -243,19 +309,29 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     ifVersion?: number,
   ): Operation {
     checkKey(key);
-    const shard = keyHashOf(key) % this.#member.shardCount;
+    const hash = hashOf(key);
     return {
       name,
-      shard,
+      shard: shardOf(hash, this.#member.shardCount),
       key,
+      hash,
       value,
       ttlMs: ttlMs === undefined ? this.#ttlMs : lifetimeOf(ttlMs),
       ifVersion,
+      needsExpiry: false,
     };
   }
 
   #scan(name: "keys" | "clear", shard: number, key: string, value?: string): Promise<Answer> {
-    const operation = { name, shard, key, value, ttlMs: 0, ifVersion: undefined };
+    const operation = {
+      name,
+      shard,
+      key,
+      hash: hashOf(key),
+      value,
+      ttlMs: 0,
+      ifVersion: undefined,
+    };
     return this.#member.caller.call(
       () => operation,
       (answer) => answer,
@@ -290,6 +366,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       ? undefined
       : (this.#values.decode(key, text) as ReceivedValue<Schema, Value>);
   }
+}
+
+function loadTimeoutOf(givenMs = LOAD_TIMEOUT_MS.byDefault): number {
+  const { most } = LOAD_TIMEOUT_MS;
+  if (typeof givenMs === "number" && givenMs >= 1 && givenMs <= most) return Math.ceil(givenMs);
+  throw invalidOption(`loadTimeoutMs is ${String(givenMs)}: give 1 to ${most} milliseconds`);
 }
 
 function checkVersion(what: string, version: number): void {

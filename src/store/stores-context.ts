@@ -6,6 +6,8 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
+import type { BlockedMembers } from "./core/blocked-members.js";
+import type { MemoryGuard } from "./core/memory-guard.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 export interface StoresContext extends FeatureContext {
@@ -16,12 +18,16 @@ export interface StoresContext extends FeatureContext {
   /** Others cannot declare this peer failed after a shorter stall. */
   readonly stallMs: number;
   standing(): Standing;
+  hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
   metadataOf(address: string, key: string): string | undefined;
   /** The members that take work. Agents that only look are not among them. */
   workers(): string[];
 }
 
-/** The same, with the service that runs the cores of all stores. */
+/** The same, with what all stores share. */
 export interface MemberContext extends StoresContext {
+  /** Runs their cores. */
   readonly service: AnyService;
+  readonly guard: MemoryGuard;
+  readonly blockedMembers: BlockedMembers;
 }

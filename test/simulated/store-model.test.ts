@@ -64,6 +64,17 @@ class History {
     if (isScan) this.answer();
   }
 
+  /** A second caller reads a key until it has cached it. The reference checks its later reads too. */
+  cache(index) {
+    if (this.isSplit) return;
+    this.answer();
+    for (let left = 2; left > 0; left -= 1) {
+      const call = this.callers[1].call("get", pick(KEYS, index));
+      this.calls.push({ call, side: 0, at: this.net.now });
+      this.answer();
+    }
+  }
+
   deliver(index) {
     for (let left = 1 + (index % 8); left > 0; left -= 1) this.net.deliver();
   }
@@ -195,6 +206,7 @@ function stepsOf(names, conditions) {
   ];
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.tuple(fc.constant("call"), fc.nat(5), call) },
+    { weight: 1, arbitrary: fc.tuple(fc.constant("cache"), fc.nat(2)) },
     { weight: 2, arbitrary: fc.tuple(fc.constant("deliver"), fc.nat(7)) },
     { weight: 3, arbitrary: fc.tuple(fc.constantFrom(...faults), fc.nat(419)) },
   );

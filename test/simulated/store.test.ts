@@ -4,29 +4,9 @@ import * as v from "valibot";
 import { describe, expect, test } from "vitest";
 import { sessionStore } from "../../src/adapters/express-session.js";
 import { expressRateLimitStore } from "../../src/adapters/rate-limit.js";
-import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
-
-const SHARDS = 16;
-const range = (length: number) => Array.from({ length }, (_, index) => index);
-
-/** A cluster in which each member has opened one store. */
-async function cluster(peers: number, options = {}, zoneOf?) {
-  const sim = new Simulator({ seed: peers, peers });
-  for (const { peer, index } of zoneOf ? sim.peers : [])
-    peer.updateInfo({ name: "", metadata: { zone: zoneOf(index) } });
-  const errors = [];
-  const open = ({ peer }: SimPeer, own = {}) => {
-    const onError = (error) => errors.push(error);
-    return peer.runtime.features.stores.open("s", { onError, ...options, ...own }, SHARDS);
-  };
-  const stores = sim.running.map((peer) => open(peer));
-  const run = (promise) => settle(sim, promise);
-  await run(Promise.all(stores.map((store) => store.ready())));
-  const sum = (figure) =>
-    sim.running.reduce((total, { peer }) => total + peer.storeStats()[0].own[figure], 0);
-  return { sim, stores, store: stores[0], errors, open, run, sum };
-}
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 async function keysOf(store, options?) {
   const keys = [];

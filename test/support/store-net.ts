@@ -2,11 +2,13 @@
 
 import { textOfBytes } from "../../src/base/core/byte-text.js";
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { UNLIMITED_MEMORY } from "../../src/base/process-memory.js";
 import { ByteReader } from "../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../src/store/codec/store-codec.js";
 import { Copy } from "../../src/store/core/copy.js";
+import { MemoryGuard } from "../../src/store/core/memory-guard.js";
 import { Merge } from "../../src/store/core/merge.js";
 import { JSON_MARK } from "../../src/store/core/operations.js";
 import { StoreCore } from "../../src/store/core/store-core.js";
@@ -15,7 +17,7 @@ import {
   HOLDERS_TABLE,
   StoreDirectory,
 } from "../../src/store/core/store-directory.js";
-import { clockAt } from "../../src/store/core/store-frames.js";
+import { clockAt, hashOf } from "../../src/store/core/store-frames.js";
 import { pagesOf } from "../../src/store/core/transfer.js";
 
 const WRITER = new ByteWriter();
@@ -38,6 +40,7 @@ class Member {
   /** It gets no frames and no timeouts. */
   isStalled = false;
   isPaused = false;
+  sleptMs = 0;
   mayWriteAlone = true;
   capabilities = OWN_CAPABILITIES;
   /** The claim that it takes for the shard's. */
@@ -75,6 +78,10 @@ class Member {
       shardCount: 1,
       rules: net.rules,
       silenceMs: 500,
+      guard: new MemoryGuard(UNLIMITED_MEMORY),
+      wallClockMs: () => net.now + this.sleptMs,
+      wake: () => {},
+      isStalled: () => this.isPaused,
       isPaused: () => this.isPaused,
       mayWriteAlone: () => this.mayWriteAlone,
       mayInherit: () => true,
@@ -91,8 +98,11 @@ class Member {
   /** Returns the call, which gets its `result` when it ends. */
   call(name, key, { value, ttlMs = 0, ifVersion } = {}) {
     const text = name === "set" ? JSON_MARK + value : value?.toString();
-    const call = { name, shard: 0, key, value: text, ttlMs, ifVersion };
-    this.core.calls.add(call, (result) => Object.assign(call, { result }), this.net.now);
+    const call = { name, shard: 0, key, hash: hashOf(key), value: text, ttlMs, ifVersion };
+    const onResult = (result) => Object.assign(call, { result });
+    const answer = name === "get" && this.core.calls.readAtOnce(call, this.net.now);
+    if (answer) onResult(answer);
+    else this.core.calls.add(call, onResult, this.net.now);
     this.net.update();
     return call;
   }
@@ -106,8 +116,7 @@ class Member {
 
   follow(claim) {
     this.claim = claim;
-    this.core.calls.onRoutesChanged();
-    this.core.holder?.onClaimChanged(0, this.net.now);
+    this.core.onClaimChanged(0, this.net.now);
   }
 
   /** Its copy, as a file has it. */
@@ -136,6 +145,7 @@ class Member {
       membership: {
         address,
         generation: () => 0,
+        generationOf: () => 0,
         statusOf: () => "live",
         wallMs: (now) => 1e9 + now,
         capabilitiesOf: (of) => net.members.find((each) => each.address === of)?.capabilities ?? 0,
@@ -146,6 +156,7 @@ class Member {
         want: () => {},
         release: () => {},
       },
+      blocked: new Set(),
       random: net.random,
       hasRoom: () => true,
       send: (id, frame) => find((link) => link.linkId === id).frames.push(overTheWire(frame)),
@@ -163,7 +174,13 @@ export class StoreNet {
 
   constructor(holderCount, rules = {}, seed = 1) {
     this.random = forkRandom(seed, "store");
-    this.rules = { maxBytes: 2 ** 28, whenFull: "refuse", timeoutMs: 60_000, ...rules };
+    this.rules = {
+      maxBytes: 2 ** 28,
+      whenFull: "refuse",
+      timeoutMs: 60_000,
+      nearCacheBytes: 2 ** 23,
+      ...rules,
+    };
     this.caller = this.start({ hold: false });
     for (let left = holderCount; left > 0; left -= 1) this.start();
     this.moveTo(this.holdersOn(0)[0]);
@@ -192,7 +209,8 @@ export class StoreNet {
     member.claim = this.members.find(({ side }) => side === member.side)?.claim;
     this.members.push(member);
     member.load(file);
-    if (hold) member.core.hold().budget.mayEvict = this.rules.whenFull === "evict";
+    if (hold) member.core.hold();
+    member.core.shortage.evicts = this.rules.whenFull === "evict";
     this.#rewire();
     return member;
   }

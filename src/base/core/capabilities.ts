@@ -17,7 +17,7 @@ export const CAPABILITIES = {
   topicFarewells: 1_024,
   /** Frames of messages of up to 64 KiB, however low the limits are. */
   longFrames: 2_048,
-  /** Terms in the records of stores, and the operations `take` and `deleteIf`. */
+  /** Terms in the records of stores, leases, and the operations from `take` on. */
   storeTerms: 8_192,
 } as const;
 /** All capabilities of this version. */

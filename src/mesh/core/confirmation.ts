@@ -34,7 +34,9 @@ export class ConfirmationTally {
     }
   }
 
-  isComplete(spares?: Spares): boolean {
-    return this.awaited(spares).next().done === true;
+  /** A member that `isIgnored` need not confirm, whether it is blocked or not. */
+  isComplete(spares?: Spares, isIgnored?: (address: string) => boolean): boolean {
+    for (const address of this.awaited(spares)) if (isIgnored?.(address) !== true) return false;
+    return true;
   }
 }

@@ -24,6 +24,13 @@ export class TransferWindow<Input = void> {
     return this.waiting > 0;
   }
 
+  /** Takes room for a piece that need not queue. Returns false if it must. */
+  tryTake(bytes: number): boolean {
+    if (this.hasWaiting || this.#bytes >= this.#maxBytes) return false;
+    this.#bytes += bytes;
+    return true;
+  }
+
   /** Queues the first piece of a transfer. */
   begin(piece: Piece<Input>): void {
     this.#first.push(piece);

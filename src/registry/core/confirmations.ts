@@ -17,9 +17,11 @@ const MAX_RETRY_MS = 2_000;
 /** Called when a confirmation is complete. */
 export type OnConfirmed = (now: number) => void;
 
-interface Waiter {
+/** One call that waits for a confirmation. */
+export interface Waiter {
   readonly onDone: OnConfirmed;
   readonly spares: Spares | undefined;
+  readonly ignores: ((address: string) => boolean) | undefined;
 }
 
 /** One request of ours. Each retry is a new round, and acknowledgements of any later round count. */
@@ -103,9 +105,10 @@ export class Confirmations {
     );
   }
 
-  add(onDone: OnConfirmed, spares: Spares | undefined, now: number): () => void {
+  add(waiter: Waiter, now: number): () => void {
     const waiters = this.#queued;
-    const waiter = { onDone, spares };
+    // It may do without the member for which the earlier requests wait.
+    this.#isDue ||= waiter.ignores !== undefined;
     waiters.add(waiter);
     this.#queuedAtMs = now;
     return () => {
@@ -195,7 +198,9 @@ export class Confirmations {
     if (this.#own.length === 0) return;
     for (const own of this.#own) this.#settle(own, now);
     this.#own = this.#own.filter(({ waiters }) => waiters.size > 0);
-    this.#mayBegin = this.#own.every(({ confirmation }) => confirmation.isComplete(() => true));
+    this.#mayBegin = this.#own.every(({ confirmation }) =>
+      confirmation.isComplete(() => true, ignoredByAny(this.#queued)),
+    );
     if (this.#own.length === 0) this.#retryAtMs = Number.POSITIVE_INFINITY;
   }
 
@@ -216,11 +221,12 @@ export class Confirmations {
       confirmation.confirmed.set(owner, head.generation);
       acks.delete(owner);
     }
-    if (!confirmation.isComplete(() => true)) return;
+    if (!confirmation.isComplete(() => true, ignoredByAny(waiters))) return;
     for (const waiter of waiters) {
       const spares: Spares = (address, confirmed) =>
         !this.#isBehind(address) && waiter.spares?.(address, confirmed) === true;
-      if (confirmation.isComplete(spares) && waiters.delete(waiter)) waiter.onDone(now);
+      if (confirmation.isComplete(spares, waiter.ignores) && waiters.delete(waiter))
+        waiter.onDone(now);
     }
   }
 
@@ -285,4 +291,8 @@ export class Confirmations {
   #isListed({ owner, generation }: Head): boolean {
     return this.#parts.context.members.generations.get(owner) === generation;
   }
+}
+
+function ignoredByAny(waiters: ReadonlySet<Waiter>): (address: string) => boolean {
+  return (address) => [...waiters].some(({ ignores }) => ignores?.(address));
 }

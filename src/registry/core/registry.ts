@@ -15,7 +15,7 @@ import type {
   ServiceFrames,
 } from "../../mesh/core/service.js";
 import { Batching } from "./batching.js";
-import { Confirmations, type OnConfirmed } from "./confirmations.js";
+import { Confirmations, type OnConfirmed, type Waiter } from "./confirmations.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import { RegistryCopies } from "./registry-copies.js";
@@ -119,11 +119,22 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   /**
    * Calls back once every live member with a registry has applied our changes so far, and we have applied
    * those that it had made by then. So of two members that each write and confirm, at least one sees the
-   * other's entry. Returns a function that cancels the call.
+   * other's entry. Returns a function that cancels the call. It does not wait for a member that it `ignores`, so the
+   * caller needs a fence of its own.
    */
-  confirm(onDone: OnConfirmed, now: number, spares?: Spares): () => void {
+  confirm(
+    onDone: OnConfirmed,
+    now: number,
+    spares?: Spares,
+    ignores?: Waiter["ignores"],
+  ): () => void {
     this.#activate(now);
-    return this.#confirmations.add(onDone, spares, now);
+    return this.#confirmations.add({ onDone, spares, ignores }, now);
+  }
+
+  /** To be called when a confirmation ignores other members than before. */
+  recheck(): void {
+    this.#confirmations.recheck();
   }
 
   /** Spares the blocked members that are known to have no entry for this key. */

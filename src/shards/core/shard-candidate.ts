@@ -2,7 +2,7 @@
 
 import type { Registry } from "../../registry/core/registry.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
-import type { ShardDirectory } from "./shard-directory.js";
+import type { Placement, ShardView } from "./placement.js";
 import {
   CANDIDATES_TABLE,
   type Candidacy,
@@ -19,7 +19,8 @@ export interface CandidateContext {
   readonly group: GroupId;
   readonly count: number;
   readonly registry: Pick<Registry, "set" | "delete" | "confirm">;
-  readonly directory: ShardDirectory;
+  readonly directory: ShardView;
+  readonly placement?: Placement | undefined;
   /** Whether the application has a `merge`. */
   readonly isMerging: boolean;
   /** A confirmation has completed: `update` must be called soon. */
@@ -152,7 +153,11 @@ export class ShardCandidate {
     }
     if (!this.#targets.has(shard))
       this.#targets.set(shard, this.#owners.ownerOf(this.#hashOf(shard)));
-    return this.#targets.get(shard);
+    const target = this.#targets.get(shard);
+    const { placement } = this.#context;
+    if (target === undefined || placement?.declines(target, shard) !== true) return target;
+    const ranked = this.#owners.ranked(this.#hashOf(shard));
+    return ranked.find((address) => !placement.declines(address, shard)) ?? target;
   }
 
   hasSameCount(address: string): boolean {

@@ -294,7 +294,7 @@ export class ShardClaims {
       return;
     }
     if (slot.source !== undefined) onStateLost(shard, "its holder went away during the hand-over");
-    const { atMs, isMajority } = this.#context.origin(now);
+    const { atMs, isMajority } = this.#context.origin(now, shard);
     slot.origin = { atMs: Math.max(atMs, (last?.origin?.atMs ?? 0) + 1), isMajority };
     this.#openWith(slot, undefined, now);
   }

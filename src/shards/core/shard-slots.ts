@@ -21,7 +21,7 @@ export interface ClaimsContext extends CandidateContext {
   /** Ends with `onFetched` or `onFetchRefused`, unless the returned function cancels it. */
   fetch(shard: number, from: string, claimId: number): () => void;
   /** The origin of a copy that opens empty now. */
-  origin(now: number): Origin;
+  origin(now: number, shard: number): Origin;
   /** Until when a member that has failed may still return with its state. */
   graceEndMs(address: string, now: number): number;
   onStateLost(shard: number, cause: string): void;

@@ -25,10 +25,10 @@ export class StepAside {
   }
 
   /** The time aside doubles, because each return may interrupt the work again. */
-  begin(now: number): void {
+  begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;
     const isRelapse = now < this.untilMs + MAX_ASIDE_MS;
-    this.#asideMs = isRelapse ? Math.min(2 * this.#asideMs, MAX_ASIDE_MS) : FIRST_ASIDE_MS;
+    this.#asideMs = isRelapse ? Math.min(2 * this.#asideMs, MAX_ASIDE_MS) : firstMs;
     this.untilMs = now + this.#asideMs;
     this.#failingSinceMs.clear();
   }

@@ -212,7 +212,7 @@ export class StoreApplications implements StepObserver {
     }
   }
 
-  /** Notes a split: a member with copies runs, and another does not list it. */
+  /** Notes a split: a member with copies runs, and another that has copies or claims does not list it. */
   #look(): void {
     const all = [...this.#applications.values()];
     for (const application of all) {
@@ -225,7 +225,7 @@ export class StoreApplications implements StepObserver {
       if (member.core.copies.all.size === 0 || isExcused || (isStill(sim) && stoodStillAtMs > 0))
         continue;
       const overlooks = (other: Application): boolean =>
-        other.member.core.copies.all.size > 0 && !other.sim.peer.members().has(sim.address);
+        hasShards(other) && !other.sim.peer.members().has(sim.address);
       if (all.some(overlooks)) this.#splitAtMs = this.#nowMs;
     }
     if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs))
@@ -250,6 +250,12 @@ export class StoreApplications implements StepObserver {
   #report(fault: string | undefined): void {
     if (fault !== undefined) this.#context.violate("store", fault);
   }
+}
+
+function hasShards({ member, sim }: Application): boolean {
+  const isClaimed = (_: unknown, shard: number): boolean =>
+    member.directory.claimOf(shard, sim.address) !== undefined;
+  return member.core.copies.all.size > 0 || Array.from({ length: SHARD_COUNT }).some(isClaimed);
 }
 
 function isStill({ host }: SimPeer): boolean {

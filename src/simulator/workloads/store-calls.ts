@@ -44,6 +44,13 @@ export const read: MakeCall = (store, key) => ({
   result: (value) => value,
 });
 
+/** Unlike `entry`, it may be answered from the near cache. */
+export const get: MakeCall = (store, { name }) => ({
+  text: "get",
+  answer: store.get(name).then(decode),
+  result: (value) => value,
+});
+
 export const set: MakeCall = (store, key, fresh) => ({
   text: `set ${fresh}`,
   answer: store.set(key.name, key.encode(fresh)),
@@ -96,7 +103,7 @@ const take: MakeCall = (store, { name }) => ({
 });
 
 /** What these leave behind does not depend on the value that they find. */
-export const BLIND_CALLS = [read, set, set, touch, remove];
+export const BLIND_CALLS = [read, get, get, set, set, touch, remove];
 export const TEXT_CALLS = [...BLIND_CALLS, read, setIf, removeIf, take];
 export const NUMBER_CALLS = [...TEXT_CALLS, increment, increment, increment];
 

@@ -2,13 +2,15 @@
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../world/sim-peer.js";
-import type { StoreCluster } from "./store-cluster.js";
+import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import type { StoreLoad } from "./store-load.js";
 
 export const HOUR_MS = 3_600_000;
 /** After a day of silence a member drops its list, which splits the cluster for a moment. */
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
+/** Long enough for a take-over, and too short for a split. */
+const DEAF_MS = 1_450;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
 
@@ -61,6 +63,30 @@ export const crashInTurn: Incident = async (cluster, load) => {
   }
 };
 
+/** A member runs on with its near cache and its shards, but gets no messages. It may be replaced meanwhile. */
+export const deafReader: Incident = async (cluster, load) => {
+  const [reader, writer] = processesOf(cluster);
+  await load.cacheAt(reader);
+  cluster.sim.block(reader.peer);
+  load.writeAndRead(writer, reader);
+  await cluster.run(cluster.pick([200, 600, DEAF_MS]));
+  cluster.sim.unblock(reader.peer);
+};
+
+/** A holder crashes, and one of its readers hears of that only from the others. */
+export const unseenCrash: Incident = async (cluster, load) => {
+  const { sim } = cluster;
+  const [reader, writer, holder] = processesOf(cluster);
+  if (holder === undefined) return await deafReader(cluster, load);
+  await load.cacheAt(reader);
+  sim.partition([reader.peer], [holder.peer]);
+  sim.crash(holder.peer);
+  load.writeAndRead(writer, reader);
+  await load.drain();
+  sim.heal();
+  cluster.start(holder.peer);
+};
+
 export const resetLinks: Incident = async (cluster, load) => {
   for (let count = 0; count < 4; count += 1) {
     await load.burst();
@@ -110,6 +136,11 @@ export const crashLoop: Incident = async (cluster, load) => {
     }
   }
 };
+
+function processesOf(cluster: StoreCluster): [StoreProcess, StoreProcess, ...StoreProcess[]] {
+  const processes = cluster.shuffled().map((peer) => cluster.processes.get(peer));
+  return processes as [StoreProcess, StoreProcess];
+}
 
 async function separate(
   cluster: StoreCluster,

@@ -7,6 +7,7 @@ import type { SimPeer } from "../world/sim-peer.js";
 import {
   BLIND_CALLS,
   CheckedKey,
+  get,
   type MadeCall,
   type MakeCall,
   NUMBER_CALLS,
@@ -79,10 +80,10 @@ export class StoreLoad {
   }
 
   /** Stops the load, and waits for its calls. */
-  async drain(): Promise<void> {
+  async drain(lookMs?: number): Promise<void> {
     this.#series += 1;
     const isBusy = ({ freeAtMs }: Group): boolean => freeAtMs > this.#cluster.sim.nowMs;
-    await this.#cluster.runWhile(() => this.#groups.some(isBusy) && "a call has not ended");
+    await this.#cluster.runWhile(() => this.#groups.some(isBusy) && "a call has not ended", lookMs);
   }
 
   fill(): Promise<void> {
@@ -100,8 +101,36 @@ export class StoreLoad {
     await this.#callAll(read);
   }
 
+  /** Has a member read the hot keys often enough to cache them. */
+  async cacheAt(reader: StoreProcess): Promise<void> {
+    await this.drain();
+    this.#inEachHotGroup([
+      [reader, get],
+      [reader, get],
+      [reader, get],
+    ]);
+    await this.drain(10);
+  }
+
+  /** Writes the hot keys, and has the reader read each as soon as its write is acknowledged. */
+  writeAndRead(writer: StoreProcess, reader: StoreProcess): void {
+    this.#inEachHotGroup([
+      [writer, set],
+      [reader, get],
+    ]);
+  }
+
   excuseSince(sinceMs: number): void {
     for (const { keys } of this.#groups) for (const { model } of keys) model.excuseSince(sinceMs);
+  }
+
+  #inEachHotGroup(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
+    const callInTurn = async (group: Group): Promise<void> => {
+      const key = group.keys[0] as CheckedKey;
+      for (const [caller, make] of steps)
+        await this.#follow(caller, group, [[key, make(caller.store, key, this.#fresh())]]);
+    };
+    for (const group of this.#groups.slice(0, HOT_GROUPS)) this.#cluster.watch(callInTurn(group));
   }
 
   async #callAll(make: MakeCall): Promise<void> {

@@ -21,16 +21,17 @@ import {
   crashInTurn,
   crashLoop,
   cutOff,
+  deafReader,
   deploy,
   HOUR_MS,
   type Incident,
   pause,
   resetLinks,
   split,
+  unseenCrash,
 } from "./store-incidents.js";
 import { GROUPS, StoreLoad } from "./store-load.js";
 
-const INCIDENTS = 2;
 /** In a nearly full store, the room of a group beside its large value. */
 const GROUP_BYTES = 400;
 
@@ -66,8 +67,8 @@ async function play(cluster: StoreCluster): Promise<void> {
     await age(cluster, load, random() * 12 * HOUR_MS);
     await load.check();
   }
-  for (let count = 0; count < INCIDENTS; count += 1) {
-    const [name, incident] = cluster.pick(Object.entries(incidentsOf(shape)));
+  for (const choice of [incidentsOf(shape), { deafReader, unseenCrash }, incidentsOf(shape)]) {
+    const [name, incident] = cluster.pick(Object.entries(choice));
     cluster.tell(`incident: ${name}`);
     await incident(cluster, load);
     await load.check();

@@ -6,6 +6,7 @@ import type { Fingerprint } from "../../base/core/fingerprint.js";
 import { startGeneration } from "../../base/core/own-record.js";
 import type { Random } from "../../base/core/random.js";
 import type { PeerInfo, PeerRecord } from "../../base/core/record.js";
+import { UNLIMITED_MEMORY } from "../../base/process-memory.js";
 import type { LegacyCore } from "../../legacy/core/legacy-core.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
@@ -419,6 +420,7 @@ export class SimPeer {
     return {
       transport,
       random,
+      memory: { ...UNLIMITED_MEMORY },
       uniqueId: () => 1 + Math.floor(ids() * 2 ** 52),
       now: () => host.monotonicMs(),
       // As Date.now: whole milliseconds.

@@ -7,12 +7,21 @@ import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../../mesh/message-codec.js";
 import { MAX_TERMS } from "../core/history.js";
 import { MAX_MISSING } from "../core/missing-holders.js";
-import type { FrameBody, StoreFrame, Summary } from "../core/store-frames.js";
+import type { FrameBody, Notice, StoreFrame, Summary } from "../core/store-frames.js";
 import * as items from "./store-items.js";
 
 /** The tag of `Message.store`. */
 export const STORE_TAG = 0x142;
 
+const NOTICES: readonly string[] = [
+  "renew",
+  "lease",
+  "revoke",
+  "revoked",
+  "uses",
+  "ping",
+  "pong",
+] satisfies Notice["kind"][];
 const KINDS: readonly FrameBody["kind"][] = [
   "calls",
   "answers",
@@ -27,6 +36,7 @@ const KINDS: readonly FrameBody["kind"][] = [
   "release",
   "ack",
   "keep",
+  ...(NOTICES as Notice["kind"][]),
 ];
 const FRAME = {
   kind: 0x08,
@@ -46,6 +56,7 @@ const FRAME = {
   receipts: 0x72,
   missing: 0x7a,
 } as const;
+const NOTICE = { id: 0x28, allowsCache: 0x38, allowsOwn: 0x40, items: 0x5a } as const;
 const SUMMARY = {
   digest: 0x08,
   highestStamp: 0x10,
@@ -78,10 +89,13 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
     writeAll(writer, FRAME.calls, frame.calls, items.writeCall);
     return writeAll(writer, FRAME.receipts, frame.releases, items.writeReceipt);
   }
-  if (frame.kind !== "writes") {
-    writer.number(FRAME.shard, frame.shard);
-    writer.number(FRAME.round, frame.round);
+  if (frame.kind === "writes") {
+    writeAll(writer, FRAME.records, frame.records, items.writeRecord);
+    return writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   }
+  if (!("shard" in frame)) return writeNotice(writer, frame);
+  writer.number(FRAME.shard, frame.shard);
+  writer.number(FRAME.round, frame.round);
   if (frame.kind === "adopt") writer.number(FRAME.tenure, frame.tenure);
   if (frame.kind === "summary") writer.number(FRAME.previousRound, frame.previousRound);
   if ("isFirst" in frame) {
@@ -92,6 +106,41 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   if ("records" in frame) writeAll(writer, FRAME.records, frame.records, items.writeRecord);
   if ("receipts" in frame) writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   if ("missing" in frame) writeAll(writer, FRAME.missing, frame.missing, items.writeMissing);
+}
+
+function writeNotice(writer: ByteWriter, notice: Notice): void {
+  if ("id" in notice) writer.number(NOTICE.id, notice.id);
+  if (notice.kind === "revoke") writeAll(writer, NOTICE.items, notice.hashes, items.writeHash);
+  if (notice.kind === "uses") writeAll(writer, NOTICE.items, notice.keys, items.writeKey);
+  if (notice.kind !== "lease") return;
+  writer.flag(NOTICE.allowsCache, notice.allowsCache);
+  writer.flag(NOTICE.allowsOwn, notice.allowsOwn);
+}
+
+function isNotice(kind: FrameBody["kind"]): kind is Notice["kind"] {
+  return NOTICES.includes(kind);
+}
+
+function readNotice(kind: Notice["kind"], fields: NativeFields): Notice {
+  const id = fields.safeInteger(NOTICE.id);
+  switch (kind) {
+    case "ping":
+    case "pong":
+      return { kind };
+    case "uses":
+      return { kind, keys: items.readAll(fields, NOTICE.items, ({ key }) => key) };
+    case "revoke":
+      return { kind, id, hashes: items.readAll(fields, NOTICE.items, (item) => item.id | 0) };
+    case "lease":
+      return {
+        kind,
+        id,
+        allowsCache: fields.flag(NOTICE.allowsCache),
+        allowsOwn: fields.flag(NOTICE.allowsOwn),
+      };
+    default:
+      return { kind, id };
+  }
 }
 
 export function writeAll<Part>(
@@ -138,9 +187,11 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
       releases: items.readAll(fields, FRAME.receipts, items.receiptOf),
     };
   }
-  const records = items.readAll(fields, FRAME.records, items.recordOf);
   const receipts = items.readAll(fields, FRAME.receipts, items.receiptOf);
-  if (kind === "writes") return { kind, records, receipts };
+  if (kind === "writes")
+    return { kind, records: items.readAll(fields, FRAME.records, items.changeOf), receipts };
+  if (isNotice(kind)) return readNotice(kind, fields);
+  const records = items.readAll(fields, FRAME.records, items.recordOf);
   const adoption = { shard: fields.uint32(FRAME.shard), round: fields.safeInteger(FRAME.round) };
   if (records.some(({ shard }) => shard !== adoption.shard))
     throw new Error("A page of a store has a record of another shard.");

@@ -13,7 +13,7 @@ import type {
   Receipt,
   TermMark,
 } from "../core/store-frames.js";
-import { MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "../core/store-frames.js";
+import { hashOf, MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "../core/store-frames.js";
 import type { StoreRecord } from "../core/store-record.js";
 import { keyOfPrefix, prefixIn } from "../core/store-record.js";
 
@@ -39,7 +39,7 @@ const MAX_ITEMS = 32_768;
 /** The other outcomes have the code of `absent`, and are told apart by their fields. */
 const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
 /** Release 0.3.0 ignores the code. It takes a cleared prefix as a delete of one key, which the clear covers. */
-const RECORD_CODES = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3 } as const;
+const RECORD_CODES = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3, touched: 4 } as const;
 
 export type Item = Record<Exclude<keyof typeof ITEM, "key" | "value">, number> &
   Pick<StoreRecord, "key" | "value">;
@@ -62,6 +62,7 @@ export function writeCall(writer: ByteWriter, call: Call): void {
   writer.number(ITEM.claimId, claimId);
   writer.number(ITEM.timeoutMs, timeoutMs);
   writer.number(ITEM.oldestId, oldestId);
+  writer.flag(ITEM.term, call.wantsGrant);
   writer.number(ITEM.readId, readId);
 }
 
@@ -71,19 +72,22 @@ export function writeAnswer(writer: ByteWriter, answer: Answer): void {
   writer.number(ITEM.stamp, answer.version);
   writer.number(ITEM.timeMs, answer.expiresAtMs);
   writer.number(ITEM.id, answer.id);
+  writer.flag(ITEM.term, answer.isGranted);
 }
 
 export function writeRecord(writer: ByteWriter, record: StoreRecord): void {
   const prefix = prefixIn(record.key);
   if (prefix !== undefined)
     writer.number(ITEM.code, prefix === "" ? RECORD_CODES.emptyPrefix : RECORD_CODES.prefix);
-  else if (record.kind === "expired") writer.number(ITEM.code, RECORD_CODES.expired);
+  else if (record.kind === "expired" || record.kind === "touched")
+    writer.number(ITEM.code, RECORD_CODES[record.kind]);
   writer.number(ITEM.shard, record.shard);
   writer.text(ITEM.key, (prefix ?? record.key) || "*");
   if (record.value !== undefined) writer.latin1(ITEM.value, record.value);
   writer.number(ITEM.stamp, record.stamp);
   writer.number(ITEM.touched, record.touched);
   writer.number(ITEM.timeMs, record.expiresAtMs);
+  writer.number(ITEM.id, record.used);
   writer.number(ITEM.term, record.term);
   writer.number(ITEM.guessedSince, record.guessedSince);
 }
@@ -105,6 +109,14 @@ export function writeMissing(writer: ByteWriter, { address, missingForMs }: Miss
   writer.number(ITEM.timeMs, missingForMs);
 }
 
+export function writeKey(writer: ByteWriter, key: string): void {
+  writer.text(ITEM.key, key);
+}
+
+export function writeHash(writer: ByteWriter, hash: number): void {
+  writer.number(ITEM.id, hash >>> 0);
+}
+
 export function callerOf({ caller, oldestId }: Item): Caller {
   return { caller, oldestId };
 }
@@ -116,7 +128,16 @@ export function callOf(item: Item, from: Caller): Call {
   if (name === undefined || (needsKey && key === "") || timeMs > MAX_TTL_MS)
     throw new Error("A call to a store is invalid.");
   const ifVersion = stamp === 0 ? undefined : stamp - 1;
-  const operation = { name, shard, key, value, ttlMs: timeMs, ifVersion };
+  const operation = {
+    name,
+    shard,
+    key,
+    hash: hashOf(key),
+    value,
+    ttlMs: timeMs,
+    ifVersion,
+    needsExpiry: false,
+  };
   const timeoutMs = Math.min(item.timeoutMs, MAX_TIMEOUT_MS);
   return {
     operation,
@@ -126,12 +147,20 @@ export function callOf(item: Item, from: Caller): Call {
     ageMs: item.touched,
     oldestId: item.oldestId || from.oldestId,
     readId,
+    wantsGrant: name === "get" && item.term !== 0,
   };
 }
 
 export function answerOf(item: Item): Answer {
   const { id, value, stamp, timeMs } = item;
-  return { id, outcome: outcomeOf(item), value, version: stamp, expiresAtMs: timeMs };
+  return {
+    id,
+    outcome: outcomeOf(item),
+    value,
+    version: stamp,
+    expiresAtMs: timeMs,
+    isGranted: item.term !== 0,
+  };
 }
 
 function outcomeOf({ code, value, stamp }: Item): Answer["outcome"] {
@@ -147,7 +176,24 @@ export function recordOf(item: Item): StoreRecord {
   if (item.key === "" || stamp === 0)
     throw new Error("A record of a store has no key or no stamp.");
   const [kind, key] = [kindOf(item), value === undefined ? tombstoneKeyOf(item) : item.key];
-  return { kind, shard, key, stamp, touched, term, guessedSince, value, expiresAtMs: timeMs };
+  return {
+    kind,
+    shard,
+    key,
+    stamp,
+    touched,
+    used: item.id,
+    term,
+    guessedSince,
+    value,
+    expiresAtMs: timeMs,
+  };
+}
+
+/** Only a `writes` may have a touch without its value. */
+export function changeOf(item: Item): StoreRecord {
+  const record = recordOf(item);
+  return item.code === RECORD_CODES.touched ? { ...record, kind: "touched" } : record;
 }
 
 function kindOf({ code, value, timeMs }: Item): StoreRecord["kind"] {

@@ -45,7 +45,15 @@ export class BackupFeed {
     // After a change of the link, the holder sends its unacknowledged writes again.
     const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
     if (own !== undefined && lastChangeOf(own) >= stamp) return;
-    copy.receive(record, record.term === this.#term && record.term !== NO_TERM ? "commit" : "put");
+    if (record.term === this.#term && record.term !== NO_TERM) copy.commit(record);
+    else copy.put(record);
+  }
+
+  /** Adds the value to a touch that has come without it. Undefined if that value has expired here meanwhile. */
+  withValue(touch: StoreRecord): StoreRecord | undefined {
+    const own = this.#copy.records.get(touch.key);
+    const isSame = own?.kind === "value" && own.stamp === touch.stamp;
+    return isSame ? { ...touch, kind: "value", value: own.value } : undefined;
   }
 
   /** Returns true if the page has made the copy whole. */
@@ -59,7 +67,7 @@ export class BackupFeed {
       fill.unnamedKeys.delete(record.key);
       // A page has only acknowledged writes, so a later one may have gone ahead of it.
       const isAhead = own?.term === fill.term && compareVersions(own, record) > 0;
-      if (!isAhead) copy.receive(record);
+      if (!isAhead) copy.put(record);
     }
     for (const receipt of page.receipts) copy.receipts.add(receipt, now);
     if (!page.isLast) return false;
@@ -99,6 +107,6 @@ export class BackupFeed {
     if (own === undefined || compareVersions(own, record) > 0) return;
     if (this.#state !== "filled") return void this.#toForget.set(record.key, record);
     copy.forget(own);
-    if (this.#term === NO_TERM && !copy.hasHoles) copy.history.see(NO_TERM, own.stamp);
+    if (this.#term === NO_TERM) copy.history.see(NO_TERM, own.stamp);
   }
 }

@@ -4,7 +4,7 @@
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Channel } from "./channel.js";
-import type { Job } from "./shard-jobs.js";
+import type { Job } from "./job-queue.js";
 import { sizeOf } from "./store-record.js";
 
 /** Callers keep within a much smaller window, so only a faulty one reaches this. */

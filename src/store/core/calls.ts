@@ -1,14 +1,16 @@
 // The calls of this member to one store. Each goes to its shard's holder, and is sent again in its order whenever the
 // holder, its claim or the link changes.
 //
-// Invariant: each route gets a shard's unanswered calls in the order of their ids, and only its answers count.
+// Invariant: each route gets a shard's unanswered calls in the order of their ids, and only its answers count. A read
+// is answered at once only if no write of this member to its key is under way.
 
 import { BusyMap } from "../../base/core/busy-map.js";
 import type { QueueNode } from "../../base/core/linked-queue.js";
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Channel } from "./channel.js";
+import type { GrantRequest, NearCache } from "./near-cache.js";
 import { isOlderRelease, isUnknownToOlderRelease } from "./older-release.js";
-import { answerOf } from "./operations.js";
+import { answerOf, isWrite } from "./operations.js";
 import type { StoreContext } from "./store-context.js";
 import { newId } from "./store-context.js";
 import type { Answer, AnswersFrame, Call, Caller, Operation } from "./store-frames.js";
@@ -18,6 +20,10 @@ import { ITEM_BYTES, sizeOf } from "./store-record.js";
 const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
 const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
+/** The heap that a call takes beside its operation: its promise, its callbacks and its places in the queues. */
+const CALL_BYTES = 800;
+/** Keys share the counts of their pending writes. That only sends a few more reads to their holders. */
+const WRITE_COUNTS = 1_024;
 
 /** An answer with times on this member's clock, or why there is none. */
 export type CallResult = Answer | "timed-out" | "unsupported";
@@ -26,6 +32,7 @@ export type OnResult = (result: CallResult, now: number) => void;
 /** Unanswered reads of one key, with no write between them. */
 interface Reads {
   lastId: number;
+  readonly ids: LinkedQueue<number>;
   isBeforeWrite: boolean;
 }
 
@@ -46,13 +53,23 @@ interface Pending {
   /** Its id among those of its shard. */
   readonly place: QueueNode<number>;
   route: Route | undefined;
+  wasPosted: boolean;
+  grantRequest: GrantRequest | undefined;
   /** What it takes of its channel's window. */
   sentBytes: number;
 }
 
+/** Reads a key of a shard that this member holds, if it need not wait. */
+export type ReadOwn = (operation: Operation, now: number) => Answer | undefined;
+
 /** The calls that have not ended. */
 export class Calls {
   readonly #context: StoreContext;
+  readonly #cache: NearCache;
+  readonly #readOwn: ReadOwn;
+  /** By hash: the pending calls that a later read must not overtake. */
+  readonly #writeCounts = new Uint32Array(WRITE_COUNTS);
+  #clearCount = 0;
   /** Oldest first, which is also the order of their deadlines. */
   readonly #pending = new LinkedQueue<Pending>();
   readonly #byId = new BusyMap<number, QueueNode<Pending>>();
@@ -69,7 +86,9 @@ export class Calls {
   /** It may be earlier than the first deadline: an idle wake-up costs less than a timer for each call. */
   #dueAtMs = Infinity;
 
-  constructor(context: StoreContext) {
+  constructor(context: StoreContext, cache: NearCache, readOwn: ReadOwn) {
+    this.#cache = cache;
+    this.#readOwn = readOwn;
     this.#context = context;
     this.#caller = newId(context);
     this.#idsByShard = Array.from({ length: context.shardCount }, () => new LinkedQueue());
@@ -77,6 +96,30 @@ export class Calls {
 
   get size(): number {
     return this.#pending.size;
+  }
+
+  /** When the oldest call was made; Infinity without one. */
+  get oldestAtMs(): number {
+    return (this.#pending.first?.endsAtMs ?? Infinity) - this.#context.rules.timeoutMs;
+  }
+
+  /** The holders of the calls that were made until then. */
+  awaitedSince(atMs: number): string[] {
+    if (this.oldestAtMs > atMs) return [];
+    return this.#idsByShard.flatMap(({ first }) => {
+      const { endsAtMs = Infinity, route } = this.#byId.get(first ?? 0)?.value ?? {};
+      return route && endsAtMs - this.#context.rules.timeoutMs <= atMs ? route.address : [];
+    });
+  }
+
+  /** Answers a `get` from this member's own memory, if it can. It needs no step of the core. */
+  readAtOnce(operation: Operation, now: number): Answer | undefined {
+    if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
+    let answer: Answer | undefined;
+    if (this.#routeOf(operation.shard)?.channel?.isOwn) answer = this.#readOwn(operation, now);
+    else if (operation.needsExpiry !== true) answer = this.#cache.read(operation, now);
+    if (answer !== undefined && this.#reads.size > 0) this.#endEarlierReads(operation, answer, now);
+    return answer;
   }
 
   add(operation: Operation, onResult: OnResult, now: number): void {
@@ -92,8 +135,14 @@ export class Calls {
       reads,
       place,
       route: undefined,
+      wasPosted: false,
+      grantRequest: undefined,
       sentBytes: 0,
     };
+    // The holder sends no revocation to the writer.
+    if (isWrite(operation) && operation.name !== "touch") this.#cache.drop(operation.hash);
+    this.#count(operation, 1);
+    this.#context.guard.onGrown(CALL_BYTES + sizeOf(operation));
     this.#byId.set(id, this.#pending.push(pending));
     this.#dueAtMs = Math.min(this.#dueAtMs, endsAtMs);
     if (!this.#areRoutesStale) this.#send(pending, this.#routeOf(operation.shard), now);
@@ -111,6 +160,9 @@ export class Calls {
       if (pending?.route?.channel !== channel) continue;
       if (pending.reads?.isBeforeWrite !== false)
         receiptBytes += ITEM_BYTES + (answer.value?.length ?? 0);
+      const { operation, grantRequest } = pending;
+      if (answer.isGranted && grantRequest !== undefined && !this.#hasPendingWrite(operation))
+        this.#cache.onGranted(operation, answer, grantRequest, now);
       this.#end(pending, answer, now);
     }
     if (receiptBytes > 0) {
@@ -142,10 +194,14 @@ export class Calls {
 
   /** Ends the calls whose time is over at `untilMs`. */
   onTimeout(now: number, untilMs = now): void {
+    const channels = new Set<Channel | undefined>();
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
       if (first.endsAtMs > untilMs) break;
-      const channel = first.route?.channel;
+      channels.add(first.route?.channel);
       this.#end(first, "timed-out", now);
+    }
+    for (const channel of channels) {
+      channel?.dropCallsBefore(this.#from.oldestId);
       channel?.calls.fill(now);
     }
     this.#dueAtMs = this.#pending.first?.endsAtMs ?? Infinity;
@@ -160,12 +216,38 @@ export class Calls {
     return this.#idsByShard[shard] as LinkedQueue<number>;
   }
 
+  #count(operation: Operation, sign: 1 | -1): void {
+    const { name, hash, needsExpiry } = operation;
+    const index = hash & (WRITE_COUNTS - 1);
+    this.#context.guard.callBytes += sign * (CALL_BYTES + sizeOf(operation));
+    if (name === "clear") this.#clearCount += sign;
+    else if (name !== "get" || needsExpiry === true)
+      this.#writeCounts[index] = (this.#writeCounts[index] ?? 0) + sign;
+  }
+
+  #hasPendingWrite({ hash }: Operation): boolean {
+    return this.#clearCount > 0 || this.#writeCounts[hash & (WRITE_COUNTS - 1)] !== 0;
+  }
+
+  /** Their own answers could be newer than that of the read after them. */
+  #endEarlierReads({ key }: Operation, answer: Answer, now: number): void {
+    for (const id of [...(this.#reads.get(key)?.ids ?? [])]) {
+      const pending = this.#byId.get(id)?.value;
+      if (pending === undefined) continue;
+      const channel = pending.route?.channel;
+      this.#end(pending, answer, now);
+      channel?.calls.fill(now);
+      this.#context.wake();
+    }
+  }
+
   #readsOf({ name, key }: Operation, id: number): Reads | undefined {
-    if (name === "keys" || name === "clear") return undefined;
-    const earlier = this.#reads.take(key);
+    if (name === "keys" || name === "clear" || name === "reserve") return undefined;
+    const earlier = this.#reads.size === 0 ? undefined : this.#reads.take(key);
     if (name === "get") {
-      const reads = earlier ?? { lastId: id, isBeforeWrite: false };
+      const reads = earlier ?? { lastId: id, ids: new LinkedQueue(), isBeforeWrite: false };
       reads.lastId = id;
+      reads.ids.push(id);
       this.#reads.set(key, reads);
       return reads;
     }
@@ -189,7 +271,8 @@ export class Calls {
   }
 
   #routeOf(shard: number, before?: Route): Route | undefined {
-    if (this.#routes.has(shard)) return this.#routes.get(shard);
+    const known = this.#routes.get(shard);
+    if (known !== undefined || this.#routes.has(shard)) return known;
     const { directory, channelTo } = this.#context;
     const address = directory.holderOf(shard);
     let route: Route | undefined;
@@ -209,28 +292,48 @@ export class Calls {
     if (isUnknownToOlderRelease(pending.operation) && this.#hasOlderHolder(route))
       return this.#end(pending, "unsupported", now);
     pending.route = route;
-    const { address, claimId, channel } = route;
+    const { address, channel } = route;
     const { links, membership } = this.#context.mesh;
     if (address !== membership.address) links.want(address, now);
-    channel?.calls.begin((now) => {
-      if (pending.route !== route) return 0;
-      channel.addCall(this.#callOf(pending, claimId, now), this.#from);
-      pending.sentBytes = sizeOf(pending.operation);
-      return pending.sentBytes;
-    });
-    channel?.calls.fill(now);
+    if (channel === undefined) return;
+    if (channel.calls.tryTake(sizeOf(pending.operation))) this.#post(pending, channel, now);
+    else this.#awaitWindow(pending.id, route, channel, now);
   }
 
-  #callOf({ id, operation, endsAtMs, reads }: Pending, claimId: number, now: number): Call {
+  /** The window keeps only the id, so that a call that has ended frees its value. */
+  #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
+    channel.calls.begin((now) => {
+      const pending = this.#byId.get(id)?.value;
+      return pending?.route === route ? this.#post(pending, channel, now) : 0;
+    });
+    channel.calls.fill(now);
+  }
+
+  /** Returns what the call takes of the window. */
+  #post(pending: Pending, channel: Channel, now: number): number {
+    const { operation } = pending;
+    // A late answer to the first sending could bring a grant from before a change of the claims.
+    const isCachable = operation.name === "get" && !operation.needsExpiry && !channel.isOwn;
+    if (isCachable && !pending.wasPosted)
+      pending.grantRequest = this.#cache.request(operation, channel, now);
+    else pending.grantRequest = undefined;
+    pending.wasPosted = true;
+    pending.sentBytes = sizeOf(operation);
+    channel.addCall(this.#callOf(pending, now), this.#from);
+    return pending.sentBytes;
+  }
+
+  #callOf({ id, operation, endsAtMs, reads, route, grantRequest }: Pending, now: number): Call {
     const needsReceipt = reads?.isBeforeWrite && this.#byId.get(reads.lastId) !== undefined;
     return {
       operation,
       id,
-      claimId,
+      claimId: route?.claimId ?? 0,
       timeoutMs: Math.max(0, Math.floor(endsAtMs - now)),
       ageMs: Math.max(0, Math.floor(now - endsAtMs + this.#context.rules.timeoutMs)),
       oldestId: this.#idsOf(operation).first ?? id,
       readId: needsReceipt ? reads.lastId : 0,
+      wantsGrant: grantRequest !== undefined,
     };
   }
 
@@ -257,6 +360,8 @@ export class Calls {
     this.#leaveRoute(pending);
     this.#pending.remove(this.#byId.take(id) as QueueNode<Pending>);
     this.#idsOf(operation).remove(place);
+    this.#count(operation, -1);
+    if (reads?.ids.first === id) reads.ids.shift();
     if (reads?.lastId === id && !reads.isBeforeWrite) this.#reads.take(operation.key);
     pending.onResult(result, now);
   }

@@ -25,6 +25,9 @@ const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
 
+/** With more than this waiting for a link, its reads wait too. */
+const CONGESTED_BYTES = 4 * 1_024 * 1_024;
+
 /** How long items wait at most to share a frame: calls and writes for the reply to the frame before, answers for more. */
 const GATHER_MS = 5;
 
@@ -50,6 +53,8 @@ export interface AckListener {
 
 /** What a channel needs. */
 export interface ChannelContext {
+  readonly isOwn: boolean;
+  readonly isOlderRelease: boolean;
   hasRoom(): boolean;
   send(body: FrameBody, now: number): void;
   /** The channel has something for {@link Channel.flush}. */
@@ -60,6 +65,8 @@ export interface ChannelContext {
 /** The way to one member, or to this peer itself. */
 export class Channel {
   readonly address: string;
+  readonly isOwn: boolean;
+  readonly isOlderRelease: boolean;
   /** The pages of copies that are on their way. */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   /** The calls that wait for their answers. */
@@ -74,14 +81,21 @@ export class Channel {
   /** The frames that carry this member's writes to the backups. */
   readonly #replicating = new Set<Batch>();
   #burstBytes = 0;
+  #unsentBytes = 0;
 
   constructor(address: string, context: ChannelContext) {
     this.address = address;
+    this.isOwn = context.isOwn;
+    this.isOlderRelease = context.isOlderRelease;
     this.#context = context;
   }
 
   get backlog(): number {
     return this.#unsent.size;
+  }
+
+  get isCongested(): boolean {
+    return this.#unsentBytes > CONGESTED_BYTES;
   }
 
   /** After how long {@link onRested} has something to send. */
@@ -94,9 +108,25 @@ export class Channel {
   send(body: FrameBody, bytes = ITEM_BYTES, listener?: AckListener): void {
     if (this.isOver) return;
     if (body.kind !== "ack") this.#close("writes");
+    // A revocation must not overtake its grant.
+    if (body.kind === "revoke") this.#close("answers");
     const listeners = listener && new Set([listener]);
-    this.#unsent.push({ body, bytes, listeners, isAcknowledged: false });
-    this.#context.onDue(this);
+    this.#queue({ body, bytes, listeners, isAcknowledged: false });
+  }
+
+  /** Uses only refine the order of eviction, so a full link does without them. */
+  sendUses(keys: readonly string[]): void {
+    if (!this.isOlderRelease && !this.isCongested)
+      this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
+  }
+
+  /** Drops the waiting frames whose calls have all ended, which would pile up behind a stalled link. */
+  dropCallsBefore(oldestId: number): void {
+    for (let left = this.isCongested ? this.#unsent.size : 0; left > 0; left -= 1) {
+      const batch = this.#takeUnsent();
+      const { body } = batch;
+      if (body.kind !== "calls" || body.calls.some(({ id }) => id >= oldestId)) this.#queue(batch);
+    }
   }
 
   addCall(call: Call, from: Caller): void {
@@ -164,7 +194,7 @@ export class Channel {
     this.#awaitsAnswers ||= this.#close("calls");
     this.#awaitsAck ||= this.#close("writes");
     while (this.#burstBytes < BURST_BYTES && this.#unsent.size > 0 && this.#context.hasRoom()) {
-      const batch = this.#unsent.shift() as Batch;
+      const batch = this.#takeUnsent();
       if (batch.listeners !== undefined) this.#unacknowledged.push(batch);
       this.#burstBytes += batch.bytes;
       this.#context.send(batch.body, now);
@@ -186,8 +216,19 @@ export class Channel {
     const batch = this.#open[kind];
     if (batch === undefined) return false;
     this.#open[kind] = undefined;
-    if (!this.isOver) this.#unsent.push(batch);
-    this.#context.onDue(this);
+    if (!this.isOver) this.#queue(batch);
     return true;
+  }
+
+  #queue(batch: Batch): void {
+    this.#unsent.push(batch);
+    this.#unsentBytes += batch.bytes;
+    this.#context.onDue(this);
+  }
+
+  #takeUnsent(): Batch {
+    const batch = this.#unsent.shift() as Batch;
+    this.#unsentBytes -= batch.bytes;
+    return batch;
   }
 }

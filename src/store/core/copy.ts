@@ -5,23 +5,22 @@
 
 import type { ChangeLog } from "./change-log.js";
 import { History } from "./history.js";
+import type { MemoryGuard } from "./memory-guard.js";
 import { Receipts } from "./receipts.js";
-import { RecordTable } from "./record-table.js";
+import { STORED_KINDS } from "./record-cell.js";
+import { type RecordMemory, RecordTable } from "./record-table.js";
 import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { forgotten, lastChangeOf, NO_TERM } from "./store-record.js";
 
 /** The memory of one store at this member. */
-export interface Usage {
+export interface Usage extends RecordMemory {
+  readonly guard: MemoryGuard;
   /** The records of all copies. */
   recordBytes: number;
   /** The records of the shards that are open here. */
   heldBytes: number;
   receiptBytes: number;
-  /** The member drops the records that others give it beyond this. */
-  readonly maxRecordBytes: number;
-  /** Whether it has dropped the latest one. */
-  isOverflowing: boolean;
 }
 
 /** One copy. */
@@ -34,8 +33,7 @@ export class Copy {
   highestStamp = 0;
   /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
   isDoubtful = false;
-  /** It has dropped records for lack of memory since its adoption, so it must not take over another copy's marks. */
-  hasHoles = false;
+  isDiscarded = false;
   /** It comes from a disk, and has not served since. Other disks may have later writes. */
   isRecovered = false;
   log: ChangeLog | undefined;
@@ -50,7 +48,7 @@ export class Copy {
     this.log = log;
     this.shard = shard;
     this.usage = usage;
-    this.records = new RecordTable(shard, (bytes) => this.#grow(bytes));
+    this.records = new RecordTable(shard, usage, (bytes) => this.#grow(bytes));
     this.receipts = new Receipts(usage);
   }
 
@@ -87,9 +85,10 @@ export class Copy {
   onLoaded(): void {
     const { records, history } = this;
     this.isRecovered = true;
-    this.#isAllSeen = records
-      .keys()
-      .every((key) => history.hasSeen(records.get(key) as StoreRecord));
+    this.#isAllSeen = false;
+    for (const kind of STORED_KINDS)
+      for (const record of records.all(kind)) if (!history.hasSeen(record)) return;
+    this.#isAllSeen = true;
   }
 
   put(record: StoreRecord): void {
@@ -104,20 +103,6 @@ export class Copy {
     this.log?.add({ type: "commit", record });
   }
 
-  /** Stores another member's record. Beyond the bound on memory it only removes the older one. */
-  receive(record: StoreRecord, how: "put" | "commit" = "put"): void {
-    const { usage } = this;
-    usage.isOverflowing = usage.recordBytes > usage.maxRecordBytes;
-    if (!usage.isOverflowing)
-      return how === "put" || this.hasHoles ? this.put(record) : this.commit(record);
-    this.raiseStamp(lastChangeOf(record));
-    this.remove(record);
-    if (this.hasHoles) return;
-    this.hasHoles = true;
-    this.history.erase();
-    this.logSummary();
-  }
-
   remove(record: StoreRecord): void {
     this.records.remove(record.key);
     this.log?.add({ type: "remove", record: forgotten(record) });
@@ -125,7 +110,6 @@ export class Copy {
 
   /** Drops a tombstone, or evicts a value. */
   forget(record: StoreRecord): void {
-    if (this.hasHoles) return this.remove(record);
     const { kind, key, stamp, term } = record;
     this.records.remove(key);
     if (kind === "deleted") this.history.onDeleteForgotten(term, stamp);
@@ -148,7 +132,6 @@ export class Copy {
     this.raiseStamp(summary.highestStamp);
     this.history.absorb(summary);
     if (summary.openTerm !== NO_TERM) this.history.see(summary.openTerm, summary.openStamp);
-    if (this.hasHoles) this.history.erase();
     this.logSummary();
   }
 
@@ -166,7 +149,8 @@ export class Copy {
 
   /** Gives its bytes back. The copy must not be used afterwards. */
   discard(): void {
-    this.#grow(-this.bytes);
+    this.isDiscarded = true;
+    this.records.discard();
     this.receipts.dropIdle(Infinity);
     this.log?.add({ type: "release", shard: this.shard });
     this.log = undefined;

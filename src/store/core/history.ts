@@ -110,12 +110,6 @@ export class History {
     }
   }
 
-  /** For a copy that has lost records: what it lacks proves nothing any more. */
-  erase(): void {
-    this.#marks.clear();
-    this.#floor = 0;
-  }
-
   /** Drops old terms that no value has. A dropped term counts as unseen. */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;

@@ -6,20 +6,27 @@
 import { CallAdmission } from "./call-admission.js";
 import type { Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
+import { Eviction } from "./eviction.js";
+import type { Job } from "./job-queue.js";
+import type { Leases } from "./leases.js";
 import type { LocalCopies } from "./local-copies.js";
 import { Losses } from "./losses.js";
 import { MemoryBudget } from "./memory-budget.js";
+import { HARMLESS_BYTES } from "./memory-guard.js";
 import { isWrite } from "./operations.js";
 import { Probation } from "./probation.js";
+import { Readers } from "./readers.js";
 import { MAX_RECEIPT_BYTES } from "./receipts.js";
-import type { Job } from "./shard-jobs.js";
+import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
 import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
 import { Silence, TICKS_UNTIL_SILENT } from "./silence.js";
 import type { StoreContext } from "./store-context.js";
-import type { Call, CallsFrame } from "./store-frames.js";
+import type { Answer, Call, CallsFrame, Operation } from "./store-frames.js";
 import { clockAt } from "./store-frames.js";
+import { sizeOf } from "./store-record.js";
+import { Succession } from "./succession.js";
 
 /** With this many frames waiting for a link, its calls wait too. */
 const MAX_BACKLOG = 1_024;
@@ -40,34 +47,50 @@ interface HeldShard {
 /** This member as a holder of one store. */
 export class Holder {
   readonly budget: MemoryBudget;
+  readonly eviction: Eviction;
+  readonly readers: Readers;
   readonly losses: Losses;
+  readonly #succession: Succession;
+  readonly #jobsParts: JobsParts;
   readonly #admission: CallAdmission;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
   readonly #silence: Silence;
   readonly #probation: Probation;
-  #isProbationDue = true;
+  /** The holders have changed, or a sweep has passed. */
+  #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
   readonly #open = new Map<number, HeldShard>();
   readonly #dirty = new Set<number>();
+  /** The shards whose waiting calls may run now. */
+  readonly #resumed = new Set<number>();
   /** The shards that the next tick looks at. */
   readonly #busy = new Set<number>();
   #tickAtMs = Infinity;
   #sweepAtMs = 0;
   #sweptShard = 0;
 
-  constructor(context: StoreContext, copies: LocalCopies) {
+  constructor(context: StoreContext, copies: LocalCopies, leases: Leases) {
     this.#context = context;
     this.#copies = copies;
-    this.budget = new MemoryBudget(context, this.#open);
+    this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
+    this.#succession = new Succession(context, (shard) => this.#resumed.add(shard));
+    this.eviction = new Eviction(context, this.readers);
+    this.budget = new MemoryBudget(context, this.#open, this.eviction);
+    this.#jobsParts = {
+      context,
+      budget: this.budget,
+      readers: this.readers,
+      leases,
+      admits: (shard, bytes, growth, now) =>
+        this.budget.admits(this.#open.get(shard) as HeldShard, bytes, growth, now),
+      onUsed: (operation, now) => this.onUsed(operation, now),
+    };
     this.#silence = new Silence(context.mesh.links, (address) => this.onMemberChanged(address));
     this.#probation = new Probation(context);
     this.losses = new Losses(context);
     this.#admission = new CallAdmission({
-      hasRoom: ({ channel, call }) =>
-        channel.backlog <= MAX_BACKLOG &&
-        this.budget.queuedBytes <= MAX_QUEUED_BYTES &&
-        (context.usage.receiptBytes <= MAX_RECEIPT_BYTES || !needsRoomForReceipt(call)),
+      hasRoom: (job) => this.#hasRoomFor(job),
       admit: (job, now) => this.#admit(job, now),
       onOverflow: ({ channel }) => context.mesh.reject("store-overloaded", channel.address),
     });
@@ -86,6 +109,8 @@ export class Holder {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
+    this.#succession.onClaimChanged(shard);
+    this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
       this.#close(shard, held, now);
       // A claim may open again, and its callers may not have seen it close.
@@ -104,7 +129,7 @@ export class Holder {
 
   /** For a change of one member's link or silence, or without an address of any holder. */
   onMemberChanged(address?: string): void {
-    this.#isProbationDue ||= address === undefined;
+    this.#isReviewDue ||= address === undefined;
     for (const [shard, { replicas }] of this.#open)
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
@@ -116,8 +141,41 @@ export class Holder {
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
     for (const release of releases) this.#open.get(release.shard)?.jobs.releaseReceipts(release);
-    for (const call of calls)
+    for (const call of calls) {
+      if (channel.isOlderRelease) this.readers.onOlderCall(call, now);
       this.#admission.add({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
+    }
+  }
+
+  readAtOnce(operation: Operation, now: number): Answer | undefined {
+    const { shard } = operation;
+    const held = this.#open.get(shard);
+    const mayRead = held !== undefined && !this.#dirty.has(shard) && this.#mayServe(held, now);
+    return mayRead ? held.jobs.readAtOnce(operation, now) : undefined;
+  }
+
+  /** Returns false if the shard is not open here. */
+  onUsed({ name, shard, key }: Pick<Operation, "name" | "shard" | "key">, now: number): boolean {
+    const held = this.#open.get(shard);
+    if (held === undefined || name === "keys" || name === "clear") return false;
+    if (name === "get" || name === "reserve") this.eviction.onRead(held, key, now);
+    else this.eviction.onWritten(held, key, now);
+    return true;
+  }
+
+  /** A member that a successor's confirmation may have skipped gives no lease. */
+  onRenew(channel: Channel, id: number, now: number): void {
+    const { directory, mesh, isStalled } = this.#context;
+    const isInformed = !isStalled(now) && !directory.setAside.has(mesh.membership.address);
+    const allowsCache = isInformed && this.readers.renew(channel, now);
+    const allowsOwn = isInformed && !this.#succession.isReplaced(channel.address);
+    channel.send({ kind: "lease", id, allowsCache, allowsOwn });
+  }
+
+  /** A lease has come, or a link has room again. */
+  resumeAll(): void {
+    for (const shard of this.#busy)
+      if (this.#open.get(shard)?.jobs.hasAside) this.#resumed.add(shard);
   }
 
   onReplicaFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
@@ -125,10 +183,11 @@ export class Holder {
   }
 
   update(now: number): void {
-    if (this.#isProbationDue) {
+    if (this.#isReviewDue) {
       const fellows = this.#probation.fellows(this.#open.size, now);
       if (this.#context.directory.avoid(fellows)) this.onMemberChanged();
-      this.#isProbationDue = false;
+      this.budget.countHolders(now);
+      this.#isReviewDue = false;
     }
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);
@@ -138,16 +197,41 @@ export class Holder {
       this.#serve(shard, held, now);
       this.#watch(shard, now);
     }
+    for (const shard of this.#resumed) {
+      const held = this.#open.get(shard);
+      this.#resumed.delete(shard);
+      held?.jobs.resume();
+      if (held !== undefined) this.#serve(shard, held, now);
+    }
     this.#admission.update(now);
   }
 
   nextAtMs(): number {
-    return Math.min(this.#tickAtMs, this.#sweepAtMs);
+    return Math.min(
+      this.#tickAtMs,
+      this.#sweepAtMs,
+      this.budget.nextAtMs,
+      this.readers.nextAtMs,
+      this.#succession.nextAtMs(),
+    );
   }
 
   onTimeout(now: number): void {
+    this.readers.onTimeout(now);
+    this.#succession.onTimeout(now);
     if (now >= this.#tickAtMs) this.#tick(now);
     if (now >= this.#sweepAtMs) this.#sweep(now);
+  }
+
+  #hasRoomFor({ channel, call }: Job): boolean {
+    const { usage, guard } = this.#context;
+    const maxQueuedBytes = guard.isHeapShort ? HARMLESS_BYTES : MAX_QUEUED_BYTES;
+    const maxReceiptBytes = guard.isHeapShort ? HARMLESS_BYTES : MAX_RECEIPT_BYTES;
+    return (
+      channel.backlog <= MAX_BACKLOG &&
+      this.budget.queuedBytes <= maxQueuedBytes &&
+      (usage.receiptBytes <= maxReceiptBytes || !needsRoomForReceipt(call))
+    );
   }
 
   #admit(job: Job, now: number): void {
@@ -155,15 +239,16 @@ export class Holder {
     const held = this.#held.get(shard);
     if (held?.claimId !== job.call.claimId) return;
     held.jobs.add(job);
+    this.#context.guard.onGrown(sizeOf(job.call.operation));
     if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
   }
 
   #begin(shard: number, claimId: number, now: number): void {
-    const [context, copies, budget] = [this.#context, this.#copies, this.budget];
+    const [context, copies] = [this.#context, this.#copies];
     const local = copies.of(shard);
     const { copy } = local;
     const before = this.#held.get(shard);
-    const jobs = before?.copy === copy ? before.jobs : new ShardJobs(context, copy, budget);
+    const jobs = before?.copy === copy ? before.jobs : new ShardJobs(this.#jobsParts, copy);
     if (before?.jobs !== jobs) before?.jobs.moveTo(jobs);
     const held: HeldShard = { claimId, copy, jobs, replicas: undefined };
     const parts: ReplicasParts = {
@@ -171,17 +256,21 @@ export class Holder {
       copies,
       local,
       jobs,
-      isSilent: (address) => this.#silence.isSilent(address),
+      isSilent: (address) =>
+        this.#silence.isSilent(address) || context.directory.setAside.has(address),
       onDue: () => this.#dirty.add(shard),
-      onMerged: ({ doubtedKeys }) => {
-        budget.onKeysAdded(copy);
+      onMerged: ({ doubtedKeys }, mergedAtMs) => {
+        this.readers.revokeShard(shard, mergedAtMs);
+        jobs.tokens.clear();
+        this.eviction.onKeysAdded(held, mergedAtMs);
         this.losses.onKeysDoubted(doubtedKeys);
       },
       losses: this.losses,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
-    budget.onKeysAdded(copy);
+    this.eviction.onKeysAdded(held, now);
+    this.#succession.onOpened(shard, now);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
     this.#dirty.add(shard);
@@ -189,15 +278,22 @@ export class Holder {
 
   #close(shard: number, held: HeldShard, now: number): void {
     if (!this.#open.delete(shard)) return;
+    this.eviction.report(held);
+    held.jobs.tokens.clear();
     held.replicas?.end(now);
     held.replicas = undefined;
     held.copy.setHeld(false);
-    this.budget.onClosed(held.copy);
   }
 
-  #serve(shard: number, { jobs, replicas }: HeldShard, now: number): void {
+  #mayServe({ copy: { shard }, replicas }: HeldShard, now: number): boolean {
+    const isOpen = replicas?.isServing === true && !this.#succession.isWaiting(shard);
+    return isOpen && !this.#context.isPaused(shard, now);
+  }
+
+  #serve(shard: number, held: HeldShard, now: number): void {
+    const { jobs } = held;
     if (jobs.isIdle) return;
-    if (replicas?.isServing === true && !this.#context.isPaused(shard, now)) jobs.run(now);
+    if (this.#mayServe(held, now)) jobs.run(now);
     if (!jobs.isIdle) this.#watch(shard, now);
   }
 
@@ -231,7 +327,8 @@ export class Holder {
     const clockMs = clockAt(now);
     const { shardCount, missing } = this.#context;
     missing.prune(now);
-    this.#isProbationDue = true;
+    this.readers.sweep();
+    this.#isReviewDue = true;
     let swept = 0;
     for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
       this.#sweptShard = (this.#sweptShard + 1) % shardCount;
@@ -239,8 +336,10 @@ export class Holder {
       const held = this.#open.get(this.#sweptShard);
       copy?.receipts.dropIdle(now);
       swept += copy?.records.expire(clockMs) ?? 0;
-      if (held !== undefined && !this.#dirty.has(this.#sweptShard))
-        swept += this.budget.sweep(held, now);
+      if (held === undefined || this.#dirty.has(this.#sweptShard)) continue;
+      held.jobs.tokens.sweep(now);
+      this.eviction.report(held);
+      swept += this.budget.sweep(held, now);
     }
     this.#sweepAtMs = now + SWEEP_PERIOD_MS / (swept < SWEPT_RECORDS ? 1 : 10);
     this.losses.report();

@@ -8,6 +8,7 @@ import { BackupFeed } from "./backup-feed.js";
 import type { ChangeLog } from "./change-log.js";
 import type { Channel } from "./channel.js";
 import { Copy } from "./copy.js";
+import { HARMLESS_BYTES } from "./memory-guard.js";
 import { Merge } from "./merge.js";
 import type { StoreContext } from "./store-context.js";
 import { newId } from "./store-context.js";
@@ -15,7 +16,7 @@ import type { Listing } from "./store-directory.js";
 import { COPIES_TABLE, encodeListing } from "./store-directory.js";
 import type { AdoptFrame, Adoption, PageFrame, SummaryFrame, WritesFrame } from "./store-frames.js";
 import { clockAt } from "./store-frames.js";
-import { ITEM_BYTES } from "./store-record.js";
+import { ITEM_BYTES, type StoreRecord } from "./store-record.js";
 import { pagesOf, RECEIPT_FRAME_BYTES, sendCopy } from "./transfer.js";
 
 /** A copy, and whose it is. */
@@ -23,7 +24,7 @@ export interface LocalCopy {
   readonly copy: Copy;
   tenure: number;
   round: number;
-  /** The link over which it was adopted. Undefined at its holder. */
+  /** The link over which it was adopted. Undefined at its holder, and after a refusal. */
   channel: Channel | undefined;
   /** Whether it has all acknowledged writes of its adoption. */
   isCurrent: boolean;
@@ -65,14 +66,17 @@ export class LocalCopies {
   /** Takes in a page of a copy that no holder takes. */
   onKeep(channel: Channel, page: PageFrame, now: number): void {
     const { shard, summary, isFirst, isLast } = page;
-    const local = this.#context.mayInherit() ? this.of(shard) : undefined;
-    if (local !== undefined && isFirst) {
+    const { mayInherit, shortage } = this.#context;
+    const local = mayInherit() && !shortage.allowance.refusesCopies ? this.of(shard) : undefined;
+    // The pages that follow a refused one must not complete the copy.
+    if (local === undefined) this.all.get(shard)?.bequests.delete(channel);
+    else if (isFirst) {
       if (local.channel !== undefined) this.#disown(local, now);
       local.bequests.set(channel, new Merge(local.copy, summary));
     }
     const merge = local?.bequests.get(channel);
     merge?.add(page, now);
-    if (local === undefined || merge === undefined || local.copy.hasHoles)
+    if (local === undefined || merge === undefined)
       return channel.send({ kind: "refusal", shard, round: 0 });
     if (isLast) local.bequests.delete(channel);
     this.announce(local, now);
@@ -81,7 +85,6 @@ export class LocalCopies {
   /** Gives the copy to a holder, which is this member if there is no channel. */
   adopt(local: LocalCopy, to: Pick<LocalCopy, "tenure" | "round" | "channel">, now: number): void {
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
-    local.copy.hasHoles = false;
     local.bequests.clear();
     this.announce(local, now);
   }
@@ -101,7 +104,7 @@ export class LocalCopies {
   onAdopt(channel: Channel, { shard, round, tenure }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
     const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
-    if (isOpenHere || (directory.holderOf(shard) ?? channel.address) !== channel.address)
+    if (isOpenHere || !this.#isRightful(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
     // It has come late over an earlier link.
@@ -135,11 +138,15 @@ export class LocalCopies {
   onFill(channel: Channel, page: PageFrame, now: number): void {
     const local = this.#adopted(channel, page);
     if (local === undefined) return;
+    const isReplaced = local.listed === undefined && !this.#isRightful(channel, page.shard);
+    if (isReplaced || (page.records.length > 0 && this.#isOverrun)) return this.#refuse(local);
     local.isCurrent = local.feed.onPage(page, now);
     this.announce(local, now);
   }
 
-  onWrites(channel: Channel, { records, receipts }: WritesFrame, now: number): void {
+  onWrites(channel: Channel, frame: WritesFrame, now: number): void {
+    const { receipts } = frame;
+    const records = frame.records.map((record) => this.#checked(channel, record));
     const refused = new Set<number>();
     const adoptedOf = (shard: number): LocalCopy | undefined => {
       const local = this.all.get(shard);
@@ -164,6 +171,34 @@ export class LocalCopies {
     this.all.delete(shard);
     local.copy.discard();
     this.#context.registry.delete(COPIES_TABLE, this.#keyOf(local.copy), now);
+  }
+
+  /** Holders heed a shortage long before this, unless they are faulty or run release 0.3.0. */
+  get #isOverrun(): boolean {
+    const { guard, usage, rules } = this.#context;
+    return guard.isExhausted && usage.recordBytes > 2 * rules.maxBytes + HARMLESS_BYTES;
+  }
+
+  /** Returns the record with its value. One that cannot be taken ends the adoption, before any of its frame is stored. */
+  #checked(channel: Channel, record: StoreRecord): StoreRecord {
+    const { shard, kind } = record;
+    const local = this.all.get(shard);
+    if (local?.channel !== channel) return record;
+    const whole = kind === "touched" ? local.feed.withValue(record) : record;
+    // The successor has not found an unlisted copy, and so has not adopted it.
+    const isReplaced = local.listed === undefined && !this.#isRightful(channel, shard);
+    if (whole === undefined || isReplaced || (kind === "value" && this.#isOverrun))
+      local.channel = undefined;
+    return whole ?? record;
+  }
+
+  #refuse(local: LocalCopy): void {
+    local.channel?.send({ kind: "refusal", shard: local.copy.shard, round: local.round });
+    local.channel = undefined;
+  }
+
+  #isRightful({ address }: Channel, shard: number): boolean {
+    return (this.#context.directory.holderOf(shard) ?? address) === address;
   }
 
   /** The copy, if that adoption still stands. Otherwise the holder is told. */

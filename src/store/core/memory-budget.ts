@@ -3,16 +3,20 @@
 // Invariant: expired keys yield first, then older deletes, and then, if every holder evicts, the values that were
 // used least recently. A store that refuses never drops a value.
 
-import { keyHashOf } from "../../routing/core/owner-set.js";
-import type { Copy } from "./copy.js";
+import type { Eviction } from "./eviction.js";
 import type { StoreContext } from "./store-context.js";
-import type { Operation } from "./store-frames.js";
+import type { Shortage } from "./store-directory.js";
+import { NO_SHORTAGE } from "./store-directory.js";
 import { clockAt } from "./store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 import { Tombstones } from "./tombstones.js";
 
 /** Eviction frees a little more than is needed, so that it runs in batches. */
-const EVICTED_SHARE = 0.01;
+const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
+/** One step evicts this many values at most, and looks at about this many for expired ones. */
+const STEP = { evictions: 2_048, expiries: 20_000 };
+/** For this long after a holder has gone, the store keeps the room that it had. */
+const KEPT_ROOM_MS = 3_600_000;
 
 /** The room of one holder. */
 export class MemoryBudget {
@@ -20,23 +24,29 @@ export class MemoryBudget {
   queuedBytes = 0;
   /** The writes that wait for their backups. */
   pendingBytes = 0;
-  evictions = 0;
   /** The writes that were refused for lack of room. */
   refusals = 0;
-  /** Whether all holders evict. One that has been told to refuse may have sessions to keep. */
-  mayEvict = false;
+  /** When {@link update} has more to evict. */
+  nextAtMs = Infinity;
   readonly #context: StoreContext;
   readonly #open: ReadonlyMap<number, OpenShard>;
-  /** The keys of an evicting store, the least recently used first. */
-  readonly #recent = new Set<string>();
+  readonly #eviction: Eviction;
   readonly #tombstones: Tombstones;
   /** The deletes that did not count against the budget when it last ran out. */
   #reservedBytes = 0;
+  #holderCount = 0;
+  /** The number of holders for which the room is reckoned, and until when it may be above the real one. */
+  #reckoned = { count: 0, untilMs: 0 };
+  /** The most copies that a member may come to have. */
+  #mostCopies: number;
+  #evictionsLeft = 0;
 
-  constructor(context: StoreContext, open: ReadonlyMap<number, OpenShard>) {
+  constructor(context: StoreContext, open: ReadonlyMap<number, OpenShard>, eviction: Eviction) {
     this.#context = context;
     this.#open = open;
-    this.#tombstones = new Tombstones(context, (key) => this.#recent.delete(key));
+    this.#eviction = eviction;
+    this.#tombstones = new Tombstones(context);
+    this.#mostCopies = context.shardCount;
   }
 
   /** The size of its values, over its share. Tombstones yield to them. */
@@ -46,91 +56,125 @@ export class MemoryBudget {
     return bytes === 0 ? 0 : Math.min(1, bytes / this.#maxBytes);
   }
 
-  /** This holder's share. It leaves room for a member with far more copies than most, after another has died. */
+  /** This holder's share. */
   get #maxBytes(): number {
-    const { rules, directory, shardCount } = this.#context;
-    const usual = (2 * shardCount) / Math.max(1, directory.holders.size - 1);
-    // A member's number of copies is about Poisson distributed, and the margin is two standard deviations.
-    const most = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
-    return rules.maxBytes * Math.min(1, this.#open.size / most);
+    return this.#context.rules.maxBytes * Math.min(1, this.#open.size / this.#mostCopies);
   }
 
   get #usedBytes(): number {
     return this.#context.usage.heldBytes - this.#reservedBytes;
   }
 
-  admits(bytes: number, growth: number, now: number): boolean {
-    const maxBytes = this.#maxBytes;
-    const fits = (): boolean => this.#usedBytes + this.pendingBytes + growth <= maxBytes;
-    if (this.mayEvict ? bytes <= maxBytes : growth <= 0 || fits()) return true;
-    this.#dropTombstones(fits, now);
-    if (fits()) return true;
-    this.refusals += 1;
-    return false;
+  /** The share leaves room for a dead member's copies. So it need not shrink when one member has gone. */
+  countHolders(now: number): void {
+    const { directory, shardCount } = this.#context;
+    const { size } = directory.holders;
+    if (size < this.#holderCount) this.#reckoned = { count: size + 1, untilMs: now + KEPT_ROOM_MS };
+    this.#holderCount = size;
+    const count = Math.max(size, now < this.#reckoned.untilMs ? this.#reckoned.count : 0);
+    const usual = (2 * shardCount) / Math.max(1, count - 1);
+    // A member's number of copies is about Poisson distributed, and the margin is two standard deviations.
+    this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
   }
 
-  onUsed({ name, key }: Operation): void {
-    if (this.#context.rules.whenFull !== "evict" || name === "keys" || name === "clear") return;
-    this.#recent.delete(key);
-    if (name !== "delete") this.#recent.add(key);
-  }
-
-  /** Takes in the keys of a copy that has opened here, or has been merged into. */
-  onKeysAdded({ records }: Copy): void {
-    if (this.#context.rules.whenFull === "evict")
-      for (const key of records.valueKeys()) this.#recent.add(key);
-  }
-
-  onClosed({ records }: Copy): void {
-    if (this.#recent.size > 0) for (const key of records.keys()) this.#recent.delete(key);
+  admits(shard: OpenShard, bytes: number, growth: number, now: number): boolean {
+    const isAdmitted = this.#context.shortage.evicts
+      ? bytes <= this.#maxBytes
+      : growth <= 0 || this.#makeRoom(shard, growth, now);
+    if (!isAdmitted) this.refusals += 1;
+    return isAdmitted;
   }
 
   /** Forgets the tombstones that are no longer needed, and returns their number. */
   sweep(shard: OpenShard, now: number): number {
     this.#reservedBytes = 0;
+    const isShort = this.#shortageOf(shard).refusesWrites;
+    if (isShort) this.#dropTombstones([shard], () => false, now);
     return this.#tombstones.sweep(shard, now);
   }
 
   /** Makes room if there is too little. */
   update(now: number): void {
-    if (this.#usedBytes <= 0 || this.#usedBytes <= this.#maxBytes) return;
-    const maxBytes = this.#maxBytes * (1 - EVICTED_SHARE);
-    const fits = (): boolean => this.#usedBytes <= maxBytes;
-    this.#dropTombstones(fits, now);
-    if (this.mayEvict) this.#evict(maxBytes, now);
+    this.#evictionsLeft = STEP.evictions;
+    if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
+    if (this.#context.directory.shortages.size > 0)
+      for (const shard of this.#open.values()) this.#shrinkShard(shard, now);
+    this.nextAtMs = this.#evictionsLeft === 0 ? now + 1 : Infinity;
   }
 
-  #dropTombstones(fits: () => boolean, now: number): void {
-    const tombstones = this.#tombstones;
-    const sum = (countOf: (shard: OpenShard) => number): number =>
-      [...this.#open.values()].reduce((total, shard) => total + countOf(shard), 0);
-    this.#reservedBytes = sum((shard) => tombstones.reservedBytesOf(shard, now));
-    for (const shard of this.#open.values()) {
-      if (fits()) return;
-      shard.copy.records.expire(clockAt(now));
-      tombstones.dropExpired(shard, now);
-    }
-    for (let dropped = 1; dropped > 0 && !fits(); )
-      dropped = sum((shard) => tombstones.dropOlderDeletes(shard, now));
+  #makeRoom(shard: OpenShard, growth: number, now: number): boolean {
+    if (this.#shortageOf(shard).refusesWrites) return false;
+    const fits = (): boolean => this.#usedBytes + this.pendingBytes + growth <= this.#maxBytes;
+    if (!fits()) this.#dropAllTombstones(fits, now);
+    return fits();
+  }
+
+  /** The worse of this member's and the backup's. */
+  #shortageOf({ jobs }: OpenShard): Omit<Shortage, "refusesCopies"> {
+    const { directory, mesh } = this.#context;
+    if (directory.shortages.size === 0) return NO_SHORTAGE;
+    const own = directory.shortages.get(mesh.membership.address) ?? NO_SHORTAGE;
+    const other = directory.shortages.get(jobs.backup?.address ?? "") ?? NO_SHORTAGE;
+    return {
+      maxCopyBytes: Math.min(own.maxCopyBytes, other.maxCopyBytes),
+      refusesWrites: own.refusesWrites || other.refusesWrites,
+    };
   }
 
   /** Shards that do not serve yet are left out with their share, so that the others do not pay for them. */
-  #evict(maxBytes: number, now: number): void {
-    const serving = new Map<number, OpenShard>();
+  #shrinkShare(now: number): void {
+    const maxBytes = withSlack(this.#maxBytes);
+    this.#dropAllTombstones(() => this.#usedBytes <= maxBytes, now);
+    const serving: OpenShard[] = [];
     let limitBytes = maxBytes;
-    for (const [index, shard] of this.#open) {
-      if (this.#tombstones.mayForget(shard, now)) serving.set(index, shard);
+    for (const shard of this.#open.values()) {
+      if (this.#tombstones.mayForget(shard, now)) serving.push(shard);
       else limitBytes += Math.max(0, shard.copy.bytes - maxBytes / this.#open.size);
     }
-    for (const key of this.#recent) {
-      if (this.#usedBytes <= limitBytes || serving.size === 0) return;
-      const index = keyHashOf(key) % this.#context.shardCount;
-      const record = this.#open.get(index)?.copy.records.get(key);
-      if (record?.kind === "value") {
-        if (serving.get(index)?.jobs.forget(record) !== true) continue;
-        this.evictions += 1;
-      }
-      this.#recent.delete(key);
+    this.#evict(serving, () => this.#usedBytes <= limitBytes, now);
+  }
+
+  #shrinkShard(shard: OpenShard, now: number): void {
+    const { maxCopyBytes } = this.#shortageOf(shard);
+    if (shard.copy.bytes <= maxCopyBytes || !this.#tombstones.mayForget(shard, now)) return;
+    const maxBytes = withSlack(maxCopyBytes) + this.#tombstones.reservedBytesOf(shard, now);
+    const fits = (): boolean => shard.copy.bytes <= maxBytes;
+    this.#dropTombstones([shard], fits, now);
+    this.#evict([shard], fits, now);
+  }
+
+  #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
+    if (!this.#context.shortage.evicts) return;
+    // Values that are in use go to the end, so each is tried twice at most.
+    let tries = 2 * sumOver(shards, ({ copy }) => copy.records.valueCount);
+    for (; tries > 0 && this.#evictionsLeft > 0 && !fits(); tries -= 1) {
+      if (!this.#eviction.evictOne(shards, now)) return;
+      this.#evictionsLeft -= 1;
     }
   }
+
+  #dropAllTombstones(fits: () => boolean, now: number): void {
+    const shards = [...this.#open.values()];
+    this.#reservedBytes = sumOver(shards, (shard) => this.#tombstones.reservedBytesOf(shard, now));
+    this.#dropTombstones(shards, fits, now);
+  }
+
+  #dropTombstones(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
+    let visited = 0;
+    for (const shard of shards) {
+      if (fits()) return;
+      if (visited < STEP.expiries) visited += shard.copy.records.expire(clockAt(now));
+      this.#tombstones.dropExpired(shard, now);
+    }
+    for (let dropped = 1; dropped > 0 && !fits(); )
+      dropped = sumOver(shards, (shard) => this.#tombstones.dropOlderDeletes(shard, now));
+  }
+}
+
+function withSlack(maxBytes: number): number {
+  return maxBytes - Math.min(EVICTED.mostBytes, EVICTED.share * maxBytes);
+}
+
+function sumOver(shards: readonly OpenShard[], countOf: (shard: OpenShard) => number): number {
+  return shards.reduce((total, shard) => total + countOf(shard), 0);
 }

@@ -5,7 +5,8 @@
 
 import type { Copy } from "./copy.js";
 import { History } from "./history.js";
-import { MAX_RECEIPT_BYTES, sizeOfReceipt } from "./receipts.js";
+import { HARMLESS_BYTES } from "./memory-guard.js";
+import { sizeOfReceipt } from "./receipts.js";
 import type { Page, Receipt, Summary } from "./store-frames.js";
 import { clockAt } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
@@ -44,6 +45,7 @@ export class Merge {
   add({ records, receipts, isLast }: Page, now: number): void {
     const { history, usage } = this.#copy;
     const held = this.#heldBack;
+    const bytesBefore = held.bytes;
     for (const record of records) {
       if (this.#isKnown(record)) continue;
       held.records.push(record);
@@ -53,7 +55,8 @@ export class Merge {
       held.receipts.push(receipt);
       held.bytes += sizeOfReceipt(receipt);
     }
-    const isTooLarge = held.bytes > usage.maxRecordBytes + MAX_RECEIPT_BYTES;
+    usage.guard.onGrown(held.bytes - bytesBefore);
+    const isTooLarge = held.bytes > HARMLESS_BYTES && usage.guard.isHeapShort;
     if (isLast || !history.isComplete || isTooLarge) this.#takeHeldBack(now);
     if (isLast) this.#finish(clockAt(now));
   }
@@ -77,11 +80,8 @@ export class Merge {
     for (const each of records) {
       const record = asOf(each, clockAt(now));
       if (!this.#isWanted(record, missedDelete, clockAt(now))) continue;
-      // A member that returns early may hold far more shards than it will keep, and must drop nothing of them.
-      if (this.#summary.isRecovered && copy.bytes < copy.usage.maxRecordBytes) copy.put(record);
-      else copy.receive(record);
-      if (!copy.hasHoles || copy.records.get(record.key) !== undefined)
-        this.#sharedKeys.add(record.key);
+      copy.put(record);
+      this.#sharedKeys.add(record.key);
       this.hasChanged = true;
       this.#hasNewClear ||= prefixIn(record.key) !== undefined;
     }

@@ -13,7 +13,7 @@ export function isOlderRelease(capabilities: number): boolean {
 }
 
 export function isUnknownToOlderRelease({ name }: Operation): boolean {
-  return name === "take" || name === "deleteIf";
+  return name === "take" || name === "deleteIf" || name === "reserve" || name === "fill";
 }
 
 export function forOlderRelease<Body extends FrameBody>(body: Body, clockMs: number): Body {

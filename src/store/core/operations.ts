@@ -31,7 +31,16 @@ export interface Effect {
 }
 
 export function isWrite({ name }: Operation): boolean {
-  return name !== "get" && name !== "keys";
+  return name !== "get" && name !== "keys" && name !== "reserve";
+}
+
+/** Whether a cached answer may be wrong after the write. A reader that misses a longer lifetime only asks again. */
+export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
+  if (operation.name !== "touch") return isWrite(operation);
+  const old = view.read(operation.key, clockAt(now));
+  return (
+    old?.kind === "value" && (expiryOf(operation, now) || Infinity) < (old.expiresAtMs || Infinity)
+  );
 }
 
 /** The present records of the keys that a write concerns. */
@@ -50,18 +59,32 @@ export function read(id: number, key: string, view: ShardView, now: number): Ans
 
 export function execute(call: Call, view: ShardView, now: number): Effect {
   const { id, operation } = call;
-  const { name, shard, key, ifVersion } = operation;
-  if (name === "get") return unchanged(read(id, key, view, now));
+  const { name, key, ifVersion } = operation;
+  if (name === "get" || name === "reserve") return unchanged(read(id, key, view, now));
   if (name === "keys") return unchanged(listKeys(call, view, now));
   if (name === "clear") return clear(call, view, now);
   const found = view.read(key, clockAt(now));
   const old = found?.kind === "value" ? found : undefined;
+  if (name === "fill")
+    return old || operation.value === undefined
+      ? unchanged(answerOf(id, "absent"))
+      : put(call, found, view, now);
   if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0))
     return unchanged({
       ...answerOf(id, old ? "other-version" : "absent"),
       version: old?.stamp ?? 0,
     });
   if (name === "set" || name === "increment") return put(call, found, view, now);
+  return touchOrDelete(call, old, view, now);
+}
+
+function touchOrDelete(
+  { id, operation }: Call,
+  old: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+): Effect {
+  const { name, shard, key } = operation;
   const answer = answerOf(id, old ? "done" : "absent", name === "take" ? old : undefined);
   // A plain delete also leaves a tombstone for an absent key, which another copy may have.
   if (old === undefined && name !== "delete") return unchanged(answer);
@@ -79,6 +102,7 @@ export function answerOf(id: number, outcome: Answer["outcome"], record?: StoreR
     value: record?.value,
     version: record?.stamp ?? 0,
     expiresAtMs: record?.expiresAtMs ?? 0,
+    isGranted: false,
   };
 }
 
@@ -109,6 +133,7 @@ function put(
     key,
     stamp: view.nextStamp(now),
     touched: 0,
+    used: 0,
     term: view.term,
     guessedSince: isGuess ? view.since : 0,
     value,
@@ -142,7 +167,7 @@ function liveKeys(prefix: string, after: string, view: ShardView, now: number): 
   );
 }
 
-function unchanged(answer: Answer): Effect {
+export function unchanged(answer: Answer): Effect {
   return { answer, records: NO_RECORDS };
 }
 
@@ -161,6 +186,7 @@ function tombstoneOf(shard: number, key: string, view: ShardView, now: number): 
     key,
     stamp: view.nextStamp(now),
     touched: 0,
+    used: 0,
     term: view.term,
     guessedSince: 0,
     value: undefined,

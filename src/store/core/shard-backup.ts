@@ -56,8 +56,9 @@ export class ShardBackup {
     this.#jobs.rollBack();
   }
 
-  /** The holder's copy has changed in a merge. */
+  /** The holder's copy has changed in a merge, or the backup has no room to go on with its fill. */
   refill(): void {
+    this.#jobs.isBackupFilled = false;
     this.#fill = "again";
   }
 
@@ -75,6 +76,7 @@ export class ShardBackup {
       isWanted: () => this.#fill === transfer,
       onArrived: () => {
         this.#fill = "done";
+        this.#jobs.isBackupFilled = true;
         this.#onFilled();
       },
     };

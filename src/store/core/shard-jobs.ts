@@ -1,26 +1,43 @@
 // The calls to one shard at its holder.
 //
 // Invariant: a write enters the copy, and is answered, only once the backup has it and its receipt. Until then it
-// stands in an overlay, which later calls see. The calls to one key are answered in their order.
+// stands in an overlay, which later calls see. The calls to one key are answered in their order. A write runs
+// only once no other member may answer reads of its key from a near cache.
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { AckListener, Batch, Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
+import { type Job, JobQueue } from "./job-queue.js";
+import type { Leases } from "./leases.js";
+import { LoadTokens } from "./load-tokens.js";
 import type { MemoryBudget } from "./memory-budget.js";
 import type { Effect, ShardView } from "./operations.js";
-import { execute, isWrite, NO_RECORDS, read, recordsOf } from "./operations.js";
+import {
+  answerOf,
+  execute,
+  isWrite,
+  NO_RECORDS,
+  outdatesReads,
+  read,
+  recordsOf,
+  unchanged,
+} from "./operations.js";
+import type { Readers } from "./readers.js";
+import { TICKS_UNTIL_SILENT } from "./silence.js";
 import type { StoreContext } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
-import type { Answer, Call, Receipt, Summary } from "./store-frames.js";
+import type { Answer, Operation, Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { asOf, forgotten, sizeOf } from "./store-record.js";
 
-/** A call at its holder. */
-export interface Job {
-  readonly call: Call;
-  readonly caller: number;
-  readonly channel: Channel;
-  readonly endsAtMs: number;
+/** What the calls to a shard need from its holder. */
+export interface JobsParts {
+  readonly context: StoreContext;
+  readonly budget: MemoryBudget;
+  readonly readers: Readers;
+  readonly leases: Leases;
+  admits(shard: number, bytes: number, growth: number, now: number): boolean;
+  onUsed(operation: Operation, now: number): void;
 }
 
 /** A call that has run, and is not answered yet. */
@@ -42,6 +59,10 @@ export type Target = Channel | "alone" | undefined;
 /** The calls to one shard. */
 export class ShardJobs implements ShardView, AckListener {
   term: number;
+  /** Whether the backup has every committed value, so that a touch need not carry one. */
+  isBackupFilled = false;
+  readonly tokens: LoadTokens;
+  readonly #parts: JobsParts;
   readonly #context: StoreContext;
   readonly #copy: Copy;
   readonly #budget: MemoryBudget;
@@ -49,13 +70,16 @@ export class ShardJobs implements ShardView, AckListener {
   readonly #stampOffset: number;
   /** The latest stamp of the term, or 0. */
   #lastStamp = 0;
-  #waiting = new LinkedQueue<Job>();
+  #waiting = new JobQueue();
   #pending = new LinkedQueue<PendingJob>();
   /** By key: its latest pending call, and its latest pending record. */
   readonly #overlay = new Map<string, { last: PendingJob; record: StoreRecord | undefined }>();
   #target: Target;
 
-  constructor(context: StoreContext, copy: Copy, budget: MemoryBudget) {
+  constructor(parts: JobsParts, copy: Copy) {
+    const { context, budget } = parts;
+    this.#parts = parts;
+    this.tokens = new LoadTokens(context.mesh.membership);
     this.term = newId(context);
     this.#context = context;
     this.#copy = copy;
@@ -65,6 +89,14 @@ export class ShardJobs implements ShardView, AckListener {
 
   get since(): number {
     return this.#copy.history.since;
+  }
+
+  get backup(): Channel | undefined {
+    return typeof this.#target === "object" ? this.#target : undefined;
+  }
+
+  get hasAside(): boolean {
+    return this.#waiting.hasAside;
   }
 
   get hasPending(): boolean {
@@ -99,30 +131,46 @@ export class ShardJobs implements ShardView, AckListener {
     successor.#waiting = this.#waiting;
   }
 
+  /** The calls that were put aside are tried again in the next {@link run}. */
+  resume(): void {
+    this.#waiting.resume();
+  }
+
   run(now: number): void {
     for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
       // The caller has given up, or repeats the call over another link.
       if (now >= job.endsAtMs || job.channel.isOver) this.#end(job);
       else if (this.#copy.receipts.hasEnded(job.caller, job.call.id)) this.#end(job);
+      else if (this.#holdsUpLink(job, now)) this.#waiting.putAside(job, "link");
+      else if (this.#awaitsReaders(job, now)) this.#waiting.putAside(job, "key");
       else if (isWrite(job.call.operation)) this.#write(job, now);
       else this.#read(job, now);
     }
   }
 
+  /** Answers a `get` of this member itself, if nothing stands before it. */
+  readAtOnce(operation: Operation, now: number): Answer | undefined {
+    const { readers, leases, onUsed } = this.#parts;
+    const { key, hash } = operation;
+    if (this.#waiting.size > 0 || (this.hasPending && this.#overlay.has(key))) return undefined;
+    if (readers.isRevoking(hash) || !leases.useOwn(now, now)) return undefined;
+    onUsed(operation, now);
+    return read(0, key, this, now);
+  }
+
   dropTimedOut(now: number): void {
     const oldest = this.#pending.first?.job;
     if (this.#target === undefined && oldest && oldest.endsAtMs <= now) this.rollBack();
-    for (let job = this.#waiting.first; job && job.endsAtMs <= now; job = this.#waiting.first) {
-      this.#waiting.shift();
+    for (let job = this.#waiting.shiftTimedOut(now); job; job = this.#waiting.shiftTimedOut(now))
       this.#end(job);
-    }
   }
 
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
   setTarget(target: Target): void {
     this.#target = target;
+    this.isBackupFilled = false;
     if (target === "alone" && this.hasPending) this.rollBack();
-    for (const pending of this.#pending) this.#replicate(pending);
+    for (const pending of this.#pending) this.#replicate(pending, pending.records);
   }
 
   /**
@@ -130,15 +178,12 @@ export class ShardJobs implements ShardView, AckListener {
    * must never cover them. There must be no backup meanwhile.
    */
   rollBack(): void {
-    const waiting = new LinkedQueue<Job>();
-    for (const job of withReadIds(Array.from(this.#pending, ({ job }) => job))) waiting.push(job);
+    this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
     for (const { isRepeat, records, receipt, readReceipt } of this.#pending) {
       if (isRepeat) continue;
       for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
       for (const record of records) this.#budget.pendingBytes -= sizeOf(record);
     }
-    for (const job of this.#waiting) waiting.push(job);
-    this.#waiting = waiting;
     this.#pending = new LinkedQueue();
     this.#overlay.clear();
     this.term = newId(this.#context);
@@ -149,26 +194,25 @@ export class ShardJobs implements ShardView, AckListener {
   forget(record: StoreRecord): boolean {
     if (this.#overlay.has(record.key)) return false;
     this.#copy.forget(record);
-    if (typeof this.#target === "object") this.#target.addWrite(forgotten(record));
+    this.backup?.addWrite(forgotten(record));
     return true;
   }
 
   /** Drops the receipts that a caller no longer needs, here and at the backup. */
   releaseReceipts(release: Receipt): void {
-    if (this.#copy.receipts.release(release) && typeof this.#target === "object")
-      this.#target.addWrite(undefined, release);
+    if (this.#copy.receipts.release(release)) this.backup?.addWrite(undefined, release);
   }
 
-  onAck(): void {
+  onAck(now: number): void {
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
       if (first.receipt !== undefined && first.batch?.isAcknowledged !== true) return;
       this.#pending.shift();
-      this.#commit(first);
+      this.#commit(first, now);
     }
   }
 
   read(key: string, clockMs: number): StoreRecord | undefined {
-    const record = this.#overlay.get(key)?.record;
+    const record = this.hasPending ? this.#overlay.get(key)?.record : undefined;
     return record === undefined ? this.#copy.records.get(key, clockMs) : asOf(record, clockMs);
   }
 
@@ -184,15 +228,49 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   hasRoom(bytes: number, growth: number, now: number): boolean {
-    return this.#budget.admits(bytes, growth, now);
+    return this.#parts.admits(this.#copy.shard, bytes, growth, now);
+  }
+
+  /** Whether the call must wait, and the later calls of its member with it. */
+  #holdsUpLink({ call, channel, endsAtMs }: Job, now: number): boolean {
+    const { readers, leases } = this.#parts;
+    const { operation, timeoutMs } = call;
+    const { name, shard } = operation;
+    if (name === "clear") readers.revokeShard(shard, now);
+    const isScan = name === "clear" || name === "keys";
+    if (isScan && (this.#waiting.holdsKeys || readers.isRevokingIn(shard))) return true;
+    if (isWrite(operation)) return false;
+    if (channel.isCongested) return true;
+    // A member that no other holder answers for so long is cut off. The wait must not make its reads fail.
+    const hasTime = endsAtMs - now > timeoutMs / 2 + this.#context.silenceMs / TICKS_UNTIL_SILENT;
+    return channel.isOwn && !leases.useOwn(endsAtMs - timeoutMs, now) && hasTime;
+  }
+
+  /** Reads wait too, because an eviction or a merge may have changed the key already. */
+  #awaitsReaders({ call: { operation }, channel }: Job, now: number): boolean {
+    const { readers } = this.#parts;
+    const { name, shard, hash } = operation;
+    if (!readers.hasAny(shard)) return false;
+    if (outdatesReads(operation, this, now))
+      readers.revoke(hash, now, name === "touch" ? undefined : channel);
+    return readers.isRevoking(hash);
   }
 
   #read(job: Job, now: number): void {
-    const { id, operation, readId } = job.call;
+    const { call, channel } = job;
+    const { id, operation, readId } = call;
+    const { name, key, hash } = operation;
     const earlier = readId === 0 ? undefined : this.#copy.receipts.find(job.caller, readId);
-    const answer = earlier ? { ...earlier.answer, id } : execute(job.call, this, now).answer;
-    const mustWait = operation.name === "get" ? this.#overlay.has(operation.key) : this.hasPending;
-    if (!mustWait) return this.#answer(job, answer, undefined);
+    let answer = earlier ? { ...earlier.answer, id } : execute(call, this, now).answer;
+    const needsToken = name === "reserve" && answer.outcome === "absent";
+    if (needsToken && !this.tokens.reserve(operation, channel.address, now))
+      answer = { ...answer, outcome: "other-version", version: 1 };
+    const mustWait = this.hasPending && (name === "keys" || this.#overlay.has(key));
+    // New grants could keep a `clear` waiting for ever.
+    const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasAside;
+    if (mayGrant && this.#parts.readers.grant(channel, hash, now))
+      answer = { ...answer, isGranted: true };
+    if (!mustWait) return this.#answer(job, answer, undefined, now);
     this.#enqueue({
       job,
       answer,
@@ -216,12 +294,17 @@ export class ShardJobs implements ShardView, AckListener {
         : this.#addReceipt(job, read(call.readId, call.operation.key, this, now), now);
     const { answer, records } = isRepeat
       ? { answer: earlier.answer, records: recordsOf(call.operation, this, now) }
-      : execute(call, this, now);
+      : this.#execute(job, now);
     const receipt = earlier ?? this.#addReceipt(job, answer, now);
     const pending = { job, answer, records, isRepeat, receipt, readReceipt, batch: undefined };
     if (!isRepeat) for (const record of records) this.#budget.pendingBytes += sizeOf(record);
     if (this.#needsBackup(pending)) this.#enqueue(pending);
-    else this.#commit(pending);
+    else this.#commit(pending, now);
+  }
+
+  #execute({ call }: Job, now: number): Effect {
+    const mayRun = this.tokens.onWrite(call.operation);
+    return mayRun ? execute(call, this, now) : unchanged(answerOf(call.id, "absent"));
   }
 
   /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
@@ -243,16 +326,19 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   #enqueue(pending: PendingJob): void {
-    const { key } = pending.job.call.operation;
+    const { name, key } = pending.job.call.operation;
+    const isValueKnown =
+      name === "touch" && this.isBackupFilled && !pending.isRepeat && !this.#overlay.has(key);
+    const isShort = isValueKnown && this.backup?.isOlderRelease === false;
     if (pending.records.length === 0)
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
     for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });
     this.#pending.push(pending);
-    this.#replicate(pending);
+    this.#replicate(pending, isShort ? pending.records.map(withoutValue) : pending.records);
   }
 
-  #replicate(pending: PendingJob): void {
-    const { job, records, receipt, readReceipt } = pending;
+  #replicate(pending: PendingJob, records: readonly StoreRecord[]): void {
+    const { job, receipt, readReceipt } = pending;
     const target = this.#target;
     pending.batch = undefined;
     if (receipt === undefined || typeof target !== "object") return;
@@ -260,11 +346,10 @@ export class ShardJobs implements ShardView, AckListener {
     for (let index = 0; index < records.length - 1; index += 1) target.addWrite(records[index]);
     pending.batch = target.addWrite(records.at(-1), receipt);
     pending.batch.listeners?.add(this);
-    const isRemote = job.channel.address !== this.#context.mesh.membership.address;
-    if (isRemote) job.channel.onReplicating(pending.batch);
+    if (!job.channel.isOwn) job.channel.onReplicating(pending.batch);
   }
 
-  #commit(pending: PendingJob): void {
+  #commit(pending: PendingJob, now: number): void {
     const { job, answer, records, isRepeat, batch, receipt, readReceipt } = pending;
     if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
     for (const record of records) {
@@ -275,15 +360,15 @@ export class ShardJobs implements ShardView, AckListener {
     }
     if (readReceipt !== undefined) this.#copy.commitReceipt(readReceipt);
     if (receipt !== undefined) this.#copy.commitReceipt(receipt);
-    this.#answer(job, answer, batch);
+    this.#answer(job, answer, batch, now);
   }
 
   #leaveOverlay(key: string, pending: PendingJob): void {
     if (this.#overlay.get(key)?.last === pending) this.#overlay.delete(key);
   }
 
-  #answer(job: Job, answer: Answer, batch: Batch | undefined): void {
-    if (answer.outcome === "done") this.#budget.onUsed(job.call.operation);
+  #answer(job: Job, answer: Answer, batch: Batch | undefined, now: number): void {
+    if (answer.outcome === "done") this.#parts.onUsed(job.call.operation, now);
     job.channel.addAnswer(answer, batch);
     this.#end(job);
   }
@@ -291,6 +376,10 @@ export class ShardJobs implements ShardView, AckListener {
   #end({ call }: Job): void {
     this.#budget.queuedBytes -= sizeOf(call.operation);
   }
+}
+
+function withoutValue(record: StoreRecord): StoreRecord {
+  return { ...record, kind: "touched", value: undefined };
 }
 
 /** A merge may bring undone writes back, so the reads before them learn where their receipts would be. */

@@ -30,7 +30,7 @@ export interface ReplicasParts {
   isSilent(address: string): boolean;
   /** {@link ShardReplicas.update} must be called soon. */
   onDue(): void;
-  onMerged(merge: Merge): void;
+  onMerged(merge: Merge, now: number): void;
 }
 
 /** What an adopted copy sends to its holder. */
@@ -77,6 +77,7 @@ export class ShardReplicas {
     const { target, owesAnswer } = this.#backup;
     return [...this.#replicas.values()]
       .filter((replica) => !isUnpulledJournal(replica))
+      .filter(({ stage }) => !(stage.name === "differing" && this.#lacksRoom))
       .filter((replica) => replica.owesAnswer || (replica === target && owesAnswer))
       .map(({ address }) => address);
   }
@@ -108,7 +109,10 @@ export class ShardReplicas {
 
     this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
     if (!this.isServing) return;
-    this.#backup.fillIfDue(now);
+    // A backup without room still gets the writes, and the other copies stay.
+    const lacksRoom = backup && context.directory.lacksRoom(backup.address, this.#shard);
+    if (lacksRoom && !this.#backup.isFilled) this.#backup.refill();
+    else this.#backup.fillIfDue(now);
     if ((backup !== undefined && !this.#backup.isFilled) || this.#unsyncedMerges > 0) return;
     for (const replica of all) if (replica !== backup) this.#release(replica);
   }
@@ -132,10 +136,20 @@ export class ShardReplicas {
     this.#backup.rollBack();
   }
 
+  /** The shard then goes to a member that has room, or has a copy already. */
+  get #lacksRoom(): boolean {
+    const { directory, mesh } = this.#parts.context;
+    return directory.lacksRoom(mesh.membership.address, this.#shard);
+  }
+
   /** The best candidate that answers; undefined if there is no other holder. */
   #chooseBackup(now: number): Replica | undefined {
     const { context, isSilent } = this.#parts;
-    const candidates = context.directory.backupsOf(this.#shard, context.mesh.membership.address);
+    const { directory, mesh } = context;
+    const rankOf = (address: string): number => Number(directory.lacksRoom(address, this.#shard));
+    const ranked = directory.backupsOf(this.#shard, mesh.membership.address);
+    const candidates =
+      directory.shortages.size === 0 ? ranked : ranked.toSorted((a, b) => rankOf(a) - rankOf(b));
     const chosen = candidates.findIndex((address) => !isSilent(address));
     // The silent candidates before it stay, so that we notice when they answer again.
     this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
@@ -252,7 +266,7 @@ export class ShardReplicas {
       answering.find(({ stage }) => stage.name === "pulling") ??
       answering.find(isFormerHolder) ??
       all.find(({ stage }) => stage.name === "differing");
-    if (next?.stage.name !== "differing") return;
+    if (next?.stage.name !== "differing" || this.#lacksRoom) return;
     next.stage = { name: "pulling", merge: new Merge(local.copy, next.stage.answer.summary) };
     next.channel?.send({ kind: "pull", shard: this.#shard, round: next.round });
     this.#pullNext(all);
@@ -260,13 +274,15 @@ export class ShardReplicas {
 
   #onPage(replica: Replica, page: PageFrame, now: number): void {
     if (replica.stage.name !== "pulling") return;
+    // A new adoption ends the transfer. Nothing is marked as seen, and the source keeps its copy.
+    if (this.#lacksRoom) return this.#restart(replica);
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
     merge.add(page, now);
     if (!page.isLast) return;
     if (merge.hasChanged) this.#backup.refill();
     this.#onMerged(replica, page.summary.digest);
-    this.#parts.onMerged(merge);
+    this.#parts.onMerged(merge, now);
   }
 
   #onMerged(replica: Replica, digest: number): void {

@@ -5,6 +5,7 @@ import type { ServiceContext } from "../../mesh/core/service.js";
 import type { Registry } from "../../registry/core/registry.js";
 import type { Channel } from "./channel.js";
 import type { Copy, Usage } from "./copy.js";
+import type { GuardedStore, MemoryGuard } from "./memory-guard.js";
 import type { MissingHolders } from "./missing-holders.js";
 import type { StoreDirectory } from "./store-directory.js";
 
@@ -18,6 +19,7 @@ export interface StoreRules {
   readonly recoveryMs: number | undefined;
   /** Whether a member with a data directory writes a journal. */
   readonly journal: boolean;
+  readonly nearCacheBytes: number;
 }
 
 /** What a store needs from its peer, beside the mesh. */
@@ -27,10 +29,19 @@ export interface StoreHost {
   readonly directory: StoreDirectory;
   readonly shardCount: number;
   readonly rules: StoreRules;
+  readonly guard: MemoryGuard;
   /** A member that owes an answer for this long counts as silent. */
   readonly silenceMs: number;
   /** Whether calls must wait, because this process has stood still and may have been replaced. */
   isPaused(shard: number, now: number): boolean;
+  /** The same, for all shards. */
+  isStalled(now: number): boolean;
+  /** Calls back once all members that are not set aside have this member's claims. Returns a way to cancel. */
+  confirm(onDone: (now: number) => void, now: number): () => void;
+  /** Unlike `now`, it goes on while the machine sleeps. */
+  wallClockMs(): number;
+  /** Asks for an update, from outside a step. */
+  wake(): void;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
   /** Whether this peer has seeds, and has met no member yet. */
@@ -54,6 +65,7 @@ export interface Gate {
 /** The host, and what the store's core adds to it. */
 export interface StoreContext extends StoreHost {
   readonly usage: Usage;
+  readonly shortage: GuardedStore;
   readonly gate: Gate;
   readonly missing: MissingHolders;
   /** The channel over the present link to a member, if there is one. */

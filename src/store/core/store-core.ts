@@ -9,20 +9,22 @@ import { Calls } from "./calls.js";
 import { Channel } from "./channel.js";
 import type { Usage } from "./copy.js";
 import { Holder } from "./holder.js";
+import { Leases } from "./leases.js";
 import { LocalCopies } from "./local-copies.js";
 import { MissingHolders } from "./missing-holders.js";
+import { NearCache } from "./near-cache.js";
 import { forOlderRelease, isOlderRelease } from "./older-release.js";
 import { RecoveryGate } from "./recovery-gate.js";
+import { OwnShortage } from "./shortage.js";
+import { Slabs } from "./slabs.js";
 import type { StoreContext, StoreHost } from "./store-context.js";
-import { stampAt } from "./store-context.js";
-import type { FrameBody, StoreFrame } from "./store-frames.js";
-import { clockAt, shiftedFrame } from "./store-frames.js";
+import { newId, stampAt } from "./store-context.js";
+import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./store-frames.js";
+import { clockAt, hashOf, shardOf, shiftedFrame } from "./store-frames.js";
 import { lastChangeOf } from "./store-record.js";
 
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
 const STAMP_HEADROOM = 2 ** 50;
-/** What the copies may take beyond twice `maxBytes`, as when the other members have left. */
-const SPARE_BYTES = 8 * 1_024 * 1_024;
 /** With this many frames waiting, a member is not reading what it asks for. */
 const MAX_BACKLOG = 65_536;
 
@@ -36,7 +38,10 @@ export class StoreCore {
   bequest: Bequest | undefined;
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
-  #hasReportedOverflow = false;
+  readonly shortage: OwnShortage;
+  readonly #leases: Leases;
+  readonly #cache: NearCache;
+  #compactAtMs = Infinity;
   readonly #context: StoreContext;
   readonly #own: Channel;
   /** By link id. */
@@ -56,33 +61,40 @@ export class StoreCore {
       recordBytes: 0,
       heldBytes: 0,
       receiptBytes: 0,
-      get maxRecordBytes() {
-        return 2 * host.rules.maxBytes + SPARE_BYTES;
-      },
-      isOverflowing: false,
+      guard: host.guard,
+      slabs: new Slabs(host.guard.memory, (bytes) => host.guard.onGrown(bytes)),
+      hashSeed: newId(host) | 0,
     };
+    this.shortage = new OwnShortage(host, this.usage);
     this.missing = new MissingHolders(host.directory);
     this.gate = new RecoveryGate(host, () => this.holder?.onMemberChanged());
     this.#context = {
       ...host,
       gate: this.gate,
       usage: this.usage,
+      shortage: this.shortage,
       missing: this.missing,
       channelTo,
     };
     this.#own = new Channel(membership.address, {
+      isOwn: true,
+      isOlderRelease: false,
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#due.add(channel),
       afterInput: (call) => call(),
     });
-    this.calls = new Calls(this.#context);
+    this.#leases = new Leases(this.#context);
+    this.#cache = new NearCache(this.#context, this.#leases);
+    this.calls = new Calls(this.#context, this.#cache, (operation, now) =>
+      this.holder?.readAtOnce(operation, now),
+    );
     this.copies = new LocalCopies(this.#context);
   }
 
   /** From now on this member keeps copies, and serves the shards that it claims. */
   hold(): Holder {
-    this.holder = new Holder(this.#context, this.copies);
+    this.holder = new Holder(this.#context, this.copies, this.#leases);
     return this.holder;
   }
 
@@ -101,12 +113,19 @@ export class StoreCore {
     channel.endBurst();
     this.holder?.onHeard(link.address);
     this.#handle(channel, shiftedFrame(frame, clockAt(now) - frame.clockMs), now);
-    if (this.usage.isOverflowing !== this.#hasReportedOverflow) this.#reportOverflow();
+  }
+
+  onClaimChanged(shard: number, now: number): void {
+    this.#cache.onClaimChanged(shard);
+    this.calls.onRoutesChanged();
+    this.holder?.onClaimChanged(shard, now);
+    this.gate.onShardsChanged();
   }
 
   /** A link has become ready, has room again, or is over. */
   onLinkChanged({ linkId, address }: ReadyLink): void {
     const channel = this.#channels.get(linkId);
+    if (channel?.isCongested === false) this.holder?.resumeAll();
     if (channel !== undefined && this.#context.mesh.links.get(linkId) !== undefined)
       return channel.endBurst();
     if (channel !== undefined) channel.isOver = true;
@@ -122,12 +141,15 @@ export class StoreCore {
 
   update(now: number): void {
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
+    this.shortage.update(this.copies.all.size, now);
     this.bequest?.update(now);
     this.calls.update(now);
     // Or it would adopt the copies of its heirs, and release them.
     if (this.bequest === undefined) this.holder?.update(now);
     this.#own.flush(now);
     this.holder?.budget.update(now);
+    this.holder?.readers.flush();
+    if (this.usage.slabs.needsCompaction) this.#compactAtMs = Math.min(this.#compactAtMs, now);
     for (const channel of this.#due) {
       this.#due.delete(channel);
       if (channel.isOver) continue;
@@ -144,6 +166,8 @@ export class StoreCore {
   nextAtMs(): number {
     return Math.min(
       this.#restAtMs,
+      this.#compactAtMs,
+      this.#cache.nextAtMs,
       this.calls.nextAtMs(),
       this.gate.nextAtMs(),
       this.bequest?.nextAtMs() ?? Infinity,
@@ -157,6 +181,9 @@ export class StoreCore {
       if (atMs > now) this.#restAtMs = Math.min(this.#restAtMs, atMs);
       else if (this.#restsUntilMs.delete(channel)) channel.onRested();
     }
+    if (now >= this.#compactAtMs) this.usage.slabs.compact();
+    this.#compactAtMs = this.usage.slabs.needsCompaction ? now + 1 : Infinity;
+    this.#cache.onTimeout(now);
     this.calls.onTimeout(now);
     this.holder?.onTimeout(now);
   }
@@ -169,27 +196,18 @@ export class StoreCore {
     return "records" in frame && frame.records.some((record) => lastChangeOf(record) > highest);
   }
 
-  #reportOverflow(): void {
-    const message =
-      "this member drops keys that others give it, because its copies have reached twice maxBytes. Raise maxBytes, or keep more members";
-    this.#hasReportedOverflow = this.usage.isOverflowing;
-    if (this.usage.isOverflowing) this.#context.report("STORE_FULL", message);
-  }
-
   #handle(channel: Channel, frame: FrameBody, now: number): void {
     const { holder, copies, missing } = this;
-    if (frame.kind === "answers") return this.calls.onAnswers(channel, frame, now);
-    if (holder === undefined && frame.kind === "adopt" && !copies.all.has(frame.shard))
-      return channel.send({ kind: "refusal", shard: frame.shard, round: frame.round });
     switch (frame.kind) {
+      case "answers":
+        return this.calls.onAnswers(channel, frame, now);
       case "calls":
         return holder?.onCalls(channel, frame, now);
       case "ack":
         this.bequest?.onAck(channel.address, now);
         return channel.onAck(now);
       case "adopt":
-        missing.onReported(frame.missing, now);
-        return copies.onAdopt(channel, frame, now);
+        return this.#onAdopt(channel, frame, now);
       case "pull":
         return copies.onPull(channel, frame, now);
       case "release":
@@ -209,10 +227,42 @@ export class StoreCore {
       case "keep":
         copies.onKeep(channel, frame, now);
         break;
-      default:
+      case "fill":
+      case "same":
         copies.onFill(channel, frame, now);
+        break;
+      default:
+        return this.#onNotice(channel, frame, now);
     }
     channel.send({ kind: "ack" });
+  }
+
+  /** A former holder keeps its copy until its readers have dropped their entries, so the next cannot write before. */
+  #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
+    const { shard, round } = frame;
+    const isRefused = this.holder?.readers.isRevokingIn(shard) ?? !this.copies.all.has(shard);
+    if (isRefused) return channel.send({ kind: "refusal", shard, round });
+    this.missing.onReported(frame.missing, now);
+    this.copies.onAdopt(channel, frame, now);
+  }
+
+  #onNotice(channel: Channel, notice: Notice, now: number): void {
+    if (notice.kind === "renew") this.holder?.onRenew(channel, notice.id, now);
+    else if (notice.kind === "revoked") this.holder?.readers.onRevoked(channel, notice.id);
+    else if (notice.kind === "uses") for (const key of notice.keys) this.#onUsed(key, now);
+    else if (notice.kind === "lease") {
+      this.#leases.onLease(channel, notice, now);
+      this.holder?.resumeAll();
+    } else if (notice.kind === "revoke") {
+      for (const hash of notice.hashes) this.#cache.drop(hash);
+      if (notice.id !== 0) channel.send({ kind: "revoked", id: notice.id });
+    }
+  }
+
+  #onUsed(key: string, now: number): void {
+    const shard = shardOf(hashOf(key), this.#context.shardCount);
+    if (this.holder?.onUsed({ name: "get", shard, key }, now) === true) return;
+    this.copies.all.get(shard)?.copy.records.use(key, stampAt(this.#context, now));
   }
 
   #channelOf({ linkId, address, capabilities }: ReadyLink): Channel {
@@ -221,6 +271,8 @@ export class StoreCore {
     const { mesh, directory } = this.#context;
     const { name } = directory;
     const channel = new Channel(address, {
+      isOwn: false,
+      isOlderRelease: isOlderRelease(capabilities),
       hasRoom: () => mesh.hasRoom(linkId),
       send: (body, now) => {
         const clockMs = clockAt(now);

@@ -4,8 +4,9 @@ import { encodeFields, fieldsIn } from "../../base/core/json-fields.js";
 import type { Registry } from "../../registry/core/registry.js";
 import type { Owners } from "../../registry/core/registry-index.js";
 import { OwnerSet } from "../../routing/core/owner-set.js";
+import type { Placement } from "../../shards/core/placement.js";
 import type { ShardDirectory } from "../../shards/core/shard-directory.js";
-import type { Claim, GroupId } from "../../shards/core/shard-entries.js";
+import type { Candidacy, Claim, GroupId } from "../../shards/core/shard-entries.js";
 import { claimKey, shardHashOf } from "../../shards/core/shard-entries.js";
 
 /** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
@@ -14,6 +15,24 @@ export const HOLDERS_TABLE = "store-holders";
 export const COPIES_TABLE = "store-copies";
 /** One entry for each member that has loaded its journal, or waits for others. The key is the name. */
 export const JOURNALS_TABLE = "store-journals";
+/** One entry for each member whose memory runs short. The key is the name. */
+export const SHORTAGES_TABLE = "store-shortages";
+/** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
+export const HURRIED_TABLE = "store-hurried";
+
+/** What a member that is short of memory asks of the holders. */
+export interface Shortage {
+  /** In a store that evicts: the bound on each of its copies. */
+  readonly maxCopyBytes: number;
+  readonly refusesWrites: boolean;
+  readonly refusesCopies: boolean;
+}
+
+export const NO_SHORTAGE: Shortage = {
+  maxCopyBytes: Infinity,
+  refusesWrites: false,
+  refusesCopies: false,
+};
 
 /**
  * - `partial`: the copy has only some of the records;
@@ -58,8 +77,32 @@ function decodeListing(text: string): Listing {
   };
 }
 
+export function encodeShortage({
+  maxCopyBytes,
+  refusesWrites,
+  refusesCopies,
+}: Shortage): Uint8Array {
+  return encodeFields([maxCopyBytes, refusesWrites, refusesCopies]);
+}
+
+function decodeShortage(text: string): Shortage {
+  const [maxCopyBytes, refusesWrites, refusesCopies] = fieldsIn(text);
+  return {
+    maxCopyBytes: typeof maxCopyBytes === "number" ? maxCopyBytes : Infinity,
+    refusesWrites: refusesWrites === true,
+    refusesCopies: refusesCopies === true,
+  };
+}
+
 /** One store, as any member sees it. */
-export class StoreDirectory {
+export class StoreDirectory implements Placement {
+  setAside: ReadonlySet<string> = new Set();
+  /** Whether the others could take this member's shards while it runs. */
+  isReplaceable = false;
+  /** Holders of release 0.3.0 know of no member that declines a shard, or is set aside. */
+  hasOlderHolder = false;
+  /** By address. */
+  shortages: ReadonlyMap<string, Shortage> = new Map();
   readonly name: string;
   readonly group: GroupId;
   readonly #sources: DirectorySources;
@@ -74,6 +117,7 @@ export class StoreDirectory {
     this.name = name;
     this.group = `store/${name}`;
     this.#sources = sources;
+    this.onShortagesChanged();
   }
 
   /** The options of each holder that is not leaving. */
@@ -85,10 +129,54 @@ export class StoreDirectory {
     return this.#sources.registry.ownersOf(JOURNALS_TABLE, this.name);
   }
 
+  /** The holders, with those that are leaving. */
+  get candidates(): ReadonlyMap<string, Candidacy> {
+    return this.#sources.shards.candidatesOf(this.group);
+  }
+
   /** Whether some member would take a shard. */
   get hasTaker(): boolean {
-    const candidates = this.#sources.shards.candidatesOf(this.group);
-    return [...candidates.values()].some(({ weight }) => weight > 0);
+    return [...this.candidates.values()].some((candidacy) => weightOf(candidacy) > 0);
+  }
+
+  get hasHurriedCaller(): boolean {
+    return this.#sources.registry.ownersOf(HURRIED_TABLE, this.name).size > 0;
+  }
+
+  /** Returns true if that may move a shard or a backup. */
+  onShortagesChanged(): boolean {
+    const refusing = (): string =>
+      [...this.shortages].flatMap(([address, each]) => (each.refusesCopies ? address : [])).join();
+    const before = refusing();
+    const owners = this.#sources.registry.ownersOf(SHORTAGES_TABLE, this.name);
+    this.shortages = new Map(
+      Array.from(owners, ([address, text]) => [address, decodeShortage(text)]),
+    );
+    return refusing() !== before;
+  }
+
+  /** Whether the member takes no more copies, and has no whole one of this shard. */
+  lacksRoom(address: string, shard: number): boolean {
+    if (this.shortages.get(address)?.refusesCopies !== true) return false;
+    return (this.copiesOf(shard).get(address)?.state ?? "partial") === "partial";
+  }
+
+  declines(address: string, shard: number): boolean {
+    return !this.hasOlderHolder && this.lacksRoom(address, shard);
+  }
+
+  claimsOf(shard: number): ReadonlyMap<string, Claim> {
+    return this.#sources.shards.claimsOf(this.group, shard);
+  }
+
+  /** The members at which the shard is open although it was taken from them. A hand-over would keep its origin. */
+  replacedHoldersOf(shard: number): string[] {
+    const claims = this.claimsOf(shard);
+    if (claims.size < 2) return [];
+    const atMs = claims.get(this.holderOf(shard) ?? "")?.origin?.atMs;
+    return [...claims].flatMap(([address, { state, origin }]) =>
+      state === "open" && origin?.atMs !== atMs ? address : [],
+    );
   }
 
   holderOf(shard: number): string | undefined {
@@ -96,7 +184,7 @@ export class StoreDirectory {
   }
 
   claimOf(shard: number, address: string): Claim | undefined {
-    return this.#sources.shards.claimsOf(this.group, shard).get(address);
+    return this.claimsOf(shard).get(address);
   }
 
   copiesOf(shard: number): Map<string, Listing> {
@@ -107,6 +195,7 @@ export class StoreDirectory {
   /** `unbacked`: the holder has every copy merged, but no other member has all of it. */
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
+    for (const address of this.setAside) copies.delete(address);
     const own = copies.get(this.holderOf(shard) ?? "");
     if (own?.state !== "current") return "closed";
     const all = [...copies.values()];
@@ -116,7 +205,7 @@ export class StoreDirectory {
 
   /** Whether every shard is open, with a backup if two holders exist. */
   hasAllCopies(shardCount: number): boolean {
-    const needsBackup = this.holders.size > 1;
+    const needsBackup = this.holders.size - this.setAside.size > 1;
     for (let left = shardCount; left > 0; left -= 1) {
       const state = this.stateOf(this.#lackingShard);
       if (state === "closed" || (state === "unbacked" && needsBackup)) return false;
@@ -179,12 +268,18 @@ export class StoreDirectory {
   }
 
   #ownerSet(isWorking: boolean): OwnerSet {
-    const candidates = this.#sources.shards.candidatesOf(this.group);
     return new OwnerSet(
       [...this.holders.keys()].flatMap((address) => {
-        const { id, weight = 0 } = candidates.get(address) ?? {};
-        return weight > 0 === isWorking ? { address, id, weight: weight || 1 } : [];
+        const candidacy = this.candidates.get(address);
+        const weight = weightOf(candidacy);
+        if (this.setAside.has(address) || weight > 0 !== isWorking) return [];
+        return { address, id: candidacy?.id, weight: weight || 1 };
       }),
     );
   }
+}
+
+/** A member in its quiet period still keeps copies, and takes the shards that no other member takes. */
+function weightOf(candidacy: Candidacy | undefined): number {
+  return candidacy?.weight || candidacy?.reserveWeight || 0;
 }

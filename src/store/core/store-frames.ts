@@ -1,6 +1,7 @@
 // What the members of a store send to each other. Times are on the sender's clock, which each frame carries, so the
 // receiver gets remaining lifetimes.
 
+import { keyHashOf } from "../../routing/core/owner-set.js";
 import type { StoreRecord } from "./store-record.js";
 
 export const MAX_VALUE_BYTES = 1_048_576;
@@ -8,6 +9,8 @@ export const MAX_VALUE_BYTES = 1_048_576;
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
 /** A frame takes no more items once it has this size. */
 export const FRAME_BYTES = 60_000;
+/** The keys of one `uses`. */
+export const MAX_USES = 512;
 
 export const OPERATIONS = [
   "get",
@@ -19,6 +22,9 @@ export const OPERATIONS = [
   "keys",
   "take",
   "deleteIf",
+  // A `get` that also takes the token to load an absent key, and the write that gives it back.
+  "reserve",
+  "fill",
 ] as const;
 
 /** What a caller asks for. */
@@ -27,11 +33,16 @@ export interface Operation {
   readonly shard: number;
   /** For `clear` and `keys`, a prefix. */
   readonly key: string;
+  /** The {@link hashOf} the key. */
+  readonly hash: number;
   /** For `increment`, the amount as text. For `keys`, the last key of the page before, as JSON. */
   readonly value: string | undefined;
   /** 0 for none. */
   readonly ttlMs: number;
+  /** For `reserve` and `fill`, the token. */
   readonly ifVersion: number | undefined;
+  /** A `get` that the near cache must not answer, because a touch may have lengthened the lifetime. */
+  readonly needsExpiry?: boolean;
 }
 
 /** An operation on its way to a holder. */
@@ -51,6 +62,8 @@ export interface Call {
    * a receipt under that id, and the reads look there when they are repeated. Otherwise 0.
    */
   readonly readId: number;
+  /** The caller would cache the answer. */
+  readonly wantsGrant: boolean;
 }
 
 /** The result of a call. */
@@ -61,6 +74,8 @@ export interface Answer {
   readonly value: string | undefined;
   readonly version: number;
   readonly expiresAtMs: number;
+  /** The caller may cache it until it is revoked. */
+  readonly isGranted: boolean;
 }
 
 /** A process that calls, and the lowest id for which it still waits. */
@@ -192,7 +207,44 @@ interface AckFrame {
   readonly kind: "ack";
 }
 
+/** `renew` asks for a lease, with the time as its id. `revoked` answers a `revoke` whose id is not 0. */
+interface ReaderFrame {
+  readonly kind: "renew" | "revoked";
+  readonly id: number;
+}
+
+/** Answers a `renew`. */
+export interface LeaseFrame {
+  readonly kind: "lease";
+  readonly id: number;
+  readonly allowsCache: boolean;
+  /** The giver knows of no successor to any shard that the asker holds. */
+  readonly allowsOwn: boolean;
+}
+
+/** The reader must drop the entries whose keys have these hashes. */
+interface RevokeFrame {
+  readonly kind: "revoke";
+  readonly id: number;
+  readonly hashes: readonly number[];
+}
+
+/** These keys have been read. It goes from a reader to their holder, and from there to the backup. */
+interface UsesFrame {
+  readonly kind: "uses";
+  readonly keys: readonly string[];
+}
+
+/** Shows that a member's application runs. It belongs to no store. */
+interface PingFrame {
+  readonly kind: "ping" | "pong";
+}
+
+/** The frames that carry no calls and no copies. */
+export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
+
 export type FrameBody =
+  | Notice
   | CallsFrame
   | AnswersFrame
   | AdoptFrame
@@ -209,6 +261,15 @@ export type StoreFrame = FrameBody & {
   readonly name: string;
   readonly clockMs: number;
 };
+
+/** Signed, so that a Map keeps it without an allocation. */
+export function hashOf(key: string): number {
+  return keyHashOf(key) | 0;
+}
+
+export function shardOf(hash: number, shardCount: number): number {
+  return (hash >>> 0) % shardCount;
+}
 
 /** The clock of expiries. It is whole, and stays positive when a time of another member is moved onto it. */
 export function clockAt(now: number): number {

@@ -13,14 +13,16 @@ export type TombstoneKind = "deleted" | "expired";
 
 /** One version of a key. */
 export interface StoreRecord {
-  /** `forgotten` is never stored: it tells a backup to drop this version. */
-  readonly kind: "value" | TombstoneKind | "forgotten";
+  /** The last two are never stored. They tell a backup to drop this version, or to keep the value that it has. */
+  readonly kind: "value" | TombstoneKind | "forgotten" | "touched";
   readonly shard: number;
   readonly key: string;
   /** Orders the writes of a key: the time of day in microseconds, raised above all earlier stamps of the shard. */
   readonly stamp: number;
   /** The stamp of the latest `touch`, or 0. It orders only records of one write, so it cannot undo a delete. */
   readonly touched: number;
+  /** In a store that evicts: the stamp of the latest use, if that is later. Otherwise 0. */
+  readonly used: number;
   /** The term in which it was last written or touched. */
   readonly term: number;
   /** If the write relied on the key's absence: when its copy had opened empty. Otherwise 0. */

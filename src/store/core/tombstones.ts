@@ -4,6 +4,7 @@
 // Invariant: while a copy is missing, each shard keeps its latest deletes, however old they are and however full the
 // store is. A shard that does not serve forgets nothing.
 
+import type { Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
 import { DAY_MS } from "./missing-holders.js";
 import type { StoreContext } from "./store-context.js";
@@ -17,18 +18,16 @@ const RESERVE_BYTES = 4 * 1_024 * 1_024;
 /** A shard that is open here. */
 export interface OpenShard {
   readonly copy: Copy;
-  readonly jobs: { forget(record: StoreRecord): boolean };
+  readonly jobs: { readonly backup: Channel | undefined; forget(record: StoreRecord): boolean };
   readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
 }
 
 /** The tombstones of one holder. Each method that forgets returns how many it has forgotten. */
 export class Tombstones {
   readonly #context: StoreContext;
-  readonly #onForgotten: (key: string) => void;
 
-  constructor(context: StoreContext, onForgotten: (key: string) => void) {
+  constructor(context: StoreContext) {
     this.#context = context;
-    this.#onForgotten = onForgotten;
   }
 
   /** A holder that has stood still may have been replaced. */
@@ -94,9 +93,7 @@ export class Tombstones {
     for (const record of records.all(kind)) {
       const ageMs = clockAt(now) - (record.expiresAtMs - TOMBSTONE_MS);
       if (ageMs < keptMs || records.bytesOf(kind) <= keptBytes) break;
-      if (!shard.jobs.forget(record)) continue;
-      this.#onForgotten(record.key);
-      count += 1;
+      if (shard.jobs.forget(record)) count += 1;
     }
     return count;
   }

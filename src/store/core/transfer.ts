@@ -57,7 +57,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
   const clock = { ms: 0 };
   const pages = pagesOf(transfer, clock);
   const sendPage = (now: number): number => {
-    if (!isWanted()) return 0;
+    // The missing records of a released copy would count as deleted.
+    if (!isWanted() || transfer.copy.isDiscarded) return 0;
     clock.ms = clockAt(now);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);

@@ -3,11 +3,14 @@
 import type { ChangeLog } from "../core/change-log.js";
 import type { Usage } from "../core/copy.js";
 import { Copy } from "../core/copy.js";
+import { HARMLESS_BYTES } from "../core/memory-guard.js";
 
 /** The copies of one store. */
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
+  /** The files have been read. */
+  isWhole = false;
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
 
@@ -16,8 +19,11 @@ export class LoadedCopies {
     this.shardCount = shardCount;
   }
 
-  /** Throws, in words that follow a file's name, for a shard that the store does not have. */
+  /** Throws, in words that follow a file's name, for a shard that the store does not have, or without memory. */
   of(shard: number): Copy {
+    const { guard, recordBytes } = this.#usage;
+    if (guard.isExhausted && recordBytes > HARMLESS_BYTES && !this.isWhole)
+      throw new Error("does not fit into this process's memory");
     const known = this.all.get(shard);
     if (known !== undefined) return known;
     if (shard >= this.shardCount) throw new Error("has an unknown shard");

@@ -157,6 +157,7 @@ export class StoreDisk {
   async #handToCore(): Promise<void> {
     const { copies } = this.#store.core;
     const loaded = this.#loaded;
+    loaded.isWhole = true;
     for (const copy of loaded.all.values()) {
       copy.onLoaded();
       await this.#folder.clock.nextTurn?.();

@@ -64,8 +64,6 @@ export async function mergeStoreFile(
     copy.log?.flush();
     await clock.nextTurn?.();
   }
-  if ([...copies.all.values()].some(({ hasHoles }) => hasHoles))
-    throw new Error("holds more than twice maxBytes");
 }
 
 /** Throws if the content is malformed. */

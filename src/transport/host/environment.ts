@@ -4,6 +4,7 @@
 import { randomBytes } from "node:crypto";
 import type { Clock } from "../../base/clock.js";
 import { GossipError } from "../../base/core/errors.js";
+import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
 import {
   afterTurns,
@@ -15,6 +16,7 @@ import {
   nextTurn,
   setTimeout,
 } from "../../base/platform-timers.js";
+import { PROCESS_MEMORY } from "../../base/process-memory.js";
 import { NameResolver } from "../dns/name-resolver.js";
 import type { Transport } from "../transport.js";
 
@@ -22,6 +24,8 @@ import type { Transport } from "../transport.js";
 export interface Environment extends Clock {
   readonly transport: Transport;
   readonly random: Random;
+  /** Without it, memory has no limit. */
+  readonly memory?: Memory | undefined;
   /** A number from 1 to 2^52 that no other peer draws. */
   uniqueId(): number;
   /** Looks up the IP addresses of a DNS name. On failure it gives no addresses, and the error. */
@@ -38,6 +42,7 @@ export function realEnvironment(
   return {
     transport,
     random: Math.random,
+    memory: PROCESS_MEMORY,
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: () => monotonicMs(),
     wallClockMs: () => Date.now(),

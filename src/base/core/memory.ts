@@ -1,0 +1,27 @@
+// The memory of a process, real or simulated.
+
+/** How much of a limit is taken. */
+export interface MemoryUse {
+  readonly usedBytes: number;
+  readonly limitBytes: number;
+}
+
+/** Bytes outside the JavaScript heap. */
+export interface MemoryPage {
+  readonly bytes: Uint8Array;
+  read(encoding: "latin1" | "utf16le", start: number, end: number): string;
+  write(encoding: "latin1" | "utf16le", start: number, text: string): void;
+  /** Gives the bytes back to the system. The page must not be used afterwards. */
+  release(): void;
+}
+
+/** Allocates pages, and says how close the process is to its limits. */
+export interface Memory {
+  /** The size in which pages are best allocated. */
+  readonly pageBytes: number;
+  allocate(bytes: number): MemoryPage;
+  /** The old generation of the JavaScript heap. */
+  heap(): MemoryUse;
+  /** The container, or without one this process on its machine. */
+  resident(): MemoryUse;
+}

@@ -1,0 +1,102 @@
+// The memory of this process, and one without limits for simulations.
+
+import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
+import type { Memory, MemoryPage, MemoryUse } from "./core/memory.js";
+
+/** ES2024, which Node.js 20 has. */
+type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
+
+const NO_LIMIT: MemoryUse = { usedBytes: 0, limitBytes: Infinity };
+/** Without a flag, about this much of the heap's limit is for the old generation. */
+const OLD_SHARE = 0.9;
+/** Versions 2 and 1, as a container sees them. Cached files are left out, because the kernel drops them in time. */
+const CONTROL_GROUPS = [
+  { folder: "/sys/fs/cgroup", limit: "memory.max", used: /^(?:anon|shmem) (\d+)$/gm },
+  {
+    folder: "/sys/fs/cgroup/memory",
+    limit: "memory.limit_in_bytes",
+    used: /^total_(?:rss|shmem) (\d+)$/gm,
+  },
+];
+
+class Page implements MemoryPage {
+  readonly bytes: Buffer;
+  readonly release: () => void;
+
+  constructor(buffer: ArrayBuffer, release: () => void) {
+    this.bytes = Buffer.from(buffer, 0, buffer.byteLength);
+    this.release = release;
+  }
+
+  read(encoding: BufferEncoding, start: number, end: number): string {
+    return this.bytes.toString(encoding, start, end);
+  }
+
+  write(encoding: BufferEncoding, start: number, text: string): void {
+    this.bytes.write(text, start, encoding);
+  }
+}
+
+export const UNLIMITED_MEMORY: Memory = {
+  pageBytes: 4_096,
+  allocate: (bytes) => new Page(new ArrayBuffer(bytes), () => {}),
+  heap: () => NO_LIMIT,
+  resident: () => NO_LIMIT,
+};
+
+export const PROCESS_MEMORY: Memory = {
+  pageBytes: 256 * 1_024,
+  // A resizable buffer returns its memory at once. Any other waits for a collection, and then stays with malloc.
+  allocate(bytes) {
+    const buffer: ResizableBuffer = Reflect.construct(ArrayBuffer, [
+      bytes,
+      { maxByteLength: bytes },
+    ]);
+    return new Page(buffer, () => buffer.resize(0));
+  },
+  heap: () => unlessDenied(heapUse) ?? NO_LIMIT,
+  resident: () => unlessDenied(residentUse) ?? NO_LIMIT,
+};
+
+function heapUse(): MemoryUse {
+  // Bun's heap has no limit of its own.
+  if ("bun" in process.versions) return NO_LIMIT;
+  const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith("new_"));
+  const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
+  const megabytes = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ]([1-9]\d*)/g)].at(-1)?.[1];
+  const wholeBytes = getHeapStatistics().heap_size_limit;
+  return {
+    usedBytes: old.reduce((sum, space) => sum + space.space_used_size, 0),
+    limitBytes: Math.min(wholeBytes, Number(megabytes) * 2 ** 20 || OLD_SHARE * wholeBytes),
+  };
+}
+
+function residentUse(): MemoryUse {
+  const machineBytes = totalmem();
+  const limitBytes = Math.min(process.constrainedMemory?.() || Infinity, machineBytes);
+  const groupBytes = limitBytes < machineBytes ? controlGroupBytes(limitBytes) : undefined;
+  return { usedBytes: groupBytes ?? process.memoryUsage.rss(), limitBytes };
+}
+
+/** The processes of a container share its limit, as the workers of PM2 do. */
+function controlGroupBytes(limitBytes: number): number | undefined {
+  for (const { folder, limit, used } of CONTROL_GROUPS) {
+    const read = (name: string): string =>
+      unlessDenied(() => readFileSync(`${folder}/${name}`, "latin1")) ?? "";
+    if (Number(read(limit)) !== limitBytes) continue;
+    const parts = Array.from(read("memory.stat").matchAll(used), ([, bytes]) => Number(bytes));
+    if (parts.length > 0) return parts.reduce((a, b) => a + b);
+  }
+  return undefined;
+}
+
+/** A sandbox may hide these figures, and a process without free descriptors cannot read them. */
+function unlessDenied<Result>(read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
+}

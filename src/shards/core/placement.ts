@@ -1,0 +1,34 @@
+// What a group with a fence of its own, as a store has, adds to the placement of its shards.
+
+import type { ShardDirectory } from "./shard-directory.js";
+
+/** The members that a group leaves out. */
+export interface Placement {
+  /** Their applications do not answer. Their shards are taken over as if they had failed. */
+  readonly setAside: ReadonlySet<string>;
+  /** Whether the member has no room for the shard. It gets it only if no other has room. */
+  declines(address: string, shard: number): boolean;
+}
+
+/** What the claim protocol reads of the directory. */
+export type ShardView = Pick<
+  ShardDirectory,
+  "candidatesOf" | "claimsOf" | "holderOf" | "lastCopyOf" | "hasOpened"
+>;
+
+/** The directory without the entries of the other members that are set aside. */
+export function viewOf(directory: ShardView, placement: Placement, ownAddress: string): ShardView {
+  const shown = <Entry>(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, Entry> => {
+    const { setAside } = placement;
+    // A member that is set aside must take nothing from another.
+    if (setAside.size === 0 || setAside.has(ownAddress)) return entries;
+    return new Map([...entries].filter(([address]) => !setAside.has(address)));
+  };
+  return {
+    candidatesOf: (group) => shown(directory.candidatesOf(group)),
+    claimsOf: (group, shard) => shown(directory.claimsOf(group, shard)),
+    holderOf: (group, shard) => directory.holderOf(group, shard),
+    lastCopyOf: (group, shard) => directory.lastCopyOf(group, shard),
+    hasOpened: (group) => directory.hasOpened(group),
+  };
+}

@@ -1,0 +1,59 @@
+// A doubly linked list of records, whose links stand in their cells.
+
+import { NEXT, PREVIOUS } from "./record-cell.js";
+import type { Address, Slabs } from "./slabs.js";
+import { NOWHERE } from "./slabs.js";
+
+/** The records of one kind in one copy. */
+export class CellList {
+  first = NOWHERE;
+  last = NOWHERE;
+  size = 0;
+  /** As they count towards `maxBytes`. The table keeps this. */
+  bytes = 0;
+  readonly #slabs: Slabs;
+
+  constructor(slabs: Slabs) {
+    this.#slabs = slabs;
+  }
+
+  push(cell: Address): void {
+    this.#join(this.last, cell);
+    this.#join(cell, NOWHERE);
+    this.size += 1;
+  }
+
+  remove(cell: Address): void {
+    this.#join(this.#slabs.integer(cell, PREVIOUS), this.after(cell));
+    this.size -= 1;
+  }
+
+  moveToEnd(cell: Address): void {
+    if (cell === this.last) return;
+    this.remove(cell);
+    this.push(cell);
+  }
+
+  after(cell: Address): Address {
+    return this.#slabs.integer(cell, NEXT);
+  }
+
+  cells(): Address[] {
+    const cells: Address[] = [];
+    for (let cell = this.first; cell !== NOWHERE; cell = this.after(cell)) cells.push(cell);
+    return cells;
+  }
+
+  /** A cell has been copied to this address. */
+  onMoved(cell: Address): void {
+    this.#join(this.#slabs.integer(cell, PREVIOUS), cell);
+    this.#join(cell, this.after(cell));
+  }
+
+  #join(previous: Address, next: Address): void {
+    if (previous === NOWHERE) this.first = next;
+    else this.#slabs.setInteger(previous, NEXT, next);
+    if (next === NOWHERE) this.last = previous;
+    else this.#slabs.setInteger(next, PREVIOUS, previous);
+  }
+}

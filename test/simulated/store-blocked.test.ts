@@ -1,0 +1,54 @@
+// A holder whose application stands still is replaced before it is declared failed.
+
+import { expect, test } from "vitest";
+import { cluster, range } from "./support/stores.js";
+
+const heldShards = ({ running }) => running.map(({ peer }) => peer.storeStats()[0].own.heldShards);
+const countAll = (store) => Promise.all(range(60).map((index) => store.increment(`k${index}`)));
+
+test.each([3, 12])(
+  "among %i, calls wait under 1.5 s, and the shards return later",
+  async (peers) => {
+    const { sim, store, stores, run, errors } = await cluster(peers);
+    await run(countAll(store));
+    await sim.runForAsync(3_000);
+    const [before, startMs] = [heldShards(sim), sim.nowMs];
+    const sick = before.findLastIndex((count) => count > 0);
+    sim.pause(sim.peer(sick));
+    await run(countAll(store));
+    expect(sim.nowMs - startMs).toBeLessThan(1_500);
+    sim.resume(sim.peer(sick));
+    const counts = await run(countAll(stores[sick]));
+    expect(counts.map(({ value }) => value)).toEqual(range(60).fill(3));
+    await sim.runForAsync(5_000);
+    expect(heldShards(sim)[sick]).toBe(0);
+    await sim.runForAsync(10_000);
+    expect([heldShards(sim), errors]).toEqual([before, []]);
+  },
+);
+
+test("a replaced holder that runs on answers no read from its old copy", async () => {
+  const { sim, store, stores, run } = await cluster(3);
+  await run(countAll(store));
+  sim.block(sim.peer(2));
+  await run(countAll(store));
+  const reads = Promise.all(range(60).map((index) => stores[2].get(`k${index}`)));
+  await sim.runForAsync(20);
+  sim.unblock(sim.peer(2));
+  expect(await run(reads)).toEqual(range(60).fill(2));
+});
+
+test.each([
+  ["two of five stand still", 5, 2, {}],
+  ["one of two stands still", 2, 1, {}],
+  ["fewer than minMembers would be left", 3, 1, { minMembers: 3 }],
+  ["probes may take longer", 3, 1, { probeTimeoutMs: 2_000 }],
+])("nobody takes over early if %s", async (_, peers, stillCount, peerOptions) => {
+  const { sim, store } = await cluster(peers, { peerOptions });
+  await sim.runForAsync(3_000);
+  const before = heldShards(sim);
+  for (const peer of sim.peers.slice(-stillCount)) sim.pause(peer);
+  countAll(store).catch(() => {});
+  await sim.runForAsync(1_400);
+  expect(heldShards(sim)).toEqual(before);
+});

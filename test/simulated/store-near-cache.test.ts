@@ -1,0 +1,114 @@
+// The rules of the near cache, frame by frame.
+
+import { expect, test } from "vitest";
+import { StoreNet } from "../support/store-net.js";
+
+/** A reader that has just cached the key `k`, whose value is 1. */
+function cached(rules = {}, options = {}) {
+  const net = new StoreNet(3, rules);
+  const reader = net.start({ hold: false });
+  const deliver = (isWanted?) => {
+    do net.skip(5);
+    while (net.deliver(isWanted));
+  };
+  net.caller.run("set", "k", { value: 1, ...options });
+  for (let left = 2; left > 0; left -= 1) {
+    reader.call("get", "k");
+    deliver();
+  }
+  const hit = () => reader.call("get", "k").result?.value?.slice(1);
+  const avoidsReader = (_, { from, to }) => from !== reader && to !== reader;
+  return { net, reader, hit, deliver, avoidsReader };
+}
+
+test("a repeated read asks nobody, unless nearCacheBytes is 0", () => {
+  expect([cached().hit(), cached({ nearCacheBytes: 0 }).hit()]).toEqual(["1", undefined]);
+});
+
+test.each([
+  ["its lease has ended", ({ net }) => net.skip(250)],
+  ["its machine has slept", ({ reader }) => Object.assign(reader, { sleptMs: 1_000 })],
+  ["the shard's claims have changed", ({ net }) => net.moveTo(net.backup, net.holder)],
+  ["its own write is under way", ({ reader }) => reader.call("touch", "k", { ttlMs: 1 })],
+  ["its own clear is under way", ({ reader }) => reader.call("clear", "")],
+])("a reader asks the holder when %s", (_, happen) => {
+  const world = cached();
+  happen(world);
+  expect(world.hit()).toBeUndefined();
+});
+
+test("an entry ends with its key's lifetime", () => {
+  const { net, hit } = cached({}, { ttlMs: 300 });
+  expect(hit()).toBe("1");
+  net.skip(170);
+  expect(hit()).toBeUndefined();
+});
+
+test.each([
+  ["set", "k", { value: 2 }],
+  ["delete", "k", {}],
+  ["touch", "k", { ttlMs: 1 }],
+  ["clear", "", {}],
+])("a %s waits until the reader has dropped the key", (...call) => {
+  const { net, hit, deliver, avoidsReader } = cached();
+  const write = net.caller.call(...call);
+  deliver(avoidsReader);
+  expect(write.result).toBeUndefined();
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test("a silent reader delays only its key, and only for its lease, although its link breaks", () => {
+  const { net, reader, deliver, avoidsReader } = cached();
+  net.relink(reader);
+  const [write, other] = ["k", "other"].map((key) => net.caller.call("set", key, { value: 2 }));
+  deliver(avoidsReader);
+  expect([write.result, other.result.outcome]).toEqual([undefined, "done"]);
+  net.runFor(300, avoidsReader);
+  expect(write.result.outcome).toBe("done");
+});
+
+test.each([
+  ["touch", "1"],
+  ["delete", undefined],
+])("after a %s during a lapse, a new lease gives %s", (name, value) => {
+  const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
+  net.skip(1_000);
+  net.caller.run(name, "k", { ttlMs: 90_000 });
+  for (const key of ["other", "other"]) reader.call("get", key);
+  deliver();
+  expect(hit()).toBe(value);
+});
+
+test("the next holder writes only once a reader that missed the move has lost its lease", () => {
+  const { net, reader, hit, avoidsReader } = cached();
+  net.moveTo(net.backup, reader);
+  const write = net.caller.call("set", "k", { value: 2 });
+  while (write.result === undefined) net.runFor(50, avoidsReader);
+  expect(hit()).toBeUndefined();
+});
+
+test("hits keep a key from eviction", () => {
+  const { net, reader } = cached({ whenFull: "evict", maxBytes: 3_000 });
+  for (let index = 0; index < 100; index += 1) {
+    net.caller.call("set", `other-${index}`, { value: 0 });
+    reader.call("get", "k");
+    net.runFor(100);
+  }
+  expect(net.holder.core.holder.eviction.count).toBeGreaterThan(50);
+  expect(net.caller.run("get", "k")).toBe("1");
+});
+
+test("a touch goes to the backup without its value, or with it if that has expired there", () => {
+  const { net, deliver } = cached({}, { ttlMs: 60_000 });
+  const sent = new Set();
+  const note = ({ records = [] }) => records.every((record) => sent.add(record));
+  for (const hasExpired of [false, true]) {
+    if (hasExpired) net.backup.copy.records.expire(Infinity);
+    net.caller.call("touch", "k", { ttlMs: 90_000 });
+    net.runFor(200, note);
+    deliver();
+    expect(net.backup.copy.records.get("k")).toEqual(net.holder.copy.records.get("k"));
+  }
+  expect(Array.from(sent, ({ kind }) => kind)).toEqual(["touched", "touched", "value"]);
+});
