@@ -2,18 +2,16 @@
 
 import { EventEmitter } from "node:events";
 import type { Store, StoreEntry } from "../store/store.js";
-import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
+import { openStore, reporter, type StoreAdapterOptions } from "./adapter-store.js";
 import { DEFAULT_STORES } from "./default-stores.js";
 import { type SessionClasses, sessionClasses } from "./session-classes.js";
 import { SessionSaves } from "./session-saves.js";
+import { type SessionRead, SessionTouches, TOLERANCE_MS } from "./session-touches.js";
 import type { PeerOrPromise } from "./starting-peer.js";
 import { callBack, fittingKey } from "./store-keys.js";
 
 export type { StoreAdapterOptions } from "./adapter-store.js";
 export type { PeerOrPromise } from "./starting-peer.js";
-
-/** A key outlives its cookie by the time that the write took. A larger difference comes from a touch. */
-const WRITE_DELAY_MS = 250;
 
 /** A session or a request of the host. */
 // biome-ignore lint/suspicious/noExplicitAny: it must fit the types of both hosts, which applications extend
@@ -28,12 +26,18 @@ export class SessionStore extends EventEmitter {
   /** Set by express-session: gives a request a new session. */
   declare generate: (request: HostObject) => void;
   readonly #saves: SessionSaves;
+  readonly #touches: SessionTouches;
+  readonly #defaultTtlMs: number;
+  /** The reads behind the results of `get`, and behind the host's sessions until they are saved. */
+  readonly #reads = new WeakMap<object, SessionRead>();
   #classes: SessionClasses | undefined;
 
   /** @internal */
-  constructor(store: Store) {
+  constructor(store: Store, touches: SessionTouches, defaultTtlMs: number) {
     super();
     this.store = store;
+    this.#touches = touches;
+    this.#defaultTtlMs = defaultTtlMs;
     this.#saves = new SessionSaves(store, (id, session, version) =>
       this.#save(id, session, version),
     );
@@ -41,11 +45,17 @@ export class SessionStore extends EventEmitter {
 
   /** A session, or null. */
   get(id: string, callback?: SessionCallback<HostObject>): Promise<HostObject> {
-    return callBack(this.store.entry(fittingKey(id)).then(sessionOf), callback);
+    const key = fittingKey(id);
+    const onEntry = (entry: StoreEntry<HostObject> | undefined): HostObject => {
+      if (entry?.value?.cookie) this.#reads.set(entry.value, { key, entry, atMs: Date.now() });
+      return sessionOf(entry);
+    };
+    return callBack(this.store.entry(key).then(onEntry), callback);
   }
 
   /** Saves a session until its cookie expires. */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
+    this.#reads.delete(session);
     const save = async (): Promise<void> => void (await this.#save(id, copyOf(session)));
     return callBack(save(), callback);
   }
@@ -61,10 +71,13 @@ export class SessionStore extends EventEmitter {
     return callBack(save(), callback);
   }
 
-  /** Extends a session. It never brings back one that has ended. */
+  /** Extends a session. It never brings back one that has ended. A routine touch by express-session is sent within a second. */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
-    const touched = this.#write(id, session, (key, ttlMs) => this.store.touch(key, ttlMs));
-    return callBack(touched.then(dropResult), callback);
+    if (callback === undefined || !this.#defer(id, session))
+      return callBack(this.#touchNow(id, session), callback);
+    // After a synchronous callback the host sends its response in one write instead of two.
+    callback(null);
+    return Promise.resolve();
   }
 
   /** Ends a session. */
@@ -131,26 +144,39 @@ export class SessionStore extends EventEmitter {
     if (typeof expires === "string") cookie.expires = new Date(expires);
     // Setting the expiry has changed it.
     cookie.originalMaxAge = originalMaxAge;
-    request.session = new Session(request, { ...data, cookie });
-    return request.session;
+    const session: HostObject = new Session(request, data);
+    session.cookie = cookie;
+    const read = this.#reads.get(data);
+    if (read !== undefined) this.#reads.set(session, read);
+    request.session = session;
+    return session;
   }
 
-  #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
-    return this.#write(id, session, (key, ttlMs) =>
-      this.store.set(key, session, { ttlMs, ifVersion }),
-    );
+  #defer(id: string, session: HostObject): boolean {
+    const read = this.#reads.get(session);
+    // An application that passes a result of `get` may rely on the effect.
+    if (read === undefined || read.key !== id || read.entry.value === session) return false;
+    const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
+    return !changesMaxAge(read.entry, session) && this.#touches.defer(read, ttlMs);
+  }
+
+  async #touchNow(id: string, session: HostObject): Promise<void> {
+    const key = fittingKey(id);
+    const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
+    if (ttlMs <= 0) return void (await this.store.delete(key));
+    const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
+    if (entry === undefined || !changesMaxAge(entry, session)) return;
+    // A new version voids the deferred touches of all members, which would restore the usual lifetime.
+    await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
+      if (error.code !== "STORE_FULL") throw error;
+    });
   }
 
   /** Deletes the session instead if its cookie has expired. */
-  async #write(
-    id: string,
-    session: HostObject,
-    write: (key: string, ttlMs: number | undefined) => Promise<boolean>,
-  ): Promise<boolean> {
-    const expires = session?.cookie?.expires;
-    const ttlMs = expires ? new Date(expires).getTime() - Date.now() : undefined;
-    if (ttlMs !== undefined && ttlMs <= 0) return await this.store.delete(fittingKey(id));
-    return await write(fittingKey(id), Number.isNaN(ttlMs) ? undefined : ttlMs);
+  #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
+    const ttlMs = ttlOf(session);
+    if (ttlMs !== undefined && ttlMs <= 0) return this.store.delete(fittingKey(id));
+    return this.store.set(fittingKey(id), session, { ttlMs, ifVersion });
   }
 }
 
@@ -161,13 +187,27 @@ export class SessionStore extends EventEmitter {
  * @throws GossipError INVALID_OPTION or STOPPED
  */
 export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): SessionStore {
-  return new SessionStore(openStore(peer, DEFAULT_STORES.sessions, options));
+  const store = openStore(peer, DEFAULT_STORES.sessions, options);
+  const touches = new SessionTouches(peer, store, reporter(peer, options));
+  const { ttlMs = DEFAULT_STORES.sessions.ttlMs } = options;
+  return new SessionStore(store, touches, ttlMs ?? Infinity);
+}
+
+/** The time until the cookie expires, if it does. */
+function ttlOf(session: HostObject): number | undefined {
+  const ttlMs = new Date(session?.cookie?.expires || Number.NaN).getTime() - Date.now();
+  return Number.isNaN(ttlMs) ? undefined : ttlMs;
+}
+
+/** express-session saves no session whose only change is to its cookie: it touches it. */
+function changesMaxAge({ value }: StoreEntry<HostObject>, session: HostObject): boolean {
+  return Math.abs(session?.cookie?.originalMaxAge - value?.cookie?.originalMaxAge) > TOLERANCE_MS;
 }
 
 /** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */
 function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
   const { value: session = null, expiresAt = 0 } = entry ?? {};
-  if (expiresAt > Date.parse(session?.cookie?.expires) + WRITE_DELAY_MS)
+  if (expiresAt > Date.parse(session?.cookie?.expires) + TOLERANCE_MS)
     session.cookie.expires = new Date(expiresAt).toISOString();
   return session;
 }

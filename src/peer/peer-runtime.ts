@@ -55,6 +55,8 @@ export class PeerRuntime {
   readonly seeds: Seeds;
   readonly updateAcks: UpdateAcks;
   readonly watchers: ListWatchers;
+  /** Called when a shutdown, a leave or a stop begins, so that adapters send what they have held back. */
+  readonly beforeEnd = new Set<() => void>();
   /** All parts that leave, stop or have figures. They stop in this order. */
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
@@ -197,6 +199,7 @@ export class PeerRuntime {
   /** Lets gRPC health watchers know before any work is refused. */
   announceShutdown(): void {
     if (this.isStopping || this.shutdown.aborted) return;
+    for (const send of this.beforeEnd) send();
     this.#shutdown.abort();
     this.setup.network.announceShutdown?.();
   }
@@ -210,6 +213,7 @@ export class PeerRuntime {
 
   /** Resolves when nothing is left behind. */
   stop(): Promise<void> {
+    for (const send of this.beforeEnd) send();
     this.#stopping ??= kept(this.#stop());
     this.#onOwnersChanged();
     return this.#stopping;

@@ -193,3 +193,15 @@ test("a limiter's calls keep their order, before and after the start", async () 
     expect(await store.increment(key)).toMatchObject({ totalHits: 1 });
   }
 });
+
+test("a stop leaves no timer of a deferred touch", async () => {
+  const peer = await startPeer();
+  const store = sessionStore(peer);
+  await store.set("id", { cookie: new session.Cookie({ maxAge: HOUR_MS }) });
+  const loaded = store.createSession({}, await store.get("id"));
+  const cancel = vi.fn();
+  const setTimer = vi.spyOn(peer.environment, "setTimer").mockReturnValue(cancel);
+  void store.touch("id", loaded.touch(), () => setTimer.mockRestore());
+  await peer.stop();
+  expect(cancel).toHaveBeenCalledOnce();
+});
