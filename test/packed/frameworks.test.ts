@@ -126,7 +126,8 @@ test("Next.js builds without a peer, shares its cache, and cuts no request", asy
     await expect.poll(versions, PATIENCE).toBe(1);
     pages.set(path, await read(0, path));
   };
-  for (const path of ["/built", "/items/tea", "/items/milk", "/items/large", "/data"])
+  const items = ["/items/tea", "/items/milk", "/items/large"];
+  for (const path of ["/built", ...items, "/data", "/edge", "/posts/built", "/posts/new"])
     await agreeOnNew(path);
   expect(pages.get("/built")).toContain("phase-production-build");
   for (const [query, path] of [
@@ -134,11 +135,14 @@ test("Next.js builds without a peer, shares its cache, and cuts no request", asy
     ["path=/items/tea", "/items/tea"],
     ["tag=tea", "/items/tea"],
     ["tag=data", "/data"],
+    ["tag=edge", "/edge"],
     ["tag=milk&profile=max", "/items/milk"],
   ]) {
     await read(0, `/revalidate?${query}`);
     await agreeOnNew(path);
   }
+  await read(0, "/api/revalidate?path=/posts/built");
+  await agreeOnNew("/posts/built");
   // A second render in the background may still replace it.
   pages.delete("/items/milk");
 

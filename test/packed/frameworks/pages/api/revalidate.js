@@ -1,0 +1,4 @@
+export default async function revalidate({ query }, response) {
+  await response.revalidate(query.path);
+  response.end();
+}
