@@ -118,16 +118,18 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** The value of a key with its version and its expiry, or undefined. */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#entry(key, true);
-  }
-
-  /**
-   * As {@link entry}, but the near cache may answer. A touch may have made the lifetime longer than it says.
-   *
-   * @internal
-   */
-  cachedEntry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#entry(key, false);
+    return this.#member.caller.call(
+      () => ({ ...this.#operation("get", key), needsExpiry: true }),
+      (answer, now) => {
+        if (answer.value === undefined) return undefined;
+        const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
+        return {
+          value,
+          version: answer.version,
+          expiresAt: this.#member.caller.expiryOf(answer, now),
+        };
+      },
+    );
   }
 
   /**
@@ -160,24 +162,6 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       return this.#values.decode(key, text) as ReceivedValue<Schema, Value>;
     };
     return kept(getOrSet());
-  }
-
-  #entry(
-    key: string,
-    needsExpiry: boolean,
-  ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
-    return this.#member.caller.call(
-      () => ({ ...this.#operation("get", key), needsExpiry }),
-      (answer, now) => {
-        if (answer.value === undefined) return undefined;
-        const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
-        return {
-          value,
-          version: answer.version,
-          expiresAt: this.#member.caller.expiryOf(answer, now),
-        };
-      },
-    );
   }
 
   /** Resolves with true once the backup has the value, or with false if `ifVersion` does not match. */

@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { SegmentReader } from "../../src/store/disk/journal-format.js";
 import { JournalReplay } from "../../src/store/disk/journal-replay.js";
 import { LoadedCopies } from "../../src/store/disk/loaded-copies.js";
+import { StoreNet } from "../support/store-net.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "./fuzz-run.js";
 
@@ -39,7 +40,7 @@ test(
         const [file, at] = [Buffer.from(FILE), FILE.indexOf(block)];
         file.set(damaged(block, damages).subarray(0, block.length), at);
         file.writeUInt32LE(crc32(file.subarray(at, at + block.length)), at - 4);
-        const usage = { recordBytes: 0, receiptBytes: 0 };
+        const { usage } = new StoreNet(1).caller.core;
         const clock = { now: () => 0, wallClockMs: () => 2e12 };
         const folder = { clock, disk: { read: () => [file], pathOf: String } };
         const replay = new JournalReplay(folder, new LoadedCopies(usage, 64));
