@@ -49,8 +49,8 @@ await caller.call("connect", ...(await Promise.all([startRedis("no"), startRedis
 
 const callAll = <Result>(name: string): Promise<Result[]> =>
   Promise.all(holders.map((each) => each.call<Result>(name)));
-const heapBytes = async (): Promise<number> =>
-  (await callAll<number>("heapBytes")).reduce((a, b) => a + b);
+const residentBytes = async (): Promise<number> =>
+  (await callAll<number>("residentBytes")).reduce((a, b) => a + b);
 
 /** Calls a second of each kind. The kinds take turns, so that a slow moment of the machine hits them alike. */
 async function rates(kinds: readonly string[], inFlight: number, keys: number): Promise<number[]> {
@@ -64,9 +64,9 @@ async function rates(kinds: readonly string[], inFlight: number, keys: number): 
 }
 
 await caller.call("fill", KEYS, ["journalSet", "durableRedisSet", "redisSet"]);
-const emptyBytes = await heapBytes();
+const emptyBytes = await residentBytes();
 await caller.call("fill", KEYS, ["set"]);
-const smallBytes = (await heapBytes()) - emptyBytes;
+const smallBytes = (await residentBytes()) - emptyBytes;
 const [get = 0, redisGet = 0, set = 0, redisSet = 0, journalSet = 0, durableRedisSet = 0] =
   await rates(["get", "redisGet", "set", "redisSet", "journalSet", "durableRedisSet"], 64, KEYS);
 const [request = 0, oneGet = 0, oneSet = 0] = await rates(["request", "get", "set"], 1, KEYS);
@@ -86,7 +86,7 @@ printColumns({
 
 if (flags.only !== "rates") {
   await caller.call("fill", 10 * KEYS, ["set"]);
-  const largeBytes = (await heapBytes()) - emptyBytes;
+  const largeBytes = (await residentBytes()) - emptyBytes;
   const [largeRequest = 0, largeGet = 0, largeSet = 0] = await rates(
     ["request", "get", "set"],
     1,

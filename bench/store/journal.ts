@@ -23,7 +23,7 @@ export async function journalFigures(
   await writer.stop();
 
   const member = start();
-  await member.call("heapBytes");
+  await member.call("residentBytes");
   const startMs = performance.now();
   await member.call("start", [], true, dataDir);
   const replayMs = performance.now() - startMs;

@@ -70,9 +70,9 @@ serve({
     await store.ready();
   },
   journaledBytes: () => peer.storeStats()[1]?.own?.bytes,
-  heapBytes() {
+  residentBytes() {
     globalThis.gc?.();
-    return process.memoryUsage().heapUsed;
+    return process.memoryUsage.rss();
   },
   lateMs() {
     const lateMs = delays.percentile(99) / 1e6;

@@ -78,6 +78,15 @@ test("near the heap's limit, calls are refused only while many others wait", asy
   expect([results[0], results.at(-1), await run(write(0))]).toEqual([true, "STORE_FULL", true]);
 });
 
+test("a small store meets no limit in a large process that is nearly full", async () => {
+  const { sim, store, run } = await cluster(2);
+  const { peer } = sim.peer(0);
+  limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;
+  peer.runtime.setup.environment.memory.heap = () => ({ usedBytes: 9e8, limitBytes: 1e9 });
+  await run(Promise.all(range(80).map((index) => store.set(`k${index}`, PAGE))));
+  expect(shareOf({ peer }).isShortOfMemory).toBe(false);
+});
+
 test("a store keeps its room while one of its holders is away", async () => {
   const all = await cluster(8, { maxBytes: 100_000 });
   const roomOf = () =>

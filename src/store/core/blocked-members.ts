@@ -5,6 +5,7 @@
 // stall of this process accuses nobody.
 
 import { bytesOfText } from "../../base/core/byte-text.js";
+import { thrownCode } from "../../base/core/thrown.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import type { Registry } from "../../registry/core/registry.js";
@@ -108,10 +109,17 @@ export class BlockedMembers {
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
     if (isDoubted) watch.doubtedTicks += 1;
     if (!maySpeak || this.#isWitnessed(address)) return;
-    if (watch.doubtedTicks >= TICKS_UNTIL_SILENT)
-      registry.set(SILENT_TABLE, address, bytesOfText("witness"), now);
-    else if (!isDoubted && watch.ticks >= TICKS.untilDoubt)
-      registry.set(SILENT_TABLE, address, bytesOfText("doubt"), now);
+    if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#say("witness", address, now);
+    else if (!isDoubted && watch.ticks >= TICKS.untilDoubt) this.#say("doubt", address, now);
+  }
+
+  #say(word: "doubt" | "witness", address: string, now: number): void {
+    try {
+      this.#context.registry.set(SILENT_TABLE, address, bytesOfText(word), now);
+    } catch (error) {
+      // Other members, or the failure detector, do it in its place.
+      if (thrownCode(error) !== "REGISTRY_FULL") throw error;
+    }
   }
 
   #isWitnessed(address: string): boolean {

@@ -259,9 +259,11 @@ export class Holder {
       isSilent: (address) =>
         this.#silence.isSilent(address) || context.directory.setAside.has(address),
       onDue: () => this.#dirty.add(shard),
-      onMerged: ({ doubtedKeys }, mergedAtMs) => {
-        this.readers.revokeShard(shard, mergedAtMs);
+      onChanged: (changedAtMs) => {
+        this.readers.revokeShard(shard, changedAtMs);
         jobs.tokens.clear();
+      },
+      onMerged: ({ doubtedKeys }, mergedAtMs) => {
         this.eviction.onKeysAdded(held, mergedAtMs);
         this.losses.onKeysDoubted(doubtedKeys);
       },

@@ -6,8 +6,8 @@
 import type { Memory } from "../../base/core/memory.js";
 
 const MIB = 1_024 * 1_024;
-/** The unit of the headroom below the container's limit. */
-const STEP = { share: 0.05, leastBytes: 8 * MIB, mostBytes: 256 * MIB };
+/** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
+const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
 /** The steps of headroom below which each measure begins. */
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
 /** Beyond this share of its limit, V8 gives up after a few collections that free little. */
@@ -52,6 +52,8 @@ export class MemoryGuard {
   isHeapShort = false;
   /** The container is about to end the process. */
   isExhausted = false;
+  /** Applies while the heap is short. */
+  #maxCallBytes = Infinity;
   #unseenBytes = 0;
   #lookedAtMs = 0;
   #isWatching = false;
@@ -61,7 +63,7 @@ export class MemoryGuard {
   }
 
   get refusesCalls(): boolean {
-    return this.isHeapShort && this.callBytes > HARMLESS_BYTES;
+    return this.isHeapShort && this.callBytes > this.#maxCallBytes;
   }
 
   /** A burst within one turn can exhaust the memory, so the guard does not only look by the clock. */
@@ -84,7 +86,9 @@ export class MemoryGuard {
     const stores = [...this.stores];
     const heap = this.memory.heap();
     const { usedBytes, limitBytes } = this.memory.resident();
-    const step = Math.min(STEP.mostBytes, Math.max(STEP.leastBytes, STEP.share * limitBytes));
+    const storeBytes = sumOf(stores.map(({ bytes }) => bytes));
+    const share = Math.min(STEP.mostBytes, STEP.ofLimit * limitBytes, STEP.ofStores * storeBytes);
+    const step = Math.max(STEP.leastBytes, share);
     const freeBytes = limitBytes - usedBytes + sumOf(stores.map((store) => store.freeBytes));
     const roomAbove = (steps: number): number => freeBytes - steps * step;
     const caches = stores.filter(({ evicts }) => evicts).map(({ bytes }) => bytes);
@@ -96,8 +100,9 @@ export class MemoryGuard {
     this.#unseenBytes = 0;
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
-    this.#isWatching =
-      this.isHeapShort || (limitBytes < Infinity && stores.some(({ bytes }) => bytes > 0));
+    const leftBytes = Math.min(freeBytes, heap.limitBytes - heap.usedBytes);
+    this.#maxCallBytes = Math.max(HARMLESS_BYTES, leftBytes / 2);
+    this.#isWatching = this.isHeapShort || (limitBytes < Infinity && storeBytes > 0);
     for (const store of stores) {
       const { bytes, evicts } = store;
       const maxBytes = evicts ? cacheBytes : Math.max(HARMLESS_BYTES, bytes + writeRoom);

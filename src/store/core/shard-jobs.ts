@@ -30,6 +30,9 @@ import type { Answer, Operation, Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { asOf, forgotten, sizeOf } from "./store-record.js";
 
+/** About as long as it takes to declare the other holders failed. */
+const CUT_OFF_SILENCES = 6;
+
 /** What the calls to a shard need from its holder. */
 export interface JobsParts {
   readonly context: StoreContext;
@@ -70,7 +73,7 @@ export class ShardJobs implements ShardView, AckListener {
   readonly #stampOffset: number;
   /** The latest stamp of the term, or 0. */
   #lastStamp = 0;
-  #waiting = new JobQueue();
+  readonly #waiting = new JobQueue();
   #pending = new LinkedQueue<PendingJob>();
   /** By key: its latest pending call, and its latest pending record. */
   readonly #overlay = new Map<string, { last: PendingJob; record: StoreRecord | undefined }>();
@@ -128,7 +131,7 @@ export class ShardJobs implements ShardView, AckListener {
 
   /** For a claim that opens again with another copy: its callers still wait. */
   moveTo(successor: ShardJobs): void {
-    successor.#waiting = this.#waiting;
+    successor.#waiting.resume([...this.#waiting]);
   }
 
   /** The calls that were put aside are tried again in the next {@link run}. */
@@ -242,7 +245,9 @@ export class ShardJobs implements ShardView, AckListener {
     if (isWrite(operation)) return false;
     if (channel.isCongested) return true;
     // A member that no other holder answers for so long is cut off. The wait must not make its reads fail.
-    const hasTime = endsAtMs - now > timeoutMs / 2 + this.#context.silenceMs / TICKS_UNTIL_SILENT;
+    const { silenceMs } = this.#context;
+    const waitMs = Math.min(CUT_OFF_SILENCES * silenceMs, timeoutMs / 2);
+    const hasTime = now + silenceMs / TICKS_UNTIL_SILENT < endsAtMs - timeoutMs + waitMs;
     return channel.isOwn && !leases.useOwn(endsAtMs - timeoutMs, now) && hasTime;
   }
 

@@ -30,6 +30,8 @@ export interface ReplicasParts {
   isSilent(address: string): boolean;
   /** {@link ShardReplicas.update} must be called soon. */
   onDue(): void;
+  /** A merge has changed records, perhaps before its last page. */
+  onChanged(now: number): void;
   onMerged(merge: Merge, now: number): void;
 }
 
@@ -279,6 +281,7 @@ export class ShardReplicas {
     const { merge } = replica.stage;
     if (page.isLast) this.#rollBackPending();
     merge.add(page, now);
+    if (merge.hasChanged) this.#parts.onChanged(now);
     if (!page.isLast) return;
     if (merge.hasChanged) this.#backup.refill();
     this.#onMerged(replica, page.summary.digest);
