@@ -68,11 +68,13 @@ test.each([
   expect(filesIn(dataDir)).toEqual([expect.stringContaining(".aside-")]);
 });
 
-test("a file that does not fit a lowered maxBytes is kept aside", async () => {
+test("a file that is larger than a lowered maxBytes opens whole", async () => {
   const dataDir = testFolder();
   const first = await open(dataDir);
   for (let key = 0; key < 24; key += 1) await first.store.set(`${key}`, new Uint8Array(500_000));
+  const { keys } = first.peer.storeStats()[0].own;
   await first.peer.leave();
-  await (await open(dataDir, {}, { maxBytes: 100_000 })).store.ready();
-  expect(filesIn(dataDir)).toEqual([expect.stringContaining(".aside-")]);
+  const { peer, store } = await open(dataDir, {}, { maxBytes: 100_000 });
+  await store.ready();
+  expect(peer.storeStats()[0].own.keys).toBe(keys);
 });

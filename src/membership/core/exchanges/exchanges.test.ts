@@ -203,9 +203,9 @@ describe("a busy peer", () => {
       if (answer?.type !== "probe-answer") throw new Error("a probe is answered");
       return answer;
     };
-    // Fifty thousand records in a second: two and a half of these lists.
-    const types = [1, 2, 3, 4].map(() => ask(NOW).comparison.type);
-    expect(types).toEqual(["whole-list", "whole-list", "whole-list", "busy"]);
+    // 200,000 records at once: ten of these lists.
+    const types = Array.from({ length: 11 }, () => ask(NOW).comparison.type);
+    expect(types).toEqual([...Array(10).fill("whole-list"), "busy"]);
     pair.one.receive(ask(NOW), NOW);
     expect(pair.one.sent).toEqual([{ type: "rumors", records: [ONE] }]);
     const named = pair.one.named ?? [];
