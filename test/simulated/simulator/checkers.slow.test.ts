@@ -500,7 +500,7 @@ catches(
       isAdopting = false;
     });
     patch(LocalCopies, "onWrites", (_, [, { records }], { all }) => {
-      for (const record of records) all.get(record.shard)?.copy.receive(record);
+      for (const record of records) if (record.value) all.get(record.shard)?.copy.put(record);
     });
   },
   "behind the back",
