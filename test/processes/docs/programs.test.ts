@@ -8,6 +8,8 @@ import { runnable } from "../../support/runnable.js";
 test.each([
   ["docs/MEMBERSHIP.md", "addSeed(", /^127\.0\.0\.1:\d+ peer0\n127\.0\.0\.1:\d+ peer1\n$/],
   ["docs/MEMBERSHIP.md", "events()", /^1\napi-1 has left\n$/],
+  ["docs/OPERATIONS.md", "gossip:end", /^store carts get ok [\d.]+ ms\n$/],
+  ["docs/OWNERSHIP.md", "merge:", /^ada bob\nada,bob\n/],
   ["docs/OWNERSHIP.md", "peer.shards(", /^score: 1\n/],
   ["docs/OWNERSHIP.md", "job.isRunning", /^billing at 127\.0\.0\.1:\d+\n$/],
   ["docs/OWNERSHIP.md", "requestOwner(", /^127\.0\.0\.1:\d+ true\n/],
