@@ -27,7 +27,7 @@ const UNIT_BYTES: Readonly<Record<string, number>> = {
 
 const OPTIONS = {
   ttlMs: milliseconds(1, Infinity),
-  maxBytes: readBy(bytesOf, "must be a whole number of bytes, or a size like 512 MiB"),
+  maxBytes: size(1),
   whenFull: readBy(
     (typed) => (["refuse", "evict"] as const).find((word) => word === typed.toLowerCase()),
     "must be refuse or evict",
@@ -35,7 +35,8 @@ const OPTIONS = {
   journal: SWITCH_SCHEMA,
   recoveryMs: milliseconds(0, Infinity),
   timeoutMs: milliseconds(1, 60_000),
-};
+  nearCacheBytes: size(0),
+} satisfies Record<Exclude<keyof StoreOptions, "schema" | "codec" | "hold" | "onError">, unknown>;
 const OPTION_NAMES = Object.keys(OPTIONS).join(", ");
 const OPTIONS_SCHEMA = v.partial(
   v.strictObject(OPTIONS, ({ expected }) =>
@@ -94,10 +95,13 @@ function milliseconds(least: number, most: number): v.GenericSchema<unknown, num
   return readBy(read, `must be ${least} to ${most} milliseconds, as a number or like 30s`);
 }
 
-function bytesOf(typed: string): number | undefined {
-  // Three decimals would be a group of thousands in many locales. Kubernetes leaves out the B.
-  const [, number, unit = ""] = /^(\d+(?:\.\d\d?)?)\s*([kmg]i?)b?$/.exec(typed.toLowerCase()) ?? [];
-  const bytes =
-    wholeNumberOf(typed, 1) ?? Math.round(Number(number) * (UNIT_BYTES[`${unit}b`] ?? 0));
-  return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : undefined;
+function size(least: number): v.GenericSchema<unknown, number> {
+  const read = (typed: string): number | undefined => {
+    // Three decimals would be a group of thousands in many locales. Kubernetes leaves out the B.
+    const [, number, unit] = /^(\d+(?:\.\d\d?)?)\s*([kmg]i?)b?$/.exec(typed.toLowerCase()) ?? [];
+    const bytes =
+      wholeNumberOf(typed, least) ?? Math.round(Number(number) * (UNIT_BYTES[`${unit}b`] ?? 0));
+    return Number.isSafeInteger(bytes) && bytes >= least ? bytes : undefined;
+  };
+  return readBy(read, `must be ${least} or more bytes, as a whole number or like 512 MiB`);
 }
