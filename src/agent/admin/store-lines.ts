@@ -10,6 +10,8 @@ const VERSION = 1;
 const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
 /** In 1973. A smaller expiry is a lifetime, or is in seconds, and its key would be skipped as expired. */
 const MIN_EXPIRY = 1e11;
+/** A larger one is in microseconds or nanoseconds, and its key would never expire. */
+const MAX_EXPIRY = 1e15;
 
 /** An escape makes six bytes of one. */
 export const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
@@ -104,7 +106,8 @@ function bytesOf(base64: unknown): Uint8Array {
 
 function expiryOf(expiresAt: unknown): number | undefined {
   if (expiresAt === undefined || expiresAt === null) return undefined;
-  if (typeof expiresAt === "number" && expiresAt >= MIN_EXPIRY) return expiresAt;
+  if (typeof expiresAt === "number" && expiresAt >= MIN_EXPIRY && expiresAt <= MAX_EXPIRY)
+    return expiresAt;
   throw invalid('"expiresAt" must be a number of milliseconds since 1970');
 }
 

@@ -1,9 +1,11 @@
 // `gossip store`, and an agent that holds a store.
 
+import { randomBytes } from "node:crypto";
 import { expect, test } from "vitest";
 import { serve } from "../../sockets/admin/clients.js";
 import { startAgent } from "../../support/agent.js";
-import { gossip } from "../../support/command.js";
+import { startNode } from "../../support/child.js";
+import { gossip, gossipChild } from "../../support/command.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { read } from "../../support/markdown.js";
@@ -11,13 +13,16 @@ import { startPeer } from "../../support/peers.js";
 
 const SAMPLE = read("test/released/store-export-1.jsonl");
 
+const linesFor = (count: number): string =>
+  Array.from({ length: count }, (_, index) => `{"key":"${index}","value":1}\n`).join("");
+
 async function startHolder(options = {}) {
   const peer = await startPeer();
   const store = peer.store("sample", { ttlMs: 60_000, ...options });
   const { address } = await serve(peer, { hasStoreAccess: true });
   const run = ([command, ...argv]: string[], input?: string) =>
     gossip(["store", command, "sample", ...argv, "--admin", address], { input });
-  return { store, run };
+  return { store, run, address };
 }
 
 test("an export of version 1 is imported, exported as it was, and printed without control characters", async () => {
@@ -40,6 +45,7 @@ test("an export of version 1 is imported, exported as it was, and printed withou
   expect(linesOf((await run(["export"])).stdout)).toEqual(linesOf(living));
   expect((await run(["keys", "--prefix", "\u001b"])).stdout).toBe("\\u001b[2J\\u000a😀\n");
   expect((await run(["get", "\u001b[2J\n😀"])).stdout).toBe("\\u009b\\u2028\n");
+  expect((await run(["get", "\u001b[2J\n😀", "--json"])).stdout).toContain('"\\u009b\\u2028"');
   await run(["delete", "bytes"]);
   expect(await store.get("bytes")).toBeUndefined();
 });
@@ -95,4 +101,36 @@ test("an agent keeps its store through a crash, and owns no keys for it", async 
   );
   agent.signal("SIGTERM");
   expect(await agent.ended()).toBe(0);
+});
+
+test("a refused import ends although its input stays open", async () => {
+  const { address } = await startHolder({ maxBytes: 10_000 });
+  const argv = ["dist/cli/main.js", "store", "import", "sample", "--admin", address];
+  const command = startNode(argv, { stdio: ["pipe", "pipe", "pipe"] });
+  command.process.stdin.write(linesFor(2_001));
+  expect(await command.ended).toMatchObject({ code: 4, stderr: expect.stringContaining("full") });
+});
+
+test("an import warns if the store has evicted keys for it", async () => {
+  const { run } = await startHolder({ maxBytes: 20_000, whenFull: "evict" });
+  expect((await run(["import"], linesFor(500))).stderr).toMatch(/^warning: .* evicted \d+ /);
+});
+
+test("an export ends when its agent stops answering", async () => {
+  await using agent = await startAgent(["--admin-stores"]);
+  const store = (await startPeer({ seeds: [agent.address] })).store("sample");
+  await store.ready();
+  // More than the connection buffers.
+  for (let key = 0; key < 16; key += 1) await store.set(`${key}`, randomBytes(2 ** 20));
+  const command = gossipChild([
+    "store",
+    "export",
+    "sample",
+    "--admin",
+    agent.admin,
+    "--timeout",
+    "2s",
+  ]);
+  command.process.stdout.once("data", () => agent.signal("SIGSTOP"));
+  expect((await command.ended).code).toBe(3);
 });

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { readExport } from "./export-reader.js";
 
 const HEADER = '{"format":"gossip-store","version":1}';
-const ENTRY = '{"key":"é😀","value":"a\u2028b"}';
+const ENTRY = '{"key":"é😀","value":"a\u2028b\ufffd"}';
 const FILE = `${HEADER}\n \n${ENTRY}\n{"end":true,"keys":1}\n`;
 
 /** The numbered lines, and then the failure. */
@@ -23,6 +23,7 @@ test.each([
   ["CRLF and a byte order mark", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`)],
   ["UTF-16", Buffer.from(`\ufeff${FILE.replaceAll("\n", "\r\n")}`, "utf16le")],
   ["big-endian UTF-16", Buffer.from(`\ufeff${FILE}`, "utf16le").swap16()],
+  ["UTF-16 without a byte order mark", Buffer.from(FILE, "utf16le")],
   ["no header and no end", Buffer.from(`\n\n${ENTRY}`)],
 ])("reads a file with %s, however it is split", async (_, bytes) => {
   expect(await read([bytes])).toEqual([`3 ${ENTRY}`]);
@@ -37,6 +38,7 @@ test.each([
   ["either", '{"key":"secret"}'],
   ['"ttl" is unknown', '{"key":"a","value":1,"ttl":5}'],
   ["milliseconds since 1970", '{"key":"a","value":1,"expiresAt":1800000000}'],
+  ["milliseconds since 1970", '{"key":"a","value":1,"expiresAt":1800000000000000}'],
   ["Base64", '{"key":"a","base64":"a*b="}'],
   ["too large", '{"key":"a","value":9007199254740993}'],
   ["1048578 bytes", `{"key":"a","value":"${"x".repeat(2 ** 20)}"}`],

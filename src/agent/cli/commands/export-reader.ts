@@ -1,20 +1,25 @@
 // Reads a store's export from a stream, in batches of checked lines.
 
+import { isUtf8 } from "node:buffer";
 import { TextDecoder } from "node:util";
 import { thrownText } from "gossip/internal/peer.js";
 import { MAX_IMPORT_LINES, MAX_LINE_BYTES, parseLine } from "../../admin/store-lines.js";
 import { CommandFailed } from "../common/command-failed.js";
 
-/** In UTF-8 it stays below the default `maxRequestBytes`. */
-const BATCH_CHARACTERS = 300_000;
+/** Well below the default `maxRequestBytes`. */
+const BATCH_BYTES = 300_000;
+/** By the first two bytes: a byte order mark, or an opening brace. */
 const WIDE_ENCODINGS = new Map([
   ["fffe", "utf-16le"],
   ["feff", "utf-16be"],
+  ["7b00", "utf-16le"],
+  ["007b", "utf-16be"],
 ]);
 
 /** A line with a key. */
 export interface NumberedLine {
   readonly number: number;
+  readonly key: string;
   readonly text: string;
 }
 
@@ -24,15 +29,17 @@ export async function* readExport(
 ): AsyncGenerator<NumberedLine[]> {
   const file = new FileCheck();
   const batch: NumberedLine[] = [];
-  let [number, characters] = [0, 0];
+  let [number, bytes] = [0, 0];
   try {
-    for await (const line of linesOf(textOf(input))) {
+    for await (const line of linesOf(asUtf8(input))) {
       number += 1;
-      if (!file.isEntry(line)) continue;
-      batch.push({ number, text: line.trim() });
-      characters += line.length;
-      if (batch.length < MAX_IMPORT_LINES && characters < BATCH_CHARACTERS) continue;
-      characters = 0;
+      const text = decoded(line).trim();
+      const key = file.keyOf(text);
+      if (key === undefined) continue;
+      batch.push({ number, key, text });
+      bytes += line.length;
+      if (batch.length < MAX_IMPORT_LINES && bytes < BATCH_BYTES) continue;
+      bytes = 0;
       yield batch.splice(0);
     }
     file.checkEnd();
@@ -49,19 +56,14 @@ class FileCheck {
   #needsEnd = false;
   #keys = 0;
 
-  isEntry(text: string): boolean {
-    if (Buffer.byteLength(text) > MAX_LINE_BYTES)
-      throw new CommandFailed(
-        `it has more than ${MAX_LINE_BYTES} bytes: give one key on each line`,
-      );
-    if (text.trim() === "") return false;
-    if (text.includes("\ufffd") || text.includes("\0"))
-      throw new CommandFailed("it is damaged, or in another encoding: save the file as UTF-8");
+  /** Undefined for a blank line, a header and an end. */
+  keyOf(text: string): string | undefined {
+    if (text === "") return undefined;
     this.#isEmpty = false;
-    const line = parseLine(text.trim());
+    const line = parseLine(text);
     if (line.type === "entry") {
       this.#keys += 1;
-      return true;
+      return line.key;
     }
     if (line.type === "header") this.checkEnd();
     else if (line.keys !== this.#keys) {
@@ -71,7 +73,7 @@ class FileCheck {
     }
     this.#needsEnd = line.type === "header";
     this.#keys = 0;
-    return false;
+    return undefined;
   }
 
   checkEnd(): void {
@@ -81,11 +83,22 @@ class FileCheck {
   }
 }
 
-/** Unlike `node:readline`, it stops at an oversized line, and does not split at U+2028, which JSON may hold. */
-async function* linesOf(pieces: AsyncIterable<string>): AsyncGenerator<string> {
+/** Checks the bytes, because a sound value may hold the replacement character. */
+function decoded(line: string): string {
+  if (line.length > MAX_LINE_BYTES)
+    throw new CommandFailed(`it has more than ${MAX_LINE_BYTES} bytes: give one key on each line`);
+  if (!/[^ -~]/.test(line)) return line;
+  const bytes = Buffer.from(line, "latin1");
+  if (isUtf8(bytes) && !bytes.includes(0)) return bytes.toString();
+  throw new CommandFailed("it is damaged, compressed or in another encoding: give text in UTF-8");
+}
+
+/** Lines with one character for each byte. Unlike `node:readline`, it stops at an oversized line. */
+async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let rest = "";
   let isAfterReturn = false;
-  for await (const piece of pieces) {
+  for await (const chunk of chunks) {
+    const piece = Buffer.from(chunk).toString("latin1");
     if (piece === "") continue;
     const lines = (isAfterReturn ? piece.replace(/^\n/, "") : piece).split(/\r\n?|\n/);
     isAfterReturn = piece.endsWith("\r");
@@ -97,19 +110,19 @@ async function* linesOf(pieces: AsyncIterable<string>): AsyncGenerator<string> {
   if (rest !== "") yield rest;
 }
 
-/** Decodes UTF-8, or UTF-16 with a byte order mark. */
-async function* textOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+/** Recodes UTF-16, and passes all else on. */
+async function* asUtf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let start = Buffer.alloc(0);
   let decoder: TextDecoder | undefined;
-  for await (const chunk of input) {
-    if (decoder !== undefined) {
-      yield decoder.decode(chunk, { stream: true });
-      continue;
+  for await (let chunk of input) {
+    if (start.length < 2) {
+      start = Buffer.concat([start, chunk]);
+      if (start.length < 2) continue;
+      chunk = start;
+      const encoding = WIDE_ENCODINGS.get(start.toString("hex", 0, 2));
+      if (encoding !== undefined) decoder = new TextDecoder(encoding);
     }
-    start = Buffer.concat([start, chunk]);
-    if (start.length < 2) continue;
-    decoder = new TextDecoder(WIDE_ENCODINGS.get(start.toString("hex", 0, 2)));
-    yield decoder.decode(start, { stream: true });
+    yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));
   }
-  yield decoder?.decode() ?? start.toString();
+  yield start.length < 2 ? start : Buffer.from(decoder?.decode() ?? "");
 }

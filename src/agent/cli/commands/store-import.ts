@@ -1,6 +1,7 @@
-// `gossip store import`: sends the lines of standard input to the agent, one batch at a time.
+// `gossip store import`: sends the lines of standard input to the agent, in batches.
 
-import { kept, printable } from "gossip/internal/peer.js";
+import type { Readable } from "node:stream";
+import { printable } from "gossip/internal/peer.js";
 import type { ImportStoreResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { ask, type ClientFlags } from "../common/admin-client.js";
 import { AdminRefusal } from "../common/admin-failure.js";
@@ -26,9 +27,10 @@ export async function importStore(store: string, flags: ImportFlags): Promise<vo
   };
   // A wrong name or a missing token fails before any input is consumed.
   const total = await send([]);
+  const evictedBefore = await evictionsOf(store, flags);
   const progress = startProgress("keys read:", { hasTotal: false });
   try {
-    await forEachAhead(readExport(process.stdin), async (batch) => {
+    await forEachBatch(process.stdin, async (batch) => {
       const { failure, ...counts } = await send(batch);
       for (const name of ["imported", "existing", "expired"] as const) total[name] += counts[name];
       if (failure !== undefined)
@@ -43,21 +45,46 @@ export async function importStore(store: string, flags: ImportFlags): Promise<vo
     progress.stop();
   }
   printAnswer("store import", total, flags, () => console.log(summaryOf(total)));
+  if (evictedBefore === undefined) return;
+  const evicted = ((await evictionsOf(store, flags)) ?? 0) - evictedBefore;
+  if (evicted > 0)
+    console.error(`warning: the store is full, and evicted ${evicted} of its keys: raise maxBytes`);
 }
 
-/** Handles one item at a time, and reads the next meanwhile. */
-async function forEachAhead<T>(
-  items: AsyncIterable<T>,
-  handle: (item: T) => Promise<void>,
+/** Undefined for a store that does not evict. */
+async function evictionsOf(name: string, flags: ClientFlags): Promise<number | undefined> {
+  const { stores } = await ask(flags, (client, options) => client.listStores({}, options));
+  return stores.find((store) => store.name === name && store.evicting)?.evictions;
+}
+
+/** Writes two batches at once, so that the agent prepares one while the holders store the other. */
+async function forEachBatch(
+  input: Readable,
+  write: (batch: readonly NumberedLine[]) => Promise<void>,
 ): Promise<void> {
-  let handling: Promise<void> | undefined;
+  let older: Promise<void> | undefined;
+  let newer: Promise<void> | undefined;
+  let newerKeys = new Set<string>();
+  let hasFailed = false;
   try {
-    for await (const item of items) {
-      await handling;
-      handling = kept(handle(item));
+    for await (const batch of readExport(input)) {
+      await older;
+      // The lines of one key keep their order.
+      if (batch.some(({ key }) => newerKeys.has(key))) await newer;
+      if (hasFailed) break;
+      [older, newer] = [newer, write(batch)];
+      newerKeys = new Set(batch.map(({ key }) => key));
+      newer.catch(() => {
+        hasFailed = true;
+        // The next line may be long in coming.
+        input.destroy();
+      });
     }
   } finally {
-    await handling;
+    // The count must be complete, and the earliest failure is reported.
+    await Promise.allSettled([older, newer]);
+    await older;
+    await newer;
   }
 }
 

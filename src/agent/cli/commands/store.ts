@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
-import { ask, type ClientFlags, clientCommand, follow } from "../common/admin-client.js";
+import { ask, type ClientFlags, clientCommand, download } from "../common/admin-client.js";
 import { parseLifetime } from "../common/arguments.js";
 import { requiredValue, takingValue, type ValueFlags, warnIfBytes } from "../common/given-value.js";
 import { teach } from "../common/help.js";
@@ -106,7 +106,7 @@ async function deleteKey(store: string, key: string, flags: StoreFlags): Promise
 async function listKeys(store: string, flags: StoreFlags): Promise<void> {
   const print = streamPrinter("store keys", flags);
   const request = { store, prefix: flags.prefix ?? "" };
-  const pages = follow(flags, (client, options) => client.listStoreKeys(request, options));
+  const pages = download(flags, (client, options) => client.listStoreKeys(request, options));
   for await (const { keys } of pages) {
     for (const each of keys) print(each, () => console.log(printable(each.key)));
     if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
@@ -115,7 +115,7 @@ async function listKeys(store: string, flags: StoreFlags): Promise<void> {
 
 async function exportStore(store: string, flags: StoreFlags): Promise<void> {
   const request = { store, prefix: flags.prefix ?? "" };
-  const pieces = follow(flags, (client, options) => client.exportStore(request, options));
+  const pieces = download(flags, (client, options) => client.exportStore(request, options));
   // The count would garble lines that go to the same terminal.
   const progress = process.stdout.isTTY
     ? undefined

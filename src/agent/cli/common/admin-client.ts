@@ -105,6 +105,34 @@ export async function* follow<T>(
   }
 }
 
+/** Reads a stream that must end. While it is quiet, the agent has to answer other calls. */
+export async function* download<T>(
+  flags: ConnectionFlags,
+  open: (client: AdminClient, options: CallOptions) => AsyncIterable<T>,
+): AsyncGenerator<T, void, undefined> {
+  const quit = new AbortController();
+  const stream = follow(flags, open, quit.signal);
+  try {
+    for (;;) {
+      const next = stream.next();
+      while (await takesLonger(next, flags.timeout))
+        await ask(flags, (client, options) => client.getHealth({}, options));
+      const result = await next;
+      if (result.done) return;
+      yield result.value;
+    }
+  } finally {
+    quit.abort();
+  }
+}
+
+function takesLonger(work: Promise<unknown>, durationMs: number): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(resolve, durationMs, true);
+    work.finally(() => clearTimeout(timer)).then(() => resolve(false), reject);
+  });
+}
+
 /** A command's calls share a client, because its token may come from a pipe, which can be read only once. */
 const clients = new WeakMap<ConnectionFlags, AdminClient>();
 

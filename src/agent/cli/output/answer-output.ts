@@ -37,6 +37,8 @@ export function printAnswer<Name extends AnsweredCommand>(
 ): void {
   const shape: AnswerShape = ANSWER_SHAPES[name];
   const json = plainJson(shape.schema, answer);
+  // Programs get the text unchanged, except a store's, which the application's visitors may have written.
+  const harmless = process.stdout.isTTY || name.startsWith("store ") ? printableLines : String;
   switch (format) {
     case "table":
       show();
@@ -66,9 +68,8 @@ export function streamPrinter<Name extends AnsweredCommand>(name: Name, flags: O
   };
 }
 
-/** Escapes control characters for a terminal. Programs get the text unchanged. */
-function harmless(text: string): string {
-  return process.stdout.isTTY ? text.split("\n").map(printable).join("\n") : text;
+function printableLines(text: string): string {
+  return text.split("\n").map(printable).join("\n");
 }
 
 /** The entries of the answer's list; an answer without one is a row by itself. */
