@@ -173,10 +173,16 @@ async function* tellingStream<T>(
   stream: AsyncIterable<T>,
   told: (error: unknown) => ConnectError,
 ): AsyncGenerator<T> {
+  let isSending = false;
   try {
-    yield* stream;
+    for await (const message of stream) {
+      isSending = true;
+      yield message;
+      isSending = false;
+    }
   } catch (error) {
-    throw told(error);
+    // A failure to send means that the client has gone.
+    throw isSending ? error : told(error);
   }
 }
 

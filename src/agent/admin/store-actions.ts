@@ -2,7 +2,7 @@
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { Store } from "gossip";
-import { mostLike, type Peer } from "gossip/internal/peer.js";
+import { mostLike, ONCE_SUPPLIED, type Peer } from "gossip/internal/peer.js";
 import type { AdminMethods } from "./admin-methods.js";
 import { timestampOf } from "./messages.js";
 import type { ResolvedAdminOptions } from "./options.js";
@@ -10,17 +10,28 @@ import { exportStore, importLines, keyPages } from "./store-transfer.js";
 import { sentValue, timeoutMsOf, valueMessage } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
+const JOIN_TIMEOUT_MS = 10_000;
+
 export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedAdminOptions) {
-  function storeOf(name: string): Store {
+  let hasRegistry = false;
+
+  async function storeOf(name: string): Promise<Store> {
     checkAccess(options);
-    const store = peer.runtime.usable.stores.visit(name);
+    const { stores, registry } = peer.runtime.usable;
+    // An agent that has just started has not heard of the holders yet.
+    if (!hasRegistry && stores.visit(name) === undefined) {
+      const isJoined = (): boolean => peer.health().waitsFor === undefined;
+      await registry.confirmed({ timeoutMs: JOIN_TIMEOUT_MS }, { isJoined, spares: ONCE_SUPPLIED });
+      hasRegistry = true;
+    }
+    const store = stores.visit(name);
     if (store === undefined) throw unknownStore(peer, name);
     return store;
   }
 
   return {
     async getStoreEntry({ store, key }) {
-      const entry = await storeOf(store).entry(key);
+      const entry = await (await storeOf(store)).entry(key);
       if (entry === undefined) {
         const message = `the store ${JSON.stringify(store)} has no key ${JSON.stringify(key)}`;
         throw new ConnectError(message, Code.NotFound);
@@ -34,24 +45,29 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
 
     async setStoreEntry({ store, key, value, ttl, ifVersion }) {
       const ttlMs = timeoutMsOf(ttl);
-      const written = await storeOf(store).set(key, sentValue(value), {
+      const written = await (await storeOf(store)).set(key, sentValue(value), {
         ttlMs: ttlMs === 0 ? Infinity : ttlMs,
         ifVersion: ifVersion === undefined ? undefined : Number(ifVersion),
       });
       return { written };
     },
 
-    deleteStoreEntry: async ({ store, key }) => ({ deleted: await storeOf(store).delete(key) }),
+    deleteStoreEntry: async ({ store, key }) => ({
+      deleted: await (await storeOf(store)).delete(key),
+    }),
 
     async *listStoreKeys({ store, prefix }, { signal }) {
-      for await (const page of slots.hold(signal, keyPages(storeOf(store), prefix, signal)))
+      const pages = keyPages(peer, await storeOf(store), prefix, signal);
+      for await (const page of slots.hold(signal, pages))
         yield { keys: page.map((key) => ({ key })) };
     },
 
-    exportStore: ({ store, prefix }, { signal }) =>
-      slots.hold(signal, exportStore(storeOf(store), prefix, signal)),
+    async *exportStore({ store, prefix }, { signal }) {
+      yield* slots.hold(signal, exportStore(peer, await storeOf(store), prefix, signal));
+    },
 
-    importStore: ({ store, lines, overwrite }) => importLines(storeOf(store), lines, overwrite),
+    importStore: async ({ store, lines, overwrite }) =>
+      importLines(await storeOf(store), lines, overwrite),
   } satisfies Partial<AdminMethods>;
 }
 
@@ -80,5 +96,6 @@ function unknownStore(peer: Peer, name: string): ConnectError {
       ? "see gossip stores, or start an agent with --store"
       : `is it ${JSON.stringify(likely)}?`;
   const message = `the store ${JSON.stringify(name)} is unknown, because no member holds it: ${advice}`;
-  return new ConnectError(message, Code.NotFound);
+  // With NOT_FOUND, a program would take an outage of all holders for an absent key.
+  return new ConnectError(message, Code.FailedPrecondition);
 }

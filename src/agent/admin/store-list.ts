@@ -23,6 +23,8 @@ const SHARE = v.object({
   journal: v.optional(v.pipe(v.string(), v.maxLength(20)), "off"),
 });
 
+export type Share = v.InferOutput<typeof SHARE>;
+
 /** Asks not only the holders, because a read counts at its caller. */
 export async function listStores(
   peer: Peer,
@@ -57,7 +59,27 @@ export async function listStores(
   return { stores, unanswered };
 }
 
-function addShare(store: StoreSummary, address: string, share: v.InferOutput<typeof SHARE>): void {
+/** The share of each holder by its address; undefined if it does not answer. */
+export async function holderShares(
+  peer: Peer,
+  store: string,
+  signal: AbortSignal,
+): Promise<Map<string, Share | undefined>> {
+  const { holders = [] } = peer.storeStats().find(({ name }) => name === store) ?? {};
+  const shares = new Map<string, Share | undefined>(holders.map((address) => [address, undefined]));
+  const where = ({ address }: { address: string }): boolean => shares.has(address);
+  const options = { answer: v.array(SHARE), timeoutMs: TIMEOUT_MS, signal, where };
+  for await (const reply of peer.ask(STORES_QUESTION, undefined, options)) {
+    const all = reply.type === "answered" ? reply.value : [];
+    shares.set(
+      reply.from,
+      all.find(({ name }) => name === store),
+    );
+  }
+  return shares;
+}
+
+function addShare(store: StoreSummary, address: string, share: Share): void {
   for (const figure of [...SUMMED, "writes"] as const) store[figure] += share[figure];
   if (!store.holders.includes(address)) return;
   const { fullness, isEvicting, isShortOfMemory } = share;

@@ -2,7 +2,7 @@
 
 import { create } from "@bufbuild/protobuf";
 import type { Store } from "gossip";
-import { nextTurn, thrownText } from "gossip/internal/peer.js";
+import { nextTurn, type Peer, thrownText } from "gossip/internal/peer.js";
 import {
   ImportFailureSchema,
   type ImportStoreResponse,
@@ -18,16 +18,19 @@ import {
   parseLine,
   type StoreLine,
 } from "./store-lines.js";
+import { watchLosses } from "./store-losses.js";
 
 const PAGE_KEYS = 256;
 const PIECE_BYTES = 1_048_576;
 
-/** Gives at least one page. */
+/** Gives at least one page. After the last, it fails if the store has lost keys meanwhile. */
 export async function* keyPages(
+  peer: Peer,
   store: Store,
   prefix: string,
   signal: AbortSignal,
 ): AsyncGenerator<string[]> {
+  const checkLosses = await watchLosses(peer, store.name, signal);
   let page: string[] = [];
   for await (const key of store.keys({ prefix })) {
     if (page.push(key) < PAGE_KEYS) continue;
@@ -38,10 +41,12 @@ export async function* keyPages(
     signal.throwIfAborted();
   }
   yield page;
+  await checkLosses();
 }
 
 /** The pieces of an export. It reads on only when a piece has been taken. */
 export async function* exportStore(
+  peer: Peer,
   store: Store,
   prefix: string,
   signal: AbortSignal,
@@ -55,7 +60,7 @@ export async function* exportStore(
   };
   yield { text: headerLine(store.name), keys };
   let readsAtOnce = 1;
-  for await (const page of keyPages(store, prefix, signal)) {
+  for await (const page of keyPages(peer, store, prefix, signal)) {
     while (page.length > 0) {
       const lines = await Promise.all(page.splice(0, readsAtOnce).map(lineOf));
       const text = lines.join("");

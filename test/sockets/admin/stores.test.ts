@@ -1,9 +1,12 @@
 // The keys of stores through the admin service.
 
-import { expect, test } from "vitest";
+import { randomBytes } from "node:crypto";
+import { Code } from "@connectrpc/connect";
+import { expect, test, vi } from "vitest";
 import { eventually } from "../../support/eventually.js";
+import { freePorts } from "../../support/hosts.js";
 import { startCluster, startPeer } from "../../support/peers.js";
-import { clientOf, serve } from "./clients.js";
+import { clientOf, firstOf, serve } from "./clients.js";
 
 const KEY = { store: "carts", key: "ada" };
 const bytesValue = (size: number) =>
@@ -18,6 +21,11 @@ async function startHolders(count: number, options = {}) {
   await eventually(() => expect(agent.storeStats()[0].holders).toHaveLength(count));
   const client = clientOf(await serve(agent, { hasStoreAccess: true }));
   return { agent, holders, store: stores[0], client };
+}
+
+/** More than the connection buffers, so that an export waits for its reader. */
+async function fill(store): Promise<void> {
+  for (let key = 0; key < 64; key += 1) await store.set(`${key}`, randomBytes(16_384));
 }
 
 test.each([
@@ -60,4 +68,44 @@ test("an export has every key once, although a holder stops during it", async ()
     file += text;
   }
   expect(file.match(/key \d+/g).sort()).toEqual(keys.sort());
+});
+
+test.each([
+  ["two of three holders crash", 3],
+  ["the only holder is replaced by an empty one", 1],
+])("an export fails without its last line if %s", async (_, count) => {
+  const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });
+  await fill(store);
+  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup % 64).toBe(0));
+  const read = async () => {
+    for await (const { text, keys } of client.exportStore(KEY)) {
+      expect(text).not.toContain('"end"');
+      if (keys !== 1) continue;
+      await Promise.all(holders.slice(0, 2).map((peer) => peer.stop()));
+      if (count === 1) agent.store("carts");
+    }
+  };
+  await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
+});
+
+test("a reader that gives up an export is no error of the agent", async () => {
+  const peer = await startPeer();
+  await fill(peer.store("carts"));
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const client = clientOf(await serve(peer, { hasStoreAccess: true, logger }), "connect");
+  await firstOf((options) => client.exportStore(KEY, options));
+  await eventually(() => expect(logger.debug.mock.calls.join()).toContain("broke off"));
+  expect(logger.error).not.toHaveBeenCalled();
+});
+
+test("an agent that is still joining waits, and tells an unknown store from an absent key", async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const agent = await startPeer({ seeds: [address] });
+  const client = clientOf(await serve(agent, { hasStoreAccess: true }));
+  const failures = ["carts", "other"].map((store) =>
+    client.getStoreEntry({ ...KEY, store }).catch(({ code }) => code),
+  );
+  await client.getHealth({});
+  (await startPeer({ address, seeds: [agent.address] })).store("carts");
+  expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
 });

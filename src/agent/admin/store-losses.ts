@@ -1,0 +1,38 @@
+// Notices that a store has lost keys during a scan, whose result would otherwise look complete.
+
+import { GossipError, type Peer } from "gossip/internal/peer.js";
+import { holderShares, type Share } from "./store-list.js";
+
+/** By the holder's address and start, because its counters end with its process. */
+type Shares = ReadonlyMap<string, Share | undefined>;
+
+/** Returns a check that throws STATE_LOST if the store has lost keys since this call. */
+export async function watchLosses(
+  peer: Peer,
+  store: string,
+  signal: AbortSignal,
+): Promise<() => Promise<void>> {
+  const processOf = (address: string): string => `${address} ${peer.detail(address)?.startedAtMs}`;
+  const look = async (): Promise<Shares> => {
+    const shares = await holderShares(peer, store, signal);
+    return new Map(Array.from(shares, ([address, share]) => [processOf(address), share]));
+  };
+  const before = await look();
+  return async () => {
+    if (!hasLostKeys(before, await look())) return;
+    const message = `the output is incomplete, because the store ${JSON.stringify(store)} lost keys when its holders failed: see gossip doctor, and try again`;
+    throw new GossipError("STATE_LOST", message);
+  };
+}
+
+function hasLostKeys(before: Shares, after: Shares): boolean {
+  for (const [holder, share] of after)
+    if ((share?.lostShards ?? 0) > (before.get(holder)?.lostShards ?? 0)) return true;
+  // New holders count no loss of copies that they have never seen.
+  const areAllNew = [...after.keys()].every((holder) => !before.has(holder));
+  return areAllNew && keyCount(after) < keyCount(before) / 2;
+}
+
+function keyCount(shares: Shares): number {
+  return [...shares.values()].reduce((sum, share) => sum + (share?.keys ?? 0), 0);
+}
