@@ -53,6 +53,7 @@ export default defineConfig({
     ],
   },
   test: {
+    globalSetup: "./scripts/test-codecs.ts",
     pool: "forks",
     // Most tests wait for sockets and timers rather than for a core. Projects inherit this value, so
     // it would override the flag.

@@ -1,30 +1,22 @@
 // `npm run generate`: writes the code of the contracts, the package's version and the documents' tables,
-// offline. With `--check` it changes nothing, and fails if what is checked in differs.
-import { spawnSync } from "node:child_process";
+// offline. With `--check` it changes no tracked file, and fails if one is out of date.
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createFileRegistry, fromBinary } from "@bufbuild/protobuf";
 import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { reflectedFile } from "../src/agent/admin/reflected-file.js";
+import { buf } from "./buf.js";
+import { setup as writeTestCodecs } from "./test-codecs.js";
 
-const TEMPLATES = ["buf.gen.yaml", "test/buf.gen.yaml"];
+const TEMPLATE = ".config/buf.gen.yaml";
 /** What programs find in the output of the commands. */
 const SCHEMAS = "schemas";
-const FOLDERS = ["src/agent/gen", "src/gen", "test/gen", SCHEMAS];
+const FOLDERS = ["src/agent/gen", "src/gen", SCHEMAS];
 /** What peers serve: their own protocols, and the tools of gRPC. */
 const CONTRACTS = "proto";
 const CONTRACTS_FILE = "src/gen/contracts.ts";
 const VERSION_FILE = "src/gen/version.ts";
-
-function buf(...argv: readonly string[]): Uint8Array {
-  const run = spawnSync(join("node_modules", ".bin", "buf"), argv, {
-    stdio: ["ignore", "pipe", "inherit"],
-    shell: process.platform === "win32",
-  });
-  if (run.status !== 0) throw new Error(`buf ${argv[0]} failed.`, { cause: run.error });
-  return run.stdout;
-}
 
 /** The library tells of its contracts without the packages that could read them. */
 function contractsCode(): string {
@@ -52,7 +44,7 @@ export const VERSION = "${version}";
 }
 
 async function generateInto(root: string): Promise<void> {
-  for (const template of TEMPLATES) buf("generate", "--template", template, "--output", root);
+  buf("generate", "--template", TEMPLATE, "--output", root);
   const file = join(root, CONTRACTS_FILE);
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, contractsCode());
@@ -110,4 +102,6 @@ function documents() {
   return import("./documents/documents.js");
 }
 
+// Editors and the import checks need them too.
+writeTestCodecs();
 await (process.argv.includes("--check") ? check() : write());

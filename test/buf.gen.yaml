@@ -1,8 +1,8 @@
-# What protobuf-es makes of the protocols of peers, which the library encodes by hand: for the tests.
+# The template of scripts/test-codecs.ts. It names the plugin's file, because Vitest may run without npm's PATH.
 version: v2
 clean: true
 plugins:
-  - local: protoc-gen-es
+  - local: [node, node_modules/@bufbuild/protoc-gen-es/bin/protoc-gen-es]
     out: test/gen
     opt:
       - target=ts

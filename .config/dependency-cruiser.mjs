@@ -38,7 +38,7 @@ function orderRules(folder) {
   const parts = (ORDER[folder] ?? "core .").split(/\s+/);
   const rules = parts.slice(0, -1).map((part, index) => ({
     name: `order-${folder}/${part}`,
-    comment: "A folder imports only those before it in ORDER (.dependency-cruiser.mjs).",
+    comment: "A folder imports only those before it in ORDER (.config/dependency-cruiser.mjs).",
     severity: "error",
     from: { path: pathOf(folder, part, parts), pathNot: tests },
     to: { path: parts.slice(index + 1).map((above) => pathOf(folder, above, parts)) },
@@ -48,7 +48,9 @@ function orderRules(folder) {
     .map(({ name }) => name);
   const unplaced = subfolders.filter((name) => !parts.includes(name));
   if (unplaced.length > (parts.includes("*") ? 1 : 0))
-    throw new Error(`give ${folder}/${unplaced[0]} a place in ORDER (.dependency-cruiser.mjs)`);
+    throw new Error(
+      `give ${folder}/${unplaced[0]} a place in ORDER (.config/dependency-cruiser.mjs)`,
+    );
   const inner = subfolders.filter((name) => name !== "gen");
   return [...rules, ...inner.flatMap((name) => orderRules(`${folder}/${name}`))];
 }

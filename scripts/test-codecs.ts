@@ -1,0 +1,51 @@
+// Writes test/gen, the protobuf-es code that the tests compare our own codecs with. It is Vitest's global setup.
+
+import { createHash } from "node:crypto";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { buf } from "./buf.js";
+
+const TEMPLATE = "test/buf.gen.yaml";
+const FOLDER = "test/gen";
+const HASH_FILE = join(FOLDER, "inputs.sha256");
+
+/** Does nothing if the code is up to date. Files are replaced atomically, because another run may be reading them. */
+export function setup(): void {
+  const hash = hashOf([TEMPLATE, "package-lock.json", ...filesIn("proto")]);
+  if (existsSync(HASH_FILE) && readFileSync(HASH_FILE, "utf8") === hash) return;
+  mkdirSync(".cache", { recursive: true });
+  const scratch = mkdtempSync(".cache/test-codecs-");
+  try {
+    buf("generate", "--template", TEMPLATE, "--output", scratch);
+    for (const file of filesIn(scratch)) {
+      const target = relative(scratch, file);
+      mkdirSync(dirname(target), { recursive: true });
+      renameSync(file, target);
+    }
+    writeFileSync(HASH_FILE, hash);
+  } finally {
+    rmSync(scratch, { recursive: true });
+  }
+}
+
+function filesIn(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .sort();
+}
+
+function hashOf(files: readonly string[]): string {
+  const hash = createHash("sha256");
+  for (const file of files) hash.update(readFileSync(file));
+  return hash.digest("hex");
+}
