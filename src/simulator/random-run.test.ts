@@ -66,7 +66,7 @@ describe("a random run that fails", async () => {
     expect(again.traceHash).toBe(smallest.traceHash);
   });
 
-  test("is told as a story that ends with what broke, in which its faults happen", async () => {
+  test("is reported as a story that lists its faults and ends with the violation", async () => {
     const story = await storyOf(smallest);
     const [violation] = smallest.violations;
     expect(story.at(-1)).toContain(`BROKEN: ${invariant}: ${violation?.message}`);
@@ -75,7 +75,7 @@ describe("a random run that fails", async () => {
   });
 });
 
-test("a run in which nothing broke has no story", async () => {
+test("a run without a violation has no story", async () => {
   const sound = await runRandom({ seed: 3, faults: [], peers: 2 });
   expect({ ...sound, violations: [] }).toEqual(sound);
   expect(await storyOf(sound)).toEqual([]);

@@ -80,13 +80,13 @@ describe("of many runs", () => {
     expect(shareOf(isSo)).toBeLessThanOrEqual(most);
   });
 
-  test("every number of peers is drawn that is run in little time", () => {
+  test("every small cluster size occurs", () => {
     const sizes = new Set(SHAPES.map(({ peers }) => peers));
     const missing = Array.from({ length: 59 }, (_, step) => 2 + step).filter((n) => !sizes.has(n));
     expect(missing).toEqual([]);
   });
 
-  test("low limits are of several sizes, and hold together", () => {
+  test("low limits vary, and are consistent with each other", () => {
     const low = SHAPES.map(({ limits }) => limits).filter(
       ({ maxMessageBytes }) => maxMessageBytes !== undefined,
     );
@@ -133,7 +133,7 @@ describe("no run has", () => {
   });
 });
 
-test("runs of days are of few native peers, with as many ping periods of faults as others", () => {
+test("runs that last days have few native peers, and the usual number of ping periods with faults", () => {
   expect(SLOW.length).toBeGreaterThan(0);
   for (const { peers, failureDetection, deadRetentionMs = 0, ...shape } of SLOW) {
     expect(peers).toBeLessThanOrEqual(5);
@@ -147,10 +147,10 @@ test("runs of days are of few native peers, with as many ping periods of faults 
   expect(shareOf(({ deadRetentionMs }) => deadRetentionMs !== undefined, fast)).toBe(0);
 });
 
-describe("what is given", () => {
+describe("an explicit setting", () => {
   const SOME = SHAPES.slice(0, 500);
 
-  test("is so, and what is drawn for the whole run stays", () => {
+  test("applies, and leaves the other random choices unchanged", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, network, limits, hasDisk, pingPeriodMs } = drawShape({ seed, peers: 6 });
       expect(peers).toBe(6);
@@ -163,7 +163,7 @@ describe("what is given", () => {
     }
   });
 
-  test("as it was drawn gives the same shape: a command that names it repeats the run", () => {
+  test("that equals the random choice gives the same shape, so that a command repeats the run", () => {
     for (const [seed, shape] of SOME.entries()) {
       const { peers, failureDetection } = shape;
       expect(drawShape({ seed, peers, failureDetection })).toEqual(shape);

@@ -38,7 +38,7 @@ async function thrownRun(): Promise<RandomRunResult> {
   return expect.fail("no run threw");
 }
 
-test("a run that throws is shrunk to what makes it throw, and told up to that", {
+test("a run that throws is shrunk to the cause, and its story ends at the exception", {
   timeout: 90_000,
 }, async () => {
   breakCrashes();

@@ -11,7 +11,7 @@ forEachFailureDetection(() => {
     ["localhost", "127.0.0.1:0"],
     ["127.0.0.1", "[::]:0"],
   ])(
-    "an original that others know as %s and that listens on %s is one member",
+    "a legacy peer that is known as %s and listens on %s is one member",
     async (host, listen) => {
       const cluster = new MixedCluster();
       const original = await cluster.startOriginal({ name: "original", listen });
@@ -36,7 +36,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a failed original is explained", async () => {
+  test("a legacy peer's failure is explained", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const original = cluster.original(0);
     await cluster.kill(original);
@@ -47,7 +47,7 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("fields that ours do not know are passed on with an original's record", async () => {
+  test("unknown fields of a legacy peer's record are passed on", async () => {
     const unknown = Uint8Array.of(0x4a, 3, 1, 2, 3);
     const heard: Uint8Array[] = [];
     const cluster = new MixedCluster();
@@ -68,7 +68,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("metadata that nobody is told is warned of", async () => {
+test("metadata that cannot be sent causes a warning", async () => {
   const warnings: string[] = [];
   const logger = {
     debug: () => {},

@@ -17,7 +17,7 @@ function namesListedBy(peer: Peer): string[] {
 }
 
 test.each(["once that is off the lists", "at once"])(
-  "where an original was, a peer of another cluster that starts there %s stays with its own",
+  "a peer of another cluster that takes a legacy peer's address %s stays in its own cluster",
   async (when) => {
     const ours = await startCluster(2);
     const cluster = new MixedCluster();
@@ -36,7 +36,7 @@ test.each(["once that is off the lists", "at once"])(
   },
 );
 
-test("a kept list of originals alone does not lead into another cluster", async () => {
+test("a saved list of only legacy peers does not lead into another cluster", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original" });
   const kept = { name: "ours", dataDir: testFolder() };

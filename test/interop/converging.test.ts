@@ -14,7 +14,7 @@ const mixes = [
 
 forEachFailureDetection(() => {
   test.each(mixes)(
-    "$originals originals and $ours of ours see all, and each update",
+    "$originals legacy peers and $ours of our peers see each other and every update",
     async (mix) => {
       const cluster = await MixedCluster.start(mix);
 

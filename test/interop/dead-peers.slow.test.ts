@@ -21,7 +21,7 @@ async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise
 }
 
 forEachFailureDetection((kind) => {
-  test("one that crashes after a rolling restart is soon off every original's list", async () => {
+  test("a peer that crashes after a rolling restart soon leaves every legacy peer's list", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3, pingPeriodMs });
     for (const [index, peer] of [...cluster.ours].entries()) {
       await restart(cluster, peer, `back${index}`);
@@ -42,7 +42,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("an original that starts where one of ours has just crashed keeps its name", async () => {
+  test("a legacy peer that takes the address of our crashed peer keeps its name", async () => {
     const cluster = await MixedCluster.start({ originals: 0, ours: 3 });
     const crashed = cluster.our(1);
     cluster.forget(crashed);
@@ -58,7 +58,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("so it does beside other originals, once these know that ours is dead", async () => {
+  test("a legacy peer at our crashed peer's address keeps its name once other legacy peers know of the crash", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);
@@ -74,7 +74,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("one that starts again far behind what originals hold deleted is listed at once", async () => {
+  test("a peer that restarts with a version far below the legacy peers' tombstone is listed at once", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const before = cluster.our(1);
     const versionOf = (peer: Peer) => peer.members().get(peer.address)?.version ?? 0;

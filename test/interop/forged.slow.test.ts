@@ -21,7 +21,7 @@ const forgeries = [
 
 forEachFailureDetection(() => {
   test.each(forgeries)(
-    "version $version, told to all about one of ours, locks none of ours",
+    "a forged version $version of our peer, sent to all, does not block our peers' updates",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const victim = cluster.our(0);
@@ -48,7 +48,7 @@ forEachFailureDetection(() => {
   const ABSURD_VERSION = 2 ** 20 + 100;
 
   test.each([...forgeries, { version: 1_000 }])(
-    "version $version, told to ours about an original, locks none of ours",
+    "a forged version $version of a legacy peer, sent to our peers, does not block their updates",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const victim = cluster.original(0);
@@ -69,7 +69,7 @@ forEachFailureDetection(() => {
   );
 
   test.each([{ ahead: 1 }, { ahead: 50 }])(
-    "that one of ours is deleted, told to all with a version $ahead above its own, is refuted",
+    "a forged deletion of our peer, $ahead versions ahead, is refuted",
     async ({ ahead }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const { address: addr } = cluster.our(0);
@@ -83,7 +83,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("that an original is deleted, told to ours, is not believed", async () => {
+  test("our peers ignore a forged deletion of a legacy peer", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
     const { addr } = cluster.original(0);
     await tell(cluster.ours.map(addressOf), { addr, version: 50, deleted: true });

@@ -7,7 +7,7 @@ import { forEachFailureDetection, startPeerBehindRoad } from "../support/peers.j
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
 forEachFailureDetection(() => {
-  test("when one of ours dies, both kinds drop it and keep the others", async () => {
+  test("when our peer dies, both kinds drop it and keep the others", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.our(1));
@@ -16,7 +16,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("peers of ours do not raise their versions while they get to know each other", async () => {
+  test("our peers do not raise their versions while they join", async () => {
     // A raise that an original hears of only after it deleted the peer makes it list a ghost.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original" });
@@ -31,7 +31,7 @@ forEachFailureDetection(() => {
     expect(cluster.versions()).toEqual(versions);
   });
 
-  test("when an original dies, both kinds drop it and keep the others", async () => {
+  test("when a legacy peer dies, both kinds drop it and keep the others", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(1));
@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("when the seed of all others dies, of whichever kind, the others stay together", async () => {
+  test("the cluster stays together when its only seed dies, of either kind", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(0));
@@ -53,7 +53,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("one of ours that leaves is gone from ours as left, and from originals too", async () => {
+  test("when our peer leaves, our peers report it as left, and legacy peers drop it", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const leaver = cluster.our(2);
 
@@ -70,7 +70,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("the originals hear of a leave at once, and not only once their own exchange fails", async () => {
+  test("legacy peers learn of a leave at once, before their own exchange fails", async () => {
     const cluster = new MixedCluster();
     const leaver = await cluster.startOurs({ name: "leaver" });
     // Its first exchange, which it needs for the name, is its last in this test.
@@ -85,7 +85,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("the originals hear of a leave also while a native member does not answer", async () => {
+test("legacy peers learn of a leave even while a native member does not answer", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1_000 });
   // Only an answer can end the wait for the native member.

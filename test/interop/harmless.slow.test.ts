@@ -12,7 +12,7 @@ import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 /** An original must not wait longer for us: it has no deadline, and its one exchange stands still. */
 const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
-  test("addresses that an original invented are never listed nor passed on by ours", async () => {
+  test("our peers neither list nor gossip addresses that a legacy peer invented", async () => {
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", connectTimeoutMs: 3_000 });
     const impatient = { exchangeTimeoutMs: 1_000, pingTimeoutMs: 1_000, seeds: [original.addr] };
@@ -50,7 +50,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("an original whose exchanges hang, since it pings someone silent, is not given up", async () => {
+  test("a legacy peer whose exchanges hang on a silent address is not declared failed", async () => {
     const cluster = new MixedCluster();
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {
@@ -73,7 +73,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("neither kind gives up, resets or misnames a live peer in hundreds of periods", async () => {
+  test("neither kind removes, resets or misnames a live peer in hundreds of periods", async () => {
     const pingPeriodMs = 15;
     const cluster = new MixedCluster();
     const seeds = [(await cluster.startOriginal({ name: "original0", pingPeriodMs })).addr];
@@ -92,7 +92,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("an original that makes exchanges as fast as it can is answered each time", async () => {
+  test("a legacy peer that exchanges at full speed is answered each time", async () => {
     // Whom it is cut off by, it deletes for ever.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1 });
@@ -117,7 +117,7 @@ forEachFailureDetection((kind) => {
   ];
 
   test.each(awkwardCalls)(
-    "a caller that %s is answered well within its patience",
+    "a caller that %s is answered well within its timeout",
     async (...call) => {
       const [, messages, options] = call;
       const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
@@ -134,7 +134,7 @@ forEachFailureDetection((kind) => {
     },
   );
 
-  test("a caller that brings many silent addresses does not wait for them", async () => {
+  test("a caller that sends many silent addresses does not wait for them", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const hosts = await Promise.all(Array.from({ length: 20 }, () => startSilentHost()));
 

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { MixedCluster } from "./mixed-cluster.js";
 
-test("messages travel among ours, and a legacy peer is told apart", async () => {
+test("our peers exchange messages, and recognise a legacy peer", async () => {
   const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
   const [asker, other, legacy] = [cluster.our(0), cluster.our(1), cluster.original(0).addr];
   await asker.waitFor(() => asker.members({ where: "dialect=native" }).size === 2);

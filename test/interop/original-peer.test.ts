@@ -15,7 +15,7 @@ import {
   type OriginalPeerOptions,
 } from "./original-peer.js";
 
-test("originals find each other, and see updates and deaths", async () => {
+test("legacy peers find each other, and see updates and deaths", async () => {
   const first = await start({ name: "first" });
   const second = await start({ name: "second", seeds: [first.addr] });
   const third = await start({ name: "third", seeds: [second.addr] });
@@ -32,7 +32,7 @@ test("originals find each other, and see updates and deaths", async () => {
   await eventually(() => expectAllToList([first, second], rest));
 });
 
-test("its own record begins at version 0, and each write raises it by one", async () => {
+test("starts its own record at version 0, and raises it by one with each write", async () => {
   const original = await start();
   original.updateSelfInfo({ name: "one" });
   original.updateSelfInfo({ name: "two" });
@@ -43,7 +43,7 @@ test("its own record begins at version 0, and each write raises it by one", asyn
   ]);
 });
 
-test("it takes what is newer, of itself too, and goes on from there", async () => {
+test("accepts a newer record even of itself, and continues from that version", async () => {
   const original = await start({ name: "true" });
   const caller = new RawClient(original.addr);
   await caller.share([{ addr: original.addr, version: 1, name: "no newer" }]);
@@ -55,7 +55,7 @@ test("it takes what is newer, of itself too, and goes on from there", async () =
   expect(original.written.at(-1)).toMatchObject({ version: -(2 ** 31), name: "true again" });
 });
 
-test("an address that does not answer stays, is passed on and is never dialled", async () => {
+test("keeps and gossips an address that does not answer, but never dials it", async () => {
   const original = await start();
   const ghost = await unusedAddress();
   const { records } = await new RawClient(original.addr).share([{ addr: ghost, name: "ghost" }]);
@@ -63,7 +63,7 @@ test("an address that does not answer stays, is passed on and is never dialled",
   expect(original.dialled).toEqual([]);
 });
 
-test("an address that answers is reset, and dialled from then on", async () => {
+test("resets the record of an address that answers, and dials it from then on", async () => {
   const peer = await start({ name: "peer" });
   const original = await start({ pingPeriodMs: 3_600_000 });
   const told = { addr: peer.addr, version: 9, name: "what others say" };
@@ -74,7 +74,7 @@ test("an address that answers is reset, and dialled from then on", async () => {
   expect(original.dialled).toEqual([peer.addr]);
 });
 
-test("it pings one unknown address after another, and its caller waits", async () => {
+test("pings unknown addresses one at a time, while its caller waits", async () => {
   const pinged: string[] = [];
   const original = await start({
     connectTimeoutMs: 200,
@@ -91,7 +91,7 @@ test("it pings one unknown address after another, and its caller waits", async (
   expect(records).toHaveLength(3);
 });
 
-test("one exchange that hangs holds up all its others, but not its answers", async () => {
+test("starts no exchange while one hangs, but still answers", async () => {
   const exchanges = { original: 0, hanging: 0 };
   const count = (who: keyof typeof exchanges) => (observation: Observation) => {
     if (observation.kind === "exchange") exchanges[who] += 1;
@@ -110,7 +110,7 @@ test("one exchange that hangs holds up all its others, but not its answers", asy
   expect(exchanges.original).toBe(before.original);
 });
 
-test("whom it deleted it does not pass on, nor dial, unless it is told as a seed", async () => {
+test("does not gossip or dial a deleted member unless it is added as a seed", async () => {
   const listen = await unusedAddress();
   const peer = await start({ name: "peer", listen });
   const original = await start({ name: "original", seeds: [listen] });
@@ -133,7 +133,7 @@ test("whom it deleted it does not pass on, nor dial, unless it is told as a seed
   );
 });
 
-test("it keeps what it does not understand in a record, and passes it on", () => {
+test("keeps and gossips unknown fields of a record", () => {
   const unknown = Buffer.from("2a03616263", "hex");
   const record = { addr: "127.0.0.1:1", version: -7, deleted: true, name: "näme" };
   const bytes = Buffer.concat([encodeRecord({ ...record, unknown: Buffer.alloc(0) }), unknown]);
@@ -141,7 +141,7 @@ test("it keeps what it does not understand in a record, and passes it on", () =>
   expect(encodeRecord(decodeRecord(bytes))).toEqual(bytes);
 });
 
-test("it closes a connection that sends keepalive pings often", async () => {
+test("closes a connection that sends frequent keepalive pings", async () => {
   const original = await start();
   const session = connect(`http://${original.addr}`);
   onTestFinished(() => session.destroy());

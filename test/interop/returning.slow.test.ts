@@ -13,7 +13,7 @@ const RETURN_BOUND_MS = 25_000;
 const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {
-  test.each(returns)("one of ours that is started again %s is seen by both kinds", async (soon) => {
+  test.each(returns)("our peer that restarts %s is listed by both kinds", async (soon) => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const { address } = cluster.our(1);
     await cluster.kill(cluster.our(1));
@@ -30,7 +30,7 @@ forEachFailureDetection(() => {
   });
 
   test.each(returns)(
-    "an original started again %s is seen by ours under its new name",
+    "our peers list a legacy peer that restarts %s under its new name",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const before = cluster.original(0);
@@ -51,7 +51,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("an original that other originals gave up comes back to ours, and ours keep its name", async () => {
+  test("a legacy peer that other legacy peers deleted rejoins our peers, and keeps its name", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
     const before = cluster.original(1);
     for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });
@@ -67,7 +67,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("an original that deleted one of ours lists it again", async () => {
+  test("a legacy peer that deleted our peer lists it again", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -88,7 +88,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll();
   });
 
-  test("it lists again one that wrote its info more often than once a second, too", async () => {
+  test("a legacy peer also lists our peer again if it changed its info more than once a second", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 1 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -103,7 +103,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
   });
 
-  test("an original that never dials one of ours again still hears that it leaves", async () => {
+  test("a legacy peer that no longer dials our peer still learns of its leave", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });

@@ -55,7 +55,7 @@ test("the confirmations of many members share frames, and a single one waits for
 
 const seesCongestion = ({ peer }): boolean => /congestion/.test(`${peer.health().warnings}`);
 
-test("a crowded machine is at rest a minute after it stood still, and health tells of the congestion", () => {
+test("an overloaded machine is idle a minute after a stall, and health reports the congestion", () => {
   const sim = settled(60, { cpuOf: machineOf });
   const fullest = sim.peers.filter(({ index }) => machineOf(index) === 0);
   for (const peer of sim.peers) sim.slow(peer, 25);
@@ -82,7 +82,7 @@ function congested(): Simulator {
   return sim;
 }
 
-test("the doctor makes a finding with a remedy of a peer's congestion", () => {
+test("the doctor reports a peer's congestion with a remedy", () => {
   const { peer, address } = congested().peers.find(seesCongestion);
   // A whole self-report needs real ports.
   const { warnings } = peer.runtime.engine;

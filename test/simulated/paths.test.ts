@@ -156,7 +156,7 @@ test("a slow handler keeps its link, and raises no suspicion", async () => {
   expect(before).toEqual([expect.any(Number), 0]);
 });
 
-test("a link on a narrow line is not replaced while its messages arrive", async () => {
+test("a link with low bandwidth is not replaced while its messages arrive", async () => {
   const { sim, one, other } = await pair(1, 16);
   other.peer.handle("last", {}, () => 1);
   const heard = other.peer.topic("room", { retain: false }).subscribe();

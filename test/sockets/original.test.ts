@@ -13,7 +13,7 @@ import {
 } from "../support/peers.js";
 
 forEachFailureDetection(() => {
-  test("a single peer lists itself, by the name that it has now", async () => {
+  test("a single peer lists itself under its current name", async () => {
     const peer = await startPeer({ name: "alone" });
 
     expectAllSeeAll([peer]);
@@ -51,7 +51,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll([peer0]));
   });
 
-  test("ten peers that know one another through one main peer live on without it", async () => {
+  test("ten peers that joined through one seed stay together without it", async () => {
     const main = await startPeer({ name: "main" });
     const others = await Promise.all(
       Array.from({ length: 10 }, (_, index) => startPeer({ name: `peer${index}` })),

@@ -27,7 +27,7 @@ function violations(): string[] {
   return found;
 }
 
-test.each([true, false])("whether peers rest between dials in vain: %s", (rests) => {
+test.each([true, false])("checks the back-off between failed dials: %s", (rests) => {
   core.rests = rests;
   const found = violations();
   if (rests) expect(found).toEqual([]);

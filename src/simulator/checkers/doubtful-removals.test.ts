@@ -18,12 +18,12 @@ function doubtfulRemovals(happens: (sim: Simulator) => void): number {
   return checkers.doubtfulRemovals;
 }
 
-test("who is reached by one of the others alone is removed, which is doubtful", () => {
+test("a removal is doubtful if exactly one peer can still reach the member", () => {
   const removals = doubtfulRemovals((sim) => sim.partition([sim.peer(0)], sim.peers.slice(2)));
   expect(removals).toBeGreaterThan(0);
 });
 
-test("who has crashed, or is reached by nobody, is removed without a doubt", () => {
+test("the removal of a crashed or unreachable member is not doubtful", () => {
   expect(doubtfulRemovals((sim) => sim.crash(sim.peer(5)))).toBe(0);
   expect(doubtfulRemovals((sim) => sim.partition([sim.peer(7)], sim.peers.slice(0, 7)))).toBe(0);
 });

@@ -50,7 +50,7 @@ test.each<[string, (account: QuestionAccount) => void]>([
       account.checkEnded();
     },
   ],
-])("is right: %s", (_, happens) => {
+])("accepts: %s", (_, happens) => {
   expect(faultsOf(happens)).toEqual([]);
 });
 
@@ -98,6 +98,6 @@ test.each<[string, RegExp, (account: QuestionAccount) => void]>([
   ["nobody asked it", /nobody asked/, (account) => void account.onServed(2, ASKED)],
   ["it ends without a reply", /without a reply of 10\.0\.0\.2/, (account) => account.onEnded(1)],
   ["it never ends", /has not ended/, (account) => account.checkEnded()],
-])("is wrong: %s", (_, expected, happens) => {
+])("rejects: %s", (_, expected, happens) => {
   expect(faultsOf(happens).join()).toMatch(expected);
 });

@@ -3,7 +3,7 @@ import { forkRandom } from "../world/random.js";
 import { Simulator } from "../world/simulator.js";
 import { Reach } from "./reach.js";
 
-test("a process is not sound while what it sends waits for its line", () => {
+test("a process is not healthy while its messages wait for bandwidth", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   sim.runFor(1_000);
   const [peer, reach] = [sim.peer(0), new Reach(sim)];

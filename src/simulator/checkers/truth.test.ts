@@ -22,7 +22,7 @@ function cluster() {
   return { sim, one, check };
 }
 
-test("a peer that tells the truth is believed, joined or not", () => {
+test("a correct health report passes, joined or not", () => {
   const { sim, one, check } = cluster();
   expect(one.peer.health().isJoined).toBe(true);
   expect(check()).toEqual([]);
@@ -33,14 +33,14 @@ test("a peer that tells the truth is believed, joined or not", () => {
   expect(check()).toEqual([]);
 });
 
-test("who is joined has no reason not to be", () => {
+test("a joined peer must not report a reason for not having joined", () => {
   const { one, check } = cluster();
   const health: PeerHealth = { isJoined: true, score: 0, reason: "its seeds are silent" };
   vi.spyOn(one.peer, "health").mockReturnValue(health);
   expect(check()).toEqual([expect.stringMatching(/^truth: .* its seeds are silent$/)]);
 });
 
-test("who is not joined says why", () => {
+test("a peer that has not joined must report a reason", () => {
   const { sim, one, check } = cluster();
   sim.crash(sim.peer(0));
   sim.crash(sim.peer(2));
@@ -49,7 +49,7 @@ test("who is not joined says why", () => {
   expect(check()).toEqual([expect.stringMatching(/^truth: .* not why$/)]);
 });
 
-test.each<QueueName>(["unsentBytes", "links"])("no more waits in %s than may", (name) => {
+test.each<QueueName>(["unsentBytes", "links"])("the queue %s must stay within its limit", (name) => {
   const { one, check } = cluster();
   const stats = one.peer.stats();
   const { limit } = stats.queues[name];

@@ -60,7 +60,7 @@ describe("a plan", () => {
     drawFaultPlan(seed, { endMs: END_MS, hasLiar: seed % 8 === 0, isCrowded: seed % 8 === 1 });
   const plans = Array.from({ length: SEEDS }, (_, seed) => planOf(seed));
 
-  test("is the same for the same seed, and another for another", () => {
+  test("is the same for the same seed, and differs between seeds", () => {
     expect(drawFaultPlan(7, { endMs: END_MS })).toEqual(plans[7]);
     expect(drawFaultPlan(8, { endMs: END_MS })).not.toEqual(plans[7]);
   });
@@ -72,7 +72,7 @@ describe("a plan", () => {
     expect(kindsOf(long)).toEqual(kindsOf(plans[7] ?? []));
   });
 
-  test("has a member that lies besides, where it is to have one, and the others are the same", () => {
+  test("adds a lying member on request, and keeps the other faults", () => {
     const without = drawFaultPlan(7, { endMs: END_MS });
     const plan = drawFaultPlan(7, { endMs: END_MS, hasLiar: true });
     const unnumbered = (faults: readonly PlannedFault[]) =>
@@ -99,7 +99,7 @@ describe("a plan", () => {
     }
   });
 
-  test("is of some of the kinds, and every kind is in some of the plans", () => {
+  test("uses a subset of the fault kinds, and every kind occurs in some plan", () => {
     const counts = new Map<string, number>();
     for (const plan of plans) {
       for (const kind of new Set(plan.map((fault) => fault.kind))) {
@@ -113,7 +113,7 @@ describe("a plan", () => {
     }
   });
 
-  test.each([1, 2, 24])("happens at its times among %i peers", (peers) => {
+  test.each([1, 2, 24])("injects its faults on schedule among %i peers", (peers) => {
     const kinds: PlannedKind[] = ["update", "pause", "clock-jump", "loss", "metadata", "crash"];
     const plan = kinds.map((kind, step) => faultOf(kind, { atMs: 100 + 2_000 * step }));
     const stage = stageOf(peers);
@@ -125,12 +125,12 @@ describe("a plan", () => {
 });
 
 describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
-  test("happens, and says so", () => {
+  test("is injected and reported", () => {
     const stage = stageOf(6);
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([kind]);
   });
 
-  test.each([0, 0.35, 0.7, 0.999])("of strength %d is over when it should be", (strength) => {
+  test.each([0, 0.35, 0.7, 0.999])("of strength %d ends on schedule", (strength) => {
     const fault = faultOf(kind, { strength, reach: strength });
     const stage = stageOf(6);
     const { atMs } = happenings(stage, [fault], 10_000);
@@ -150,7 +150,7 @@ describe.each(PLANNED_KINDS)("the fault %s", (kind) => {
   });
 });
 
-describe("a fault that nothing could happen to", () => {
+describe("a fault without a target", () => {
   test.each<PlannedKind>([
     "crash",
     "vanished-host",
@@ -164,14 +164,14 @@ describe("a fault that nothing could happen to", () => {
     "leave",
     "narrow-line",
     "reset-links",
-  ])("is not told: %s of a peer that does not run", (kind) => {
+  ])("is not reported: %s of a stopped peer", (kind) => {
     const stage = stageOf(6);
     stage.sim.crash(stage.sim.peer(1));
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
   });
 
   test.each<PlannedKind>(["update", "metadata", "large-metadata", "update-burst"])(
-    "is not told, and writes nothing: %s of a peer that stands still",
+    "is not reported, and writes nothing: %s of a paused peer",
     (kind) => {
       const stage = stageOf(6);
       stage.sim.pause(stage.sim.peer(1));
@@ -182,7 +182,7 @@ describe("a fault that nothing could happen to", () => {
     },
   );
 
-  test.each<PlannedKind>(["dns-lies", "taken-address"])("is not told: %s without any", (kind) => {
+  test.each<PlannedKind>(["dns-lies", "taken-address"])("is not reported: %s", (kind) => {
     const stage = { ...stageOf(6), otherSeeds: [], seedIps: [] };
     expect(happenings(stage, [faultOf(kind)], 1_500).fired).toEqual([]);
   });

@@ -89,7 +89,7 @@ describe("a dial", () => {
   test.each([
     ["there", true],
     ["back", false],
-  ])("is repeated after 1 s, 2 s and 4 s while the way %s is cut", (_way, isThere) => {
+  ])("is retried after 1 s, 2 s and 4 s while the path %s is cut", (_way, isThere) => {
     const made = scene();
     const { world, from, to } = made;
     world.network.cut([isThere ? from : to], [isThere ? to : from]);
@@ -121,7 +121,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("that its process has not lived to see the end of is of no effect", () => {
+  test("has no effect if its process ends first", () => {
     const made = scene();
     dial(made);
     made.world.advance(15);
@@ -140,7 +140,7 @@ describe("a dial", () => {
   });
 });
 
-describe("what is sent", () => {
+describe("a message", () => {
   test("arrives in the order in which it was sent, whatever the jitter", () => {
     const { world, connection } = connected({
       network: { latency: { oneWayMs: 1, jitterMs: 50 }, lossRate: 0.2 },
@@ -155,7 +155,7 @@ describe("what is sent", () => {
     expect(arrived).toEqual(sent);
   });
 
-  test("is sent again after 0.2, 0.4 and 0.8 s while it gets lost", () => {
+  test("is retransmitted after 0.2, 0.4 and 0.8 s while packets are lost", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("arrived"));
@@ -166,7 +166,7 @@ describe("what is sent", () => {
     expect(notes.all).toEqual([[100 + 1_400 + 10, "arrived"]]);
   });
 
-  test("waits behind what is sent again, which the acknowledgement of it hastens", () => {
+  test("waits behind a lost message, and triggers its fast retransmit", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("first"));
@@ -181,7 +181,7 @@ describe("what is sent", () => {
     ]);
   });
 
-  test("is not hastened by what was sent before it", () => {
+  test("gets no fast retransmit from an earlier message", () => {
     const { world, notes, from, to, connection } = connected();
     connection.forward.send(100, notes.noting("first"));
     world.network.cut([from], [to]);
@@ -195,7 +195,7 @@ describe("what is sent", () => {
     ]);
   });
 
-  test("does not wait for what is sent again the other way, or on another connection", () => {
+  test("does not wait for a retransmission in the other direction or on another connection", () => {
     const { world, notes, from, to, connection } = connected();
     const other = world.host();
     const second = new Connection(world.world, from, other);
@@ -262,7 +262,7 @@ describe("the end of a connection", () => {
     expect(connection.isAnswered).toBe(false);
   });
 
-  test("lets nothing arrive that was on its way", () => {
+  test("drops the messages in flight", () => {
     const { world, notes, connection } = connected();
     connection.forward.send(100, notes.noting("arrived"));
     connection.end("closed");
@@ -270,14 +270,14 @@ describe("the end of a connection", () => {
     expect(notes.all).toEqual([[100, "closed"]]);
   });
 
-  test("comes once", () => {
+  test("is reported once", () => {
     const { notes, connection } = connected();
     connection.end("reset");
     connection.end("closed");
     expect(notes.all).toEqual([[100, "reset"]]);
   });
 
-  test("is not told to who no longer wants to know", () => {
+  test("is not reported to a removed listener", () => {
     const { notes, connection } = connected();
     const forget = connection.onEnd(notes.noting("told"));
     forget();

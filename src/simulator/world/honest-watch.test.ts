@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { HonestWatch } from "./honest-watch.js";
 import { Simulator } from "./simulator.js";
 
-test("counts the time from a removal to the return, and only of those who are watched", () => {
+test("measures the time from removal to rejoin, for watched peers only", () => {
   const sim = new Simulator({ seed: 1, peers: 4, start: "converged" });
   const [a, b, c, d] = [sim.peer(0), sim.peer(1), sim.peer(2), sim.peer(3)];
   const watch = new HonestWatch(sim, [a, b, c]);

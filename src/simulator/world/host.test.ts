@@ -30,7 +30,7 @@ describe("timers", () => {
     expect(notes.all).toEqual([]);
   });
 
-  test("of a process that has ended do not run, also not in the one after it", () => {
+  test("of an ended process never run, even after a restart", () => {
     host.setTimer(notes.noting("timer"), 50);
     host.endProcess();
     host.startProcess();
@@ -64,7 +64,7 @@ describe("a paused process", () => {
     expect(notes.all).toEqual([]);
   });
 
-  test("does its work late, and pays for it then", () => {
+  test("does its work late, and is charged for it then", () => {
     host.pause();
     host.work(5, notes.noting("work"));
     world.advance(100);
@@ -75,7 +75,7 @@ describe("a paused process", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("keeps what it was doing when it was paused", () => {
+  test("keeps its work in progress", () => {
     host.work(5, notes.noting("work"));
     world.advance(2);
     host.pause();
@@ -85,7 +85,7 @@ describe("a paused process", () => {
     expect(notes.all).toEqual([[102, "work"]]);
   });
 
-  test("that is ended forgets all of it", () => {
+  test("drops its pending work when it ends", () => {
     host.pause();
     host.setTimer(notes.noting("timer"), 10);
     host.work(0, notes.noting("work"));
@@ -109,7 +109,7 @@ describe("a machine that sleeps", () => {
     world.advance(0);
   }
 
-  test("does no work, and does it once it is awake", () => {
+  test("defers its work until it wakes", () => {
     host.sleep();
     host.work(5, notes.noting("work"));
     host.setTimer(notes.noting("timer"), 10);
@@ -126,7 +126,7 @@ describe("a machine that sleeps", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("has a monotonic clock that stood still, where that does not count sleep, and the right time of day", () => {
+  test("keeps the time of day, and stops a monotonic clock that does not count sleep", () => {
     sleepAndWake(false);
     expect(host.monotonicMs()).toBe(100);
     expect(host.wallClockMs(5_000)).toBe(5_600);
@@ -134,13 +134,13 @@ describe("a machine that sleeps", () => {
     expect(host.monotonicMs()).toBe(150);
   });
 
-  test("has clocks that went on, where the monotonic one counts sleep", () => {
+  test("advances both clocks if the monotonic one counts sleep", () => {
     sleepAndWake(true);
     expect(host.monotonicMs()).toBe(600);
     expect(host.wallClockMs(5_000)).toBe(5_600);
   });
 
-  test("runs each timer after what was left of it, where the clock stood still", () => {
+  test("runs each timer after its remaining delay if the clock stopped", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(false);
@@ -152,7 +152,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("runs what is overdue at once, and the rest when it is due, where the clock went on", () => {
+  test("runs overdue timers at once and the others on time if the clock kept running", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(true);
@@ -161,7 +161,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all.at(-1)).toEqual([650, "due after it woke"]);
   });
 
-  test("has timers that begin and end around a sleep as if there had been none", () => {
+  test("sets and cancels timers normally around a sleep", () => {
     host.setTimer(notes.noting("over before"), 50);
     const cancel = host.setTimer(notes.noting("cancelled"), 150);
     sleepAndWake(false);
@@ -174,7 +174,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("may sleep twice: what is left of a timer counts while it is awake alone", () => {
+  test("counts only waking time towards a timer, across two sleeps", () => {
     host.setTimer(notes.noting("timer"), 150);
     sleepAndWake(false);
     world.advance(20);
@@ -188,7 +188,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[1_650, "timer"]]);
   });
 
-  test("does not run for a SIGCONT, and goes on when it wakes", () => {
+  test("ignores SIGCONT, and resumes when it wakes", () => {
     host.pause();
     host.sleep();
     host.work(0, notes.noting("work"));
@@ -199,7 +199,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[100, "work"]]);
   });
 
-  test("leaves a process stopped that was stopped", () => {
+  test("leaves a paused process paused", () => {
     host.pause();
     host.sleep();
     host.setTimer(notes.noting("timer"), 10);
@@ -212,7 +212,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[200, "timer"]]);
   });
 
-  test("forgets all of it where its process ends", () => {
+  test("drops its pending work when its process ends", () => {
     host.setTimer(notes.noting("timer"), 10);
     host.sleep();
     world.advance(50);
@@ -244,7 +244,7 @@ describe("a blocked process", () => {
 });
 
 describe("the CPU", () => {
-  test("does one thing after the other", () => {
+  test("runs one job at a time", () => {
     host.work(5, notes.noting("first"));
     host.work(3, notes.noting("second"));
     expect(host.backlogMs).toBe(8);
@@ -257,7 +257,7 @@ describe("the CPU", () => {
     expect(host.counters.cpuMs).toBe(8);
   });
 
-  test("runs what costs nothing at once, unless it is busy", () => {
+  test("runs a job without cost at once, unless it is busy", () => {
     host.work(0, notes.noting("idle"));
     expect(notes.all).toEqual([[0, "idle"]]);
     host.work(5, () => {});
@@ -273,7 +273,7 @@ describe("the CPU", () => {
     expect(notes.all).toEqual([[25, "timer"]]);
   });
 
-  test("takes longer by its factor", () => {
+  test("scales each job by its slowdown factor", () => {
     host.cpuFactor = 10;
     host.work(5, notes.noting("work"));
     world.advance(100);
@@ -306,14 +306,14 @@ describe("the clocks", () => {
     expect(host.wallClockMs(5_000)).toBeCloseTo(8_100, 6);
   });
 
-  test("a timer takes as long as the drifting clock says", () => {
+  test("timers follow the drifting clock", () => {
     host.setClockRate(2);
     host.setTimer(notes.noting("timer"), 100);
     world.advance(1_000);
     expect(notes.all).toEqual([[50, "timer"]]);
   });
 
-  test("go on while the process is paused or ended", () => {
+  test("keep running while the process is paused or ended", () => {
     host.pause();
     world.advance(500);
     host.endProcess();
@@ -333,7 +333,7 @@ describe("the process", () => {
     expect(host.isRunning).toBe(false);
   });
 
-  test("that has ended stays so however often it is ended", () => {
+  test("can be ended more than once", () => {
     host.endProcess();
     host.endProcess();
     expect(host.isRunning).toBe(false);
@@ -341,7 +341,7 @@ describe("the process", () => {
     expect(host.isRunning).toBe(true);
   });
 
-  test("leaves no work to the one after it", () => {
+  test("leaves no work to its successor", () => {
     host.work(1_000, notes.noting("work of the first process"));
     host.endProcess();
     host.startProcess();

@@ -12,7 +12,7 @@ function draws(world: BareWorld, from: string, to: string, count = 2_000): numbe
 }
 
 describe("latency", () => {
-  test("lies between the least and the jitter above it, but for one packet in a hundred", () => {
+  test("stays within the minimum plus jitter for 99 % of packets", () => {
     const world = new BareWorld({ network: { latency: { oneWayMs: 10, jitterMs: 2 } } });
     const times = draws(world, "zone", "zone", 10_000);
     const late = times.filter((ms) => ms > 12);
@@ -23,7 +23,7 @@ describe("latency", () => {
     expect(late.length).toBeLessThan(150);
   });
 
-  test("between two zones is theirs, in both directions, and within each the common one", () => {
+  test("between two zones applies in both directions, and the default applies within a zone", () => {
     const world = new BareWorld({
       network: {
         latency: { oneWayMs: 1, jitterMs: 0 },
@@ -36,7 +36,7 @@ describe("latency", () => {
     expect(draws(world, "west", "north", 1)).toEqual([1]);
   });
 
-  test("is none from a host to itself", () => {
+  test("is zero from a host to itself", () => {
     const world = new BareWorld();
     const host = world.host();
     expect(world.network.oneWayMs(host, host)).toBe(0);
@@ -44,7 +44,7 @@ describe("latency", () => {
 });
 
 describe("a cut", () => {
-  test("lets nothing through from one group to the other, and all the way back", () => {
+  test("blocks only one direction between two groups", () => {
     const world = new BareWorld();
     const [a, b, c] = [world.host(), world.host(), world.host()];
     world.network.cut([a], [b]);
@@ -57,7 +57,7 @@ describe("a cut", () => {
     expect(world.network.isWhole).toBe(true);
   });
 
-  test("is around a host that has vanished, in both directions, also after a heal", () => {
+  test("isolates a vanished host in both directions, even after a heal", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     b.isUp = false;
@@ -67,7 +67,7 @@ describe("a cut", () => {
   });
 });
 
-test("nothing gets to a host that sleeps, or from it, until it wakes", () => {
+test("a sleeping host neither sends nor receives", () => {
   const world = new BareWorld();
   const [a, b] = [world.host(), world.host()];
   b.sleep();
@@ -77,7 +77,7 @@ test("nothing gets to a host that sleeps, or from it, until it wakes", () => {
   expect([world.network.isCut(a, b), world.network.isCut(b, a)]).toEqual([false, false]);
 });
 
-describe("a network is sound", () => {
+describe("a network is healthy", () => {
   test("while no rule is in force", () => {
     const world = new BareWorld();
     const { network } = world;
@@ -95,7 +95,7 @@ describe("a network is sound", () => {
     }
   });
 
-  test("where it loses nothing, and carries ten megabits a second", () => {
+  test("if it has no loss, and carries ten megabits a second", () => {
     const isSound = (network: NetworkOptions) => new BareWorld({ network }).network.isSound;
     expect(isSound({ lossRate: 0.001 })).toBe(false);
     expect(isSound({ bytesPerMs: 1_249 })).toBe(false);
@@ -103,7 +103,7 @@ describe("a network is sound", () => {
   });
 });
 
-test("the longest way takes the ten-fold jitter of the slowest path", () => {
+test("the maximum latency includes ten times the jitter of the slowest path", () => {
   const longest = (network: NetworkOptions) => new BareWorld({ network }).network.longestOneWayMs;
   const latency = { oneWayMs: 10, jitterMs: 2 };
   const far = { oneWayMs: 40, jitterMs: 1 };
@@ -129,7 +129,7 @@ describe("a refusal", () => {
 });
 
 describe("loss", () => {
-  test("adds up where several rules meet: what passes one can be lost by the next", () => {
+  test("compounds when several rules apply", () => {
     const world = new BareWorld({ network: { lossRate: 0.5 } });
     const [a, b] = [world.host(), world.host()];
     expect(world.network.lossRate(a, b)).toBe(0.5);
@@ -140,14 +140,14 @@ describe("loss", () => {
     expect(world.network.lossRate(a, b)).toBe(0.5);
   });
 
-  test("hits about its share of packets of one segment, each of which is lost at its end", () => {
+  test("hits single-segment packets at about its rate, always as a tail loss", () => {
     const world = new BareWorld({ network: { lossRate: 0.2 } });
     const [a, b] = [world.host(), world.host()];
     const share = shareOf(() => world.network.drawLoss(a, b, 100).atEnd);
     expect(Math.abs(share - 0.2)).toBeLessThan(0.02);
   });
 
-  test("hits long messages more often, and mostly where what follows tells of it", () => {
+  test("hits long messages more often, and mostly before their last segment", () => {
     const world = new BareWorld({ network: { lossRate: 0.05 } });
     const [a, b] = [world.host(), world.host()];
     const bytes = 20 * 1_448;
@@ -158,7 +158,7 @@ describe("loss", () => {
     expect(Math.abs(atEnd - 0.14)).toBeLessThan(0.02);
   });
 
-  test("is none on a path without loss", () => {
+  test("is zero by default", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     expect(shareOf(() => world.network.drawLoss(a, b, 10 ** 6).lost)).toBe(0);

@@ -17,7 +17,7 @@ describe("a seeded generator", () => {
     [42, [2_993_059_876, 2_683_266_877, 3_613_609_488, 3_520_258_888]],
     [2 ** 32 - 1, [3_240_246_452, 4_089_104_773, 320_396_649, 4_217_637_114]],
     [2 ** 40 + 5, [1_372_507_453, 3_251_135_920, 1_810_952_186, 126_498_452]],
-  ])("gives for seed %d the numbers that it always gave", (seed, numbers) => {
+  ])("gives the golden numbers for seed %d", (seed, numbers) => {
     expect(firstOf(seededRandom(seed))).toEqual(numbers);
   });
 
@@ -34,7 +34,7 @@ describe("a seeded generator", () => {
     for (const count of tenths) expect(Math.abs(count - 10_000)).toBeLessThan(500);
   });
 
-  test("gives nearby seeds nothing in common", () => {
+  test("gives unrelated numbers for nearby seeds", () => {
     const first = Array.from({ length: 1_000 }, (_, seed) => seededRandom(seed)());
     expect(new Set(first).size).toBe(1_000);
     let below = 0;
@@ -49,13 +49,13 @@ describe("a fork", () => {
     [42, "faults", [3_793_547_197, 3_441_119_696, 2_571_128_351, 480_116_347]],
     [0, "", [92_666_561, 1_691_257_186, 3_098_978_011, 1_988_692_565]],
   ])(
-    "gives for seed %d and purpose '%s' the numbers that it always gave",
+    "gives the golden numbers for seed %d and purpose '%s'",
     (seed, purpose, numbers) => {
       expect(firstOf(forkRandom(seed, purpose))).toEqual(numbers);
     },
   );
 
-  test("gives the same however much is drawn from another fork of the seed", () => {
+  test("is independent of draws from another fork of the seed", () => {
     const alone = firstOf(forkRandom(42, "network"));
     const other = forkRandom(42, "faults");
     for (let draw = 0; draw < 1_000; draw += 1) other();
@@ -72,7 +72,7 @@ describe("a fork", () => {
     expect(streams.size).toBe(2_000);
   });
 
-  test("is one of so many that 100,000 processes of one seed have none in common", () => {
+  test("is unique among 100,000 processes of one seed", () => {
     // Among 2^40 states, 100,000 forks would hardly meet; among 2^20 thousands do.
     const streams = new Set<string>();
     for (let index = 0; index < 100_000; index += 1) {

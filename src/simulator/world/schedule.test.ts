@@ -11,7 +11,7 @@ function runAll(schedule: Schedule): void {
 }
 
 describe("a schedule", () => {
-  test("gives what happens first, whatever the order in which it was put in", () => {
+  test("returns the earliest event, in any order of insertion", () => {
     const schedule = new Schedule();
     const ran: string[] = [];
     schedule.add(30, () => ran.push("at 30"));
@@ -22,7 +22,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(["at 10", "at 20", "at 30"]);
   });
 
-  test("keeps the order of what happens at one time", () => {
+  test("keeps the order of simultaneous events", () => {
     const schedule = new Schedule();
     const ran: number[] = [];
     for (let number = 0; number < 100; number += 1) schedule.add(5, () => ran.push(number));
@@ -30,7 +30,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(Array.from({ length: 100 }, (_, number) => number));
   });
 
-  test("forgets what was taken back", () => {
+  test("drops cancelled events", () => {
     const schedule = new Schedule();
     const ran: string[] = [];
     const first = schedule.add(1, () => ran.push("taken back"));
@@ -41,7 +41,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(["kept"]);
   });
 
-  test("has nothing when all was taken out or back", () => {
+  test("is empty once all events are taken or cancelled", () => {
     const schedule = new Schedule();
     schedule.cancel(schedule.add(1, () => {}));
     expect(schedule.nextAtMs()).toBeUndefined();
@@ -49,7 +49,7 @@ describe("a schedule", () => {
     expect(schedule.size).toBe(0);
   });
 
-  test("lets what was taken out be taken back without harm", () => {
+  test("ignores the cancellation of an event that was already taken", () => {
     const schedule = new Schedule();
     schedule.add(1, () => {});
     const taken = schedule.take();
@@ -59,7 +59,7 @@ describe("a schedule", () => {
     expect(schedule.nextAtMs()).toBe(2);
   });
 
-  test("does as a sorted list would, whatever is put in, taken out and taken back", () => {
+  test("behaves like a sorted list under any operations", () => {
     const operation = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant("add"), atMs: fc.nat(20) }) },
       { weight: 2, arbitrary: fc.record({ type: fc.constant("take"), atMs: fc.nat(20) }) },

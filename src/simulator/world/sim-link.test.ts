@@ -53,7 +53,7 @@ beforeEach(() => {
   });
 });
 
-test("frames arrive in their order, and nothing of them stays unsent", () => {
+test("frames arrive in order, and leave no unsent bytes", () => {
   const near = open();
   for (const length of [30, 10, 20]) near.send(new Uint8Array(length));
   world.advance(1_000);
@@ -67,10 +67,10 @@ test("frames arrive in their order, and nothing of them stays unsent", () => {
   expect([near.unsentBytes, far?.unsentBytes]).toEqual([0, 0]);
 });
 
-describe("a message that is longer than its receiver takes", () => {
+describe("a message above the receiver's size limit", () => {
   const LONG = "broken: a message of 11 bytes is longer than limits.maxMessageBytes";
 
-  test("ends the link for both, and nothing of it is taken in", () => {
+  test("closes the link at both ends, and is not delivered", () => {
     server.maxMessageBytes = 10;
     const near = open();
     near.send(new Uint8Array(10));
@@ -85,7 +85,7 @@ describe("a message that is longer than its receiver takes", () => {
     expect(server.counters.messagesReceived).toBe(2);
   });
 
-  test("does so from the side that was dialled, too", () => {
+  test("also closes the link if the accepting side sends it", () => {
     client.maxMessageBytes = 10;
     open();
     far?.send(new Uint8Array(11));
@@ -96,7 +96,7 @@ describe("a message that is longer than its receiver takes", () => {
     ]);
   });
 
-  test("leaves a fresh link as good as any", () => {
+  test("does not affect a new link", () => {
     server.maxMessageBytes = 10;
     open().send(new Uint8Array(11));
     world.advance(1_000);
@@ -107,7 +107,7 @@ describe("a message that is longer than its receiver takes", () => {
   });
 });
 
-describe("a reader that stands still", () => {
+describe("a stalled reader", () => {
   const FRAME_BYTES = WINDOW_BYTES / 4;
 
   /** Sends `count` frames, of which four fill the window, and lets them arrive. */
@@ -119,7 +119,7 @@ describe("a reader that stands still", () => {
   test.each([
     { how: "paused", stop: () => server.pause(), goOn: () => server.resume() },
     { how: "blocked", stop: () => server.block(), goOn: () => server.unblock() },
-  ])("as it is $how, leaves unsent what its window does not hold, until it reads", (one) => {
+  ])("that is $how leaves the bytes beyond its window unsent until it reads", (one) => {
     const near = open();
     one.stop();
     sendFrames(near, 4);
@@ -142,7 +142,7 @@ describe("a reader that stands still", () => {
     expect([first.unsentBytes, second.unsentBytes]).toEqual([2 * FRAME_BYTES, 0]);
   });
 
-  test("is none that runs and is behind: its machine takes whatever comes", () => {
+  test("differs from a slow reader, whose machine accepts all bytes", () => {
     const near = open();
     server.work(500, () => {});
     for (let sent = 0; sent < 20; sent += 1) near.send(new Uint8Array(FRAME_BYTES));
@@ -154,7 +154,7 @@ describe("a reader that stands still", () => {
   });
 });
 
-test("a narrow line sends a message byte by byte, and the others are as fast as ever", () => {
+test("a bandwidth limit slows only its own peer's messages", () => {
   const near = open();
   client.bytesPerMs = 10;
   near.send(new Uint8Array(1_000));

@@ -40,7 +40,7 @@ function broughtBack(beginning: (sim: Simulator) => ProcessStart): Simulator {
 }
 
 describe("a restart", () => {
-  test("is with the seeds that the process had, unless it is given others", () => {
+  test("keeps the seeds, unless others are given", () => {
     const seedsAfter = (start: ProcessStart) => broughtBack(() => start).peer(1).seedAddresses;
     expect(seedsAfter({})).toEqual(["10.0.0.1:7946"]);
     expect(seedsAfter({ seeds: ["10.0.0.3:7946"] })).toEqual(["10.0.0.3:7946"]);
@@ -58,7 +58,7 @@ describe("a restart", () => {
     expect(sizesAfter(sim)).toEqual([2, 2]);
   });
 
-  test("is under the name that the process had, unless it is given another", () => {
+  test("keeps the name, unless another is given", () => {
     const nameAfter = (start: string | ProcessStart) => {
       const sim = loners(1);
       sim.restart(sim.peer(0), start);
@@ -70,8 +70,8 @@ describe("a restart", () => {
   });
 });
 
-describe("the disk of a process that starts again without seeds", () => {
-  test("tells it whom it knew, and nothing where it was lost", () => {
+describe("the disk of a process that restarts without seeds", () => {
+  test("restores its members, unless the disk was lost", () => {
     // Peer 0 looks for it, as it does for whoever failed; what it knows itself is what counts.
     const knownAfter = (start: ProcessStart) =>
       broughtBack(() => ({ ...start, seeds: [] })).peer(1).native?.sizes.candidates;
@@ -79,7 +79,7 @@ describe("the disk of a process that starts again without seeds", () => {
     expect(knownAfter({ disk: "lost" })).toBe(0);
   });
 
-  test("tells it whom the other knew where it is a copy of one that stopped", () => {
+  test("restores the members of a stopped peer that it was copied from", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.crash(sim.peer(1));
@@ -89,7 +89,7 @@ describe("the disk of a process that starts again without seeds", () => {
     expect(sim.peer(3).peer.members().has(sim.peer(2).address)).toBe(false);
   });
 
-  test("tells it whom the other knows where it is a copy of one that runs", () => {
+  test("restores the members of a running peer that it was copied from", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.restart(sim.peer(3), { disk: sim.peer(1) });
@@ -108,7 +108,7 @@ describe("the disk of a process that starts again without seeds", () => {
     expect(sim.peers.map((peer) => peer.native?.sizes.candidates)).toEqual([0, 0, 0]);
   });
 
-  test("is one boot older where a backup was brought back", () => {
+  test("is one boot older after a backup is restored", () => {
     /** The last of three boots, of which the second had a clock that was far ahead. */
     function thirdBoot(start: ProcessStart): { aheadOfFirstMs: number; aheadOfSecondMs: number } {
       const sim = loners(1);
@@ -129,7 +129,7 @@ describe("the disk of a process that starts again without seeds", () => {
   });
 });
 
-describe("a name that seeds are given by", () => {
+describe("a seed's DNS name", () => {
   const NAME = "seeds.test";
 
   function namedCluster(): Simulator {
@@ -143,7 +143,7 @@ describe("a name that seeds are given by", () => {
     });
   }
 
-  test("leads to nobody, and later to whom it is set to, also for those that run", () => {
+  test("resolves once it is set, also for running peers", () => {
     const sim = namedCluster();
     for (const peer of sim.peers) sim.restart(peer);
     expect(sizesAfter(sim)).toEqual([1, 1, 1]);
@@ -153,7 +153,7 @@ describe("a name that seeds are given by", () => {
     expect(sizesAfter(sim, 30_000)).toEqual([3, 3, 3]);
   });
 
-  test("leads whoever starts to whom it is set to by then", () => {
+  test("resolves to its current addresses for a starting peer", () => {
     const sim = namedCluster();
     sim.setDns(NAME, ["10.0.0.1"]);
     sim.restart(sim.peer(0));
@@ -167,7 +167,7 @@ describe("a name that seeds are given by", () => {
 
 describe("a machine that sleeps", () => {
   /** What becomes of a cluster of three while one sleeps, and once it is awake. */
-  test.each([true, false])("is given up, and back once it wakes (counts sleep: %s)", (counts) => {
+  test.each([true, false])("is declared failed, and rejoins when it wakes (counts sleep: %s)", (counts) => {
     const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
     sim.expectAgreement({ withinMs: 10_000 });
     const sleeper = sim.peer(2);
@@ -184,7 +184,7 @@ describe("a machine that sleeps", () => {
   });
 });
 
-test("a narrow line makes one peer's words late, until it is as wide as the others'", () => {
+test("a bandwidth limit delays a peer's messages until it is lifted", () => {
   const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
   sim.expectAgreement({ withinMs: 10_000 });
   const msUntilSeen = (name: string): number => {

@@ -52,7 +52,7 @@ describe("a call", () => {
     expect(transport.connectionCount).toBe(1);
   });
 
-  test("does not end before it returns, and ends once", () => {
+  test("completes asynchronously, and only once", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
@@ -62,7 +62,7 @@ describe("a call", () => {
     expect(notes.all).toEqual([[20, "CALL_TIMEOUT"]]);
   });
 
-  test("brings the method and the messages to the handler, and its first answer back", () => {
+  test("delivers its method and messages to the handler, and returns the first answer", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server((incoming, respond) => {
@@ -102,7 +102,7 @@ describe("a call", () => {
 });
 
 describe("a call that fails", () => {
-  test("times out where it is not answered, however far it came", () => {
+  test("times out without an answer, at any stage", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
@@ -122,7 +122,7 @@ describe("a call that fails", () => {
     ]);
   });
 
-  test("is told at once of a refused dial", () => {
+  test("reports a refused dial at once", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -132,7 +132,7 @@ describe("a call that fails", () => {
     expect(notes.all).toEqual([[20, "CALL_UNREACHABLE"]]);
   });
 
-  test("is told of the crash of the process that it waits for", () => {
+  test("reports a crash of the server", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(neverRespond);
@@ -143,7 +143,7 @@ describe("a call that fails", () => {
     expect(notes.all).toEqual([[510, "CALL_UNREACHABLE"]]);
   });
 
-  test("on a connection to a process that is no more is reset, and the next one dials", () => {
+  test("on a connection to an ended process is reset, and the next call dials again", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -168,7 +168,7 @@ describe("a call that fails", () => {
     ]);
   });
 
-  test("after a timeout leaves its connection, so that the next one does not wait behind it", () => {
+  test("by timeout abandons its connection, so that the next call does not wait behind it", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -193,7 +193,7 @@ describe("a call that fails", () => {
 });
 
 describe("the pool", () => {
-  test("closes the idle connection that was used longest ago", () => {
+  test("closes the least recently used idle connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const host = world.host();
@@ -210,7 +210,7 @@ describe("the pool", () => {
     expect([a, b, c].map(({ inbound }) => inbound.size)).toEqual([1, 1, 0]);
   });
 
-  test("never holds more than its bound: a call that finds all busy waits for one", () => {
+  test("stays within its limit: a call waits while all connections are busy", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 2);
@@ -241,7 +241,7 @@ describe("the pool", () => {
   });
 });
 
-describe("what is charged", () => {
+describe("costs", () => {
   const costs = {
     dialMs: 5,
     acceptMs: 3,
@@ -255,7 +255,7 @@ describe("what is charged", () => {
     messageBytes: 10,
   };
 
-  test("is CPU and bytes of the dial, of the call and of each message, to both sides", () => {
+  test("include CPU and bytes for the dial, the call and each message, on both sides", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();
@@ -282,7 +282,7 @@ describe("what is charged", () => {
     });
   });
 
-  test("is CPU for each kilobyte", () => {
+  test("include CPU for each kilobyte", () => {
     const world = new BareWorld({ costs: { kilobyteMs: 1 } });
     const host = world.host();
     const server = world.server((_incoming, respond) => respond([]));
@@ -293,7 +293,7 @@ describe("what is charged", () => {
     expect(server.counters.cpuMs).toBe(4);
   });
 
-  test("makes a stampede take its time: the server works off one call after the other", () => {
+  test("slow a burst down, because the server handles one call at a time", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -309,11 +309,11 @@ describe("what is charged", () => {
   });
 });
 
-describe("a call that was given up", () => {
+describe("a call with a deadline", () => {
   const costs = { acceptMs: 3, serveMs: 4, receiveMessageMs: 1, kilobyteMs: 1, dialBytes: 100 };
   const request = { messages: [new Uint8Array(2_000)], timeoutMs: 100 };
 
-  test("costs the server its begin, and no handler hears of it, where it waited for the process", () => {
+  test("costs the server only its setup, and reaches no handler, if cancelled while queued", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -328,7 +328,7 @@ describe("a call that was given up", () => {
     expect(server.counters.messagesReceived).toBe(0);
   });
 
-  test("costs the server all of it where the caller still waits", () => {
+  test("costs the server in full if the caller still waits", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -342,7 +342,7 @@ describe("a call that was given up", () => {
     expect(server.counters.messagesReceived).toBe(1);
   });
 
-  test("costs the server its begin where the request is still on its way", () => {
+  test("costs the server only its setup if cancelled in flight", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -355,7 +355,7 @@ describe("a call that was given up", () => {
     expect(server.counters.cpuMs).toBe(3 + 2 * 4);
   });
 
-  test("costs nothing where it is given up before its connection is there", () => {
+  test("costs nothing if cancelled before it connects", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();
@@ -371,7 +371,7 @@ describe("a call that was given up", () => {
   });
 });
 
-describe("a process that is held up", () => {
+describe("a stalled process", () => {
   test("answers late when it was paused", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
@@ -384,7 +384,7 @@ describe("a process that is held up", () => {
     expect(notes.all).toEqual([[1_010, "answered "]]);
   });
 
-  test("takes in nothing and sends nothing while it is blocked, but its deadlines run", () => {
+  test("neither receives nor sends while it is blocked, but its deadlines still expire", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -406,7 +406,7 @@ describe("a process that is held up", () => {
 });
 
 describe("closing", () => {
-  test("ends the connections, and the calls as stopped, each once", async () => {
+  test("ends the connections, and fails each call once as stopped", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(neverRespond);
@@ -421,7 +421,7 @@ describe("closing", () => {
     expect(server.counters.messagesSent).toBe(0);
   });
 
-  test("lets a call that comes later fail, though not before it returns", async () => {
+  test("fails later calls asynchronously", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const host = world.host();
@@ -450,7 +450,7 @@ describe("closing", () => {
   });
 });
 
-test("the world is told of each step", () => {
+test("each step is reported to the world", () => {
   const world = new BareWorld({ network: TEN_MS });
   const host = world.host();
   const server = world.server(echo);

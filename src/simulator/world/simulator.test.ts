@@ -45,7 +45,7 @@ describe("the start", () => {
     expect(views(sim)).toEqual(new Array(3).fill("peer-0 peer-1 peer-2"));
   });
 
-  test("converged: each lists all from the first moment, and stays so", () => {
+  test("converged: all peers list each other from the start", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     expect(sim.agrees).toBe(true);
     expect(namesSeenBy(sim.peer(7))).toHaveLength(20);
@@ -56,7 +56,7 @@ describe("the start", () => {
     expect(sim.peers.every((peer) => peer.peer.stats().probesTimely > 28)).toBe(true);
   });
 
-  test("stopped: nobody runs until it is started", () => {
+  test("stopped: no peer runs until it is started", () => {
     const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
     sim.runFor(10_000);
     expect(sim.running).toEqual([]);
@@ -67,7 +67,7 @@ describe("the start", () => {
     expect(sim.running).toHaveLength(2);
   });
 
-  test("by DNS: a name stands for the addresses that it is given", () => {
+  test("by DNS: a name resolves to the given addresses", () => {
     const sim = new Simulator({
       seed: 1,
       peers: 3,
@@ -91,13 +91,13 @@ describe("the start", () => {
     ],
     [{ seed: 1, peers: 0 }, "peers must be a whole number from 1 to 100000 (it is 0)"],
     [{ seed: 1, peers: Number.NaN }, "peers must be a whole number from 1 to 100000"],
-  ])("with %j is refused in words", (options, message) => {
+  ])("with %j is rejected with a message", (options, message) => {
     expect(() => new Simulator(options as SimulatorOptions)).toThrow(message);
   });
 });
 
 describe("faults of a process", () => {
-  test("a crash is found at the next exchange, and a restart brings it back", () => {
+  test("a crash is detected at the next exchange, and the peer rejoins after a restart", () => {
     const sim = cluster(4);
     sim.crash(sim.peer(3));
     expect(msUntilRemoved(sim, 0, 3)).toBeLessThan(4_000);
@@ -108,7 +108,7 @@ describe("faults of a process", () => {
     expect(views(sim)).toEqual(new Array(4).fill("peer-0 peer-1 peer-2 reborn"));
   });
 
-  test("a host that vanishes is found once it does not answer in time", () => {
+  test("a vanished host is detected by a timeout", () => {
     const sim = cluster(4);
     sim.killHost(sim.peer(3));
     // A probe of 0.5 s has to time out.
@@ -120,7 +120,7 @@ describe("faults of a process", () => {
     expect(sim.running).toHaveLength(4);
   });
 
-  test("by the legacy rule, it is found by its longer timeouts", () => {
+  test("the legacy protocol detects a vanished host by its longer timeouts", () => {
     const sim = cluster(4, SEEDS_RULE);
     sim.killHost(sim.peer(3));
     // An exchange of 2 s and a ping of 1 s have to time out.
@@ -208,7 +208,7 @@ describe("faults of a process", () => {
     expect(namesSeenBy(sim.peer(0))).toContain("an hour younger");
   });
 
-  test("a clock that drifts makes more exchanges of its periods", () => {
+  test("a fast clock causes more exchanges", () => {
     const sim = cluster(2, SEEDS_RULE);
     sim.driftClock(sim.peer(1), 2);
     const [before0, before1] = sim.peers.map(({ peer }) => peer.stats().exchangesStarted);
@@ -233,14 +233,14 @@ describe("peers that share a CPU", () => {
     return namesSeenBy(sim.peer(3));
   }
 
-  test("wait for each other: who shares that of a busy one is removed with it", () => {
+  test("wait for each other, so a busy peer's neighbour is removed with it", () => {
     const alone = overloaded({});
     expect(seenAfterAMinute(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
     const shared = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     expect(seenAfterAMinute(shared)).toEqual(["peer-2", "peer-3"]);
   });
 
-  test("are behind by the same, and those on another CPU are not", () => {
+  test("lag equally, and peers on another CPU do not", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const [a, b, c, d] = sim.peers.map(({ host }) => host.backlogMs);
@@ -250,14 +250,14 @@ describe("peers that share a CPU", () => {
     expect(d).toBe(c);
   });
 
-  test("are each charged for what they did themselves", () => {
+  test("are each charged for their own work", () => {
     const sim = overloaded({ cpuOf: () => 0 });
     sim.runFor(10_000);
     const [busy = 0, ...others] = sim.peers.map(({ host }) => host.counters.cpuMs);
     for (const other of others) expect(other).toBeLessThan(busy / 10);
   });
 
-  test("still wait for what one of them began before it crashed", () => {
+  test("still wait for work that one of them began before it crashed", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const backlogMs = sim.peer(1).host.backlogMs;
@@ -293,7 +293,7 @@ describe("faults of the network", () => {
     expect(after[1]?.exchangesServed).toBe(before[1]?.exchangesServed);
   });
 
-  test("behind a firewall a peer is linked to that can only dial out itself", () => {
+  test("a peer that can only dial out through a firewall still gets links", () => {
     const sim = cluster(3);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
@@ -303,7 +303,7 @@ describe("faults of the network", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("by the legacy rule, a firewall keeps one side from dialling, and leaves open connections alone", () => {
+  test("in the legacy protocol, a firewall blocks one side's dials, but not open connections", () => {
     const sim = cluster(3, SEEDS_RULE);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
@@ -318,7 +318,7 @@ describe("faults of the network", () => {
     sim.expectAgreement({ withinMs: 30_000 });
   });
 
-  test("loss makes exchanges slower, and loses none of what is sent", () => {
+  test("packet loss slows exchanges, but loses no message", () => {
     const sim = cluster(2);
     sim.lose(sim.peers, sim.peers, 0.1);
     sim.peer(0).peer.updateInfo({ name: "updated" });
@@ -326,7 +326,7 @@ describe("faults of the network", () => {
     expect(namesSeenBy(sim.peer(1))).toEqual(["peer-1", "updated"]);
   });
 
-  test("zones are as far apart as they are said to be", () => {
+  test("zones have the configured latency", () => {
     const sim = new Simulator({
       seed: 1,
       peers: 3,
@@ -341,7 +341,7 @@ describe("faults of the network", () => {
   });
 });
 
-test("each fault is told to observers under its name", () => {
+test("each fault is reported to observers by name", () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const told: FaultKind[] = [];
   const stop = sim.observe({ onFault: (kind) => told.push(kind) });
@@ -369,13 +369,13 @@ test("each fault is told to observers under its name", () => {
 });
 
 describe("virtual time", () => {
-  test("passes exactly as long as it is asked to, also when nothing happens", () => {
+  test("advances by exactly the given duration, even without events", () => {
     const sim = new Simulator({ seed: 1, peers: 1 });
     sim.runFor(12_345);
     expect(sim.nowMs).toBe(12_345);
   });
 
-  test("stops where what is waited for is reached", () => {
+  test("stops when the awaited condition holds", () => {
     const sim = cluster(2);
     const startMs = sim.nowMs;
     sim.after(500, () => sim.crash(sim.peer(1)));
@@ -387,7 +387,7 @@ describe("virtual time", () => {
   });
 });
 
-describe("code of an application", () => {
+describe("application code", () => {
   test("awaits a seed in virtual time", async () => {
     const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
     for (const simPeer of sim.peers) simPeer.start();
@@ -397,7 +397,7 @@ describe("code of an application", () => {
     expect(sim.peer(0).peer.members().has(sim.peer(1).address)).toBe(true);
   });
 
-  test("is told that a seed does not answer", async () => {
+  test("gets an error if a seed does not answer", async () => {
     const sim = new Simulator({ seed: 1, peers: 2 });
     sim.killHost(sim.peer(1));
     const outcome = sim
@@ -471,7 +471,7 @@ describe("code of an application", () => {
 });
 
 describe("expectAgreement", () => {
-  test("tells how long it took", () => {
+  test("returns the elapsed time", () => {
     const sim = cluster(3);
     expect(sim.expectAgreement({ withinMs: 0 })).toBe(0);
     sim.peer(0).peer.updateInfo({ name: "updated" });
@@ -480,7 +480,7 @@ describe("expectAgreement", () => {
     expect(tookMs).toBeLessThan(2_000);
   });
 
-  test("fails with the time, who runs, how two differ, and the seed", () => {
+  test("fails with the time, the running peers, a difference between two lists, and the seed", () => {
     const sim = cluster(3);
     sim.partition([sim.peer(0)], sim.peers.slice(1));
     sim.runFor(20_000);

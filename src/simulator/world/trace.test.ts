@@ -20,7 +20,7 @@ const step = fc.tuple(
 );
 
 describe("a trace", () => {
-  test("has the hash that the same steps always had", () => {
+  test("has the golden hash for fixed steps", () => {
     expect(hashOf([])).toBe("2545f491811c9dc5");
     expect(hashOf([[0.25, 1, 0, 120]])).toBe("c73f6a229599918a");
     const day = 24 * 60 * 60 * 1_000;
@@ -33,14 +33,14 @@ describe("a trace", () => {
     ).toBe("cddeff8baebae663");
   });
 
-  test("tells the time of a step to the microsecond, for days", () => {
+  test("records times to the microsecond, over days", () => {
     const week = 7 * 24 * 60 * 60 * 1_000;
     expect(hashOf([[week, 1, 0, 0]])).not.toBe(hashOf([[week + 0.001, 1, 0, 0]]));
     // 2^32 microseconds on, the lower 32 bits of the time are the same.
     expect(hashOf([[1, 1, 0, 0]])).not.toBe(hashOf([[1 + 2 ** 32 / 1_000, 1, 0, 0]]));
   });
 
-  test("tells apart two runs that differ in one number of one step", () => {
+  test("distinguishes runs that differ in one number of one step", () => {
     fc.assert(
       fc.property(
         fc.array(step, { minLength: 1, maxLength: 20 }),
@@ -57,7 +57,7 @@ describe("a trace", () => {
     );
   });
 
-  test("tells apart two runs in which two steps come in the other order", () => {
+  test("distinguishes runs that differ in the order of two steps", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 10 }), step, step, (before, a, b) => {
         fc.pre(JSON.stringify(a) !== JSON.stringify(b));

@@ -154,7 +154,7 @@ function catches(invariant, fault, scenario: keyof typeof SCENARIOS, breakCore, 
   });
 }
 
-test.each(Object.entries(SCENARIOS))("the sound core passes the scenario %s", async (_, run) => {
+test.each(Object.entries(SCENARIOS))("the unmodified core passes the scenario %s", async (_, run) => {
   expect(await run(() => true)).toEqual([]);
 });
 

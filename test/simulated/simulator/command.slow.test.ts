@@ -77,7 +77,7 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe("one random run", () => {
-  test("says what happened, and with which command it happens again", async () => {
+  test("prints its events, and the command that repeats it", async () => {
     const first = await simulate("--seed", "1");
     expect(first).toMatchObject({ code: 0, stderr: "" });
     expect(first.stdout).toContain("seed 1:");
@@ -90,7 +90,7 @@ describe("one random run", () => {
     expect(await simulate("--faults", "all")).toEqual(first);
   });
 
-  test("has only the faults that are named, and the peers that are asked for", async () => {
+  test("uses only the given faults and peer count", async () => {
     const { stdout } = await simulate("--seed", "1", "--peers", "3", "--faults", "4,1", "--json");
     expect(printedJson("simulate", stdout)).toMatchObject({ seed: 1, peers: 3, faults: [1, 4] });
     const none = await simulate("--seed", "1", "--faults", "none", "--json");
@@ -135,7 +135,7 @@ describe("many random runs", () => {
 });
 
 describe("workers", () => {
-  test("shrink a run that throws, tell its story, and make all others", async () => {
+  test("shrink and report a run that throws, and complete the other runs", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'throw new Error("no such thing")',
       4,
@@ -149,7 +149,7 @@ describe("workers", () => {
     expect({ code, stderr }).toEqual({ code: 1, stderr: "gossip: 1 of 5 runs failed\n" });
   });
 
-  test("are replaced when they die, and the run that they were at has failed", async () => {
+  test("are replaced when they die, and their current run fails", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'process.kill(process.pid, "SIGKILL")',
       3,
@@ -171,7 +171,7 @@ describe("workers", () => {
     );
   });
 
-  test("that cannot start are told of, with what they said", async () => {
+  test("that cannot start are reported with their output", async () => {
     const { code, stdout, stderr } = await simulateWith(
       'if (process.send !== undefined) throw new Error("not in here")',
       ...["--runs", "4"],
@@ -198,7 +198,7 @@ describe("the coverage of random runs", () => {
     return coverage;
   }
 
-  test("names lines with code that were not reached, as they stand in the sources", async () => {
+  test("names uncovered lines by their position in the source", async () => {
     const { lines, reached, files } = await coverageBy("1");
     const unreached = files.flatMap((file) => file.unreached.map((line) => ({ ...line, ...file })));
     expect(lines - reached).toBe(unreached.length);
@@ -222,7 +222,7 @@ describe("the coverage of random runs", () => {
     expect(await coverageBy("3")).toEqual({ lines, reached, files, percent: expect.anything() });
   });
 
-  test("is printed for each file, with what was not reached", async () => {
+  test("is printed for each file, with its uncovered lines", async () => {
     const { code, stdout } = await simulate("--runs", "2", "--peers", "2", "--coverage");
     expect(code).toBe(0);
     expect(stdout).toMatch(
@@ -238,7 +238,7 @@ describe("runs that fail", () => {
   /** A few small ones without applications: to shrink one takes many runs. */
   const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
-  test("are shrunk, and told in the order of their seeds with the commands that repeat them", async () => {
+  test("are shrunk, and reported in seed order with the commands that repeat them", async () => {
     const ended = await simulateBroken(...FEW, "--workers", "1");
     const { code, stdout, stderr } = ended;
     expect(stdout).toMatch(/^traces: [0-9a-f]{16}$/m);
@@ -267,7 +267,7 @@ describe("runs that fail", () => {
     expect((await simulate(...replay.split(" "))).code).toBe(0);
   });
 
-  test("are told in JSON too", async () => {
+  test("are reported in JSON too", async () => {
     const { code, stdout } = await simulateBroken("--seed", "4", "--runs", "1", "--json");
     expect(code).toBe(1);
     const { failures } = printedJson("simulate", stdout) as { failures: { replay: string }[] };
@@ -276,7 +276,7 @@ describe("runs that fail", () => {
 });
 
 describe("experiments", () => {
-  test("are listed with what they do", async () => {
+  test("are listed with descriptions", async () => {
     const { code, stdout } = await simulate("--list");
     expect(code).toBe(0);
     const names = stdout
@@ -318,7 +318,7 @@ describe("experiments", () => {
     expect(readFileSync(plot, "utf8")).toMatch(/^<svg /);
   });
 
-  test("print a table of what was published and what is measured", async () => {
+  test("print a table of published and measured figures", async () => {
     const { code, stdout } = await experiment("taken-address", "--budget", "1s");
     expect(code).toBe(0);
     for (const text of ["anchor", "ours", "ratio", "two clusters that became one"]) {
@@ -361,7 +361,7 @@ describe("bad input", () => {
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   });
 
-  test("a flag that there is not: exit code 2, no stack trace", async () => {
+  test("an unknown flag: exit code 2, no stack trace", async () => {
     const { code, stdout, stderr } = await simulate("--turbo");
     expect(stderr).toContain("unknown option '--turbo'");
     expect(stderr).not.toContain("    at ");

@@ -162,7 +162,7 @@ describe.each(PROTOCOLS)("the same run, twice in one process, $failureDetection"
     expect(stateOf(run(protocol))).toEqual(first);
   });
 
-  test("is another run with another seed", async () => {
+  test("differs with another seed", async () => {
     const hashes = new Set<string>();
     for (const seed of SEEDS) {
       const { traceHash } = await runRandom({ seed, peers: 3, faults: [], ...protocol });
@@ -171,7 +171,7 @@ describe.each(PROTOCOLS)("the same run, twice in one process, $failureDetection"
     expect(hashes.size).toBe(SEEDS.length);
   });
 
-  test("does not depend on the real clock, on chance or on timers", async () => {
+  test("does not depend on real clocks, randomness or timers", async () => {
     const forbidden = (): never => {
       throw new Error("the simulator used something of the real world");
     };

@@ -63,12 +63,12 @@ describe("figures", () => {
   });
 });
 
-describe("a part of a grid", () => {
+describe("a sample of a grid", () => {
   const strata = [0, 1, 2].map((stratum) =>
     Array.from({ length: 50 }, (_, index) => ({ stratum, index })),
   );
 
-  test("has as many runs of each stratum, each at most once, and any beginning has too", () => {
+  test("has distinct runs, balanced across strata in every prefix", () => {
     const part = drawPart(strata, 10, 1);
     expect(new Set(part).size).toBe(30);
     for (const beginning of [3, 15, 30]) {
@@ -79,18 +79,18 @@ describe("a part of a grid", () => {
     }
   });
 
-  test("is another one with another seed, and the same with the same", () => {
+  test("is the same for the same seed, and differs between seeds", () => {
     expect(drawPart(strata, 10, 1)).toEqual(drawPart(strata, 10, 1));
     expect(drawPart(strata, 10, 1)).not.toEqual(drawPart(strata, 10, 2));
   });
 
-  test("grows: what a smaller one draws, a larger one draws too", () => {
+  test("contains every smaller sample", () => {
     expect(drawPart(strata, 20, 1).slice(0, 15)).toEqual(drawPart(strata, 5, 1));
   });
 });
 
 describe("false positives", () => {
-  test("nobody is removed from a cluster at rest", () => {
+  test("do not occur in an idle cluster", () => {
     const cluster = converged(12);
     cluster.pass(30_000, endless());
     expect(cluster.numbers("rest", true, {})).toMatchObject({
@@ -100,7 +100,7 @@ describe("false positives", () => {
     });
   });
 
-  test("are removals of members that are in no trouble, apart from those by healthy observers", () => {
+  test("are removals of healthy members, with a separate count for healthy observers", () => {
     // By the native protocol who hears from nobody blames itself first.
     const cluster = converged(12, { failureDetection: "immediate" });
     const [blocked] = cluster.draw(1, "blocked");
@@ -114,7 +114,7 @@ describe("false positives", () => {
     expect(healthyFalsePositives).toBe(0);
   });
 
-  test("are raised by healthy observers too, when it is the network that stalls", () => {
+  test("come from healthy observers too if the network stalls", () => {
     const cluster = converged(12);
     const { peers } = cluster.sim;
     cluster.sim.partition(peers.slice(0, 6), peers.slice(6));
@@ -123,7 +123,7 @@ describe("false positives", () => {
     expect(cluster.falsePositives).toBe(72);
   });
 
-  test("are not the removals of those that crashed or left", () => {
+  test("exclude members that crashed or left", () => {
     const cluster = converged(12);
     cluster.sim.crash(cluster.sim.peer(3));
     cluster.sim.leave(cluster.sim.peer(4));
@@ -134,7 +134,7 @@ describe("false positives", () => {
 });
 
 describe("detection and spread", () => {
-  test("removals know the first and the last, and that all is done", () => {
+  test("the first and the last removal are recorded, and so is completion", () => {
     const cluster = converged(8);
     // It finds the others again by its seed, which the first peer has not.
     const first = cluster.sim.peer(1);
@@ -180,7 +180,7 @@ describe("budgets", () => {
     expect(real.tookMs).toBeLessThan(500_000);
   });
 
-  test("a ladder goes down until a size finishes, and gives all that it tried", () => {
+  test("a ladder tries smaller sizes until one finishes, and returns every attempt", () => {
     const tried = runLadder([1_000, 100, 10, 5], endless(), (size) => ({
       size,
       isFinished: size <= 10,
@@ -212,7 +212,7 @@ describe("rows", () => {
     expect(formatRow({ ...row, ours: 3_201 }).isMet).toBe("no");
   });
 
-  test("do not hide what did not finish", () => {
+  test("show unfinished runs", () => {
     expect(formatRow({ ...row, ours: undefined })).toMatchObject({
       ours: "not finished",
       ratio: "–",
@@ -223,7 +223,7 @@ describe("rows", () => {
     expect(formatRow({ ...reached, atLeast: 5 }).isMet).toBe("open");
   });
 
-  test("a goal can be a least", () => {
+  test("a goal can be a minimum", () => {
     const least = { ...row, unit: "share", goal: { atLeast: 1 } } as const;
     expect(formatRow({ ...least, ours: 1 })).toMatchObject({ ours: "100 %", isMet: "yes" });
     expect(formatRow({ ...least, ours: 0.99 }).isMet).toBe("no");
@@ -232,7 +232,7 @@ describe("rows", () => {
 
 describe("each experiment", () => {
   test.each(EXPERIMENTS.map((experiment) => [experiment.name, experiment] as const))(
-    "%s ends with its budget, and says in each row what came of it",
+    "%s stops at its budget, and gives each row an outcome",
     async (_name, experiment) => {
       const context = { seed: 3, scale: "part", onProgress: () => {} } as const;
       const budget = looks(120);

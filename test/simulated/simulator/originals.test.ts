@@ -6,7 +6,7 @@ import { Simulator } from "../../../src/simulator/world/simulator.js";
 const PING_PERIOD_MS = 1_000;
 
 test.each(["crash", "killHost"] as const)(
-  "the peer that finds an original dead has the others check it: %s",
+  "a peer that finds a legacy peer dead has the others check it: %s",
   (fault) => {
     const sim = new Simulator({
       seed: 7,

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { CheckerSet, Simulator } from "../../../src/simulator/index.js";
 
-test("a join counts as seen where the others go by addresses that are not their own", () => {
+test("a join counts as seen even if the other peers are known by aliases", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 4,

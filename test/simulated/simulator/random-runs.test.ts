@@ -22,7 +22,7 @@ describe("a run that is named by its command", () => {
     }
   });
 
-  test("can be one without any fault", async () => {
+  test("may have no faults", async () => {
     const result = await runRandom({ seed: 3, faults: [] });
     expect(result.fired).toEqual([]);
     expect(replayCommand(result)).toMatch(/ --faults none$/);

@@ -46,11 +46,11 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-describe("a list that comes again", () => {
+describe("a repeated list", () => {
   const list = Array.from({ length: 100 }, (_, index) => record(index));
   const messages = list.map(encodeRecord);
 
-  test("is looked up at its first record, and known from there on", () => {
+  test("needs a look-up only for its first record", () => {
     const codec = grownCodec(messages);
     const first = decode(codec, messages);
     const again = hashedBytes(codec, messages);
@@ -59,7 +59,7 @@ describe("a list that comes again", () => {
     expect(again.bytes).toBe(lengthOf(messages[0]));
   });
 
-  test("in another order is right, and that order is what is expected next", () => {
+  test("in another order is decoded correctly, and that order is expected next", () => {
     const codec = grownCodec(messages);
     decode(codec, messages);
     const backward = messages.toReversed();
@@ -80,7 +80,7 @@ describe("a list that comes again", () => {
     expect(decode(codec, messages)).toEqual(list);
   });
 
-  test("with a malformed message between two records keeps their order in mind", () => {
+  test("with a malformed message between two records keeps their order", () => {
     const codec = grownCodec(messages);
     const bad = encodeRecord({ ...record(1), address: "no address" });
     const spoilt = messages.toSpliced(50, 0, bad);

@@ -56,7 +56,7 @@ function describeCalls(newTransport: () => Transport): void {
     return [newTransport(), address];
   }
 
-  test.each([UNARY, STREAM])("%s brings its message there, and the answer back", async (method) => {
+  test.each([UNARY, STREAM])("%s delivers its message, and returns the answer", async (method) => {
     const calls: IncomingCall[] = [];
     const listener = newTransport();
     const address = await listenWith(listener, (call, respond) => {
@@ -97,7 +97,7 @@ function describeCalls(newTransport: () => Transport): void {
     expect(Buffer.compare(outcome.messages[0] ?? message(""), big)).toBe(0);
   });
 
-  test("keeps many calls at once apart", async () => {
+  test("is not confused with concurrent calls", async () => {
     const [caller, address] = await callerAndEcho();
     const texts = Array.from({ length: 300 }, (_, index) => `call ${index}`);
     const outcomes = await Promise.all(
@@ -152,7 +152,7 @@ function describeFailures(newTransport: () => Transport): void {
   });
 
   test.each(["", "nonsense", "127.0.0.1", "127.0.0.1:0", "127.0.0.1:99999", "a b:1", "host:1\n"])(
-    "because %j is no host:port is CALL_UNREACHABLE",
+    "because %j is not a host:port is CALL_UNREACHABLE",
     async (address) => {
       const caller = newTransport();
       const outcome = await callBy(caller, { address, timeoutMs: 600_000 });
@@ -190,7 +190,7 @@ function describeFailures(newTransport: () => Transport): void {
     expect(errorOf(await call).code).toBe("CALL_UNREACHABLE");
   });
 
-  test("is told once, as every call is, and never before the call has been made", async () => {
+  test("reports its outcome once, and asynchronously", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const mute = await listenWith(newTransport(), neverRespond);
@@ -246,7 +246,7 @@ function describeFailures(newTransport: () => Transport): void {
 }
 
 function describeLimits(newTransport: () => Transport): void {
-  test("what is sent beyond the listener's maxMessages is dropped and counted", async () => {
+  test("request messages beyond the listener's maxMessages are dropped and counted", async () => {
     const calls: IncomingCall[] = [];
     const listener = newTransport();
     const address = await listenWith(
@@ -271,7 +271,7 @@ function describeLimits(newTransport: () => Transport): void {
     expect(calls.map(({ messages }) => toTexts(messages))).toEqual([kept, kept, kept]);
   });
 
-  test("what is answered beyond the caller's maxMessages is dropped and counted", async () => {
+  test("reply messages beyond the caller's maxMessages are dropped and counted", async () => {
     const address = await listenWith(newTransport(), echo);
     const caller = newTransport();
     for (const [count, dropped] of [
@@ -326,7 +326,7 @@ function describeListening(newTransport: () => Transport): void {
 }
 
 function describeClosing(newTransport: () => Transport): void {
-  test("fails the calls under way with STOPPED, before it is done", async () => {
+  test("fails pending calls with STOPPED before it resolves", async () => {
     const mute = await listenWith(newTransport(), neverRespond);
     const addresses = [mute, (await startSilentHost()).address, await unusedAddress()];
     const caller = newTransport();
@@ -339,7 +339,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(codes).toEqual(["STOPPED", "STOPPED", "STOPPED"]);
   });
 
-  test("ends the listening, and the connections that others made", async () => {
+  test("stops listening, and ends inbound connections", async () => {
     const listener = newTransport();
     const address = await listenWith(listener, echo);
     const caller = newTransport();
@@ -348,7 +348,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(errorOf(await callBy(caller, { address })).code).toBe("CALL_UNREACHABLE");
   });
 
-  test("can be done twice, also at once, and before anything else", async () => {
+  test("works twice, concurrently, and on an unused transport", async () => {
     const transport = newTransport();
     await listenWith(transport, echo);
     await Promise.all([transport.close(), transport.close()]);
@@ -358,7 +358,7 @@ function describeClosing(newTransport: () => Transport): void {
     await unused.close();
   });
 
-  test("from within the end of a call tells no other end twice", async () => {
+  test("from a call's callback reports no other outcome twice", async () => {
     const silent = (await startSilentHost()).address;
     const caller = newTransport();
     const codes: string[] = [];
@@ -375,7 +375,7 @@ function describeClosing(newTransport: () => Transport): void {
     expect(codes).toHaveLength(4);
   });
 
-  test("is possible from within a handler, and from within the end of a call", async () => {
+  test("works from a handler, and from a call's callback", async () => {
     const listener = newTransport();
     let closing: Promise<void> | undefined;
     const address = await listenWith(listener, (_, respond) => {

@@ -73,7 +73,7 @@ test("a seed of hundreds keeps passing newcomers on through a slow start with lo
   }
 });
 
-test("one of hundreds that has stalled keeps its link to the seed, and waits longer for the rest", () => {
+test("a peer that stalls in a mass join keeps its link to the seed, and waits longer for the others", () => {
   const { massJoin, link } = told(499);
   massJoin.delayBy(11_000, 11_000);
   expect([link.usedAtMs, massJoin.postponedUntilMs(11_000)]).toEqual([11_000, 17_000]);

@@ -38,7 +38,7 @@ test("a lone rumor goes ahead to two neighbours, and later only to those that st
   expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
 });
 
-test("a rumor is not lone if it originates here, has company, or follows another closely", () => {
+test("a rumor is not lone if it originates here, is queued with others, or follows another closely", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);
