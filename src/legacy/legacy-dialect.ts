@@ -114,7 +114,7 @@ function skipField(reader: ByteReader, tag: number, groupsAround: number): void 
     const inner = reader.uint32();
     if ((inner & 7) !== GROUP_END) skipField(reader, inner, groupsAround + 1);
     else if (inner >>> 3 === tag >>> 3) return;
-    else throw new Error("A group ends that did not begin.");
+    else throw new Error("A group has an end tag but no start tag.");
   }
 }
 

@@ -100,7 +100,7 @@ export class PeerMaps implements Feature {
     const lifetimeMs = options.expireAfterMs ?? 0;
     const opened = this.#openedLifetimes.get(name) ?? lifetimeMs;
     if (opened !== lifetimeMs) {
-      const message = `the map "${name}" is open with expireAfterMs ${opened || undefined}: give the same everywhere, or use another name`;
+      const message = `the map "${name}" is open with expireAfterMs ${opened || undefined}: use the same value everywhere, or another name`;
       throw new GossipError("INVALID_OPTION", message);
     }
     setLatest(this.#openedLifetimes, name, lifetimeMs, MAX_REMEMBERED_NAMES);

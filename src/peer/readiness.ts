@@ -237,7 +237,7 @@ export class Readiness {
 
   #checkIsTelling(what: string): void {
     if (this.#context.isTelling) return;
-    const message = `failureDetection "immediate" speaks the legacy protocol, which cannot announce ${what}: leave it out`;
+    const message = `failureDetection "immediate" speaks the legacy protocol, which cannot announce ${what}: remove that option`;
     throw new GossipError("INVALID_OPTION", message);
   }
 

@@ -86,7 +86,7 @@ export class AnyRequests {
           );
       }
     }
-    const message = `no known member handles "${name}": call peer.handle at one, or check where`;
+    const message = `no known member handles "${name}": call peer.handle on a member, or check the option where`;
     throw fault ?? new GossipError("REQUEST_FAILED", message, { reason: "no-handler" });
   }
 

@@ -156,7 +156,7 @@ class RequestReader {
 function checkRequest(request: Request): void {
   const { asker, route } = request;
   if (asker !== "" && isToOne(request))
-    throw new Error("A request names another asker than its sender.");
+    throw new Error("A request's caller differs from its sender.");
   // Such a route would loop, or deliver to one member many times.
   if (route.length > 1 && new Set(route.map(({ address }) => address)).size < route.length) {
     throw new Error("A question goes to a member twice.");
@@ -237,7 +237,7 @@ function readPayload(reader: ByteReader): Payload {
 
 function readBytes(reader: ByteReader, maxBytes: number): Uint8Array {
   const size = reader.size();
-  if (size > maxBytes) throw new Error("A value is longer than any that can be sent.");
+  if (size > maxBytes) throw new Error("A value exceeds the size limit.");
   return reader.copy(size);
 }
 

@@ -99,7 +99,7 @@ export class Admin implements AsyncDisposable {
       });
       logger.info({ address: peer.address, admin: address }, `admin service on ${admin.url}`);
       if (options.token !== undefined && tls === undefined && !isLoopback(hostOf(address))) {
-        const advice = "without TLS the token can be read on its way: give tls as well";
+        const advice = "without TLS the token can be read in transit: give tls as well";
         logger.warn({ address: peer.address, admin: address }, advice);
       }
       return admin;

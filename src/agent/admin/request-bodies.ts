@@ -53,6 +53,6 @@ export function isInPieces(
 }
 
 function tooMany(maxBytes: number): ConnectError {
-  const message = `requests of more than ${maxBytes} bytes together (limits.maxBodyBytes) are under way: try again`;
+  const message = `pending requests exceed ${maxBytes} bytes in total (limits.maxBodyBytes): try again`;
   return new ConnectError(message, Code.ResourceExhausted);
 }

@@ -7,7 +7,7 @@ test("a number takes ten bytes at most", () => {
   const padded = (length: number): ByteReader =>
     new ByteReader(new Uint8Array(length).fill(0x80, 0, -1));
   expect(padded(10).number()).toBe(0);
-  expect(() => padded(11).number()).toThrow("does not end");
+  expect(() => padded(11).number()).toThrow("too long");
 });
 
 test("a number too large for 32 bits is refused as such", () => {

@@ -33,7 +33,7 @@ export class ByteReader {
       if (byte < 0x80) return value;
       scale *= 128;
     }
-    throw new Error("A number does not end.");
+    throw new Error("A varint is too long.");
   }
 
   /** A protobuf int32. Bits beyond the low 32 are discarded. */
@@ -44,7 +44,7 @@ export class ByteReader {
       if (count < 5) value |= (byte & 0x7f) << (7 * count);
       if (byte < 0x80) return value;
     }
-    throw new Error("A number does not end.");
+    throw new Error("A varint is too long.");
   }
 
   uint32(): number {
@@ -115,7 +115,7 @@ export class ByteReader {
     else if (wireType === 2) this.#advance(this.size());
     else if (wireType === 5) this.#advance(4);
     // Groups are deprecated, and not supported here.
-    else throw new Error("A field has a type that does not exist.");
+    else throw new Error("A field has an unknown wire type.");
   }
 
   /** Call after the last field, which may have overrun its message. */

@@ -59,7 +59,7 @@ export class LinkInquiryWaiters {
       const message = `${address} did not report its links within ${timeoutMs} ms: ask again, or upgrade that peer if it is older`;
       return asker.reject(new GossipError("CALL_TIMEOUT", message));
     }
-    const message = `${address} cannot be asked for its links (${end.reason}): see whether it is still listed, and ask again`;
+    const message = `${address} cannot be asked for its links (${end.reason}): check that it is still a member, and try again`;
     asker.reject(new GossipError("CALL_UNREACHABLE", message));
   }
 
@@ -86,6 +86,6 @@ function checkHasLinks({ address, status, dialect }: MemberDetail): void {
     throw new GossipError("CALL_UNREACHABLE", message);
   }
   if (dialect === "native") return;
-  const message = `${address} speaks the legacy protocol, which has no links: ask another`;
+  const message = `${address} speaks the legacy protocol, which has no links: ask another member`;
   throw new GossipError("CALL_UNSUPPORTED", message);
 }

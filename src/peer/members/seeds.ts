@@ -150,7 +150,7 @@ export class Seeds {
     const hasAnswered = (): boolean => {
       const outcome = this.#outcomes.get(seed);
       if (outcome === before || outcome?.type !== "seed-failed") return outcome !== before;
-      const message = `seed ${seed} did not answer (${outcome.reason}): check that a peer listens there; it is dialled on in the background`;
+      const message = `seed ${seed} did not answer (${outcome.reason}): check that a peer listens there; this peer keeps trying in the background`;
       throw new GossipError("SEED_UNREACHABLE", message, { cause: outcome.cause });
     };
     const wait = {
@@ -159,7 +159,7 @@ export class Seeds {
     };
     await this.#waits.until(hasAnswered, wait, String).catch((error: unknown) => {
       if (!(error instanceof GossipError) || error.code !== "NOT_READY") throw error;
-      const message = `seed ${seed} did not answer within ${timeoutMs} ms; it is dialled on in the background`;
+      const message = `seed ${seed} did not answer within ${timeoutMs} ms; this peer keeps trying in the background`;
       throw new GossipError("SEED_UNREACHABLE", message);
     });
   }

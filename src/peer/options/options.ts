@@ -315,12 +315,12 @@ function keysOf(options: PeerOptions): ResolvedOptions["keys"] {
 function checkDialect(options: PeerOptions, isSeedDialectOff: boolean): void {
   if (options.failureDetection !== "immediate") return;
   if (isSeedDialectOff) {
-    const message = `failureDetection "immediate" is the legacy protocol, which a cluster name, keys, TLS and allow turn off: leave out one or the other`;
+    const message = `failureDetection "immediate" is the legacy protocol, which supports no cluster name, keys, TLS or allow: remove either failureDetection or those options`;
     throw new GossipError("INVALID_OPTION", message);
   }
   const untold = (["health", "ready"] as const).find((name) => options[name] !== undefined);
   if (untold === undefined) return;
-  const message = `${untold} cannot be used with failureDetection "immediate", which speaks the legacy protocol: leave out one or the other`;
+  const message = `${untold} cannot be used with failureDetection "immediate", which speaks the legacy protocol: remove one of the two options`;
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -332,7 +332,8 @@ function checkDetector(options: PeerOptions): void {
     callback === undefined
       ? 'failureDetection "immediate" cannot report a blocked thread'
       : `${callback} would run in the thread that may be blocked`;
-  throw new GossipError("INVALID_OPTION", `${why}: leave out that, or detector "worker"`);
+  const advice = `remove either ${callback ?? "failureDetection"} or detector: "worker"`;
+  throw new GossipError("INVALID_OPTION", `${why}: ${advice}`);
 }
 
 function checkListenAddress(address: string): void {

@@ -104,7 +104,7 @@ function checkTogether(material: TlsMaterial, option: string): void {
   }
   if (!own.checkPrivateKey(key)) {
     throw invalid(
-      `${option}.key is not the key of ${option}.cert: give the two that were made together`,
+      `${option}.key is not the key of ${option}.cert: give a matching pair`,
     );
   }
   attempt(() => createSecureContext({ ...material }), `${option} cannot be used`);

@@ -177,7 +177,7 @@ export class SnapshotKeeper {
     this.#failed += 1;
     const { file } = this.#dir;
     const aside = await this.#dir.keepAside();
-    const message = `${file} ${fault}: it is kept as ${aside}, and the cluster is found by the seeds`;
+    const message = `${file} ${fault}: it is kept as ${aside}, and the peer joins through its seeds`;
     this.#logger.warn({ file, aside }, message);
   }
 
@@ -239,7 +239,7 @@ export class SnapshotKeeper {
     const behindMs = wallMs - beginningOf(undefined, this.#environment.wallClockMs()).wallMs;
     if (behindMs <= CLOCK_WARNING_MS) return;
     const { file } = this.#dir;
-    const message = `the clock is ${Math.round(behindMs / 1_000)} s behind the time in ${file}, from which the peer goes on: set the clock, or if it is right, stop the peer and remove the file`;
+    const message = `the clock is ${Math.round(behindMs / 1_000)} s behind the time in ${file}, so the peer uses the saved time: set the clock, or if it is right, stop the peer and remove the file`;
     this.#logger.warn({ file, behindMs }, message);
   }
 }

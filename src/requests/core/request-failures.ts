@@ -11,7 +11,7 @@ export type Failure = readonly [reason: FailureReason, message: string];
 /** The target is not a live member that speaks the native protocol. */
 export function noMember(address: string, status: PeerStatus): Failure {
   if (status === "legacy") {
-    const message = `${address} speaks the protocol of the original program, which has no requests`;
+    const message = `${address} speaks the legacy protocol, which has no requests`;
     return ["unsupported", message];
   }
   const what = status === "unknown" ? "is not a member that this peer knows" : `has ${status}`;

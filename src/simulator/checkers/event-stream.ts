@@ -47,7 +47,7 @@ export class EventStreamChecker implements StepObserver {
     const fault = faultOf(told, event, peer.advertised);
     if (fault !== undefined) {
       const { address } = event.member;
-      const message = `${peer.address} was told ${event.type} of ${address}, ${fault}`;
+      const message = `${peer.address} got the event ${event.type} for ${address}, ${fault}`;
       this.#violate("event-stream", message, { observer: peer.address, subject: address });
     }
     apply(told, event);
@@ -83,7 +83,7 @@ export class EventStreamChecker implements StepObserver {
     const address = differing(told.listed, members);
     if (address === undefined) return;
     const [is, was] = [members.get(address)?.info.name, told.listed.get(address)?.name];
-    const message = `${peer.address} lists ${is} at ${address}, and its events told ${was}`;
+    const message = `${peer.address} lists ${is} at ${address}, but its events reported ${was}`;
     this.#violate("event-stream", message, { observer: peer.address, subject: address });
     told.listed.clear();
     for (const member of members.values()) told.listed.set(member.address, member.info);

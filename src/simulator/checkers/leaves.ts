@@ -58,7 +58,7 @@ export class LeaveChecker implements StepObserver {
     if (!this.#reach.wasWhole(observer, subject, WELL_MS)) return;
     const { sound, reached } = this.#reach.othersOf(observer, WELL_MS);
     if (2 * reached < sound) return;
-    const message = `${observer.address} was told that ${member.address} failed, which said that it leaves`;
+    const message = `${observer.address} reported ${member.address} as failed, although it announced its leave`;
     this.#violate("leave-is-a-leave", message, {
       observer: observer.address,
       subject: member.address,

@@ -19,7 +19,7 @@ export function oneClusterChecker(
       // The record may be of an earlier process at that address.
       const held = observer.native?.records().find(({ address }) => address === member.address);
       if (held !== undefined && held.generation !== subject.native?.own.generation) return;
-      const message = `${observer.address} lists ${member.address}, which is of another cluster`;
+      const message = `${observer.address} lists ${member.address}, which belongs to another cluster`;
       violate("one-cluster", message, { observer: observer.address, subject: member.address });
     },
   };

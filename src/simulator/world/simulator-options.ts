@@ -100,7 +100,7 @@ const SCHEMA = v.strictObject({
 export function checkSimulatorOptions(options: SimulatorOptions): void {
   const { originals = 0, start } = checkedOptions(SCHEMA, options, optionError);
   if (originals === 0 || start !== "converged") return;
-  const message = "originals cannot start converged: each begins with an empty list";
+  const message = "originals cannot start converged: a legacy peer begins with an empty list";
   throw new GossipError("INVALID_OPTION", message);
 }
 
@@ -108,7 +108,7 @@ function optionError(issue: v.BaseIssue<unknown>, advice: string): GossipError {
   const name = v.getDotPath(issue) ?? "options";
   const isUnknown = issue.type === "strict_object" && issue.expected === "never";
   const fault = isUnknown
-    ? `is no option of a simulator: ${advice}`
+    ? `is not an option of a simulator: ${advice}`
     : `${issue.type === "strict_object" ? "is required" : issue.message} (it is ${issue.received})`;
   return new GossipError("INVALID_OPTION", `${name} ${fault}`);
 }

@@ -84,10 +84,10 @@ describe("the start", () => {
     [{ seed: -1, peers: 2 }, "seed must be a whole number from 0 to 2^32 - 1 (it is -1)"],
     [{ seed: 2 ** 32, peers: 2 }, "seed must be a whole number from 0 to 2^32 - 1"],
     [{ seed: 0.5, peers: 2 }, "seed must be a whole number from 0 to 2^32 - 1 (it is 0.5)"],
-    [{ seed: 1, peer: 3 }, "peer is no option of a simulator: is it peers?"],
+    [{ seed: 1, peer: 3 }, "peer is not an option of a simulator: is it peers?"],
     [
       { seed: 1, peers: 3, network: { latancy: {} } },
-      "network.latancy is no option of a simulator: is it latency?",
+      "network.latancy is not an option of a simulator: is it latency?",
     ],
     [{ seed: 1, peers: 0 }, "peers must be a whole number from 1 to 100000 (it is 0)"],
     [{ seed: 1, peers: Number.NaN }, "peers must be a whole number from 1 to 100000"],

@@ -455,12 +455,12 @@ describe("gossip ask", () => {
     });
   });
 
-  test("fails where nobody is picked", async () => {
+  test("fails if no member matches", async () => {
     await using admin = await serveAdmin({ async *ask() {} });
     const { code, stderr } = await askAt(admin, "ask", "size", "--where", "role!=api");
     expect({ code, stderr }).toEqual({
       code: 1,
-      stderr: 'gossip: nobody was asked: no live member is picked by "role!=api"\n',
+      stderr: 'gossip: nobody was asked: no live member matches "role!=api"\n',
     });
   });
 });

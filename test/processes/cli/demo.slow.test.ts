@@ -40,7 +40,7 @@ test("serves the dashboard while it plays on a terminal, and Ctrl-C ends all its
 });
 
 test.each([
-  ["the demo", "the demo was ended before its story was: run it again"],
+  ["the demo", "the demo was interrupted: run it again"],
   ["alice", "alice failed in the middle of the demo: its process has ended"],
 ])("fails with one line if %s is ended during the only round", async (victim, message) => {
   await using demo = gossipChild(["demo", "--json"]);

@@ -66,3 +66,19 @@ test.each([
 test("a value in Latin-1 is refused with its line", async () => {
   await expect(configOf(Buffer.from(SAVED, "latin1"))).rejects.toThrow(":1: name must be UTF-8");
 });
+
+test.each([
+  ["```yaml\nname: a\n```\n", "Line 1 is a Markdown fence"],
+  ["name: a\n~~~\n", "Line 2 is a Markdown fence"],
+  ["name:\u00a0a\n", "Line 1 has a no-break space"],
+  ["name: a\ncluster:\u202fb\n", "Line 2 has a no-break space"],
+  ["metadata:\n\u00a0\u00a0role: api\n", "Line 2 has a no-break space"],
+  ["seeds:\n  - a:1\n  -\u00a0b:1\n", "Line 3 has a no-break space"],
+])("the error for the pasted text %j names its cause", async (text, cause) => {
+  await expect(configOf(text)).rejects.toThrow(cause);
+});
+
+test("a no-break space in a value is kept, and is not blamed for another error", async () => {
+  expect((await configOf("name: a\u00a0b\n")).settings).toEqual({ name: "a\u00a0b" });
+  await expect(configOf("name: a\u00a0b\nname: c\n")).rejects.toThrow(/give name once$/);
+});

@@ -20,6 +20,9 @@ import { type AgentSettings, SETTING_KEYS, type SettingKey, settingOf } from "./
 /** A word, a sign, a space or the end of a line: enough for 25,000 list items. */
 const MAX_CONFIG_TOKENS = 131_072;
 const MAX_ALIASES = 100;
+const FENCE = /^\s*(```|~~~)/;
+/** Only where YAML needs a space: in the indentation, and after a dash or a key. A value may hold one. */
+const NO_BREAK_SPACE = /^ *(- +)?([\w.-]+:?)?[\u00a0\u2007\u202f]/;
 
 /** What a config file holds. */
 export interface ConfigFile {
@@ -48,11 +51,21 @@ export async function readConfigFile(path: string): Promise<ConfigFile> {
   try {
     return parseConfig(path, reading.text);
   } catch (error) {
-    if (error instanceof GossipError) throw error;
-    // Any other error from the YAML library.
-    const message = `${path} cannot be understood (${thrownText(error)}): correct the YAML`;
-    throw usage(message, error);
+    const message =
+      error instanceof GossipError
+        ? error.message
+        : `${path} cannot be understood (${thrownText(error)}): correct the YAML`;
+    throw usage(message + pasteHint(reading.text), error);
   }
+}
+
+/** Names what pasting from a web page has left in the file, which the parser's message does not reveal. */
+function pasteHint(text: string): string {
+  const lines = text.split("\n");
+  const fence = lines.findIndex((line) => FENCE.test(line));
+  if (fence >= 0) return `. Line ${fence + 1} is a Markdown fence: remove the fences`;
+  const space = lines.findIndex((line) => NO_BREAK_SPACE.test(line));
+  return space < 0 ? "" : `. Line ${space + 1} has a no-break space: use ordinary spaces`;
 }
 
 function parseConfig(path: string, text: string): ConfigFile {

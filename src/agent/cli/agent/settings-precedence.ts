@@ -139,7 +139,7 @@ function checkTogether(settings: FullSettings, origins: ReadonlyMap<SettingKey, 
   const taken = [HEALTH_KEY, REASON_KEY].find((key) => Object.hasOwn(metadata, key));
   if (check !== undefined && taken !== undefined) {
     throw usage(
-      `${origins.get("metadata")} sets ${taken}, which the check of the service writes: leave it out`,
+      `${origins.get("metadata")} sets ${taken}, which the service's health check writes: remove that key`,
     );
   }
   const other = Object.keys(settings.listeners).find((key) => topicOf(key) === undefined);

@@ -60,7 +60,7 @@ async function askMembers(name: string, text: string | undefined, flags: AskFlag
   }
   if (asked === 0) {
     throw new CommandFailed(
-      `nobody was asked: no live member is picked by ${JSON.stringify(where)}`,
+      `nobody was asked: no live member matches ${JSON.stringify(where)}`,
     );
   }
   if (failed === 0) return;

@@ -29,7 +29,7 @@ export function joinCommand(): Command {
       });
       if (answer.outcomes.some(({ answered }) => answered)) return;
       throw new CommandFailed(
-        "none of the seeds answered: the reason of each says why; they are dialled on in the background",
+        "none of the seeds answered: see each seed's reason; the agent keeps trying in the background",
       );
     });
   return teach(command, {

@@ -124,7 +124,7 @@ async function singletonHolder(cast: DemoCast): Promise<DemoAgent> {
 export function inTime<T>(text: string, outcome: Promise<T>): Promise<T> {
   const late = sleep(STEP_TIMEOUT_MS, undefined, { ref: false }).then(() => {
     const within = formatDuration(STEP_TIMEOUT_MS);
-    throw wrong(`it did not happen within ${within} that ${text}`);
+    throw wrong(`timed out after ${within} while waiting until ${text}`);
   });
   return Promise.race([outcome, late]);
 }

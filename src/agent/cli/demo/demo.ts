@@ -57,7 +57,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     for (const signal of END_SIGNALS) process.off(signal, quit);
   }
   if (!quitter.signal.aborted) return;
-  if (!isRepeated) throw new CommandFailed("the demo was ended before its story was: run it again");
+  if (!isRepeated) throw new CommandFailed("the demo was interrupted: run it again");
   tell({ type: "end", text: "All processes have ended." });
 }
 

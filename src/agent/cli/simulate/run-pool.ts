@@ -129,7 +129,7 @@ class RunPool {
       this.#startWorker(flags);
       this.#note(brokenRun(seed, this.#options.peers, `its worker ${how}`));
     } else if (worker.owesCoverage) {
-      this.#fail(new CommandFailed(`a worker ${how} before it gave its coverage`));
+      this.#fail(new CommandFailed(`a worker ${how} before it reported its coverage`));
     }
     if (this.#workers.size === 0) this.#onEmpty?.();
   }
