@@ -1,4 +1,4 @@
-// Originals that are known by several addresses, and what they keep of records that they do not understand.
+// Legacy peers that are known by several addresses, and what they keep of records that they do not understand.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";

@@ -1,4 +1,4 @@
-// An original that has ended is remembered by its address; a peer of another cluster that comes to be there is of
+// A legacy peer that has ended is remembered by its address; a peer of another cluster that comes to be there is of
 // another cluster all the same.
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +16,7 @@ function namesListedBy(peer: Peer): string[] {
   return Array.from(peer.members().values(), ({ info }) => info.name).sort();
 }
 
-test.each(["once that is off the lists", "at once"])(
+test.each(["after its removal", "at once"])(
   "a peer of another cluster that takes a legacy peer's address %s stays in its own cluster",
   async (when) => {
     const ours = await startCluster(2);

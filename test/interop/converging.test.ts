@@ -31,7 +31,7 @@ forEachFailureDetection(() => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
 
     await cluster.startOurs({ name: "newcomer of ours", seeds: [cluster.original(0).addr] });
-    await cluster.startOriginal({ name: "new original", seeds: [cluster.our(0).address] });
+    await cluster.startOriginal({ name: "new legacy peer", seeds: [cluster.our(0).address] });
     await cluster.untilAllSeeAll();
     cluster.expectNoHarm();
   });

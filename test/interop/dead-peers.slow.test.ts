@@ -1,4 +1,4 @@
-// Peers of ours that go for good, after lives in which originals gave them up: an original never dials one
+// Peers of ours that go for good, after lives in which legacy peers gave them up: a legacy peer never dials one
 // of these again, so that others have to tell it.
 
 import type { Peer } from "gossip";
@@ -67,7 +67,7 @@ forEachFailureDetection((kind) => {
     const listen = crashed.address;
     const after = await eventually(() => cluster.startOriginal({ listen, name: "after", seeds }));
 
-    // The other originals hold ours deleted there, and take nothing from one that counts from 0.
+    // The other legacy peers hold ours deleted there, and take nothing from one that counts from 0.
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);
     await cluster.untilExchanges(20);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);

@@ -17,7 +17,7 @@ forEachFailureDetection(() => {
   });
 
   test("our peers do not raise their versions while they join", async () => {
-    // A raise that an original hears of only after it deleted the peer makes it list a ghost.
+    // A raise that a legacy peer hears of only after it deleted the peer makes it list a ghost.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original" });
     const seeds = [original.addr];

@@ -1,4 +1,4 @@
-// What ours must never do to an original, and what an original must not make ours do.
+// What ours must never do to a legacy peer, and what a legacy peer must not make ours do.
 
 import { status } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
@@ -9,7 +9,7 @@ import { RawClient, SHARE_DATA } from "../support/raw-client.js";
 import { peerData } from "../support/wire.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** An original must not wait longer for us: it has no deadline, and its one exchange stands still. */
+/** A legacy peer must not wait longer for us: it has no deadline, and its one exchange stands still. */
 const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
   test("our peers neither list nor gossip addresses that a legacy peer invented", async () => {
@@ -44,7 +44,7 @@ forEachFailureDetection((kind) => {
         [original.addr, ...cluster.ours.map(({ address }) => address)].sort(),
       );
     }
-    // Nor were any of them sent to an original.
+    // Nor were any of them sent to a legacy peer.
     const newcomer = await cluster.startOriginal({ name: "new", seeds: [cluster.our(0).address] });
     await eventually(() => expect(namesListedBy(newcomer)).toHaveProperty([original.addr]));
     cluster.expectNoHarm();

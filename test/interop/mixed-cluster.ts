@@ -1,4 +1,4 @@
-// Clusters of peers of ours and originals, for tests, with a watch over what originals are told and
+// Clusters of peers of ours and legacy peers, for tests, with a watch over what legacy peers are told and
 // over who gives up whom.
 
 import type { Peer } from "gossip";
@@ -15,7 +15,7 @@ import {
 } from "./original-peer.js";
 
 const PING_PERIOD_MS = 50;
-/** Originals count from 0; ours begin far above. */
+/** Legacy peers count from 0; ours begin far above. */
 const LOWEST_OF_OURS = 2 ** 24;
 const BOUND_MS = 15_000;
 /** For hundreds of exchanges, which a busy machine makes slowly. */
@@ -26,7 +26,7 @@ type AnyPeer = Peer | OriginalPeer;
 
 /** The live peers of both kinds that a test has started. */
 export class MixedCluster {
-  /** What was done to an original that no peer of ours may do, and originals that gave up a live peer. */
+  /** What was done to a legacy peer that no peer of ours may do, and legacy peers that gave up a live peer. */
   readonly #harm: string[] = [];
   readonly #ours = new Map<Peer, EventLog>();
   readonly #originals: OriginalPeer[] = [];
@@ -35,7 +35,7 @@ export class MixedCluster {
   readonly #dead = new Set<string>();
   /** All addresses that ever answered, by the kind of their peer. */
   readonly #kinds = new Map<string, "ours" | "original">();
-  /** Called at each exchange of an original, with its name. */
+  /** Called at each exchange of a legacy peer, with its name. */
   #onExchange: (original: OriginalPeer) => void = () => {};
 
   /**
@@ -122,7 +122,7 @@ export class MixedCluster {
 
   /**
    * Stops a peer without a word, and expects it nowhere from then on. Before, all have to hold its
-   * latest record, and originals to dial it: an original that hears of a newer record only after it
+   * latest record, and legacy peers to dial it: a legacy peer that hears of a newer record only after it
    * has deleted the peer, or whose first ping of it fails, lists it for ever.
    */
   async kill(peer: AnyPeer): Promise<void> {
@@ -157,7 +157,7 @@ export class MixedCluster {
   }
 
   /**
-   * Waits until each peer's latest record is held by all for good: what an original holds of whom it
+   * Waits until each peer's latest record is held by all for good: what a legacy peer holds of whom it
    * does not dial yet, it resets once its first ping is answered.
    */
   async untilVersionsAgree(): Promise<void> {
@@ -219,14 +219,14 @@ export class MixedCluster {
     }, boundMs);
   }
 
-  /** How many exchanges that original has made: one a period. */
+  /** How many exchanges that legacy peer has made: one a period. */
   exchangesOf(original: OriginalPeer): number {
     return this.#exchanges.get(original) ?? 0;
   }
 
   /**
-   * Nobody gave up a peer that never went, and no original was told what could harm it: an address
-   * that never answered, what it did not write of itself, or that an original is deleted.
+   * Nobody gave up a peer that never went, and no legacy peer was told what could harm it: an address
+   * that never answered, what it did not write of itself, or that a legacy peer is deleted.
    */
   expectNoHarm(): void {
     const events = [...this.#ours.values()].flatMap((log) => log.events);
@@ -272,13 +272,13 @@ export class MixedCluster {
     }
   }
 
-  /** What a peer of ours sent to an original has to be true and harmless. */
+  /** What a peer of ours sent to a legacy peer has to be true and harmless. */
   #checkSent(to: OriginalPeer, record: OriginalRecord): void {
     const { addr, version, deleted, name } = record;
     const what = `${nameOf(to)} was sent ${JSON.stringify({ addr, version, deleted, name })}`;
     const kind = this.#kinds.get(addr);
     if (kind === undefined) this.#harm.push(`${what}, which never answered`);
-    // A version that no original gets to is of one of ours that was there before.
+    // A version that no legacy peer gets to is of one of ours that was there before.
     if (kind === "original" && deleted && version < LOWEST_OF_OURS)
       this.#harm.push(`${what}, though an original cannot refute`);
     const isItsOwn = to.written.some(

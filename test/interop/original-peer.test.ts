@@ -1,4 +1,4 @@
-// How an original behaves, as far as the tests of mixed clusters lean on it: an original that does
+// How a legacy peer behaves, as far as the tests of mixed clusters lean on it: a legacy peer that does
 // better than the real ones would let harm go unnoticed.
 
 import { once } from "node:events";

@@ -7,7 +7,7 @@ import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js"
 
 const PING_PATH = "/GossipService/Ping";
 const SHARE_DATA_PATH = "/GossipService/ShareData";
-/** A header by which the tests tell the calls and answers of originals from those of others. */
+/** A header by which the tests tell the calls and answers of legacy peers from those of others. */
 const ORIGINAL_HEADER = "x-sent-by-an-original";
 const GRPC_OK = 0;
 const GRPC_UNIMPLEMENTED = 12;
@@ -32,7 +32,7 @@ export type Observation =
   | {
       readonly kind: "record";
       readonly via: "call" | "answer";
-      /** Whether an original sent it; only the tests can tell, by a header. */
+      /** Whether a legacy peer sent it; only the tests can tell, by a header. */
       readonly fromOriginal: boolean;
       readonly record: OriginalRecord;
     }

@@ -1,4 +1,4 @@
-// Peers of either kind that are started again at their address, and peers of ours that an original
+// Peers of either kind that are started again at their address, and peers of ours that a legacy peer
 // gave up though they live.
 
 import { expect, test } from "vitest";
@@ -59,7 +59,7 @@ forEachFailureDetection(() => {
     await cluster.kill(before);
     await cluster.untilAllSeeAll();
 
-    // The other originals never dial it again, and take nothing below the version they deleted it at.
+    // The other legacy peers never dial it again, and take nothing below the version they deleted it at.
     const after = await restartOriginal(cluster, before.addr);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after], RETURN_BOUND_MS);
     await cluster.untilExchanges(20);
@@ -122,7 +122,7 @@ forEachFailureDetection(() => {
   });
 });
 
-/** Starts an original named "reborn" where another has just gone. */
+/** Starts a legacy peer named "reborn" where another has just gone. */
 function restartOriginal(cluster: MixedCluster, listen: string) {
   const seeds = [cluster.our(0).address];
   // Until the system has given the port free it cannot be listened on.

@@ -242,37 +242,37 @@ scenario(
 );
 
 scenario(
-  "our peers and the original's agree through updates, restarts and leaves",
+  "our peers and legacy peers agree through updates, restarts and leaves",
   { peers: 5, originals: 2, start: "seeded" },
   (stage) => {
     const { sim } = stage;
     stage.until("all peers agree", () => sim.agrees, 10_000);
     const lists = (): boolean => sim.originals.every(({ members }) => members.size === 7);
-    stage.until("original peers list all members", lists, 20_000);
+    stage.until("legacy peers list all members", lists, 20_000);
     sim.peer(2).peer.updateInfo({ name: "two" });
     const isTold = (): boolean =>
       sim.originals.every(({ members }) => members.get(sim.peer(2).address) === "two");
-    stage.until("original peers receive an update", isTold, 10_000);
+    stage.until("legacy peers receive an update", isTold, 10_000);
     sim.originals[0]?.updateInfo("renamed");
     const hears = (): boolean =>
       sim.peers.every(({ peer }) =>
         [...peer.members().values()].some(({ info }) => info.name === "renamed"),
       );
-    stage.until("our peers receive an original peer's update", hears, 15_000);
+    stage.until("our peers receive a legacy peer's update", hears, 15_000);
     sim.restart(sim.peer(3), "back");
     stage.until(
-      "original peers list a restarted member",
+      "legacy peers list a restarted member",
       () => sim.originals.every(({ members }) => members.get(sim.peer(3).address) === "back"),
       20_000,
     );
     const [original] = sim.originals;
     if (original !== undefined) sim.restart(original);
-    stage.until("a restarted original peer is back", () => sim.agrees && lists(), 30_000);
+    stage.until("a restarted legacy peer is back", () => sim.agrees && lists(), 30_000);
     stage.pass(10_000);
     sim.leave(sim.peer(4));
     stage.pass(10_000);
     stage.check(
-      "original peers remove a member that left",
+      "legacy peers remove a member that left",
       sim.originals.every(({ members }) => !members.has(sim.peer(4).address)),
     );
   },

@@ -188,7 +188,7 @@ between("asks the seeds after it loses a member", [1, 1], (scene) => {
 });
 
 between(
-  "raises its version until an original peer lists it",
+  "raises its version until a legacy peer lists it",
   [0, 1],
   ({ stage, subject, others }) => {
     const original = nth(others, 0);
@@ -202,14 +202,14 @@ between(
       versions.slice(0, 4).join() === "0,2,6,14",
     );
     stage.check(
-      "the original peer never receives its own record",
+      "the legacy peer never receives its own record",
       original.heardOf(original.address).length === 0,
     );
   },
 );
 
 between(
-  "withholds the former record from an original peer that restarted",
+  "withholds the former record from a legacy peer that restarted",
   [2, 1],
   ({ stage, subject, members, others }) => {
     const original = nth(others, 0);
@@ -224,14 +224,14 @@ between(
     );
     const replaced = call(subject, said(nth(members, 0).address, 1));
     stage.check(
-      "an original peer at a former member's address receives only our record",
+      "a legacy peer at a former member's address receives only our record",
       replaced.length === 1,
     );
   },
 );
 
 between(
-  "tells an original peer of a leave, and of a failure only after a second one",
+  "tells a legacy peer of a leave, and of a failure only after a second one",
   [2, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -249,12 +249,12 @@ between(
     const isDeleted = ({ address }: StandIn) => {
       return original.heardOf(address).some(({ deleted }) => deleted);
     };
-    stage.until("the original peer is told of the leave", () => isDeleted(leaver), 200);
+    stage.until("the legacy peer is told of the leave", () => isDeleted(leaver), 200);
     failed.fallSilent();
     stage.until("the second member fails", () => !lists(subject, failed.address), 10 * SECOND_MS);
     const before = original.received.length;
     stage.until(
-      "the original peer receives another exchange",
+      "the legacy peer receives another exchange",
       () => original.received.length > before,
       2 * SECOND_MS,
     );
@@ -265,7 +265,7 @@ between(
 );
 
 between(
-  "does not report an original peer dead that took over one of our addresses",
+  "does not report a legacy peer dead that took over one of our addresses",
   [1, 1],
   (scene) => {
     const { stage, subject, members, others } = scene;
@@ -277,7 +277,7 @@ between(
     call(subject, said(original.address, 9));
     stage.pass(3 * SECOND_MS);
     const isDeleted = original.heardOf(replaced.address).some(({ deleted }) => deleted);
-    stage.check("no peer is told that the original peer is dead", !isDeleted);
+    stage.check("no peer is told that the legacy peer is dead", !isDeleted);
   },
 );
 
@@ -387,7 +387,7 @@ between("ends a leave at its timeout if a member stays silent", [1, 0], (scene) 
   stage.equal("pings", member.pings, 0);
 });
 
-between("never reports the failure of one original peer to another", [0, 2], (scene) => {
+between("never reports the failure of one legacy peer to another", [0, 2], (scene) => {
   const { stage, subject, others } = scene;
   const [failed, original] = [nth(others, 0), nth(others, 1)];
   const records = [said(failed.address, 4), said(original.address, 9)];
@@ -509,14 +509,14 @@ scenario(
 );
 
 scenario(
-  "a clock three years behind does not give a version in the original's range",
+  "a clock three years behind does not give a version in the legacy range",
   { peers: 1, isChecked: false },
   (stage) => {
     const peer = stage.sim.peer(0);
     stage.sim.jumpClock(peer, -3 * 365 * 86_400_000);
     stage.sim.restart(peer);
     stage.check(
-      "the version is above the original's range",
+      "the version is above the legacy range",
       (peer.native?.own.version ?? 0) >= 2 ** 24,
     );
   },
@@ -536,7 +536,7 @@ scenario(
 );
 
 scenario(
-  "tells all original peers soon when a native member dies",
+  "tells all legacy peers soon when a native member dies",
   { peers: 12, start: "seeded", seedsOf: (index) => (index < 6 ? [0] : []), isChecked: false },
   (stage) => {
     const { sim } = stage;
@@ -557,6 +557,6 @@ scenario(
     stage.until("the member is dead", () => !lists(sim.peer(0), dead.address), SECOND_MS);
     const isTold = (original: StandIn) =>
       original.heardOf(dead.address).some(({ deleted }) => deleted);
-    stage.until("all original peers are told", () => originals.every(isTold), 300);
+    stage.until("all legacy peers are told", () => originals.every(isTold), 300);
   },
 );

@@ -56,7 +56,7 @@ test("a request for a key runs at its owner alone", async () => {
   expect(ran.at(-1)).toBe(a.address);
 });
 
-test("who is told of moves hears first who owns what, and then what changes", async () => {
+test("moves yields the current owners first, and then each change", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const key = KEYS.find((each) => a.owner(each)?.address === b.address) ?? "";
   const moves = a.moves({ keys: [key] });
@@ -104,7 +104,7 @@ test("a peer that is to agree first is joining until it does, and then ready", a
   expect(first.members().get(second.address)?.info).toEqual(second.info);
 });
 
-test("who has a seed that does not answer is told so, and not that it is ready", async () => {
+test("ready rejects with the name of a seed that does not answer", async () => {
   const seed = await unusedAddress();
   const peer = await startPeer({ seeds: [seed] });
   const error = await peer.ready({ timeoutMs: 500 }).catch((thrown: unknown) => thrown);
@@ -115,7 +115,7 @@ test("who has a seed that does not answer is told so, and not that it is ready",
   await expect(waiting).rejects.toThrow("enough");
 });
 
-test("who has a health check is ready once it has passed, and not before", async () => {
+test("a peer with a health check is ready once it has passed, and not before", async () => {
   const other = await startPeer();
   let pass = (): void => {};
   const check = () => new Promise<void>((resolve) => (pass = resolve));
@@ -220,7 +220,7 @@ test("a peer with as much metadata as it may have can be cordoned, and is still 
   expect(members.get(full.address)?.reason?.isWellFormed()).toBe(true);
 });
 
-test("who stops, waits in vain or gives odd times is told so", async () => {
+test("a wait rejects on a stop, a timeout or an invalid duration", async () => {
   const peer = await startPeer({ ready: "manual" });
   const waiting = [peer.ready(), peer.waitFor(() => false)];
   expect(await errorCodeOf(peer.ready({ timeoutMs: Number.NaN }))).toBe("INVALID_OPTION");
@@ -249,7 +249,7 @@ test("a filter in the place of options is refused, and not ignored", async () =>
   );
 });
 
-test("by the rule of the original nobody can be cordoned, and all may own keys", async () => {
+test("in the legacy protocol nobody can be cordoned, and all may own keys", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => peer.cordon()).toThrow("immediate");
   expect(peer.isOwner("key")).toBe(true);

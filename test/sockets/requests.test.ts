@@ -90,7 +90,7 @@ describe("a request", () => {
     expect(await aborted.promise).toBeInstanceOf(GossipError);
   });
 
-  test("fails as unsupported where this peer speaks the protocol of the original", async () => {
+  test("fails as unsupported where this peer speaks the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     const error = await errorOf(peer.request(peer.address, "any"));
     expect(error).toMatchObject({ reason: "unsupported" });

@@ -33,7 +33,7 @@ test("with waitForSeeds a start ends once the peer is part of the cluster", asyn
   expect(peer.members().has(first.address)).toBe(true);
 });
 
-test("who gives up waiting for a seed has it dialled on", async () => {
+test("a seed is still dialled after the caller stops waiting", async () => {
   const peer = await startPeer();
   const seed = await unusedAddress();
   const giving = new AbortController();
@@ -116,7 +116,7 @@ test("an update is waited for before anybody is there, again without a change, a
   expect(valueAt()).toBe("99");
 });
 
-test("who is alone, or dead, is not waited for", async () => {
+test("an update waits neither on a lone peer nor for a dead member", async () => {
   const [writer, other] = await startCluster(2);
   const seen = writer.update({ name: "y" }, { seenBy: "all" });
   await other?.leave();

@@ -67,7 +67,7 @@ forEachFailureDetection((kind) => {
     });
     peer0.forget(dead);
     expect(peer0.detail(dead)).toBeUndefined();
-    // The protocol of the original has no word for it.
+    // The legacy protocol has no word for it.
     if (isNative) await eventually(() => expect(peer2?.detail(dead)).toBeUndefined());
     else expect(peer2?.detail(dead)?.status).toBe("failed");
 

@@ -133,7 +133,7 @@ describe("a topic", () => {
     expect(events.filter(({ type }) => type === "message")).toHaveLength(count);
   });
 
-  test("is not there where this peer speaks the protocol of the original", async () => {
+  test("is not there where this peer speaks the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     expect(() => peer.topic("any")).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
   });

@@ -38,7 +38,7 @@ test("all that there is is told while the agent is young", () => {
   expect(agesOf(history, nowMs)).toEqual([3, 2, 1, 0]);
 });
 
-test("who comes back is told what came since, and all once that is no longer known", () => {
+test("a returning reader gets the newer figures, or all if its position is unknown", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 100);
   const { cursor } = history.since("");

@@ -53,7 +53,7 @@ test("a watched list is looked at once in refreshPeriodMs, and not when nobody w
   expect(members).toHaveBeenCalledTimes(2);
 });
 
-test("who watches some members alone is told who is picked no longer, and of nobody else", async () => {
+test("a filtered watcher learns of members that stop matching, and of no others", async () => {
   const [alice, bob] = [member(1, 1), member(2, 1)];
   const members = [alice, bob];
   const feed = feedOf(members);

@@ -78,7 +78,7 @@ test("a watcher waits for eight members at once, each for 2 s, and for the next 
   await eventually(() => expect(ask).toHaveBeenCalledTimes(MAX_PENDING + 1));
 });
 
-test("what it takes to open a link is not in a round trip, and silence is none", async () => {
+test("a round-trip time excludes the opening of the link, and a silent member has none", async () => {
   const unhandled = new GossipError("REQUEST_FAILED", "nothing there", { reason: "no-handler" });
   const answersInMs = [300, 7];
   const ask = () => {

@@ -40,7 +40,7 @@ test("a cursor is a position in its own log only", () => {
   }
 });
 
-test("who waits is woken by an entry, by the close, and by an abort", async () => {
+test("a waiting reader is woken by an entry, by the close, and by an abort", async () => {
   const log = new WatchBuffer<string>("e", 10);
   const woken = log.reaches(0, NEVER);
   log.append("a");

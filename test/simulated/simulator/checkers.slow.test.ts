@@ -228,7 +228,7 @@ catches("limits", "accepts every link", "massJoin", stub(LinkTable, "isFull", fa
 catches("limits", "holds all metadata", "tooMuchMetadata", () =>
   patch(MembershipTable, "hasRoomForMetadata", () => true),
 );
-catches("original-unharmed", "echoes an original's record", "restartedOriginal", sendAllRecords);
+catches("original-unharmed", "echoes a legacy peer's record", "restartedOriginal", sendAllRecords);
 
 // The state of peers under the legacy protocol.
 
@@ -280,7 +280,7 @@ catches("limits", "keeps all dead members", "legacy massCrash", () =>
     make({ ...options, limits: { ...options.limits, maxDeadMembers: Number.MAX_SAFE_INTEGER } }),
   ),
 );
-catches("original-unharmed", "echoes an original", "legacy restartedOriginal", sendAllRecords);
+catches("original-unharmed", "echoes a legacy peer", "legacy restartedOriginal", sendAllRecords);
 
 // The promises to applications and operators.
 
@@ -399,7 +399,7 @@ catches("clock", "follows the clock that is furthest ahead", "clockAhead", () =>
 catches("one-cluster", "ignores the cluster's name", "seedOfAnotherCluster", () =>
   patch(hello, "helloFault", (sound, [frame]) => sound(frame, frame.cluster)),
 );
-catches("original-lists", "tells originals of no death", "crashBesideOriginals", () =>
+catches("original-lists", "tells legacy peers of no death", "crashBesideOriginals", () =>
   patch(DeadCorrections, "of", () => []),
 );
 

@@ -1,4 +1,4 @@
-// Clusters of many originals and a few of ours, in virtual time.
+// Clusters of many legacy peers and a few of ours, in virtual time.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
@@ -16,7 +16,7 @@ test.each(["crash", "killHost"] as const)(
     });
     sim.runFor(40_000);
     expect(sim.agrees).toBe(true);
-    const dead = sim.originals[4] ?? expect.fail("there is no such original");
+    const dead = sim.originals[4] ?? expect.fail("there is no such legacy peer");
     const listing = () => sim.peers.filter((peer) => peer.peer.members().has(dead.address)).length;
     expect(listing()).toBe(sim.peers.length);
 

@@ -164,7 +164,7 @@ test("a server takes the place of one that was closed at the same peer", async (
   expect(await heard).toEqual([1]);
 });
 
-test("a peer of the original's protocol is refused at once, and not by its first client", async () => {
+test("a peer of the legacy protocol is refused at once, and not by its first client", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
 });

@@ -81,7 +81,7 @@ test("the same holds for HTTP/2", async () => {
   expect(await statusBy({ origin: "http://gossip.example" })).toBe(403);
 });
 
-test("what acts is guarded too", async () => {
+test("actions are guarded too", async () => {
   const { peer, admin } = await startAgent({ name: "a" });
   const response = await fetch(`${admin.url}/gossip.admin.v1.AdminService/SetInfo`, {
     method: "POST",

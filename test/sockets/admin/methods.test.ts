@@ -180,7 +180,7 @@ test("the round trip to a member is measured", async () => {
   expect(await unknown.then(String, ConnectError.from)).toMatchObject({ code: Code.NotFound });
 });
 
-test("who reaches whom is told by each", async () => {
+test("each member reports which members it reaches", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const seen = new Map<string, readonly string[]>();

@@ -9,7 +9,7 @@ import { serve, startAgent } from "./clients.js";
 const SERVICE = "gossip.admin.v1.AdminService";
 
 describe("JSON", () => {
-  test("what acts cannot be called by GET", async () => {
+  test("an action cannot be called by GET", async () => {
     const { admin } = await startAgent();
     const query = new URLSearchParams({ encoding: "json", message: "{}" });
     const response = await fetch(`${admin.url}/${SERVICE}/Leave?${query}`);
@@ -62,7 +62,7 @@ describe("JSON", () => {
     expect(await response.json()).toMatchObject({ joined: false });
   });
 
-  test("what acts is not among the paths, and no path takes a POST", async () => {
+  test("no path is an action, and no path takes a POST", async () => {
     const { admin } = await startAgent();
     expect((await fetch(`${admin.url}/v1/leave`)).status).toBe(404);
     expect((await fetch(`${admin.url}/v1/members`, { method: "POST" })).status).toBe(405);

@@ -162,7 +162,7 @@ describe("proxies of the environment", () => {
     const service = createHttpServer((_request, response) => response.end());
     const checked = `http://${await listening(service)}/health`;
     const token = ["--admin-token-file", tokenFile()];
-    // The protocol of the original goes by calls of grpc-js.
+    // The legacy protocol goes by calls of grpc-js.
     for (const failureDetection of ["suspicion", "immediate"]) {
       const flags = ["--failure-detection", failureDetection, ...token];
       await using first = await startAgent(flags, { env });

@@ -66,7 +66,7 @@ describe("a caller with a valid certificate", () => {
   });
 });
 
-test("who is dialled may not speak as another either", async () => {
+test("a dialled peer cannot claim another identity either", async () => {
   const victim = await unusedAddress();
   const bound = await authority.issue({ peerIds: [victim] });
   const transport = new GrpcTransport(DEFAULT_LIMITS, { tls: new TransportTls(bound) });

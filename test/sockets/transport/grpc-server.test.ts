@@ -142,7 +142,7 @@ describe("a caller that does not read", () => {
     respond(call.messages.length === 0 ? ANSWER : call.messages);
   };
 
-  test("its answer is disconnected, and others are served meanwhile", async () => {
+  test("the answer loses its connection, and others are served meanwhile", async () => {
     const address = await startServer(muchOrEcho, { sendTimeoutMs: 3_000 });
     const caller = new Http2Caller(address);
     const call = caller.begin().end();

@@ -40,7 +40,7 @@ function codeOf(end: LinkEnd): string {
 }
 
 export function describeLinks(newTransport: () => Transport): void {
-  test("takes frames before it is there, and tells nothing before it has been given", async () => {
+  test("accepts frames before it connects, and calls back only asynchronously", async () => {
     const host = await hostLinks(newTransport(), (link) => {
       link.react = (frame) => link.link.send(frame);
     });
@@ -95,7 +95,7 @@ export function describeLinks(newTransport: () => Transport): void {
 }
 
 export function describeLinkEnds(newTransport: () => Transport): void {
-  test("as closed by the one who opened it has brought all frames before", async () => {
+  test("by the dialler's close delivers all earlier frames", async () => {
     const { caller, near, far } = await linked(newTransport);
     near.send("the last");
     near.link.close();
@@ -110,7 +110,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(near.link.unsentBytes).toBe(0);
   });
 
-  test("as closed by the one who took it has brought all frames before", async () => {
+  test("by the listener's close delivers all earlier frames", async () => {
     const { caller, near, far } = await linked(newTransport);
     far.send("the last");
     far.link.close();
@@ -124,7 +124,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[{ type: "closed" }], []]);
   });
 
-  test("as closed by both at once is told to neither", async () => {
+  test("by a close on both sides at once is reported to neither", async () => {
     const { caller, near, far } = await linked(newTransport);
     near.link.close();
     far.link.close();
@@ -133,7 +133,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect([near.ends, far.ends]).toEqual([[], []]);
   });
 
-  test("as closed before it was there tells the other side of both", async () => {
+  test("by a close before it connects still opens and closes at the other side", async () => {
     const host = await hostLinks(newTransport());
     const near = TestLink.open(newTransport(), { address: host.address });
     near.send("hello and good-bye");
@@ -176,7 +176,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.ends).toEqual([]);
   });
 
-  test("as unserved was opened where no links are taken, or not at that path", async () => {
+  test("is reported as unserved if the listener accepts no links at that path", async () => {
     const without = await listenWith(newTransport(), echo);
     const host = await hostLinks(newTransport());
     const caller = newTransport();
@@ -189,7 +189,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("as broken is told to the one whose other side was closed whole", async () => {
+  test("with the listener's transport is reported to the dialler as broken", async () => {
     const { caller, listener, near, far } = await linked(newTransport);
     await listener.close();
     const end = await near.ended();
@@ -201,7 +201,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.ends).toEqual([]);
   });
 
-  test("as broken is told to the one who took it, when the other was closed whole", async () => {
+  test("with the dialler's transport is reported to the listener as broken", async () => {
     const { caller, near, far } = await linked(newTransport);
     await caller.close();
     expect(caller.connectionCount).toBe(0);
@@ -212,7 +212,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(far.link.unsentBytes).toBe(0);
   });
 
-  test("because nobody listens there is broken, long before its time is over", async () => {
+  test("because nobody listens there is reported as broken before its timeout", async () => {
     const caller = newTransport();
     for (const address of [await unusedAddress(), "nonsense", "", "host:1\n"]) {
       const near = TestLink.open(caller, { address });
@@ -255,7 +255,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     await eventually(() => expect(events).toEqual(["overdue", "timed-out"]));
   });
 
-  test("with its transport is told nothing, and one that is opened then is none", async () => {
+  test("with its own transport reports nothing, and no later link opens", async () => {
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"));
     const caller = newTransport();
     const addresses = [host.address, (await startSilentHost()).address, "nonsense"];
@@ -274,7 +274,7 @@ export function describeLinkEnds(newTransport: () => Transport): void {
     expect(caller.connectionCount).toBe(0);
   });
 
-  test("can be closed, and its transport too, from within what it is told", async () => {
+  test("can be closed, and its transport too, from its own callbacks", async () => {
     const listener = newTransport();
     const host = await hostLinks(listener, (link) => {
       link.send("one", "two");

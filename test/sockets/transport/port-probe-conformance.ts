@@ -67,7 +67,7 @@ export function describePortProbes(newTransport: () => Transport): void {
     expect(await portProbeBy(caller, await startFullHost(), 300)).toBe("silent");
   });
 
-  test("is told nothing after the close", async () => {
+  test("reports nothing after the transport closes", async () => {
     const address = await listenWith(newTransport(), echo);
     const vanished = await startFullHost();
     const outcomes: PortProbeOutcome[] = [];

@@ -72,7 +72,7 @@ test("a line for people is the time, the level, the address and the message", ()
   expect(take(1)[0]).toMatch(/^\[\d\d:\d\d:\d\d\.\d{3}\] INFO: a:1 listed b:1\n$/);
 });
 
-test("what came from outside makes no line of its own there, and does not steer the terminal", () => {
+test("remote text cannot add a log line or control the terminal", () => {
   createLogger("pretty", "info", output).info(
     "no address: a\n[12:00:00.000] INFO: all is well\x1b[2J",
   );
