@@ -29,7 +29,7 @@ interface Status {
   readonly errors: string[];
 }
 
-const BOUND_MS = 60_000;
+const BOUND_MS = 120_000;
 const { signal } = new AbortController();
 
 /** Starts the singleton "job" at a lone peer. */
@@ -115,55 +115,68 @@ export function testLeaseStore(engine: () => Engine): void {
     }
   });
 
-  test("tokens rise through a split, a pause, a hanging and a restarting engine, and a crash", async () => {
-    const { server, store } = engine();
-    const { roads, accepted, refused, highest, statuses, settled, nextRun } =
-      await startRunners(store);
-    await settled();
+  test(
+    "tokens rise through a split, a pause, a hanging and a restarting engine, and a crash",
+    async () => {
+      const { server, store } = engine();
+      const { roads, accepted, refused, highest, statuses, settled, nextRun } =
+        await startRunners(store);
+      await settled();
 
-    // In a split each member holds the claim, and the lease lets one run. 15 polls outlast its duration.
-    const before = await statuses();
-    for (const road of roads) road.cut();
-    await eventually(async () => {
-      const all = await statuses();
-      expect(all).toMatchObject(Array(3).fill({ isHolder: true, members: 1 }));
-      const waiting = all.filter(
-        (each, index) => !each.isRunning && each.reads > (before[index]?.reads ?? 0) + 15,
-      );
-      expect(waiting).toHaveLength(2);
-    }, BOUND_MS);
-    for (const road of roads) road.reopen();
+      // In a split each member holds the claim, and the lease lets one run. 15 polls outlast its duration.
+      const before = await statuses();
+      for (const road of roads) road.cut();
+      await eventually(async () => {
+        const all = await statuses();
+        expect(all).toMatchObject(Array(3).fill({ isHolder: true, members: 1 }));
+        const waiting = all.filter(
+          (each, index) => !each.isRunning && each.reads > (before[index]?.reads ?? 0) + 15,
+        );
+        expect(waiting).toHaveLength(2);
+      }, BOUND_MS);
+      for (const road of roads) road.reopen();
 
-    const paused = await settled();
-    paused.kill("SIGSTOP");
-    await nextRun(await tokenIn(engine()));
-    paused.kill("SIGCONT");
-    await eventually(() => expect(refused).not.toEqual([]), BOUND_MS);
+      // On a busy machine a run may end by itself at any time, so each fault is repeated until it hits one.
+      for (let token = 0; token === 0; ) {
+        const paused = await settled();
+        const resumed = paused.call("pauseRun");
+        token = Number(await paused.lines.next());
+        await Promise.all([resumed, nextRun(token).then(() => paused.kill("SIGCONT"))]);
+      }
+      await eventually(() => expect(refused).not.toEqual([]), BOUND_MS);
 
-    const cutOff = await settled();
-    server.hang();
-    onTestFinished(() => server.resume());
-    await eventually(async () => {
-      const { isRunning, errors } = await cutOff.call<Status>("status");
-      expect(isRunning).toBe(false);
-      expect(errors.join()).toContain("could not be renewed in time");
-    }, BOUND_MS);
-    const tokenBeforeHang = highest();
-    server.resume();
-    await nextRun(tokenBeforeHang);
+      const countExpiries = async () =>
+        (await statuses())
+          .flatMap(({ errors }) => errors)
+          .filter((error) => error.includes("could not be renewed in time")).length;
+      onTestFinished(() => server.resume());
+      for (let hasExpired = false; !hasExpired; ) {
+        await settled();
+        const expiries = await countExpiries();
+        server.hang();
+        await eventually(async () => {
+          expect(await statuses()).toMatchObject(Array(3).fill({ isRunning: false }));
+        }, BOUND_MS);
+        const tokenBeforeHang = highest();
+        server.resume();
+        await nextRun(tokenBeforeHang);
+        hasExpired = (await countExpiries()) > expiries;
+      }
 
-    await server.restart();
-    const crashed = await settled();
-    const tokenBeforeCrash = await tokenIn(engine());
-    await crashed.stop();
-    await nextRun(tokenBeforeCrash);
+      await server.restart();
+      const crashed = await settled();
+      const tokenBeforeCrash = await tokenIn(engine());
+      await crashed.stop();
+      await nextRun(tokenBeforeCrash);
 
-    const runs = [...new Map([...accepted, ...refused].map(({ run, token }) => [run, token]))];
-    const tokens = runs.sort(([a], [b]) => Number(a - b)).map(([, token]) => token);
-    expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
-    const writers = accepted.map(({ run }) => run);
-    expect(writers).toEqual(writers.toSorted((a, b) => Number(a - b)));
-  });
+      const runs = [...new Map([...accepted, ...refused].map(({ run, token }) => [run, token]))];
+      const tokens = runs.sort(([a], [b]) => Number(a - b)).map(([, token]) => token);
+      expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
+      const writers = accepted.map(({ run }) => run);
+      expect(writers).toEqual(writers.toSorted((a, b) => Number(a - b)));
+    },
+    3 * BOUND_MS,
+  );
 }
 
 async function tokenIn({ lease }: Engine): Promise<number> {

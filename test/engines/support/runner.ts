@@ -7,11 +7,13 @@ import { postgresLease } from "gossip/postgres";
 import pg from "pg";
 import { serve } from "../../support/child.js";
 
-const durationMs = 1_500;
+/** Each call to the engine has a quarter of this, which on a busy machine must suffice for a new connection. */
+const durationMs = 4_000;
 const errors: string[] = [];
 let peer: Peer;
 let job: { isRunning: boolean };
 let reads = 0;
+let lastToken = 0;
 
 serve({
   async start(options, { postgres, kubernetes }) {
@@ -30,6 +32,7 @@ serve({
       "faults",
       async ({ signal, token }) => {
         const run = process.hrtime.bigint();
+        lastToken = token;
         // It writes before it looks at the signal, as a function does that is paused between the two.
         do {
           process.send?.({ run, token });
@@ -39,6 +42,11 @@ serve({
       },
       { lease: { ...store, read }, onError: (error) => errors.push(error.message) },
     );
+  },
+  /** Stops this process if its function runs, in one step with that check. Prints the run's token, or 0. */
+  pauseRun() {
+    console.log(String(job.isRunning ? lastToken : 0));
+    if (job.isRunning) process.kill(process.pid, "SIGSTOP");
   },
   status: () => ({
     isRunning: job.isRunning,
