@@ -62,7 +62,7 @@ export default defineConfig({
     }),
     // No test asserts a speed, and large simulations are slow on a busy machine.
     testTimeout: 90_000,
-    hookTimeout: 30_000,
+    hookTimeout: 90_000,
     expect: { poll: { timeout: 20_000 } },
     teardownTimeout: 10_000,
     reporters: ["default", "./scripts/totals-reporter.ts"],

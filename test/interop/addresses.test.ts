@@ -10,31 +10,28 @@ forEachFailureDetection(() => {
   test.each([
     ["localhost", "127.0.0.1:0"],
     ["127.0.0.1", "[::]:0"],
-  ])(
-    "a legacy peer that is known as %s and listens on %s is one member",
-    async (host, listen) => {
-      const cluster = new MixedCluster();
-      const original = await cluster.startOriginal({ name: "original", listen });
-      const port = original.addr.split(":").at(-1);
-      const seeds = [`${host}:${port}`];
-      // It lists itself twice from now on.
-      await original.addSeed(`${host}:${port}`);
-      expect(original.getMembers().size).toBe(2);
-      const first = await startPeer({ name: "first", seeds });
-      const second = await startPeer({ name: "second", seeds: [first.address] });
-      const expected = {
-        [original.addr]: "original",
-        [first.address]: "first",
-        [second.address]: "second",
-      };
-      const expectAll = () => {
-        for (const peer of [first, second]) expect(namesSeenBy(peer)).toEqual(expected);
-      };
-      await eventually(expectAll);
-      await cluster.untilExchanges(20);
-      expectAll();
-    },
-  );
+  ])("a legacy peer that is known as %s and listens on %s is one member", async (host, listen) => {
+    const cluster = new MixedCluster();
+    const original = await cluster.startOriginal({ name: "original", listen });
+    const port = original.addr.split(":").at(-1);
+    const seeds = [`${host}:${port}`];
+    // It lists itself twice from now on.
+    await original.addSeed(`${host}:${port}`);
+    expect(original.getMembers().size).toBe(2);
+    const first = await startPeer({ name: "first", seeds });
+    const second = await startPeer({ name: "second", seeds: [first.address] });
+    const expected = {
+      [original.addr]: "original",
+      [first.address]: "first",
+      [second.address]: "second",
+    };
+    const expectAll = () => {
+      for (const peer of [first, second]) expect(namesSeenBy(peer)).toEqual(expected);
+    };
+    await eventually(expectAll);
+    await cluster.untilExchanges(20);
+    expectAll();
+  });
 
   test("a legacy peer's failure is explained", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });

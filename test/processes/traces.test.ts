@@ -25,7 +25,7 @@ test("examples/traces.ts: one OpenTelemetry trace spans three processes", async 
     "orders: publish placed": "orders: handle order",
     "mail: send mail": "orders: publish placed",
   });
-}, 60_000);
+});
 
 test("reports the error of a handler and of its request", async () => {
   await using peer = await Peer.start({ address: "127.0.0.1:0" });

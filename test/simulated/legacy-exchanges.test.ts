@@ -187,26 +187,22 @@ between("asks the seeds after it loses a member", [1, 1], (scene) => {
   stage.until("the seed is asked", () => seed.received.length > before, 5_100);
 });
 
-between(
-  "raises its version until a legacy peer lists it",
-  [0, 1],
-  ({ stage, subject, others }) => {
-    const original = nth(others, 0);
-    const version = subject.core?.own.version ?? 0;
-    original.answer = () => [said(original.address, 3)];
-    call(subject, said(original.address, 3));
-    stage.pass(SOON_MS);
-    const versions = original.heardOf(subject.address).map((record) => record.version - version);
-    stage.check(
-      "the version rises at once by two, and each further rise doubles",
-      versions.slice(0, 4).join() === "0,2,6,14",
-    );
-    stage.check(
-      "the legacy peer never receives its own record",
-      original.heardOf(original.address).length === 0,
-    );
-  },
-);
+between("raises its version until a legacy peer lists it", [0, 1], ({ stage, subject, others }) => {
+  const original = nth(others, 0);
+  const version = subject.core?.own.version ?? 0;
+  original.answer = () => [said(original.address, 3)];
+  call(subject, said(original.address, 3));
+  stage.pass(SOON_MS);
+  const versions = original.heardOf(subject.address).map((record) => record.version - version);
+  stage.check(
+    "the version rises at once by two, and each further rise doubles",
+    versions.slice(0, 4).join() === "0,2,6,14",
+  );
+  stage.check(
+    "the legacy peer never receives its own record",
+    original.heardOf(original.address).length === 0,
+  );
+});
 
 between(
   "withholds the former record from a legacy peer that restarted",

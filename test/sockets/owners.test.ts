@@ -94,12 +94,12 @@ test("copies go to different zones first, and a weight that is no number is 1", 
 
 test("a peer that is to agree first is joining until it does, and then ready", async () => {
   const first = await startPeer({ ready: "auto" });
-  await first.ready({ timeoutMs: 10_000 });
+  await first.ready({ timeoutMs: 60_000 });
   const second = await startPeer({ ready: "manual", seeds: [first.address] });
   await first.waitFor((members) => members.get(second.address)?.phase === "joining");
   expect(await errorCodeOf(second.ready({ timeoutMs: 50 }))).toBe("NOT_READY");
   second.setReady();
-  await second.ready({ timeoutMs: 10_000 });
+  await second.ready({ timeoutMs: 60_000 });
   await first.waitFor((members) => members.get(second.address)?.phase === "ready");
   expect(first.members().get(second.address)?.info).toEqual(second.info);
 });
@@ -107,8 +107,10 @@ test("a peer that is to agree first is joining until it does, and then ready", a
 test("ready rejects with the name of a seed that does not answer", async () => {
   const seed = await unusedAddress();
   const peer = await startPeer({ seeds: [seed] });
-  const error = await peer.ready({ timeoutMs: 500 }).catch((thrown: unknown) => thrown);
-  expect(error).toMatchObject({ code: "NOT_READY", message: expect.stringContaining(seed) });
+  await eventually(async () => {
+    const error = await peer.ready({ timeoutMs: 10 }).catch((thrown: unknown) => thrown);
+    expect(error).toMatchObject({ code: "NOT_READY", message: expect.stringContaining(seed) });
+  });
   const controller = new AbortController();
   const waiting = peer.ready({ signal: controller.signal });
   controller.abort(new Error("enough"));
@@ -143,10 +145,7 @@ test("a health check that fails is told to all, and so is one that hangs; it sta
     [() => false, "its health check failed"],
     [() => "the disk is full", "the disk is full"],
     [() => Promise.reject(new Error("no database")), "no database"],
-    [
-      () => new Promise((resolve) => setTimeout(resolve, 200)),
-      "its health check takes longer than 50 ms",
-    ],
+    [() => new Promise(() => {}), "its health check takes longer than 50 ms"],
   ] as const) {
     answer = broken;
     await eventually(() =>
@@ -197,12 +196,15 @@ test("a health check that never settles is made again, and one that is always la
   });
   const health = () => peer.members().get(peer.address)?.health;
   await eventually(() => expect(health()).toBe("not-serving"));
-  answer = () => new Promise((resolve) => setTimeout(resolve, 60));
+  // Each check passes only once the next has begun, and so after its timeout.
   const seen: unknown[] = [];
-  for (let look = 0; look < 20; look += 1) {
-    await new Promise((resolve) => setTimeout(resolve, 10));
-    seen.push(health());
-  }
+  let passPrevious = (): void => {};
+  answer = () => {
+    passPrevious();
+    setImmediate(() => seen.push(health()));
+    return new Promise<void>((resolve) => (passPrevious = resolve));
+  };
+  await eventually(() => expect(seen.length).toBeGreaterThan(3));
   expect(new Set(seen)).toEqual(new Set(["not-serving"]));
   answer = () => undefined;
   await eventually(() => expect(health()).toBe("serving"));

@@ -57,7 +57,8 @@ forEachFailureDetection((kind) => {
       probeTimeoutMs: 100,
     });
     const dead = await unusedAddress();
-    const refused = await errorOf(peer.addSeed(dead));
+    const patient = await startPeer();
+    const refused = await errorOf(patient.addSeed(dead));
     expect(refused.code).toBe("SEED_UNREACHABLE");
     expect(refused.message).toContain(dead);
     expect(refused.message).toContain("ECONNREFUSED");

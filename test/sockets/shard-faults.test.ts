@@ -32,7 +32,7 @@ test("a holder that wakes after it was declared failed runs no handler, and yiel
   holder.kill("SIGCONT");
   await holder.messages.next();
   expect(holder.stdout.split("\n").slice(0, 2)).toEqual(["open", "close conflict"]);
-}, 60_000);
+});
 
 test("a handler that hangs fails its own request, and the state is still handed over", async () => {
   const [a, b] = await startCluster(2);

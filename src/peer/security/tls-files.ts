@@ -103,9 +103,7 @@ function checkTogether(material: TlsMaterial, option: string): void {
     throw invalid(`${option} holds no certificate: check the files of ca and cert`);
   }
   if (!own.checkPrivateKey(key)) {
-    throw invalid(
-      `${option}.key is not the key of ${option}.cert: give a matching pair`,
-    );
+    throw invalid(`${option}.key is not the key of ${option}.cert: give a matching pair`);
   }
   attempt(() => createSecureContext({ ...material }), `${option} cannot be used`);
 }

@@ -49,16 +49,19 @@ test("a peer that has not joined must report a reason", () => {
   expect(check()).toEqual([expect.stringMatching(/^truth: .* not why$/)]);
 });
 
-test.each<QueueName>(["unsentBytes", "links"])("the queue %s must stay within its limit", (name) => {
-  const { one, check } = cluster();
-  const stats = one.peer.stats();
-  const { limit } = stats.queues[name];
-  const holds = (length: number): void => {
-    const queues = { ...stats.queues, [name]: { length, limit } };
-    vi.spyOn(one.peer, "stats").mockReturnValue({ ...stats, queues });
-  };
-  holds(limit);
-  expect(check()).toEqual([]);
-  holds(limit + 1);
-  expect(check()).toEqual([expect.stringContaining(`limits: ${one.address} holds ${limit + 1}`)]);
-});
+test.each<QueueName>(["unsentBytes", "links"])(
+  "the queue %s must stay within its limit",
+  (name) => {
+    const { one, check } = cluster();
+    const stats = one.peer.stats();
+    const { limit } = stats.queues[name];
+    const holds = (length: number): void => {
+      const queues = { ...stats.queues, [name]: { length, limit } };
+      vi.spyOn(one.peer, "stats").mockReturnValue({ ...stats, queues });
+    };
+    holds(limit);
+    expect(check()).toEqual([]);
+    holds(limit + 1);
+    expect(check()).toEqual([expect.stringContaining(`limits: ${one.address} holds ${limit + 1}`)]);
+  },
+);

@@ -48,12 +48,9 @@ describe("a fork", () => {
     [42, "network", [573_194_946, 1_938_393_531, 1_471_590_996, 736_051_639]],
     [42, "faults", [3_793_547_197, 3_441_119_696, 2_571_128_351, 480_116_347]],
     [0, "", [92_666_561, 1_691_257_186, 3_098_978_011, 1_988_692_565]],
-  ])(
-    "gives the golden numbers for seed %d and purpose '%s'",
-    (seed, purpose, numbers) => {
-      expect(firstOf(forkRandom(seed, purpose))).toEqual(numbers);
-    },
-  );
+  ])("gives the golden numbers for seed %d and purpose '%s'", (seed, purpose, numbers) => {
+    expect(firstOf(forkRandom(seed, purpose))).toEqual(numbers);
+  });
 
   test("is independent of draws from another fork of the seed", () => {
     const alone = firstOf(forkRandom(42, "network"));

@@ -167,21 +167,24 @@ describe("a seed's DNS name", () => {
 
 describe("a machine that sleeps", () => {
   /** What becomes of a cluster of three while one sleeps, and once it is awake. */
-  test.each([true, false])("is declared failed, and rejoins when it wakes (counts sleep: %s)", (counts) => {
-    const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
-    sim.expectAgreement({ withinMs: 10_000 });
-    const sleeper = sim.peer(2);
-    const dials = sleeper.host.counters.dials;
-    sim.sleep(sleeper);
-    sim.runFor(20_000);
-    expect(sim.peer(0).peer.members().has(sleeper.address)).toBe(false);
-    expect(sleeper.host.counters.dials).toBe(dials);
-    sim.wake(sleeper, { countsSleep: counts });
-    sim.expectAgreement({ withinMs: 30_000 });
-    expect(sizesAfter(sim, 1_000)).toEqual([3, 3, 3]);
-    // Only one whose clock went on can know that it slept.
-    expect(sleeper.native?.counters.stalls).toBe(counts ? 1 : 0);
-  });
+  test.each([true, false])(
+    "is declared failed, and rejoins when it wakes (counts sleep: %s)",
+    (counts) => {
+      const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
+      sim.expectAgreement({ withinMs: 10_000 });
+      const sleeper = sim.peer(2);
+      const dials = sleeper.host.counters.dials;
+      sim.sleep(sleeper);
+      sim.runFor(20_000);
+      expect(sim.peer(0).peer.members().has(sleeper.address)).toBe(false);
+      expect(sleeper.host.counters.dials).toBe(dials);
+      sim.wake(sleeper, { countsSleep: counts });
+      sim.expectAgreement({ withinMs: 30_000 });
+      expect(sizesAfter(sim, 1_000)).toEqual([3, 3, 3]);
+      // Only one whose clock went on can know that it slept.
+      expect(sleeper.native?.counters.stalls).toBe(counts ? 1 : 0);
+    },
+  );
 });
 
 test("a bandwidth limit delays a peer's messages until it is lifted", () => {

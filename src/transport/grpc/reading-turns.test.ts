@@ -1,5 +1,6 @@
 import * as timers from "node:timers";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { eventually } from "../../../test/support/eventually.js";
 import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
 import { ReadingTurns } from "./reading-turns.js";
 
@@ -70,5 +71,5 @@ test("jobs beyond a turn wait for the next one, in order, unless they are cancel
   for (const job of [jobOf("second"), cancelled, jobOf("third")]) turns.run(job);
   turns.cancel(cancelled);
   expect(done).toEqual(["at once"]);
-  await vi.waitFor(() => expect(done).toEqual(["at once", "second", "third"]));
+  await eventually(() => expect(done).toEqual(["at once", "second", "third"]));
 });

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { gossip, gossipChild } from "../../support/command.js";
 import { startPeer } from "../../support/peers.js";
 
-test("request, request-any and ask send headers", { timeout: 60_000 }, async () => {
+test("request, request-any and ask send headers", async () => {
   const peer = await startPeer();
   const admin = await startAdmin(peer, { address: "127.0.0.1:0" });
   onTestFinished(() => admin.close());
@@ -24,9 +24,7 @@ test("request, request-any and ask send headers", { timeout: 60_000 }, async () 
   }
 });
 
-test("a ready pattern subscriber gets a message without retention", {
-  timeout: 60_000,
-}, async () => {
+test("a ready pattern subscriber gets a message without retention", async () => {
   const reader = await startPeer();
   const writer = await startPeer({ seeds: [reader.address] });
   const [readerHost = "", writerHost = ""] = await Promise.all(

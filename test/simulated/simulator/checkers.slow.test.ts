@@ -154,9 +154,12 @@ function catches(invariant, fault, scenario: keyof typeof SCENARIOS, breakCore, 
   });
 }
 
-test.each(Object.entries(SCENARIOS))("the unmodified core passes the scenario %s", async (_, run) => {
-  expect(await run(() => true)).toEqual([]);
-});
+test.each(Object.entries(SCENARIOS))(
+  "the unmodified core passes the scenario %s",
+  async (_, run) => {
+    expect(await run(() => true)).toEqual([]);
+  },
+);
 
 test("every invariant is tried on a broken core", () => {
   expect(caught).toEqual(new Set(INVARIANTS));

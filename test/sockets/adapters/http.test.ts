@@ -192,7 +192,10 @@ const SERVER = `
   import { healthHandler, shutDownOnSignal } from "gossip/http";
   const peer = await Peer.start({ address: "127.0.0.1:0", seeds: [process.argv[1]] });
   await peer.ready();
-  peer.handle("slow", {}, () => new Promise((resolve) => setTimeout(resolve, 500, "worked")));
+  peer.handle("slow", {}, () => {
+    console.log("working");
+    return new Promise((resolve) => setTimeout(resolve, 500, "worked"));
+  });
   const server = createServer((request, response) => {
     process.stdout.write("asked\\n");
     setTimeout(() => response.end("done"), 300);
@@ -214,17 +217,18 @@ test("on SIGTERM a process takes no more work, finishes what it has, leaves, and
     }
   })();
   const port = await child.lines.next();
-  const answer = fetch(`http://127.0.0.1:${Number(port)}/`);
   await expect.poll(() => other.members().size).toBe(2);
   const address = [...other.members().keys()].find((each) => each !== other.address) ?? "";
   const worked = other.request(address, "slow");
-  await fetch(`http://127.0.0.1:${Number(port)}/`);
+  await child.lines.next((line) => line === "working");
+  const answer = fetch(`http://127.0.0.1:${Number(port)}/`);
+  await child.lines.next((line) => line === "asked");
   child.kill("SIGTERM");
   const { code, signal, stdout } = await child.ended;
   expect([code, signal]).toEqual([null, "SIGTERM"]);
   expect(await (await answer).text()).toBe("done");
   expect(await worked).toBe("worked");
-  expect(stdout).toBe(`${port}\nasked\nasked\nthe end\n`);
+  expect(stdout).toBe(`${port}\nworking\nasked\nthe end\n`);
   await watching;
   expect(seen.slice(-2)).toEqual(["cordoned", "gone"]);
 });

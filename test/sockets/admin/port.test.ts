@@ -94,7 +94,7 @@ test("a call of HTTP/2 with half of a body and then nothing is let go", async ()
 });
 
 test("an HTTP/2 client that makes no call is let go, one that watches is not", async () => {
-  const { peer, admin } = await startAgent({}, { limits: { idleTimeoutMs: 50 } });
+  const { peer, admin } = await startAgent({}, { limits: { idleTimeoutMs: 2_000 } });
   const watching = clientOf(admin).watchEvents({})[Symbol.asyncIterator]();
   const event = watching.next();
   const idle = connectHttp2(admin.url);

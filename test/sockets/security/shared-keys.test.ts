@@ -176,7 +176,7 @@ test("a rotation under load fails no member and loses no message", async () => {
     expect(received).toEqual(topics.map(() => ({ messages: rounds * peers.length, others: [] })));
   });
   expect(failures).toEqual([]);
-}, 90_000);
+});
 
 test("a keys file is reread, and a bad one changes nothing", async () => {
   const keysFile = join(testFolder(), "gossip.keys");

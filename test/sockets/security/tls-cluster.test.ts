@@ -44,7 +44,7 @@ test("the authority is replaced without losing a member", async () => {
   const late = await startTlsPeer(await authority.issue({}, [authority, next]));
   await errorOf(late.peer.addSeed(peers[0]?.address ?? ""));
   await eventually(() => expect(peers[0]?.stats().tlsRefused.untrusted).toBeGreaterThan(0));
-}, 60_000);
+});
 
 test("a link ends when the authority of the other side is trusted no more, whoever opened it", async () => {
   const next = await TestAuthority.make("the next authority");
@@ -60,7 +60,7 @@ test("a link ends when the authority of the other side is trusted no more, whoev
   await eventually(() => expect(linked()).toEqual([other.peer.address]));
   await eventually(() => expect(changed.peer.stats().tlsRefused.untrusted).toBeGreaterThan(0));
   expect(linked()).toEqual([other.peer.address]);
-}, 60_000);
+});
 
 test("a handshake that began under an authority that is dropped by its end lets nobody in", async () => {
   const next = await TestAuthority.make("the next authority");
@@ -77,7 +77,7 @@ test("a handshake that began under an authority that is dropped by its end lets 
   slow.release();
   await closed;
   expect(peer.links()).toEqual([]);
-}, 60_000);
+});
 
 /** Leads to a peer, and holds back all but the first that the caller says. */
 async function slowConnection(address: string) {
@@ -104,7 +104,8 @@ async function slowConnection(address: string) {
 }
 
 test("a link ends with the certificate of the other side, and comes back with a new one", async () => {
-  const short = await authority.issue({ to: 4_000 });
+  // OpenSSL reads the real clock, and the peers must join before this time.
+  const short = await authority.issue({ to: 10_000 });
   const [lasting, brief] = await startTlsCluster([sound, short]);
   if (brief === undefined) return expect.fail("there are two");
   const expiresAt = brief.peer.stats().certificateExpiresAt ?? 0;
@@ -117,7 +118,7 @@ test("a link ends with the certificate of the other side, and comes back with a 
   await brief.peer.reloadTls(sound);
   await eventually(() => expectAllSeeAll([lasting.peer, brief.peer]));
   await eventually(() => expect(lasting.peer.links()).toHaveLength(1));
-}, 60_000);
+});
 
 test("certificates that cannot be used change nothing, and say why", async () => {
   const { peer } = await startTlsPeer(sound);

@@ -16,7 +16,7 @@ import {
   textsOf,
   UNARY,
 } from "./calling.js";
-import { useFakeTimers } from "./fake-timers.js";
+import { FAKE_TIMEOUT_MS, useFakeTimers } from "./fake-timers.js";
 import { FRAME, FrameReader, frame } from "./frames.js";
 import { framed } from "./http2-caller.js";
 import {
@@ -44,16 +44,20 @@ describe("a call to a silent server", () => {
     const server = await TestTcpServer.start((socket) => socket.resume());
     const caller = newTransport();
     const { address } = server;
-    const calls = Array.from({ length: 20 }, () => callBy(caller, { address, timeoutMs: 300 }));
+    useFakeTimers();
+    const calls = Array.from({ length: 20 }, () =>
+      callBy(caller, { address, timeoutMs: FAKE_TIMEOUT_MS }),
+    );
+    await eventually(() => expect(server.connections).toBeGreaterThan(0));
+    await vi.advanceTimersByTimeAsync(FAKE_TIMEOUT_MS);
     const outcomes = await Promise.all(calls);
     expect(new Set(outcomes.map((outcome) => errorOf(outcome).code))).toEqual(
       new Set(["CALL_TIMEOUT"]),
     );
     expect(errorOf(outcomes[0] ?? expect.fail()).message).toBe(
-      `${address} did not answer within 300 ms`,
+      `${address} did not answer within ${FAKE_TIMEOUT_MS} ms`,
     );
     expect(caller.connectionCount).toBe(0);
-    expect(server.connections).toBeGreaterThan(0);
     // The server has seen the end of each of them; it never ends one itself.
     await eventually(() => {
       expect(Array.from(server.sockets, (socket) => socket.readableEnded)).not.toContain(false);
@@ -96,9 +100,12 @@ describe("a call to a silent server", () => {
     });
     const caller = newTransport();
     const { address } = server;
-    const slow = callBy(caller, { address, method: UNARY });
-    const lost = await callBy(caller, { address, method: STREAM, timeoutMs: 300 });
-    expect(errorOf(lost).code).toBe("CALL_TIMEOUT");
+    useFakeTimers();
+    const slow = callBy(caller, { address, method: UNARY, timeoutMs: 600_000 });
+    const lost = callBy(caller, { address, method: STREAM, timeoutMs: FAKE_TIMEOUT_MS });
+    await eventually(() => expect(streams.size).toBe(2));
+    await vi.advanceTimersByTimeAsync(FAKE_TIMEOUT_MS);
+    expect(errorOf(await lost).code).toBe("CALL_TIMEOUT");
     await eventually(() => expect(streams.get(STREAM)?.closed).toBe(true));
 
     const stream = streams.get(UNARY) ?? expect.fail("the call is not there");

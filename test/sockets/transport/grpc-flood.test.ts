@@ -41,4 +41,4 @@ test("a million messages in one call are answered, and not kept", async () => {
   const caller = newTransport();
   const next = await callBy(caller, { address, messages: [message("and one more")] });
   expect(textsOf(next)).toEqual(["kept 1, dropped 0"]);
-}, 90_000);
+});

@@ -9,9 +9,10 @@ import {
   type ServerOptions,
   status,
 } from "@grpc/grpc-js";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { callBy, errorOf, message, newTransport, STREAM, textsOf } from "./calling.js";
+import { FAKE_TIMEOUT_MS, useFakeTimers } from "./fake-timers.js";
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -71,7 +72,11 @@ test.each([
 test("the server learns the deadline, and sees the call cancelled", async () => {
   const calls: Call[] = [];
   const { call } = await serve((one) => calls.push(one));
-  expect(errorOf(await call({ timeoutMs: 1_000 })).code).toBe("CALL_TIMEOUT");
+  useFakeTimers();
+  const outcome = call({ timeoutMs: FAKE_TIMEOUT_MS });
+  await eventually(() => expect(calls).toHaveLength(1));
+  await vi.advanceTimersByTimeAsync(FAKE_TIMEOUT_MS);
+  expect(errorOf(await outcome).code).toBe("CALL_TIMEOUT");
   await eventually(() => expect(calls[0]?.cancelled).toBe(true));
   expect(Number(calls[0]?.getDeadline())).toBeLessThan(Number.POSITIVE_INFINITY);
 });

@@ -9,7 +9,7 @@ import { eventually } from "../../support/eventually.js";
 import { portOf, Road, unusedAddress } from "../../support/hosts.js";
 import { TestNames } from "../../support/test-names.js";
 import { callBy, closedAtEnd, message, newTransport, textsOf } from "./calling.js";
-import { useFakeTimers } from "./fake-timers.js";
+import { FAKE_TIMEOUT_MS, useFakeTimers } from "./fake-timers.js";
 import { Http2Caller } from "./http2-caller.js";
 import { respondTo, TestHttp2Server } from "./http2-server.js";
 import { hostLinks, LINK, TestLink } from "./linking.js";
@@ -157,7 +157,7 @@ describe("the lifetime of a link", () => {
     useFakeTimers();
     const host = await hostLinks(newTransport(), (link) => link.send("welcome"), SHORT);
     const caller = newTransport();
-    const near = TestLink.open(caller, { address: host.address, timeoutMs: 1_000 });
+    const near = TestLink.open(caller, { address: host.address, timeoutMs: FAKE_TIMEOUT_MS });
     await eventually(() => expect(near.texts).toEqual(["welcome"]));
     const far = await host.first();
     await vi.advanceTimersByTimeAsync(24 * 60 * 60_000);

@@ -20,7 +20,7 @@ import {
   textsOf,
   UNARY,
 } from "./calling.js";
-import { useFakeTimers } from "./fake-timers.js";
+import { FAKE_TIMEOUT_MS, useFakeTimers } from "./fake-timers.js";
 import { FRAME } from "./frames.js";
 import { framed, Http2Caller } from "./http2-caller.js";
 import { RawCaller } from "./raw-caller.js";
@@ -143,12 +143,14 @@ describe("a caller that does not read", () => {
   };
 
   test("the answer loses its connection, and others are served meanwhile", async () => {
-    const address = await startServer(muchOrEcho, { sendTimeoutMs: 3_000 });
+    useFakeTimers();
+    const address = await startServer(muchOrEcho, { sendTimeoutMs: FAKE_TIMEOUT_MS });
     const caller = new Http2Caller(address);
     const call = caller.begin().end();
     await eventually(() => expect(call.stream.readableLength).toBeGreaterThan(0));
     await expectServing(address);
     expect(caller.isClosed).toBe(false);
+    await vi.advanceTimersByTimeAsync(FAKE_TIMEOUT_MS);
     await caller.waitForClose();
     await expectServing(address);
   });

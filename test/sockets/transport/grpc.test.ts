@@ -1,6 +1,6 @@
 // What the transport has to do, with and without TLS. The other files of this folder have misbehaving networks and peers.
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { GossipErrorCode } from "../../../src/base/core/errors.js";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
@@ -28,6 +28,7 @@ import {
   toTexts,
   UNARY,
 } from "./calling.js";
+import { FAKE_TIMEOUT_MS, useFakeTimers } from "./fake-timers.js";
 import { describeLinkEnds, describeLinks } from "./link-conformance.js";
 import { describePortProbes } from "./port-probe-conformance.js";
 
@@ -166,9 +167,11 @@ function describeFailures(newTransport: () => Transport): void {
     const address = await listenWith(listener, (_, respond) => responds.push(respond));
     const caller = newTransport();
 
-    const outcome = await callBy(caller, { address, timeoutMs: 300 });
-    expect(errorOf(outcome).code).toBe("CALL_TIMEOUT");
-    expect(responds).toHaveLength(1);
+    useFakeTimers();
+    const outcome = callBy(caller, { address, timeoutMs: FAKE_TIMEOUT_MS });
+    await eventually(() => expect(responds).toHaveLength(1));
+    await vi.advanceTimersByTimeAsync(FAKE_TIMEOUT_MS);
+    expect(errorOf(await outcome).code).toBe("CALL_TIMEOUT");
 
     responds[0]?.([message("too late")]);
     const next = callBy(caller, { address });

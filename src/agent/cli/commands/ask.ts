@@ -59,9 +59,7 @@ async function askMembers(name: string, text: string | undefined, flags: AskFlag
     print(answer, () => console.log(replyLine(reply)));
   }
   if (asked === 0) {
-    throw new CommandFailed(
-      `nobody was asked: no live member matches ${JSON.stringify(where)}`,
-    );
+    throw new CommandFailed(`nobody was asked: no live member matches ${JSON.stringify(where)}`);
   }
   if (failed === 0) return;
   throw new CommandFailed(

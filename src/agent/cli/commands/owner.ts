@@ -28,7 +28,9 @@ export function ownerCommand(): Command {
       const answer = await ask(flags, (client, options) => client.getOwners(request, options));
       printAnswer("owner", answer, flags, () => {
         if (answer.owners.length === 0) {
-          throw new AdminRefusal("nobody owns that key: no member accepts work, or none matches the filter");
+          throw new AdminRefusal(
+            "nobody owns that key: no member accepts work, or none matches the filter",
+          );
         }
         for (const { address } of answer.owners) console.log(printable(address));
       });

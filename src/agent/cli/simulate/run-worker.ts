@@ -48,7 +48,8 @@ async function end(): Promise<void> {
 /** Resolves once the report is sent. */
 function tell(report: RunReport): Promise<void> {
   return new Promise((resolve) => {
-    if (process.send === undefined) throw new Error("only the simulator's pool can start this worker");
+    if (process.send === undefined)
+      throw new Error("only the simulator's pool can start this worker");
     process.send(report, () => resolve());
   });
 }
