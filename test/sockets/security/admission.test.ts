@@ -47,7 +47,7 @@ describe("a cluster with a name", () => {
   test("cannot be judged by the legacy rule", async () => {
     const error = await errorOf(startPeer({ cluster: "blue", failureDetection: "immediate" }));
     expect(error.code).toBe("INVALID_OPTION");
-    expect(error.message).toContain("turn off");
+    expect(error.message).toContain("remove either");
   });
 });
 
