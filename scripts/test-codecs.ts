@@ -16,12 +16,12 @@ import { buf } from "./buf.js";
 
 const TEMPLATE = "test/buf.gen.yaml";
 const FOLDER = "test/gen";
-const HASH_FILE = join(FOLDER, "inputs.sha256");
+const HASH_FILE = ".cache/test-codecs.sha256";
 
 /** Does nothing if the code is up to date. Files are replaced atomically, because another run may be reading them. */
 export function setup(): void {
-  const hash = hashOf([TEMPLATE, "package-lock.json", ...filesIn("proto")]);
-  if (existsSync(HASH_FILE) && readFileSync(HASH_FILE, "utf8") === hash) return;
+  mkdirSync(FOLDER, { recursive: true });
+  if (existsSync(HASH_FILE) && readFileSync(HASH_FILE, "utf8") === currentHash()) return;
   mkdirSync(".cache", { recursive: true });
   const scratch = mkdtempSync(".cache/test-codecs-");
   try {
@@ -31,7 +31,7 @@ export function setup(): void {
       mkdirSync(dirname(target), { recursive: true });
       renameSync(file, target);
     }
-    writeFileSync(HASH_FILE, hash);
+    writeFileSync(HASH_FILE, currentHash());
   } finally {
     rmSync(scratch, { recursive: true });
   }
@@ -44,7 +44,9 @@ function filesIn(folder: string): string[] {
     .sort();
 }
 
-function hashOf(files: readonly string[]): string {
+/** Covers the output too, because a checkout of an older commit replaces or deletes it. */
+function currentHash(): string {
+  const files = [TEMPLATE, "package-lock.json", ...filesIn("proto"), ...filesIn(FOLDER)];
   const hash = createHash("sha256");
   for (const file of files) hash.update(readFileSync(file));
   return hash.digest("hex");
