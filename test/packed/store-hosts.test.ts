@@ -127,7 +127,7 @@ test("the recipe of REDIS.md keeps a user of connect-redis logged in, for as lon
   app.get("/move", async (_, response) => {
     const [id] = await before.ids();
     await redis.pexpire(`sess:${id}`, 1_200_000);
-    await redis.mset("sess:endless", "{}", "other", "no session");
+    await redis.mset("sess:endless", "{}", "other", "{}", "sess:lock", "no session");
     const { stdout: input } = await startNode([script, `redis://${broker.address}`]).ended;
     const { stdout } = await gossip(["store", "import", "sessions", "--admin", admin.address], {
       input,
