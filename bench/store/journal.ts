@@ -1,31 +1,27 @@
 // What a journal costs one member that holds a whole store: disk, replay and compaction.
 
-import { mkdtempSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import type { Child } from "../../test/support/child.js";
 import type { Figures } from "../support/report.js";
+import { newDataDir, startMember } from "./cluster.js";
 
 function segmentsIn(dataDir: string): string[] {
   return readdirSync(dataDir).filter((name) => name.endsWith(".journal"));
 }
 
-export async function journalFigures(
-  start: () => Child,
-  folder: string,
-  keys: number,
-): Promise<Figures> {
-  const dataDir = mkdtempSync(join(folder, "lone-"));
+export async function journalFigures(keys: number): Promise<Figures> {
+  const dataDir = newDataDir();
   const sizeOf = (name: string): number =>
     statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0;
-  const writer = start();
-  await writer.call("start", [], true, dataDir);
+  const writer = startMember();
+  await writer.call("start", [], true, { dataDir });
   await writer.call("fill", keys, ["journalSet"]);
   await writer.stop();
 
-  const member = start();
+  const member = startMember();
   await member.call("residentBytes");
   const startMs = performance.now();
-  await member.call("start", [], true, dataDir);
+  await member.call("start", [], true, { dataDir });
   const replayMs = performance.now() - startMs;
 
   // The keys are overwritten until a compaction has added a segment, and has removed the others.
