@@ -13,6 +13,9 @@ import { callBack, fittingKey } from "./store-keys.js";
 export type { StoreAdapterOptions } from "./adapter-store.js";
 export type { PeerOrPromise } from "./starting-peer.js";
 
+/** A session that is read often comes from the near cache, whose expiry lacks the routine touches of this time. */
+const EXPIRY_LAG_MS = 3_000;
+
 /** A session or a request of the host. */
 // biome-ignore lint/suspicious/noExplicitAny: it must fit the types of both hosts, which applications extend
 export type HostObject = any;
@@ -50,7 +53,7 @@ export class SessionStore extends EventEmitter {
       if (entry?.value?.cookie) this.#reads.set(entry.value, { key, entry, atMs: Date.now() });
       return sessionOf(entry);
     };
-    return callBack(this.store.entry(key).then(onEntry), callback);
+    return callBack(this.store.recentEntry(key, EXPIRY_LAG_MS).then(onEntry), callback);
   }
 
   /** Saves a session until its cookie expires. */

@@ -19,6 +19,7 @@ import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
+  PROBATION_TABLE,
   SHORTAGES_TABLE,
   StoreDirectory,
 } from "./core/store-directory.js";
@@ -67,6 +68,7 @@ export interface StoreStats {
 
 /** The stores that this peer has opened, or of which it keeps copies for others. */
 export class PeerStores implements Feature, Service<StoreFrame> {
+  readonly stepsOnceATurn = true;
   readonly members = new Map<string, StoreMember>();
   readonly #context: MemberContext;
   /** The stores whose journals this peer has looked for. */
@@ -170,7 +172,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   stats(): StoreStats[] {
     const { registry, shards } = this.#context;
-    const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...this.members.keys()]);
+    const own = [...this.members.values()].filter(hasShare).map(({ name }) => name);
+    const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...own]);
     return [...names].sort().map((name) => {
       const member = this.members.get(name);
       const directory = member?.directory ?? this.#directoryOf(name);
@@ -182,14 +185,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         shards: count,
         closedShards: states.filter((state) => state === "closed").length,
         shardsWithoutBackup: states.filter((state) => state !== "backed").length,
-        own:
-          member?.role === "heir" && member.core.copies.all.size === 0 ? undefined : member?.share,
+        own: member && hasShare(member) ? member.share : undefined,
       };
     });
   }
 
   update(now: number): void {
-    for (const { core } of this.members.values()) core.update(now);
+    for (const member of this.members.values()) member.update(now);
     this.#context.blockedMembers.update(now);
   }
 
@@ -237,7 +239,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const member = new StoreMember(this.#context, directory, Math.min(count, SHARD_COUNT));
     if (this.members.size === 0) this.#observe();
     this.members.set(name, member);
-    member.onHoldersChanged();
+    member.run(() => member.onHoldersChanged());
     return member;
   }
 
@@ -279,6 +281,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.members.get(name)?.onHoldersChanged();
     });
     registry.observe(SHORTAGES_TABLE, (name) => this.members.get(name)?.onShortagesChanged());
+    registry.observe(PROBATION_TABLE, (name) => this.members.get(name)?.onPlacementChanged());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
       if (value !== undefined) this.#context.blockedMembers.watch(address, now);
       this.#onBlockedChanged();
@@ -303,4 +306,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     if (this.members.size === 0) onDone();
     else void Promise.all(Array.from(this.members.values(), step)).then(onDone);
   }
+}
+
+/** Whether the application has opened the store, or this member keeps copies for others. */
+function hasShare({ role, core }: StoreMember): boolean {
+  return role !== "heir" || core.copies.all.size > 0;
 }

@@ -9,7 +9,6 @@ import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
-import { afterInput } from "../transport/host/environment.js";
 import type { LocalCopy } from "./core/local-copies.js";
 import { isOlderRelease } from "./core/older-release.js";
 import { PATIENT_TIMEOUT_MS } from "./core/readers.js";
@@ -94,6 +93,7 @@ export class StoreMember implements CalledStore {
   #host: ShardHost | undefined;
   /** Why the holders' options differ, while they do. */
   #optionsFault: string | undefined;
+  #haveHoldersChanged = false;
 
   constructor(context: MemberContext, directory: StoreDirectory, shardCount: number) {
     const { mesh, registry, environment, logger } = context;
@@ -121,10 +121,12 @@ export class StoreMember implements CalledStore {
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.bequest !== undefined || this.#host?.isPaused(shard, now) !== false,
-      mayWriteAlone: () => context.standing().mayTakeOver,
+      // A silent holder answers or fails soon. One that announces its block may stay so for good.
+      mayWriteAlone: () =>
+        context.standing().mayTakeOver &&
+        [...directory.setAside].every((address) => mesh.context.blocked.has(address)),
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
-      afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => this.#reportLater(code, message),
     };
     this.core = new StoreCore(host);
@@ -253,29 +255,28 @@ export class StoreMember implements CalledStore {
     if (status !== "live" && status !== "left") this.core.missing.onFailed(address, now);
   }
 
+  onPlacementChanged(): void {
+    this.core.holder?.onMemberChanged();
+    this.#context.registry.core.recheck();
+    this.#host?.onChanged(undefined);
+  }
+
   onShortagesChanged(): void {
-    if (this.directory.onShortagesChanged()) this.#onPlacementChanged();
+    if (this.directory.onShortagesChanged()) this.onPlacementChanged();
   }
 
   /** A holder, a candidacy or the blocked members have changed. */
   onHoldersChanged(): void {
-    const { holder, shortage } = this.core;
     const { mesh, blockedMembers, hasMinMembersWithout } = this.#context;
     this.waits.lookSoon();
     if (reviewBlocked(this.directory, mesh.context, blockedMembers.silent, hasMinMembersWithout))
-      this.#onPlacementChanged();
-    const own = textOfRules(this.rules);
-    const texts = new Set([...this.directory.holders.values(), ...(holder ? [own] : [])]);
-    shortage.evicts =
-      texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
-    if (holder === undefined) return;
-    if (this.directory.onHoldersChanged()) holder.onMemberChanged();
-    const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
-    const fault =
-      other &&
-      `it has ${own} here, and ${textOfRules(rulesIn(other))} at ${address}. Give all holders the same options`;
-    if (fault && this.#optionsFault === undefined) this.#reportLater("INVALID_OPTION", fault);
-    this.#optionsFault = fault;
+      this.onPlacementChanged();
+    this.#haveHoldersChanged = true;
+  }
+
+  update(now: number): void {
+    if (this.#haveHoldersChanged) this.#reviewHolders();
+    this.core.update(now);
   }
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
@@ -346,10 +347,22 @@ export class StoreMember implements CalledStore {
     this.run(() => mesh.context.later(() => shards.report(error, this.onError, false)));
   }
 
-  #onPlacementChanged(): void {
-    this.core.holder?.onMemberChanged();
-    this.#context.registry.core.recheck();
-    this.#host?.onChanged(undefined);
+  /** It visits every holder, so the changes of one step share it. */
+  #reviewHolders(): void {
+    const { holder, shortage } = this.core;
+    this.#haveHoldersChanged = false;
+    const own = textOfRules(this.rules);
+    const texts = new Set([...this.directory.holders.values(), ...(holder ? [own] : [])]);
+    shortage.evicts =
+      texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
+    if (holder === undefined) return;
+    if (this.directory.onHoldersChanged()) holder.onMemberChanged();
+    const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
+    const fault =
+      other &&
+      `it has ${own} here, and ${textOfRules(rulesIn(other))} at ${address}. Give all holders the same options`;
+    if (fault && this.#optionsFault === undefined) this.#reportLater("INVALID_OPTION", fault);
+    this.#optionsFault = fault;
   }
 
   /** The application must not be called during a step of the core. */

@@ -118,8 +118,20 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /** The value of a key with its version and its expiry, or undefined. */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
+    return this.recentEntry(key, 0);
+  }
+
+  /** @internal The value and the version are exact. The expiry may lack the conditional touches of the last `lagMs`. */
+  recentEntry(
+    key: string,
+    lagMs: number,
+  ): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     return this.#member.caller.call(
-      () => ({ ...this.#operation("get", key), needsExpiry: true }),
+      () => {
+        const operation = this.#operation("get", key);
+        operation.expiryLagMs = lagMs;
+        return operation;
+      },
       (answer, now) => {
         if (answer.value === undefined) return undefined;
         const value = this.#decode(key, answer.value) as ReceivedValue<Schema, Value>;
@@ -211,7 +223,13 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options?: Pick<StoreSetOptions, "ifVersion">,
   ): Promise<boolean> {
     return this.#member.caller.call(() => {
-      const ifVersion = options?.ifVersion;
+      // Release 0.3.0 ignored a third argument, so none is refused.
+      const { ifVersion } = knownOptions(
+        "store.touch",
+        options ?? {},
+        ["ifVersion"],
+        this.#member.logger,
+      );
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("touch", key, undefined, ttlMs, ifVersion);
     }, isDone);
@@ -302,7 +320,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       value,
       ttlMs: ttlMs === undefined ? this.#ttlMs : lifetimeOf(ttlMs),
       ifVersion,
-      needsExpiry: false,
+      expiryLagMs: Infinity,
     };
   }
 

@@ -38,6 +38,22 @@ test("a replaced holder that runs on answers no read from its old copy", async (
   expect(await run(reads)).toEqual(range(60).fill(2));
 });
 
+test("a holder does not write alone beside a silent one that has not failed", async () => {
+  const { sim, store, run } = await cluster(3);
+  await sim.runForAsync(3_000);
+  sim.pause(sim.peer(2));
+  await run(countAll(store));
+  sim.leave(sim.peer(1));
+  await sim.runForAsync(5);
+  const acknowledged = [];
+  for (const index of range(60)) store.set(`k${index}`, 0).then(() => acknowledged.push(index));
+  await sim.runForAsync(200);
+  expect(acknowledged).toEqual([]);
+  sim.resume(sim.peer(2));
+  await sim.runForAsync(3_000);
+  expect(acknowledged).toHaveLength(60);
+});
+
 test.each([
   ["two of five stand still", 5, 2, {}],
   ["one of two stands still", 2, 1, {}],

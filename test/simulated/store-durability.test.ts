@@ -320,6 +320,25 @@ describe("without a disk", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
+  test.each([
+    ["the new members crash", [1, 2], 0],
+    ["its machine fails", [0, 1], 2],
+  ])("with one older member, nothing is lost if %s", async (_, crashing, survivor) => {
+    const { sim, run, boot, open, read } = await cluster(3, {
+      running: 1,
+      dataDir: "",
+      shards: 16,
+    });
+    await sim.runForAsync(15_000);
+    for (const index of [1, 2]) boot(index);
+    const machine = sim.peer(0).address.split(":")[0];
+    sim.peer(1).peer.updateInfo({ name: "", metadata: { machine } });
+    for (const index of [1, 2]) open(index);
+    await sim.runForAsync(3_000);
+    for (const index of crashing) sim.crash(sim.peer(index));
+    expect(await run(read(survivor))).toEqual([1]);
+  });
+
   test("members that name the same machine are not each other's backups", async () => {
     const { sim, run, boot, open, read } = await cluster(4, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3]) {
@@ -330,6 +349,17 @@ describe("without a disk", () => {
     await sim.runForAsync(3_000);
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("a store that an operator has looked into is no longer listed once its holders have gone", async () => {
+    const { sim, run, boot } = await cluster(2, { running: 1, dataDir: "" });
+    boot(1);
+    await sim.runForAsync(3_000);
+    const { peer } = sim.peer(1);
+    expect(await run(peer.runtime.features.stores.visit("s").get("k0"))).toBe(1);
+    sim.crash(sim.peer(0));
+    await sim.runForAsync(3_000);
+    expect(peer.storeStats()).toEqual([]);
   });
 
   test("members keep and pass on the last holder's copies, without becoming holders", async () => {

@@ -37,6 +37,13 @@ test.each([
   expect(world.hit()).toBeUndefined();
 });
 
+test("a read that needs the expiry takes no entry that is older than it allows", () => {
+  const { net, reader } = cached();
+  const isHit = (expiryLagMs) => reader.call("get", "k", { expiryLagMs }).result !== undefined;
+  net.skip(20);
+  expect([1_000, 20, 0].map(isHit)).toEqual([true, false, false]);
+});
+
 test("an entry ends with its key's lifetime", () => {
   const { net, hit } = cached({}, { ttlMs: 300 });
   expect(hit()).toBe("1");
@@ -69,12 +76,14 @@ test("a silent reader delays only its key, and only for its lease, although its 
 });
 
 test.each([
-  ["touch", "1"],
-  ["delete", undefined],
-])("after a %s during a lapse, a new lease gives %s", (name, value) => {
+  ["conditional touch", "1", "touch", true],
+  ["plain touch", undefined, "touch", false],
+  ["delete", undefined, "delete", false],
+])("after a %s during a lapse, a new lease gives %s", (_, value, name, isConditional) => {
   const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
+  const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
   net.skip(1_000);
-  net.caller.run(name, "k", { ttlMs: 90_000 });
+  net.caller.run(name, "k", { ttlMs: 90_000, ifVersion });
   for (const key of ["other", "other"]) reader.call("get", key);
   deliver();
   expect(hit()).toBe(value);

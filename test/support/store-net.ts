@@ -85,7 +85,6 @@ class Member {
       isPaused: () => this.isPaused,
       mayWriteAlone: () => this.mayWriteAlone,
       mayInherit: () => true,
-      afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),
     };
     this.core = new StoreCore(host);
@@ -96,9 +95,9 @@ class Member {
   }
 
   /** Returns the call, which gets its `result` when it ends. */
-  call(name, key, { value, ttlMs = 0, ifVersion } = {}) {
+  call(name, key, { value, ttlMs = 0, ...rest } = {}) {
     const text = name === "set" ? JSON_MARK + value : value?.toString();
-    const call = { name, shard: 0, key, hash: hashOf(key), value: text, ttlMs, ifVersion };
+    const call = { name, shard: 0, key, hash: hashOf(key), value: text, ttlMs, ...rest };
     const onResult = (result) => Object.assign(call, { result });
     const answer = name === "get" && this.core.calls.readAtOnce(call, this.net.now);
     if (answer) onResult(answer);

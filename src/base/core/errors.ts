@@ -40,7 +40,7 @@ export const GOSSIP_ERROR_CODES = [
   "CALL_FAILED",
   /** A request, or a call to a store, got no answer. `reason` says whether the handler may have run. */
   "REQUEST_FAILED",
-  /** The member does not own the key, or nobody does. Nothing ran. Use `requestOwner`. */
+  /** The member does not own the key, or nobody does. No handler ran, but a store's write may have happened. Use `requestOwner`, or retry. */
   "NOT_OWNER",
   /** A wait such as `ready` or `waitFor` timed out. The message says what was missing. */
   "NOT_READY",
@@ -50,7 +50,7 @@ export const GOSSIP_ERROR_CODES = [
   "REGISTRY_FULL",
   /** A map exceeds `limits.maxMapBytes`, or all maps together exceed eight times that (at least 256 MiB). Raise the limit. */
   "MAP_FULL",
-  /** A store has no room for the write. Raise `maxBytes`, give keys a lifetime, or set `whenFull`. */
+  /** A store or its process has no room. Raise `maxBytes` or the memory, give keys a lifetime, or set `whenFull`. */
   "STORE_FULL",
   /** Publishing outran its limit, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",

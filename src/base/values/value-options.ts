@@ -31,6 +31,6 @@ export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES
   if (typeof name !== "string" || name === "" || isTooLong(name, maxBytes))
     throw new GossipError("INVALID_OPTION", `${what} must have 1 to ${maxBytes} bytes in UTF-8`);
   // UTF-8 would replace half a character, and other members would see another name.
-  if (/\p{Surrogate}/u.test(name))
+  if (!name.isWellFormed())
     throw new GossipError("INVALID_OPTION", `${what} has half of a surrogate pair`);
 }

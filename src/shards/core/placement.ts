@@ -6,7 +6,7 @@ import type { ShardDirectory } from "./shard-directory.js";
 export interface Placement {
   /** Their applications do not answer. Their shards are taken over as if they had failed. */
   readonly setAside: ReadonlySet<string>;
-  /** Whether the member has no room for the shard. It gets it only if no other has room. */
+  /** Whether the member should not hold the shard. It gets it only if all others decline too. */
   declines(address: string, shard: number): boolean;
 }
 

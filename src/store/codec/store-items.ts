@@ -136,7 +136,7 @@ export function callOf(item: Item, from: Caller): Call {
     value,
     ttlMs: timeMs,
     ifVersion,
-    needsExpiry: false,
+    expiryLagMs: Infinity,
   };
   const timeoutMs = Math.min(item.timeoutMs, MAX_TIMEOUT_MS);
   return {
@@ -171,11 +171,11 @@ function outcomeOf({ code, value, stamp }: Item): Answer["outcome"] {
   return stamp === 0 ? "absent" : "other-version";
 }
 
-export function recordOf(item: Item): StoreRecord {
+export function recordOf(item: Item, kind = kindOf(item)): StoreRecord {
   const { shard, stamp, touched, term, guessedSince, value, timeMs } = item;
   if (item.key === "" || stamp === 0)
     throw new Error("A record of a store has no key or no stamp.");
-  const [kind, key] = [kindOf(item), value === undefined ? tombstoneKeyOf(item) : item.key];
+  const key = value === undefined ? tombstoneKeyOf(item) : item.key;
   return {
     kind,
     shard,
@@ -192,8 +192,7 @@ export function recordOf(item: Item): StoreRecord {
 
 /** Only a `writes` may have a touch without its value. */
 export function changeOf(item: Item): StoreRecord {
-  const record = recordOf(item);
-  return item.code === RECORD_CODES.touched ? { ...record, kind: "touched" } : record;
+  return recordOf(item, item.code === RECORD_CODES.touched ? "touched" : kindOf(item));
 }
 
 function kindOf({ code, value, timeMs }: Item): StoreRecord["kind"] {

@@ -9,7 +9,7 @@ import type { QueueNode } from "../../base/core/linked-queue.js";
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Channel } from "./channel.js";
 import type { GrantRequest, NearCache } from "./near-cache.js";
-import { isOlderRelease, isUnknownToOlderRelease } from "./older-release.js";
+import { hasOlderRelease, isUnknownToOlderRelease } from "./older-release.js";
 import { answerOf, isWrite } from "./operations.js";
 import type { StoreContext } from "./store-context.js";
 import { newId } from "./store-context.js";
@@ -117,14 +117,15 @@ export class Calls {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
     let answer: Answer | undefined;
     if (this.#routeOf(operation.shard)?.channel?.isOwn) answer = this.#readOwn(operation, now);
-    else if (operation.needsExpiry !== true) answer = this.#cache.read(operation, now);
+    else answer = this.#cache.read(operation, now);
     if (answer !== undefined && this.#reads.size > 0) this.#endEarlierReads(operation, answer, now);
     return answer;
   }
 
   add(operation: Operation, onResult: OnResult, now: number): void {
     this.#lastId += 1;
-    const [id, endsAtMs] = [this.#lastId, now + this.#context.rules.timeoutMs];
+    const id = this.#lastId;
+    const endsAtMs = now + this.#context.rules.timeoutMs;
     const reads = this.#readsOf(operation, id);
     const place = this.#idsOf(operation).push(id);
     const pending = {
@@ -217,11 +218,11 @@ export class Calls {
   }
 
   #count(operation: Operation, sign: 1 | -1): void {
-    const { name, hash, needsExpiry } = operation;
+    const { name, hash, expiryLagMs } = operation;
     const index = hash & (WRITE_COUNTS - 1);
     this.#context.guard.callBytes += sign * (CALL_BYTES + sizeOf(operation));
     if (name === "clear") this.#clearCount += sign;
-    else if (name !== "get" || needsExpiry === true)
+    else if (name !== "get" || expiryLagMs === 0)
       this.#writeCounts[index] = (this.#writeCounts[index] ?? 0) + sign;
   }
 
@@ -313,7 +314,7 @@ export class Calls {
   #post(pending: Pending, channel: Channel, now: number): number {
     const { operation } = pending;
     // A late answer to the first sending could bring a grant from before a change of the claims.
-    const isCachable = operation.name === "get" && !operation.needsExpiry && !channel.isOwn;
+    const isCachable = operation.name === "get" && operation.expiryLagMs !== 0 && !channel.isOwn;
     if (isCachable && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);
     else pending.grantRequest = undefined;
@@ -340,10 +341,7 @@ export class Calls {
   /** Any holder may be the backup, which must keep the receipt. */
   #hasOlderHolder({ address }: Route): boolean {
     const { directory, mesh } = this.#context;
-    return [address, ...directory.holders.keys()].some((holder) => {
-      const capabilities = mesh.membership.capabilitiesOf(holder);
-      return capabilities !== 0 && isOlderRelease(capabilities);
-    });
+    return hasOlderRelease([address, ...directory.holders.keys()], mesh.membership);
   }
 
   #leaveRoute(pending: Pending): void {

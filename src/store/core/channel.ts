@@ -59,7 +59,6 @@ export interface ChannelContext {
   send(body: FrameBody, now: number): void;
   /** The channel has something for {@link Channel.flush}. */
   onDue(channel: Channel): void;
-  afterInput(call: () => void): void;
 }
 
 /** The way to one member, or to this peer itself. */
@@ -163,10 +162,8 @@ export class Channel {
     return batch;
   }
 
-  /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
   onAnswers(): void {
-    if (this.#open.calls === undefined) this.#awaitsAnswers = false;
-    else this.#context.afterInput(() => this.onRested());
+    this.#awaitsAnswers = false;
   }
 
   onAck(now: number): void {

@@ -7,7 +7,6 @@ import type { ChangeLog } from "./change-log.js";
 import { History } from "./history.js";
 import type { MemoryGuard } from "./memory-guard.js";
 import { Receipts } from "./receipts.js";
-import { STORED_KINDS } from "./record-cell.js";
 import { type RecordMemory, RecordTable } from "./record-table.js";
 import type { Receipt, Summary } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
@@ -85,10 +84,7 @@ export class Copy {
   onLoaded(): void {
     const { records, history } = this;
     this.isRecovered = true;
-    this.#isAllSeen = false;
-    for (const kind of STORED_KINDS)
-      for (const record of records.all(kind)) if (!history.hasSeen(record)) return;
-    this.#isAllSeen = true;
+    this.#isAllSeen = records.everyVersion((version) => history.hasSeen(version));
   }
 
   put(record: StoreRecord): void {

@@ -4,7 +4,7 @@
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
 import type { HistorySummary, TermMark } from "./store-frames.js";
-import type { StoreRecord } from "./store-record.js";
+import type { RecordVersion, StoreRecord } from "./store-record.js";
 import { lastChangeOf, NO_TERM } from "./store-record.js";
 
 export const MAX_TERMS = 1_024;
@@ -45,7 +45,7 @@ export class History {
     };
   }
 
-  hasSeen(record: StoreRecord): boolean {
+  hasSeen(record: RecordVersion): boolean {
     return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
   }
 

@@ -184,8 +184,7 @@ export class Holder {
 
   update(now: number): void {
     if (this.#isReviewDue) {
-      const fellows = this.#probation.fellows(this.#open.size, now);
-      if (this.#context.directory.avoid(fellows)) this.onMemberChanged();
+      if (this.#probation.review(this.#open.size, now)) this.onMemberChanged();
       this.budget.countHolders(now);
       this.#isReviewDue = false;
     }

@@ -35,7 +35,8 @@ export class KeyIndex {
     this.#slabs.setInteger(cell, BUCKET_HASH, hashText(key, this.#seed));
     this.#link(cell);
     this.size += 1;
-    if (this.size > this.#buckets.length) this.#resize(2 * this.#buckets.length);
+    // Each step along a chain misses the processor's cache, so buckets are cheap beside it.
+    if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
   }
 
   remove(cell: Address): void {

@@ -71,7 +71,7 @@ export class LocalCopies {
     // The pages that follow a refused one must not complete the copy.
     if (local === undefined) this.all.get(shard)?.bequests.delete(channel);
     else if (isFirst) {
-      if (local.channel !== undefined) this.#disown(local, now);
+      if (local.round !== 0) this.#disown(local, now);
       local.bequests.set(channel, new Merge(local.copy, summary));
     }
     const merge = local?.bequests.get(channel);
@@ -138,8 +138,7 @@ export class LocalCopies {
   onFill(channel: Channel, page: PageFrame, now: number): void {
     const local = this.#adopted(channel, page);
     if (local === undefined) return;
-    const isReplaced = local.listed === undefined && !this.#isRightful(channel, page.shard);
-    if (isReplaced || (page.records.length > 0 && this.#isOverrun)) return this.#refuse(local);
+    if (this.#refuses(channel, local, page.records.length > 0)) return this.#refuse(local);
     local.isCurrent = local.feed.onPage(page, now);
     this.announce(local, now);
   }
@@ -185,11 +184,15 @@ export class LocalCopies {
     const local = this.all.get(shard);
     if (local?.channel !== channel) return record;
     const whole = kind === "touched" ? local.feed.withValue(record) : record;
-    // The successor has not found an unlisted copy, and so has not adopted it.
-    const isReplaced = local.listed === undefined && !this.#isRightful(channel, shard);
-    if (whole === undefined || isReplaced || (kind === "value" && this.#isOverrun))
+    if (whole === undefined || this.#refuses(channel, local, kind === "value"))
       local.channel = undefined;
     return whole ?? record;
+  }
+
+  #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
+    // The successor has not found an unlisted copy, and so has not adopted it.
+    const isReplaced = listed === undefined && !this.#isRightful(channel, copy.shard);
+    return isReplaced || (needsRoom && this.#isOverrun);
   }
 
   #refuse(local: LocalCopy): void {

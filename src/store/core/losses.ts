@@ -31,7 +31,9 @@ export class Losses {
     copy.raiseStamp(stampAt(this.#context, now));
     copy.history.beginEmpty(copy.highestStamp, wasLost);
     copy.logSummary();
-    if (wasLost) this.#unreported.shards += 1;
+    if (!wasLost) return;
+    this.shards += 1;
+    this.#unreported.shards += 1;
   }
 
   /** The shard serves although members with a journal have not returned. Their copies count as missing. */
@@ -50,7 +52,6 @@ export class Losses {
     const { report, shardCount } = this.#context;
     const { shards, keys, unsure } = this.#unreported;
     this.#unreported = { shards: 0, keys: 0, unsure: 0 };
-    this.shards += shards;
     if (shards > 0)
       report(
         "STATE_LOST",

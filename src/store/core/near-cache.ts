@@ -24,6 +24,7 @@ interface Entry {
   readonly answer: Answer;
   readonly lease: Lease;
   readonly epoch: number;
+  readonly askedAtMs: number;
   readonly endsAtMs: number;
   hasUnreportedHit: boolean;
 }
@@ -56,10 +57,11 @@ export class NearCache {
     this.#epochs = Array.from({ length: context.shardCount }, () => 0);
   }
 
-  read({ key, hash, shard }: Operation, now: number): Answer | undefined {
+  read({ key, hash, shard, expiryLagMs = Infinity }: Operation, now: number): Answer | undefined {
     const entry = this.#recent.get(hash) ?? this.#promote(hash);
     if (entry?.key !== key || entry.epoch !== this.#epochs[shard] || now >= entry.endsAtMs)
       return undefined;
+    if (now >= entry.askedAtMs + expiryLagMs) return undefined;
     if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
     if (!this.#leases.use(entry.lease, now)) return undefined;
     if (!entry.hasUnreportedHit && this.#context.shortage.evicts) this.#noteHit(entry, now);
@@ -94,6 +96,7 @@ export class NearCache {
       answer,
       lease,
       epoch,
+      askedAtMs,
       endsAtMs: askedAtMs + LIFETIME_SHARE * lifetimeMs,
       hasUnreportedHit: false,
     };

@@ -1,6 +1,7 @@
 // What members of release 0.3.0 need. They skip the fields that they do not know, such as terms.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { FrameBody, Operation } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
 import { TOMBSTONE_MS } from "./store-record.js";
@@ -10,6 +11,14 @@ const MAX_RECEIPT_VALUE_BYTES = 32;
 
 export function isOlderRelease(capabilities: number): boolean {
   return (capabilities & CAPABILITIES.storeTerms) === 0;
+}
+
+/** Members whose capabilities are not known yet do not count. */
+export function hasOlderRelease(addresses: readonly string[], membership: Membership): boolean {
+  return addresses.some((address) => {
+    const capabilities = membership.capabilitiesOf(address);
+    return capabilities !== 0 && isOlderRelease(capabilities);
+  });
 }
 
 export function isUnknownToOlderRelease({ name }: Operation): boolean {

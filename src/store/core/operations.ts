@@ -4,7 +4,6 @@
 
 import { fieldsIn, fieldsText } from "../../base/core/json-fields.js";
 import { ENCODINGS } from "../../base/core/payload.js";
-import { pageAt } from "../../mesh/core/transfer-window.js";
 import type { Answer, Call, Operation } from "./store-frames.js";
 import { clockAt, FRAME_BYTES } from "./store-frames.js";
 import type { StoreRecord } from "./store-record.js";
@@ -34,9 +33,9 @@ export function isWrite({ name }: Operation): boolean {
   return name !== "get" && name !== "keys" && name !== "reserve";
 }
 
-/** Whether a cached answer may be wrong after the write. A reader that misses a longer lifetime only asks again. */
+/** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime. */
 export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
-  if (operation.name !== "touch") return isWrite(operation);
+  if (operation.name !== "touch" || operation.ifVersion === undefined) return isWrite(operation);
   const old = view.read(operation.key, clockAt(now));
   return (
     old?.kind === "value" && (expiryOf(operation, now) || Infinity) < (old.expiresAtMs || Infinity)
@@ -146,7 +145,8 @@ function put(
 /** The tombstone of the prefix stops the keys that only other copies have. */
 function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   const { shard, key: prefix } = operation;
-  const keys = [...liveKeys(prefix, "", view, now), keyOfPrefix(prefix)];
+  const live = [...view.keys()].filter((key) => key.startsWith(prefix) && isLive(key, view, now));
+  const keys = [...live, keyOfPrefix(prefix)];
   const records = keys.map((key) => tombstoneOf(shard, key, view, now));
   return { answer: answerOf(id, "done"), records };
 }
@@ -154,17 +154,22 @@ function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
 /** A list comes in sorted pages. */
 function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
   const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
-  const keys = liveKeys(operation.key, String(after), view, now).sort();
-  const page = pageAt(keys, 0, FRAME_BYTES, (key) => key.length + 3);
-  const outcome = page.length === keys.length ? "done" : "more-keys";
-  return { ...answerOf(id, outcome), value: fieldsText(page) };
+  const keys = [...view.keys()].filter(
+    (key) => key > String(after) && key.startsWith(operation.key),
+  );
+  const page: string[] = [];
+  let bytes = 0;
+  for (const key of keys.sort()) {
+    if (!isLive(key, view, now)) continue;
+    bytes += key.length + 3;
+    if (bytes > FRAME_BYTES) break;
+    page.push(key);
+  }
+  return { ...answerOf(id, bytes > FRAME_BYTES ? "more-keys" : "done"), value: fieldsText(page) };
 }
 
-function liveKeys(prefix: string, after: string, view: ShardView, now: number): string[] {
-  return [...view.keys()].filter(
-    (key) =>
-      key.startsWith(prefix) && key > after && view.read(key, clockAt(now))?.kind === "value",
-  );
+function isLive(key: string, view: ShardView, now: number): boolean {
+  return view.read(key, clockAt(now))?.kind === "value";
 }
 
 export function unchanged(answer: Answer): Effect {

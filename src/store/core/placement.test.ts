@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Probation } from "./probation.js";
 import { StoreDirectory } from "./store-directory.js";
 
@@ -37,12 +37,14 @@ test.each([
     generation: () => generationOf("own"),
     generationOf,
   };
+  const avoid = vi.fn();
   const probation = new Probation({
-    directory: { holders },
+    directory: { holders, avoid, backupsOf: () => [] },
     mesh: { membership },
     usage: { heldBytes: 250 * timesMaxBytes },
     rules: { maxBytes: 1_000 },
     shardCount: 64,
   });
-  expect(probation.fellows(16, 0)).toEqual(fellows);
+  probation.review(16, 0);
+  expect(avoid).toHaveBeenCalledWith(fellows);
 });

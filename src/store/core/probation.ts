@@ -1,7 +1,8 @@
 // The replicas of a bad release crash soon after their start. So while much older holders exist, a new holder has its
-// backups there. Who holds a shard does not depend on this, and members need not agree on it.
+// backups there. If that would leave both copies on one machine or in one zone, it declines to hold shards.
 
 import type { StoreContext } from "./store-context.js";
+import { PROBATION_TABLE } from "./store-directory.js";
 
 const PROBATION_MS = 180_000;
 /** Members that start within this time of the oldest one have started together with it. */
@@ -14,13 +15,36 @@ export class Probation {
   readonly #context: StoreContext;
   /** The number of the oldest holders that have room for all shards. It only rises, so that backups stay put. */
   #leastTrusted = 1;
+  #isDeclining = false;
 
   constructor(context: StoreContext) {
     this.#context = context;
   }
 
+  /** Returns true if that may change a backup. */
+  review(openShards: number, now: number): boolean {
+    const { directory, registry } = this.#context;
+    const fellows = this.#fellows(openShards, now);
+    const hasChanged = directory.avoid(fellows);
+    const isDeclining = fellows.length > 0 && this.#prefersFellow(fellows);
+    if (isDeclining && !this.#isDeclining)
+      registry.set(PROBATION_TABLE, directory.name, new Uint8Array(), now);
+    if (this.#isDeclining && !isDeclining) registry.delete(PROBATION_TABLE, directory.name, now);
+    this.#isDeclining = isDeclining;
+    return hasChanged;
+  }
+
+  /** Whether a fellow ranks above the older holders that take work. That is the same for all shards. */
+  #prefersFellow(fellows: readonly string[]): boolean {
+    const { directory, mesh } = this.#context;
+    const backups = directory.backupsOf(0, mesh.membership.address);
+    const isOlderTaker = (address: string): boolean =>
+      !fellows.includes(address) && (directory.candidates.get(address)?.weight ?? 0) > 0;
+    return fellows.includes(backups[0] ?? "") && backups.some(isOlderTaker);
+  }
+
   /** If this member is on probation, all that are. Its own shards stand for the size of the store. */
-  fellows(openShards: number, now: number): string[] {
+  #fellows(openShards: number, now: number): string[] {
     const { directory, mesh, usage, rules, shardCount } = this.#context;
     const { membership } = mesh;
     const ageMs = membership.wallMs(now) - membership.generation();

@@ -1,7 +1,7 @@
 // A record in a cell: eight integers, six floats, the key and the value.
 
 import type { Address, Slabs } from "./slabs.js";
-import type { StoreRecord } from "./store-record.js";
+import type { RecordVersion, StoreRecord } from "./store-record.js";
 import { ITEM_BYTES, lastChangeOf } from "./store-record.js";
 
 export const STORED_KINDS = ["value", "deleted", "expired"] as const;
@@ -36,7 +36,12 @@ export function cellBytesOf({ key, value = "" }: StoreRecord): number {
 export function writeKey(slabs: Slabs, cell: Address, key: string): void {
   const shape = shapeOf(key);
   slabs.setInteger(cell, KEY_SHAPE, shape);
-  slabs.pageOf(cell).write(encodingOf(shape), slabs.startOf(cell) + HEAD_BYTES, key);
+  const page = slabs.pageOf(cell);
+  const start = slabs.startOf(cell) + HEAD_BYTES;
+  if (shape & 1) return page.write("utf16le", start, key);
+  // For a usual key, the loop is faster than a native call.
+  for (let index = 0; index < key.length; index += 1)
+    page.bytes[start + index] = key.charCodeAt(index);
 }
 
 /** The cell must have the record's key. */
@@ -91,6 +96,14 @@ export function recordIn(slabs: Slabs, cell: Address, shard: number, key: string
     guessedSince: slabs.float(cell, GUESSED_SINCE),
     value: kind === "value" ? slabs.pageOf(cell).read("latin1", start, end) : undefined,
     expiresAtMs: slabs.float(cell, EXPIRY),
+  };
+}
+
+export function versionIn(slabs: Slabs, cell: Address): RecordVersion {
+  return {
+    stamp: slabs.float(cell, STAMP),
+    touched: slabs.float(cell, TOUCHED),
+    term: slabs.float(cell, TERM),
   };
 }
 

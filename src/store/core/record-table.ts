@@ -9,7 +9,7 @@ import type { StoredKind } from "./record-cell.js";
 import * as cells from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
-import type { StoreRecord } from "./store-record.js";
+import type { RecordVersion, StoreRecord } from "./store-record.js";
 import { asOf, keyOfPrefix, prefixIn } from "./store-record.js";
 
 /** After a look for expired values, the next waits this long for each value that it would visit. */
@@ -93,6 +93,13 @@ export class RecordTable {
       cell = list.after(cell);
       yield record;
     }
+  }
+
+  /** It reads no keys and no values. */
+  everyVersion(holds: (version: RecordVersion) => boolean): boolean {
+    return this.#lists.every((list) =>
+      list.cells().every((cell) => holds(cells.versionIn(this.#slabs, cell))),
+    );
   }
 
   /** Without a time, the record as it is stored. */

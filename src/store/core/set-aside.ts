@@ -4,7 +4,7 @@
 // block itself is set aside only beside two other holders, from which it needs a lease to read its own shards.
 
 import type { ServiceContext } from "../../mesh/core/service.js";
-import { isOlderRelease } from "./older-release.js";
+import { hasOlderRelease } from "./older-release.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 const LEAST_HOLDERS = 3;
@@ -22,10 +22,7 @@ export function reviewBlocked(
   const aside = new Set(holders.filter((address) => blocked.has(address)));
   const hasWitnesses = holders.length - aside.size >= LEAST_HOLDERS;
   if (hasWitnesses && silent !== undefined && holders.includes(silent)) aside.add(silent);
-  const hasOlderHolder = holders.some((address) => {
-    const capabilities = membership.capabilitiesOf(address);
-    return capabilities !== 0 && isOlderRelease(capabilities);
-  });
+  const hasOlderHolder = hasOlderRelease(holders, membership);
   const isTooMany =
     aside.size > 0 && (2 * aside.size > holders.length || !hasMinMembersWithout(aside));
   if (hasOlderHolder || isTooMany) aside.clear();

@@ -220,7 +220,9 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   keys(): Iterable<string> {
-    return new Set([...this.#copy.records.keys(), ...this.#overlay.keys()]);
+    const { records } = this.#copy;
+    const added = [...this.#overlay.keys()].filter((key) => records.get(key) === undefined);
+    return records.keys().concat(added);
   }
 
   nextStamp(now: number): number {

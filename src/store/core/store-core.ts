@@ -20,7 +20,7 @@ import { Slabs } from "./slabs.js";
 import type { StoreContext, StoreHost } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./store-frames.js";
-import { clockAt, hashOf, shardOf, shiftedFrame } from "./store-frames.js";
+import { clockAt, hashOf, shardOf, shiftFrame } from "./store-frames.js";
 import { lastChangeOf } from "./store-record.js";
 
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
@@ -82,7 +82,6 @@ export class StoreCore {
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#due.add(channel),
-      afterInput: (call) => call(),
     });
     this.#leases = new Leases(this.#context);
     this.#cache = new NearCache(this.#context, this.#leases);
@@ -112,7 +111,8 @@ export class StoreCore {
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     channel.endBurst();
     this.holder?.onHeard(link.address);
-    this.#handle(channel, shiftedFrame(frame, clockAt(now) - frame.clockMs), now);
+    shiftFrame(frame, clockAt(now) - frame.clockMs);
+    this.#handle(channel, frame, now);
   }
 
   onClaimChanged(shard: number, now: number): void {
@@ -280,7 +280,6 @@ export class StoreCore {
         mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
       },
       onDue: (due) => this.#due.add(due),
-      afterInput: this.#context.afterInput,
     });
     this.#channels.set(linkId, channel);
     return channel;

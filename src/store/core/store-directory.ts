@@ -19,6 +19,8 @@ export const JOURNALS_TABLE = "store-journals";
 export const SHORTAGES_TABLE = "store-shortages";
 /** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
 export const HURRIED_TABLE = "store-hurried";
+/** One entry for each member on probation that would have its backups at another such member. The key is the name. */
+export const PROBATION_TABLE = "store-probation";
 
 /** What a member that is short of memory asks of the holders. */
 export interface Shortage {
@@ -162,7 +164,8 @@ export class StoreDirectory implements Placement {
   }
 
   declines(address: string, shard: number): boolean {
-    return !this.hasOlderHolder && this.lacksRoom(address, shard);
+    const isOnlyBackup = this.#sources.registry.ownersOf(PROBATION_TABLE, this.name).has(address);
+    return !this.hasOlderHolder && (isOnlyBackup || this.lacksRoom(address, shard));
   }
 
   claimsOf(shard: number): ReadonlyMap<string, Claim> {

@@ -41,8 +41,8 @@ export interface Operation {
   readonly ttlMs: number;
   /** For `reserve` and `fill`, the token. */
   readonly ifVersion: number | undefined;
-  /** A `get` that the near cache must not answer, because a touch may have lengthened the lifetime. */
-  readonly needsExpiry?: boolean;
+  /** The age up to which a cached answer will do. A conditional touch may have lengthened its lifetime since. */
+  expiryLagMs?: number;
 }
 
 /** An operation on its way to a holder. */
@@ -277,22 +277,14 @@ export function clockAt(now: number): number {
 }
 
 /** Moves an expiry from one clock onto another. */
-export function shifted<Item extends { readonly expiresAtMs: number }>(
-  item: Item,
-  byMs: number,
-): Item {
-  if (item.expiresAtMs === 0) return item;
-  return { ...item, expiresAtMs: Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs)) };
+export function shift(item: { expiresAtMs: number }, byMs: number): void {
+  if (item.expiresAtMs !== 0)
+    item.expiresAtMs = Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs));
 }
 
-/** The same for all expiries of a frame. */
-export function shiftedFrame<Body extends FrameBody | Page>(body: Body, byMs: number): Body {
-  if ("answers" in body)
-    return { ...body, answers: body.answers.map((each) => shifted(each, byMs)) };
-  if (!("receipts" in body)) return body;
-  const receipts = body.receipts.map((each) =>
-    each.answer.expiresAtMs === 0 ? each : { ...each, answer: shifted(each.answer, byMs) },
-  );
-  if (!("records" in body)) return { ...body, receipts };
-  return { ...body, receipts, records: body.records.map((each) => shifted(each, byMs)) };
+/** The same for all expiries of a frame, whose items must not be shared. */
+export function shiftFrame(body: FrameBody | Page, byMs: number): void {
+  if ("answers" in body) for (const answer of body.answers) shift(answer, byMs);
+  if ("receipts" in body) for (const { answer } of body.receipts) shift(answer, byMs);
+  if ("records" in body) for (const record of body.records) shift(record, byMs);
 }

@@ -33,12 +33,14 @@ export interface StoreRecord {
   readonly expiresAtMs: number;
 }
 
+export type RecordVersion = Pick<StoreRecord, "stamp" | "touched" | "term">;
+
 /** Above 0 if `a` is the later version, and 0 if they are the same. */
 export function compareVersions(a: StoreRecord, b: StoreRecord): number {
   return a.stamp - b.stamp || a.touched - b.touched;
 }
 
-export function lastChangeOf({ stamp, touched }: StoreRecord): number {
+export function lastChangeOf({ stamp, touched }: RecordVersion): number {
   return Math.max(stamp, touched);
 }
 

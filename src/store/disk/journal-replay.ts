@@ -3,7 +3,7 @@
 import { thrownText } from "../../base/core/thrown.js";
 import type { CopyChange } from "../core/change-log.js";
 import { History } from "../core/history.js";
-import { clockAt, shifted } from "../core/store-frames.js";
+import { clockAt, shift } from "../core/store-frames.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { entriesIn, SegmentReader } from "./journal-format.js";
 import type { Segment } from "./journal-segments.js";
@@ -96,10 +96,10 @@ export class JournalReplay {
       return copy.takeOver(change.summary);
     }
     if (change.type === "receipt") {
-      const answer = shifted(change.receipt.answer, this.#shiftMs);
-      return copies.of(change.receipt.shard).receipts.add({ ...change.receipt, answer }, now);
+      shift(change.receipt.answer, this.#shiftMs);
+      return copies.of(change.receipt.shard).receipts.add(change.receipt, now);
     }
-    const record = shifted(change.record, this.#shiftMs);
-    copies.of(record.shard)[change.type](record);
+    shift(change.record, this.#shiftMs);
+    copies.of(change.record.shard)[change.type](change.record);
   }
 }

@@ -24,7 +24,7 @@ const RETRY_MS = { first: 2_000, most: 60_000 };
 /** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /** One turn of a compaction writes a page, or several times what the store has written since the turn before. */
-const PAGE = { bytes: 128 * 1_024, timesWritten: 4 };
+const PAGE = { bytes: 64 * 1_024, timesWritten: 4 };
 
 /** What a journal needs of its store. */
 export interface JournalParts {

@@ -13,7 +13,7 @@ import type { Copy } from "../core/copy.js";
 import { Merge } from "../core/merge.js";
 import { forOlderRelease } from "../core/older-release.js";
 import type { Page } from "../core/store-frames.js";
-import { clockAt, FRAME_BYTES, shiftedFrame } from "../core/store-frames.js";
+import { clockAt, FRAME_BYTES, shiftFrame } from "../core/store-frames.js";
 import { pagesOf } from "../core/transfer.js";
 import type { LoadedCopies } from "./loaded-copies.js";
 
@@ -29,10 +29,13 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
   const clockMs = Math.floor(clock.wallClockMs());
   for (const copy of copies) {
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
-      const body = forOlderRelease({ ...page, kind: "page", round: 0 }, own.ms);
+      // The records are read anew for each page, but the receipts are the copy's own.
+      const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
+      const body = forOlderRelease({ ...page, receipts, kind: "page", round: 0 }, own.ms);
+      shiftFrame(body, clockMs - own.ms);
       const start = writer.open(STORE_TAG);
       writeStoreFrame(writer, {
-        ...shiftedFrame(body, clockMs - own.ms),
+        ...body,
         type: "store",
         name,
         clockMs,
@@ -60,7 +63,8 @@ export async function mergeStoreFile(
     const now = clock.now();
     const isInJournal = copy.history.isComplete && copy.hasDigest(page.summary.digest);
     if (page.isFirst) merge = isInJournal ? undefined : new Merge(copy, page.summary);
-    merge?.add(shiftedFrame(page, clockAt(now) - Math.floor(clock.wallClockMs())), now);
+    shiftFrame(page, clockAt(now) - Math.floor(clock.wallClockMs()));
+    merge?.add(page, now);
     copy.log?.flush();
     await clock.nextTurn?.();
   }
