@@ -83,6 +83,21 @@ describe("a write", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
+  test("that has come twice and is undone is still seen by the read after it", () => {
+    const { net, caller, holder, backup } = store(2);
+    backup.isStalled = true;
+    const calls = [caller.call("set", "k", { value: 2 })];
+    for (const name of ["get", "take", "get"]) calls.push(caller.call(name, "k"));
+    net.skip(50);
+    const firstWay = net.ways.find(({ from, to }) => from === caller && to === holder);
+    net.relink(caller, true);
+    net.runFor(100, (_, way) => way !== firstWay);
+    net.runFor(100);
+    net.crash(backup);
+    net.settle();
+    expect(resultsOf(calls)).toEqual(["done", "2", "2", "absent"]);
+  });
+
   test("gets a higher version although the clock stands still", () => {
     const { net, holder } = store(1);
     const calls = range(3).map(() => holder.call("increment", "k", { value: 1 }));

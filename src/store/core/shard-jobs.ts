@@ -393,11 +393,13 @@ function withoutValue(record: StoreRecord): StoreRecord {
 function withReadIds(jobs: readonly Job[]): Job[] {
   const readIds = new Map<string, number>();
   const latestFirst = jobs.toReversed().map((job) => {
-    const { operation, readId } = job.call;
+    const { id, operation, readId } = job.call;
     const callerAndKey = `${job.caller} ${operation.key}`;
     if (readId !== 0) readIds.set(callerAndKey, readId);
-    if (operation.name !== "get") return job;
-    return { ...job, call: { ...job.call, readId: readIds.get(callerAndKey) ?? 0 } };
+    const nextReadId = readIds.get(callerAndKey) ?? 0;
+    // A lower id is that of an earlier write, which has come again over another link.
+    if (operation.name !== "get" || nextReadId < id) return job;
+    return { ...job, call: { ...job.call, readId: nextReadId } };
   });
   return latestFirst.reverse();
 }
