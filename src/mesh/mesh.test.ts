@@ -104,17 +104,3 @@ test("a call that names its service updates the others only if they are due or c
   other.nextAtMs.mockReturnValue(0);
   expect(updatedBy(() => {})).toEqual([named, other]);
 });
-
-test("the calls and frames of one turn share a step, if their service allows it", async () => {
-  const { mesh } = meshOn({});
-  const service = { stepsOnceATurn: true, update: vi.fn() };
-  mesh.add(service);
-  mesh.drain();
-  service.update.mockClear();
-  for (const _ of [1, 2, 3]) {
-    mesh.run(() => {}, service);
-    mesh.drainData();
-    await new Promise((resolve) => process.nextTick(resolve));
-  }
-  await vi.waitFor(() => expect(service.update).toHaveBeenCalledOnce());
-});

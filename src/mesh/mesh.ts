@@ -43,7 +43,6 @@ export class Mesh implements MessageSide {
   #sent: { readonly onSent: () => void; cancel: () => void } | undefined;
   #isDraining = false;
   #isDrainDue = false;
-  #isTurnAwaited = false;
   /** A service was called during the current step, so another step must follow. */
   #isStepDue = false;
   #isStopped = false;
@@ -97,8 +96,7 @@ export class Mesh implements MessageSide {
     else if (!this.#isDrainDue && !this.#isStopped) {
       // The machine may just have slept.
       this.#base.links.checkClock();
-      if (this.#core.canWait) this.#drainAfterTurn();
-      else this.#drainSoon();
+      this.#drainSoon();
     }
     return call(this.#environment.now());
   }
@@ -165,15 +163,10 @@ export class Mesh implements MessageSide {
 
   drain(): void {
     this.#core.concern();
-    this.#drainConcerned();
+    this.drainData();
   }
 
   drainData(): void {
-    if (this.#core.canWait) this.#drainAfterTurn();
-    else this.#drainConcerned();
-  }
-
-  #drainConcerned(): void {
     this.#runServices();
     if (this.#isDraining || this.#isStopped) return;
     this.#wakeUp.set(this.#core.nextTimeoutMs());
@@ -246,20 +239,9 @@ export class Mesh implements MessageSide {
     else this.#environment.defer(this.#drainNow);
   }
 
-  #drainAfterTurn(): void {
-    if (this.#isTurnAwaited) return;
-    const turn = this.#environment.nextTurn?.();
-    if (turn === undefined) return this.#drainSoon();
-    this.#isTurnAwaited = true;
-    void turn.then(() => {
-      this.#isTurnAwaited = false;
-      this.#drainSoon();
-    });
-  }
-
   readonly #drainNow = (): void => {
     this.#isDrainDue = false;
-    this.#drainConcerned();
+    this.drainData();
   };
 
   #endSent(): void {

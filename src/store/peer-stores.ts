@@ -68,7 +68,6 @@ export interface StoreStats {
 
 /** The stores that this peer has opened, or of which it keeps copies for others. */
 export class PeerStores implements Feature, Service<StoreFrame> {
-  readonly stepsOnceATurn = true;
   readonly members = new Map<string, StoreMember>();
   readonly #context: MemberContext;
   /** The stores whose journals this peer has looked for. */

@@ -9,6 +9,7 @@ import { Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
+import { afterInput } from "../transport/host/environment.js";
 import type { LocalCopy } from "./core/local-copies.js";
 import { isOlderRelease } from "./core/older-release.js";
 import { PATIENT_TIMEOUT_MS } from "./core/readers.js";
@@ -127,6 +128,7 @@ export class StoreMember implements CalledStore {
         [...directory.setAside].every((address) => mesh.context.blocked.has(address)),
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
+      afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => this.#reportLater(code, message),
     };
     this.core = new StoreCore(host);

@@ -85,6 +85,7 @@ class Member {
       isPaused: () => this.isPaused,
       mayWriteAlone: () => this.mayWriteAlone,
       mayInherit: () => true,
+      afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),
     };
     this.core = new StoreCore(host);

@@ -24,7 +24,6 @@ interface FrameRoute {
 interface Runner {
   readonly update: ((now: number) => void) | undefined;
   readonly nextAtMs: (() => number) | undefined;
-  readonly stepsOnceATurn: boolean;
   /** Its deadline when it was last asked. */
   atMs: number;
 }
@@ -70,7 +69,6 @@ export class MeshCore {
     const runner = {
       update: service.update?.bind(service),
       nextAtMs: service.nextAtMs?.bind(service),
-      stepsOnceATurn: service.stepsOnceATurn === true,
       atMs: Number.POSITIVE_INFINITY,
     };
     this.#all.push(runner);
@@ -143,11 +141,6 @@ export class MeshCore {
     for (const runner of this.#all) atMs = Math.min(atMs, runner.atMs);
     this.#dueAtMs = atMs;
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
-  }
-
-  /** Whether the next step can wait for the end of this turn of the event loop. */
-  get canWait(): boolean {
-    return this.#concerned?.length === 1 && this.#concerned[0]?.stepsOnceATurn === true;
   }
 
   get effectCount(): number {

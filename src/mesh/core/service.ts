@@ -46,8 +46,6 @@ export type ServiceFacts = {
 export interface Service<Frame extends Message = never> {
   /** One of `CAPABILITIES`. The service hears nothing of links to peers that lack it. */
   readonly capability?: number;
-  /** Its calls and frames are followed by one step in each turn of the event loop, so that its messages share packets. */
-  readonly stepsOnceATurn?: boolean;
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
   /** Called after each input, except the frames and calls of one other service. The members may have changed. */

@@ -59,6 +59,7 @@ export interface ChannelContext {
   send(body: FrameBody, now: number): void;
   /** The channel has something for {@link Channel.flush}. */
   onDue(channel: Channel): void;
+  afterInput(call: () => void): void;
 }
 
 /** The way to one member, or to this peer itself. */
@@ -162,8 +163,10 @@ export class Channel {
     return batch;
   }
 
+  /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
   onAnswers(): void {
-    this.#awaitsAnswers = false;
+    if (this.#open.calls === undefined) this.#awaitsAnswers = false;
+    else this.#context.afterInput(() => this.onRested());
   }
 
   onAck(now: number): void {

@@ -48,6 +48,8 @@ export interface StoreHost {
   isSeeking(): boolean;
   /** Whether this member would keep copies that no holder takes. */
   mayInherit(): boolean;
+  /** Calls back once the input of this turn has been handled. */
+  afterInput(call: () => void): void;
   report(code: GossipErrorCode, message: string): void;
 }
 

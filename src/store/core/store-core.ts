@@ -82,6 +82,7 @@ export class StoreCore {
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#due.add(channel),
+      afterInput: (call) => call(),
     });
     this.#leases = new Leases(this.#context);
     this.#cache = new NearCache(this.#context, this.#leases);
@@ -280,6 +281,7 @@ export class StoreCore {
         mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
       },
       onDue: (due) => this.#due.add(due),
+      afterInput: this.#context.afterInput,
     });
     this.#channels.set(linkId, channel);
     return channel;
