@@ -26,7 +26,11 @@ class Page implements MemoryPage {
   readonly release: () => void;
 
   constructor(buffer: ArrayBuffer, release: () => void) {
-    this.bytes = Buffer.from(buffer, 0, buffer.byteLength);
+    // `Buffer.from` gives each view of a resizable buffer a hidden class of its own, which makes every access slow.
+    this.bytes = Object.setPrototypeOf(
+      new Uint8Array(buffer, 0, buffer.byteLength),
+      Buffer.prototype,
+    );
     this.release = release;
   }
 
