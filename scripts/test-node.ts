@@ -1,7 +1,7 @@
 // `npm run test:node [-- VERSION...]`: runs the tests on other versions of Node, by default 22, 24
 // and the newest. A version is a number ("22", "24.1.0"), "newest", or "lowest": the lowest of each range
 // that `engines` in package.json names. With `--file PATH`, which can be given often, only the tests there
-// are run.
+// are run. `--simulations` runs the slow simulations instead.
 //
 // The versions come from npm's node-<platform>-<arch> packages, which carry the program itself and
 // need no install script. They are kept in .cache/node.
@@ -14,6 +14,7 @@ import { minVersion } from "semver";
 import { findRelease, install } from "./other-node.js";
 
 const PROJECTS = ["tests", "isolated", "worker", "long"].map((name) => `--project=${name}`);
+const SIMULATIONS = ["--project=simulations", "--maxWorkers=2"];
 
 /** The versions that are meant by what was asked for. */
 function versionsOf(asked: string): string[] {
@@ -25,10 +26,10 @@ function versionsOf(asked: string): string[] {
 }
 
 /** Runs the tests; programs that they start as "node" are this Node too. */
-function runTests(program: string, files: readonly string[]): boolean {
+function runTests(program: string, args: readonly string[]): boolean {
   const path = [dirname(program), process.env["PATH"] ?? ""].join(delimiter);
   const vitest = join("node_modules", "vitest", "vitest.mjs");
-  const run = spawnSync(program, [vitest, "run", ...PROJECTS, ...files], {
+  const run = spawnSync(program, [vitest, "run", ...args], {
     stdio: "inherit",
     env: { ...process.env, PATH: path },
   });
@@ -36,7 +37,10 @@ function runTests(program: string, files: readonly string[]): boolean {
 }
 
 const { values, positionals: asked } = parseArgs({
-  options: { file: { type: "string", multiple: true, default: [] } },
+  options: {
+    file: { type: "string", multiple: true, default: [] },
+    simulations: { type: "boolean" },
+  },
   allowPositionals: true,
 });
 const failed: string[] = [];
@@ -46,7 +50,7 @@ try {
     const release = await findRelease(version);
     const program = await install(release);
     console.log(`\nThe tests on Node ${release}:`);
-    if (!runTests(program, values.file)) {
+    if (!runTests(program, [...(values.simulations ? SIMULATIONS : PROJECTS), ...values.file])) {
       failed.push(release);
     }
   }
