@@ -278,7 +278,9 @@ export class StoreMember implements CalledStore {
 
   update(now: number): void {
     if (this.#haveHoldersChanged) this.#reviewHolders();
+    const { size } = this.directory.arriving;
     this.core.update(now);
+    if (this.directory.arriving.size < size) this.#host?.wake();
   }
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
@@ -319,12 +321,23 @@ export class StoreMember implements CalledStore {
     const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
     const left = (): number => calls.size + (this.directory.hasTaker ? listed() : 0);
     const wait = { timeoutMs: this.#context.leaveTimeoutMs };
-    try {
-      for (let before = left(); before > 0; before = left())
+    let mostBacked = this.#backedCount;
+    for (let before = left(); before > 0; before = left()) {
+      try {
         await this.waits.until(() => left() < before, wait, String);
-    } catch {
-      // The stop reports what is left.
+      } catch {
+        // Its copies may wait behind those of other shards. Otherwise the stop reports what is left.
+        if (this.#backedCount <= mostBacked) return;
+        mostBacked = this.#backedCount;
+      }
     }
+  }
+
+  get #backedCount(): number {
+    const states = Array.from({ length: this.shardCount }, (_, shard) =>
+      this.directory.stateOf(shard),
+    );
+    return states.filter((state) => state === "backed").length;
   }
 
   stop(): void {

@@ -76,18 +76,22 @@ test("a silent reader delays only its key, and only for its lease, although its 
 });
 
 test.each([
-  ["conditional touch", "1", "touch", true],
+  ["conditional touch that gains a second", "1", "touch", true],
+  ["conditional touch that gains a minute", undefined, "touch", true, 120_000],
   ["plain touch", undefined, "touch", false],
   ["delete", undefined, "delete", false],
-])("after a %s during a lapse, a new lease gives %s", (_, value, name, isConditional) => {
-  const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
-  const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
-  net.skip(1_000);
-  net.caller.run(name, "k", { ttlMs: 90_000, ifVersion });
-  for (const key of ["other", "other"]) reader.call("get", key);
-  deliver();
-  expect(hit()).toBe(value);
-});
+])(
+  "after a %s during a lapse, a new lease gives %s",
+  (_, value, name, isConditional, ttlMs = 60_000) => {
+    const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
+    const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
+    net.skip(1_000);
+    net.caller.run(name, "k", { ttlMs, ifVersion });
+    for (const key of ["other", "other"]) reader.call("get", key);
+    deliver();
+    expect(hit()).toBe(value);
+  },
+);
 
 test("the next holder writes only once a reader that missed the move has lost its lease", () => {
   const { net, reader, hit, avoidsReader } = cached();

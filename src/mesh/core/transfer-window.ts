@@ -9,6 +9,7 @@ type Piece<Input> = (input: Input) => number;
 export class TransferWindow<Input = void> {
   readonly #maxBytes: number;
   readonly #first = new LinkedQueue<Piece<Input>>();
+  readonly #urgent = new LinkedQueue<Piece<Input>>();
   readonly #further = new LinkedQueue<Piece<Input>>();
   #bytes = 0;
 
@@ -17,7 +18,7 @@ export class TransferWindow<Input = void> {
   }
 
   get waiting(): number {
-    return this.#first.size + this.#further.size;
+    return this.#first.size + this.#urgent.size + this.#further.size;
   }
 
   get hasWaiting(): boolean {
@@ -31,9 +32,9 @@ export class TransferWindow<Input = void> {
     return true;
   }
 
-  /** Queues the first piece of a transfer. */
-  begin(piece: Piece<Input>): void {
-    this.#first.push(piece);
+  /** Queues the first piece of a transfer. An urgent one begins before the others. */
+  begin(piece: Piece<Input>, isUrgent = false): void {
+    (isUrgent ? this.#urgent : this.#first).push(piece);
   }
 
   /** Queues a piece of a transfer under way. */
@@ -53,7 +54,8 @@ export class TransferWindow<Input = void> {
 
   /** Starts one piece, even if the window is full. */
   startNext(input: Input): void {
-    const bytes = (this.#further.shift() ?? this.#first.shift())?.(input) ?? 0;
+    const bytes =
+      (this.#further.shift() ?? this.#urgent.shift() ?? this.#first.shift())?.(input) ?? 0;
     this.#bytes += bytes;
   }
 }

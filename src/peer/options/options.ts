@@ -136,7 +136,7 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly deadRetentionMs?: number | undefined;
   /**
    * The longest time that `leave` spends notifying the other members. Before that, it waits up to as long for
-   * running requests. Default 5,000. From 0 to 600,000.
+   * running requests, and for a store whose copies have stopped moving. Default 5,000. From 0 to 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**

@@ -6,6 +6,8 @@ import type { ShardDirectory } from "./shard-directory.js";
 export interface Placement {
   /** Their applications do not answer. Their shards are taken over as if they had failed. */
   readonly setAside: ReadonlySet<string>;
+  /** The shards that are open at this member, and whose data is still on its way. */
+  readonly arriving: ReadonlySet<number>;
   /** Whether the member should not hold the shard. It gets it only if all others decline too. */
   declines(address: string, shard: number): boolean;
 }

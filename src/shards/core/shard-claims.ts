@@ -16,6 +16,8 @@ import { FIRST_RETRY_MS, ShardSlots } from "./shard-slots.js";
 
 /** Bounds the memory of a mass move. */
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
+/** For a group that moves its data itself. Calls wait only for these, while the other shards still serve at their holders. */
+const MAX_ARRIVING = 3;
 const MAX_FETCH_RETRY_MS = 1_000;
 const MAX_OPEN_RETRY_MS = 30_000;
 
@@ -202,13 +204,20 @@ export class ShardClaims {
     this.#markDue(now);
     this.#reconcileDirty(now);
     for (const slot of this.#awaitingFetch) {
-      if (!this.#pace.hasRoom) break;
+      if (!this.#mayFetch) break;
       this.#awaitingFetch.delete(slot);
       this.#slots.dirty.add(slot.shard);
       this.#reconcileDirty(now);
     }
     if (this.#slots.all.size === 0) candidate.update(this.#standing, false, now);
     candidate.startRound(now);
+  }
+
+  get #mayFetch(): boolean {
+    const { placement } = this.#context;
+    if (placement === undefined) return this.#pace.hasRoom;
+    const opening = [...this.#slots.all.values()].filter(({ stage }) => stage === "opening");
+    return this.#pace.running + opening.length + placement.arriving.size < MAX_ARRIVING;
   }
 
   #markDue(now: number): void {
@@ -263,7 +272,7 @@ export class ShardClaims {
       [];
     if (address === undefined || claim === undefined || claim.state === "opening") return;
     if (slots.retryAtMs.has(shard) && slot.isInGrace !== true) return;
-    if (!this.#pace.hasRoom) return void this.#awaitingFetch.add(slot);
+    if (!this.#mayFetch) return void this.#awaitingFetch.add(slot);
     this.#pace.running += 1;
     slot.stage = "fetching";
     slot.isInGrace = false;

@@ -87,6 +87,22 @@ export const unseenCrash: Incident = async (cluster, load) => {
   cluster.start(holder.peer);
 };
 
+/** A holder gives its shards away, and goes on renewing the lease of their reader. */
+export const moveUnderReader: Incident = async (cluster, load) => {
+  const [reader, writer, holder = writer] = processesOf(cluster);
+  await load.cacheAt(reader);
+  cluster.watch(holder.peer.peer.cordon());
+  for (let left = 6; left > 0; left -= 1) {
+    await cluster.run(50);
+    await load.cacheAt(reader);
+  }
+  load.writeAndRead(writer, reader);
+  await load.drain();
+  holder.peer.peer.uncordon();
+  // The shards return meanwhile.
+  await cluster.run(2_000);
+};
+
 export const resetLinks: Incident = async (cluster, load) => {
   for (let count = 0; count < 4; count += 1) {
     await load.burst();

@@ -25,6 +25,7 @@ import {
   deploy,
   HOUR_MS,
   type Incident,
+  moveUnderReader,
   pause,
   resetLinks,
   split,
@@ -67,7 +68,8 @@ async function play(cluster: StoreCluster): Promise<void> {
     await age(cluster, load, random() * 12 * HOUR_MS);
     await load.check();
   }
-  for (const choice of [incidentsOf(shape), { deafReader, unseenCrash }, incidentsOf(shape)]) {
+  const ofReaders = { deafReader, unseenCrash, moveUnderReader };
+  for (const choice of [incidentsOf(shape), ofReaders, incidentsOf(shape)]) {
     const [name, incident] = cluster.pick(Object.entries(choice));
     cluster.tell(`incident: ${name}`);
     await incident(cluster, load);

@@ -14,6 +14,8 @@ const REPORTS_IN_A_LIFE = 4;
 const UNREPORTED_HITS = 2_000_000;
 /** Stamps of one millisecond differ by up to this. */
 const STAMPS_IN_MS = 1_000;
+/** After a take-over of large shards, this many values are sorted between pauses. */
+const SORTED = { values: 10_000, everyMs: 50 };
 
 /** The uses and evictions at one holder. */
 export class Eviction {
@@ -22,6 +24,8 @@ export class Eviction {
   readonly #readers: Readers;
   /** The keys whose reads each shard's backup has not heard of. */
   readonly #unreported = new Map<OpenShard, string[]>();
+  readonly #unsorted = new Set<OpenShard>();
+  #sortAtMs = 0;
   #lastUse = 0;
 
   constructor(context: StoreContext, readers: Readers) {
@@ -52,8 +56,23 @@ export class Eviction {
   }
 
   /** For a copy that has opened here, or has been merged into. */
-  onKeysAdded({ copy }: OpenShard, now: number): void {
-    if (this.#isOn) copy.records.sortByUse(this.#nextUse(now));
+  onKeysAdded(shard: OpenShard): void {
+    if (this.#isOn) this.#unsorted.add(shard);
+  }
+
+  get nextAtMs(): number {
+    return this.#unsorted.size > 0 ? this.#sortAtMs : Infinity;
+  }
+
+  update(now: number): void {
+    let sorted = 0;
+    while (now >= this.nextAtMs) {
+      const shard = this.#unsorted.values().next().value as OpenShard;
+      this.#unsorted.delete(shard);
+      shard.copy.records.sortByUse(this.#nextUse(now));
+      sorted += shard.copy.records.valueCount;
+      if (sorted >= SORTED.values) this.#sortAtMs = now + SORTED.everyMs;
+    }
   }
 
   /** Tells the shard's backup of the latest reads. */

@@ -192,6 +192,7 @@ export class Holder {
       const held = this.#open.get(shard);
       held?.replicas?.update(now);
       this.#dirty.delete(shard);
+      if (held?.replicas?.isArriving !== true) this.#context.directory.arriving.delete(shard);
       if (held === undefined) continue;
       this.#serve(shard, held, now);
       this.#watch(shard, now);
@@ -203,6 +204,7 @@ export class Holder {
       if (held !== undefined) this.#serve(shard, held, now);
     }
     this.#admission.update(now);
+    this.eviction.update(now);
   }
 
   nextAtMs(): number {
@@ -210,6 +212,7 @@ export class Holder {
       this.#tickAtMs,
       this.#sweepAtMs,
       this.budget.nextAtMs,
+      this.eviction.nextAtMs,
       this.readers.nextAtMs,
       this.#succession.nextAtMs(),
     );
@@ -262,16 +265,17 @@ export class Holder {
         this.readers.revokeShard(shard, changedAtMs);
         jobs.tokens.clear();
       },
-      onMerged: ({ doubtedKeys }, mergedAtMs) => {
-        this.eviction.onKeysAdded(held, mergedAtMs);
+      onMerged: ({ doubtedKeys }) => {
+        this.eviction.onKeysAdded(held);
         this.losses.onKeysDoubted(doubtedKeys);
       },
       losses: this.losses,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
-    this.eviction.onKeysAdded(held, now);
+    this.eviction.onKeysAdded(held);
     this.#succession.onOpened(shard, now);
+    context.directory.arriving.add(shard);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
     this.#dirty.add(shard);
@@ -279,6 +283,7 @@ export class Holder {
 
   #close(shard: number, held: HeldShard, now: number): void {
     if (!this.#open.delete(shard)) return;
+    this.#context.directory.arriving.delete(shard);
     this.eviction.report(held);
     held.jobs.tokens.clear();
     held.replicas?.end(now);

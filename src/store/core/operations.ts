@@ -12,6 +12,7 @@ import { keyOfPrefix, sizeOf, TOMBSTONE_MS } from "./store-record.js";
 /** The first byte of a value in JSON. */
 export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
 export const NO_RECORDS: readonly StoreRecord[] = [];
+const UNNOTICED_GAIN_MS = 3_000;
 
 /** A shard with the writes that are not acknowledged yet. */
 export interface ShardView {
@@ -33,13 +34,13 @@ export function isWrite({ name }: Operation): boolean {
   return name !== "get" && name !== "keys" && name !== "reserve";
 }
 
-/** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime. */
+/** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime a little. */
 export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
   if (operation.name !== "touch" || operation.ifVersion === undefined) return isWrite(operation);
   const old = view.read(operation.key, clockAt(now));
-  return (
-    old?.kind === "value" && (expiryOf(operation, now) || Infinity) < (old.expiresAtMs || Infinity)
-  );
+  if (old?.kind !== "value") return false;
+  const gainMs = expiryOf(operation, now) - old.expiresAtMs;
+  return gainMs < 0 || gainMs > UNNOTICED_GAIN_MS;
 }
 
 /** The present records of the keys that a write concerns. */

@@ -39,7 +39,7 @@ test.each([
   };
   const avoid = vi.fn();
   const probation = new Probation({
-    directory: { holders, avoid, backupsOf: () => [] },
+    directory: { holders, avoid, backupsOf: () => [], hasProbationNotice: () => false },
     mesh: { membership },
     usage: { heldBytes: 250 * timesMaxBytes },
     rules: { maxBytes: 1_000 },

@@ -74,6 +74,11 @@ export class ShardReplicas {
     );
   }
 
+  /** Whether it waits for the data of another copy, and for nothing else. */
+  get isArriving(): boolean {
+    return !this.isServing && this.#gate !== "closed" && !this.#lacksRoom;
+  }
+
   /** The members that owe an answer. */
   awaited(): string[] {
     const { target, owesAnswer } = this.#backup;

@@ -19,8 +19,11 @@ export const JOURNALS_TABLE = "store-journals";
 export const SHORTAGES_TABLE = "store-shortages";
 /** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
 export const HURRIED_TABLE = "store-hurried";
-/** One entry for each member on probation that would have its backups at another such member. The key is the name. */
+/** One entry for each holder with a {@link ProbationNotice}. The key is the name. */
 export const PROBATION_TABLE = "store-probation";
+
+/** A member on probation `declines` shards. That is void while some holder finds the store `too-large` for one member. */
+export type ProbationNotice = "declines" | "too-large";
 
 /** What a member that is short of memory asks of the holders. */
 export interface Shortage {
@@ -99,6 +102,7 @@ function decodeShortage(text: string): Shortage {
 /** One store, as any member sees it. */
 export class StoreDirectory implements Placement {
   setAside: ReadonlySet<string> = new Set();
+  readonly arriving = new Set<number>();
   /** Whether the others could take this member's shards while it runs. */
   isReplaceable = false;
   /** Holders of release 0.3.0 know of no member that declines a shard, or is set aside. */
@@ -141,6 +145,14 @@ export class StoreDirectory implements Placement {
     return [...this.candidates.values()].some((candidacy) => weightOf(candidacy) > 0);
   }
 
+  get #probations(): Owners {
+    return this.#sources.registry.ownersOf(PROBATION_TABLE, this.name);
+  }
+
+  hasProbationNotice(notice: ProbationNotice): boolean {
+    return [...this.#probations.values()].some((text) => fieldsIn(text)[0] === notice);
+  }
+
   get hasHurriedCaller(): boolean {
     return this.#sources.registry.ownersOf(HURRIED_TABLE, this.name).size > 0;
   }
@@ -164,7 +176,7 @@ export class StoreDirectory implements Placement {
   }
 
   declines(address: string, shard: number): boolean {
-    const isOnlyBackup = this.#sources.registry.ownersOf(PROBATION_TABLE, this.name).has(address);
+    const isOnlyBackup = this.#probations.has(address) && !this.hasProbationNotice("too-large");
     return !this.hasOlderHolder && (isOnlyBackup || this.lacksRoom(address, shard));
   }
 

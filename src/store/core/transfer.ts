@@ -71,7 +71,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     if (!page.isLast) channel.pages.proceed(sendPage);
     return bytes;
   };
-  channel.pages.begin(sendPage);
+  // Calls wait for a pull, but not for a fill.
+  channel.pages.begin(sendPage, kind === "page");
   channel.pages.fill(now);
 }
 

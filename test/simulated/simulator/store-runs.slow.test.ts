@@ -5,19 +5,45 @@ import { tryRandom } from "../../../src/simulator/random-run.js";
 import { shrink } from "../../../src/simulator/shrink.js";
 import { storyOf } from "../../../src/simulator/story.js";
 import { playStoreRun } from "../../../src/simulator/workloads/store-run.js";
+import { Leases } from "../../../src/store/core/leases.js";
+import { NearCache } from "../../../src/store/core/near-cache.js";
+import { Readers } from "../../../src/store/core/readers.js";
 import { JournalSegments } from "../../../src/store/disk/journal-segments.js";
 import { Store } from "../../../src/store/store.js";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([1, 2, 3, 4, 34])("the store run of seed %i keeps every promise", async (seed) => {
-  const { violation, story } = await playStoreRun(seed);
-  expect(violation, story.join("\n")).toBeUndefined();
-});
+test.each([1, 2, 3, 4, 20, 34, 36])(
+  "the store run of seed %i keeps every promise",
+  async (seed) => {
+    const { violation, story } = await playStoreRun(seed);
+    expect(violation, story.join("\n")).toBeUndefined();
+  },
+);
 
 test("a store run catches a journal that drops its writes", async () => {
   vi.spyOn(JournalSegments.prototype, "append").mockImplementation(() => {});
   expect((await playStoreRun(3)).violation?.message).toMatch(/before the last of these calls/);
+});
+
+test.each([
+  ["needs no lease", 20, () => vi.spyOn(Leases.prototype, "use").mockReturnValue(true)],
+  [
+    "no write waits for",
+    20,
+    () => vi.spyOn(Readers.prototype, "isRevoking").mockReturnValue(false),
+  ],
+  [
+    "outlives a move of its shard",
+    36,
+    () => {
+      vi.spyOn(NearCache.prototype, "onClaimChanged").mockReturnValue();
+      vi.spyOn(Readers.prototype, "revokeShard").mockReturnValue();
+    },
+  ],
+])("a store run catches a near cache that %s", async (_, seed, removeRule) => {
+  removeRule();
+  expect((await playStoreRun(seed)).violation?.message).toMatch(/get from [^;]*$/);
 });
 
 test("a random run fails with its store run, and tells that story", async () => {
