@@ -2,6 +2,7 @@
 //   --only rates,rebuild,journal,memory,stalls
 
 import { parseArgs } from "node:util";
+import { olderRelease } from "./store/cluster.js";
 import { journalFigures } from "./store/journal.js";
 import { memoryFigures } from "./store/memory.js";
 import { rateFigures, rebuildFigures } from "./store/rates.js";
@@ -10,7 +11,10 @@ import { type Figures, printColumns } from "./support/report.js";
 
 const PARTS: Record<string, () => Promise<Record<string, Figures>>> = {
   rates: async () => ({ "100,000 keys, 64 calls in flight": await rateFigures() }),
-  rebuild: async () => ({ "a million keys": await rebuildFigures() }),
+  rebuild: async () => ({
+    "a million keys": await rebuildFigures(),
+    "release 0.3.0": await rebuildFigures(await olderRelease()),
+  }),
   journal: async () => ({
     "a journal of 50,000 entries": await journalFigures(50_000),
     "of 500,000": await journalFigures(500_000),

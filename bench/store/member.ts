@@ -72,7 +72,7 @@ serve({
   async fill(keys: number, kinds: string[]) {
     for (const kind of kinds) {
       let next = 0;
-      await inLanes(256, () => next < keys && (CALLS[kind]?.(keyOf(next++), 0) ?? false));
+      await inLanes(1_024, () => next < keys && (CALLS[kind]?.(keyOf(next++), 0) ?? false));
     }
   },
   async rate(kind: string, inFlight: number, keys: number, forMs: number) {

@@ -85,8 +85,8 @@ export async function rateFigures(): Promise<Figures> {
   };
 }
 
-export async function rebuildFigures(): Promise<Figures> {
-  await using cluster = await startCluster();
+export async function rebuildFigures(library?: string): Promise<Figures> {
+  await using cluster = await startCluster(undefined, library);
   const { caller, holders } = cluster;
   const lateMs = (): Promise<number[]> =>
     Promise.all(holders.map((each) => each.call<number>("lateMs")));

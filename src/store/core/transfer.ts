@@ -13,6 +13,8 @@ import { ITEM_BYTES, sizeOf } from "./store-record.js";
 
 /** Release 0.3.0 reads only the receipts of the last page, so a frame takes as many as fit beside a large one. */
 export const RECEIPT_FRAME_BYTES = 1_000_000;
+/** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
+const RECORD_WINDOW_BYTES = 1_400;
 
 /** One sending of a copy. */
 export interface Transfer {
@@ -62,14 +64,15 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     clock.ms = clockAt(now);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);
+    const windowBytes = Math.max(bytes, page.records.length * RECORD_WINDOW_BYTES);
     const onAck = (now: number): void => {
       if (page.isLast && isWanted()) onArrived?.();
-      channel.pages.release(bytes);
+      channel.pages.release(windowBytes);
       channel.pages.fill(now);
     };
     channel.send({ ...page, kind, round }, bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
-    return bytes;
+    return windowBytes;
   };
   // Calls wait for a pull, but not for a fill.
   channel.pages.begin(sendPage, kind === "page");
