@@ -122,10 +122,7 @@ export class StoreMember implements CalledStore {
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.bequest !== undefined || this.#host?.isPaused(shard, now) !== false,
-      // A silent holder answers or fails soon. One that announces its block may stay so for good.
-      mayWriteAlone: () =>
-        context.standing().mayTakeOver &&
-        [...directory.setAside].every((address) => mesh.context.blocked.has(address)),
+      mayWriteAlone: () => context.standing().mayTakeOver,
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
@@ -371,7 +368,8 @@ export class StoreMember implements CalledStore {
     shortage.evicts =
       texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
     if (holder === undefined) return;
-    if (this.directory.onHoldersChanged()) holder.onMemberChanged();
+    if (this.directory.onHoldersChanged() || this.directory.setAside.size > 0)
+      holder.onMemberChanged();
     const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
     const fault =
       other &&

@@ -38,7 +38,7 @@ test("a replaced holder that runs on answers no read from its old copy", async (
   expect(await run(reads)).toEqual(range(60).fill(2));
 });
 
-test("a holder does not write alone beside a silent one that has not failed", async () => {
+test("beside a silent holder that has not failed, no shard is left with one copy", async () => {
   const { sim, store, run } = await cluster(3);
   await sim.runForAsync(3_000);
   sim.pause(sim.peer(2));
@@ -48,7 +48,7 @@ test("a holder does not write alone beside a silent one that has not failed", as
   const acknowledged = [];
   for (const index of range(60)) store.set(`k${index}`, 0).then(() => acknowledged.push(index));
   await sim.runForAsync(200);
-  expect(acknowledged).toEqual([]);
+  expect([acknowledged, sim.peer(1).isRunning]).toEqual([[], true]);
   sim.resume(sim.peer(2));
   await sim.runForAsync(3_000);
   expect(acknowledged).toHaveLength(60);

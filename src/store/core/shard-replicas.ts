@@ -152,9 +152,9 @@ export class ShardReplicas {
   /** The best candidate that answers; undefined if there is no other holder. */
   #chooseBackup(now: number): Replica | undefined {
     const { context, isSilent } = this.#parts;
-    const { directory, mesh } = context;
+    const { directory } = context;
     const rankOf = (address: string): number => Number(directory.lacksRoom(address, this.#shard));
-    const ranked = directory.backupsOf(this.#shard, mesh.membership.address);
+    const ranked = this.#possibleBackups();
     const candidates =
       directory.shortages.size === 0 ? ranked : ranked.toSorted((a, b) => rankOf(a) - rankOf(b));
     const chosen = candidates.findIndex((address) => !isSilent(address));
@@ -166,6 +166,17 @@ export class ShardReplicas {
     const { target } = this.#backup;
     if (typeof target === "object" && target !== backup) this.#restart(target);
     return backup;
+  }
+
+  /** A holder that is set aside comes last: it answers or fails soon, unless it has announced its block. */
+  #possibleBackups(): readonly string[] {
+    const { directory, mesh } = this.#parts.context;
+    const own = mesh.membership.address;
+    const ranked = directory.backupsOf(this.#shard, own);
+    if (ranked.length > 0) return ranked;
+    return [...directory.setAside].filter(
+      (address) => address !== own && directory.holders.has(address) && !mesh.blocked.has(address),
+    );
   }
 
   /** Keeps one replica for each listed copy and each of these candidates. */
