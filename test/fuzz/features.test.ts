@@ -119,7 +119,7 @@ test("frames in any order and with any numbers end nothing, and work goes on wit
       await sim.runForAsync(5);
     }
     sim.crash(sim.peer(2));
-    // A forged receipt holds up its caller until it expires, and a forged head holds up its writer in that map.
+    // Calls that forged frames have held up end meanwhile. A forged head holds up its writer in that map.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
     for (const member of [first, second]) member.map = member.peer.map("other");
     await settle(sim, Promise.all(KEYS.map((key) => use(first, `new ${key}`))));
