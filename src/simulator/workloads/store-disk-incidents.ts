@@ -31,9 +31,9 @@ export const cutPower: Incident = async (cluster, load) => {
   for (const peer of cluster.sim.running) cluster.sim.slowDisk(peer, 2 + cluster.drawMs(300));
   await load.burst();
   await cluster.run(cluster.random() * 2 * UNSYNCED_MS);
-  await perhapsMoveShards(cluster, load);
+  const hasNewcomer = await perhapsMoveShards(cluster, load);
   await load.burst();
-  await blackOut(cluster, load);
+  await blackOut(cluster, load, hasNewcomer);
 };
 
 export const stopAll: Incident = async (cluster, load) => {
@@ -105,11 +105,12 @@ export const returnAfterDays: Incident = async (cluster, load) => {
   await bringBack(cluster, load, [peer]);
 };
 
-async function perhapsMoveShards(cluster: StoreCluster, load: StoreLoad): Promise<void> {
-  if (cluster.random() < 0.7) return;
+async function perhapsMoveShards(cluster: StoreCluster, load: StoreLoad): Promise<boolean> {
+  if (cluster.random() < 0.7) return false;
   cluster.start(cluster.takeSpare());
   await load.burst();
-  await cluster.run(cluster.random() * 2_000);
+  await cluster.run(cluster.random() * UNSYNCED_MS);
+  return true;
 }
 
 async function crash(cluster: StoreCluster, load: StoreLoad, peers: SimPeer[]): Promise<void> {
@@ -120,12 +121,18 @@ async function crash(cluster: StoreCluster, load: StoreLoad, peers: SimPeer[]): 
   }
 }
 
-async function blackOut(cluster: StoreCluster, load: StoreLoad): Promise<void> {
+async function blackOut(
+  cluster: StoreCluster,
+  load: StoreLoad,
+  hasNewcomer = false,
+): Promise<void> {
   const peers = cluster.shuffled();
   const cutAtMs = cluster.sim.nowMs;
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
   load.excuseSince(cutAtMs - UNSYNCED_MS);
+  // The others may have forgotten the newcomer, which is then merged as after a split.
+  if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);
 }
 
