@@ -97,7 +97,7 @@ function Record({ member }: { readonly member: MemberView }) {
         {member.address}
       </span>,
     ],
-    ["Protocol", isOriginal ? "of the original program" : "native"],
+    ["Protocol", isOriginal ? "legacy" : "native"],
     ["Started", isOriginal ? "not told" : dateTime(member.startedAtMs)],
     ["Known for", ago(member.knownSinceMs, now)],
     ["Changed", `${ago(member.changedAtMs, now)} ago`],
