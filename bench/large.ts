@@ -1,11 +1,14 @@
 // Large clusters, real and simulated. The real ones need root.
 //
 //   --real 500,1000   --simulated 10000   (`none` leaves that part out)
+//   --with COMMIT   runs the real peers of another commit
+//   --only-join
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { DEFAULT_LIMITS } from "gossip";
 import { Simulator } from "gossip/simulator";
+import { buildRevision, ROOT } from "../scripts/revision.js";
 import { buildHosts } from "./peers/contenders.js";
 import { SpreadCluster } from "./peers/spread-cluster.js";
 import { printColumns } from "./support/report.js";
@@ -23,8 +26,11 @@ const { values } = parseArgs({
   options: {
     real: { type: "string", default: "500,1000" },
     simulated: { type: "string", default: "10000" },
+    with: { type: "string" },
+    "only-join": { type: "boolean", default: false },
   },
 });
+const checkout = values.with === undefined ? ROOT : (await buildRevision(values.with)).source;
 buildHosts([]);
 for (const [part, measure] of [
   ["real", real],
@@ -40,7 +46,7 @@ process.exit();
 
 /** The seed has a process of its own: Node accepts one connection for each turn of its event loop. */
 async function real(size: number) {
-  using cluster = new SpreadCluster();
+  using cluster = new SpreadCluster(checkout);
   const counts = [1];
   for (let left = size - KILLED_PEERS - 1; left > 0; left -= PEERS_A_PROCESS)
     counts.push(Math.min(left, PEERS_A_PROCESS));
@@ -49,13 +55,14 @@ async function real(size: number) {
   return {
     ...options,
     "all joined through one seed, s": joinS,
-    ...(joinS !== undefined && {
-      ...(await cluster.rest()),
-      "an update seen by all, s": await cluster.update(),
-      "one more started and listed by all, s": await cluster.join([1], options),
-      "its crash seen by all, s": await cluster.killLast(),
-      [`a process with ${KILLED_PEERS} peers killed, seen by all, s`]: await cluster.killLast(),
-    }),
+    ...(joinS !== undefined &&
+      !values["only-join"] && {
+        ...(await cluster.rest()),
+        "an update seen by all, s": await cluster.update(),
+        "one more started and listed by all, s": await cluster.join([1], options),
+        "its crash seen by all, s": await cluster.killLast(),
+        [`a process with ${KILLED_PEERS} peers killed, seen by all, s`]: await cluster.killLast(),
+      }),
     "running peers that somebody removed": await cluster.wronglyRemoved(),
   };
 }

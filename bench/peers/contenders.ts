@@ -48,10 +48,10 @@ export function ours(
 }
 
 /** Peers of another checkout, in the hosts of this one; {@link buildHosts} comes first. */
-export function oursIn(checkout: string): Contender {
+export function oursIn(checkout: string, options: object = {}): Contender {
   const folder = `${checkout}/.cache/bench/guard`;
   cpSync(BUILD, folder, { recursive: true });
-  const command = [process.execPath, `${folder}/gossip-host.js`, "{}"];
+  const command = [process.execPath, `${folder}/gossip-host.js`, JSON.stringify(options)];
   return { ...ours("gossip", checkout, {}), host: (place) => new LineHost(place, command) };
 }
 

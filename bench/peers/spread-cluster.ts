@@ -2,7 +2,7 @@
 
 import { setTimeout } from "node:timers/promises";
 import { loopbackBytes, Namespace } from "../support/namespace.js";
-import { ours } from "./contenders.js";
+import { oursIn } from "./contenders.js";
 import type { Host } from "./host.js";
 import type { HostRequest } from "./messages.js";
 import { cpuMsOf, residentMbOf } from "./process-figures.js";
@@ -22,7 +22,12 @@ interface Process {
 export class SpreadCluster implements Disposable {
   readonly #place = new Namespace();
   readonly #processes: Process[] = [];
+  readonly #checkout: string;
   #size = 0;
+
+  constructor(checkout: string) {
+    this.#checkout = checkout;
+  }
 
   /** Starts one more process for each count of peers, and waits until all list all. */
   join(
@@ -31,7 +36,7 @@ export class SpreadCluster implements Disposable {
   ): Promise<number | undefined> {
     return timed(async () => {
       for (const count of counts) {
-        const host = ours("", "", options).host(this.#place);
+        const host = oursIn(this.#checkout, options).host(this.#place);
         this.#processes.push({ host, count });
         await host.ask({ type: "start", first: this.#size, count, port: FIRST_PORT, seed: 0 });
         this.#size += count;
