@@ -1,6 +1,7 @@
 // Peers of this package in several processes, in a network namespace of their own.
 
 import { setTimeout } from "node:timers/promises";
+import { ROOT } from "../../scripts/revision.js";
 import { loopbackBytes, Namespace } from "../support/namespace.js";
 import { oursIn } from "./contenders.js";
 import type { Host } from "./host.js";
@@ -25,7 +26,7 @@ export class SpreadCluster implements Disposable {
   readonly #checkout: string;
   #size = 0;
 
-  constructor(checkout: string) {
+  constructor(checkout = ROOT) {
     this.#checkout = checkout;
   }
 
