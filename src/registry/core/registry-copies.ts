@@ -61,8 +61,9 @@ export class RegistryCopies {
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
-    if (isWithdrawn) link.fetches.delete(owner);
-    this.#recheck(owner);
+    if (isWithdrawn) this.#endFetch(link, owner);
+    // A look visits every link, and a seed hears of each change from every member.
+    if (!this.hasReached(head) && !this.#fetching.has(owner)) this.#recheck(owner);
   }
 
   onChanges(link: RegistryLink, page: ChangesFrame, now: number): void {
