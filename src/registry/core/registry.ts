@@ -87,13 +87,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#copies.onLinksChanged(),
     );
     this.#links = links;
-    this.#copies = new RegistryCopies({
-      context,
-      copies,
-      links,
-      index: this,
-      batching: this.#batching,
-    });
+    this.#copies = new RegistryCopies({ context, copies, links, index: this });
     this.#confirmations = new Confirmations({
       context,
       links,
@@ -203,8 +197,6 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     }
     this.#links.sendAnnouncements(now);
     this.#confirmations.relay(now);
-    const { size } = this.#context.members.generations;
-    this.#batching.setSeedSenders(this.#links.maySendToSeed(now) ? size : 0);
     this.#batching.onSent(readyAtMs, now);
   }
 
