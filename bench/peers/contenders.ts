@@ -32,11 +32,7 @@ export interface Contender {
 }
 
 /** Peers of this package with these options. */
-export function ours(
-  name: string,
-  title: string,
-  options: Readonly<Record<string, unknown>>,
-): Contender {
+function ours(name: string, title: string, options: Readonly<Record<string, unknown>>): Contender {
   const command = [process.execPath, `${BUILD}gossip-host.js`, JSON.stringify(options)];
   return {
     name,
