@@ -35,9 +35,10 @@ export class SpreadCluster implements Disposable {
     counts: readonly number[],
     options: Readonly<Record<string, unknown>> = {},
   ): Promise<number | undefined> {
+    const contender = oursIn(this.#checkout, options);
     return timed(async () => {
       for (const count of counts) {
-        const host = oursIn(this.#checkout, options).host(this.#place);
+        const host = contender.host(this.#place);
         this.#processes.push({ host, count });
         await host.ask({ type: "start", first: this.#size, count, port: FIRST_PORT, seed: 0 });
         this.#size += count;
