@@ -93,8 +93,10 @@ export class Callbacks {
 /** Marks a promise as handled: awaiting it still throws, but ignoring it does not end the process. */
 export function kept<T>(
   promise: Promise<T>,
-  onRejected: (error: unknown) => void = () => {},
+  onRejected: (error: unknown) => void = ignore,
 ): Promise<T> {
   promise.catch(onRejected);
   return promise;
 }
+
+function ignore(): void {}

@@ -8,6 +8,7 @@ import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/fr
 import { RequestsCore } from "../requests/core/requests-core.js";
 import { requestCodec } from "../requests/request-codec.js";
 import { realEnvironment } from "../transport/host/environment.js";
+import { MeshCore } from "./core/mesh-core.js";
 import { LEGACY_BASE } from "./legacy-base.js";
 import { Mesh } from "./mesh.js";
 import { MessageOutbox } from "./message-stream.js";
@@ -15,6 +16,7 @@ import { MessageOutbox } from "./message-stream.js";
 const ENVIRONMENT = {
   ...realEnvironment(UNREACHABLE_TRANSPORT),
   setTimer: () => () => {},
+  defer: undefined,
 };
 
 /** A mesh with requests and one link. Its handler gives the longest answer. */
@@ -103,4 +105,15 @@ test("a call that names its service updates the others only if they are due or c
   expect(updatedBy(changeInUpdate)).toEqual([named, other]);
   other.nextAtMs.mockReturnValue(0);
   expect(updatedBy(() => {})).toEqual([named, other]);
+});
+
+test("a service that times out alone wakes no other, unless that is due too", () => {
+  const core = new MeshCore({ limits: DEFAULT_LIMITS });
+  const alone = { timesOutAlone: true, nextAtMs: () => 5, onTimeout: vi.fn() };
+  const other = { nextAtMs: () => 10, onTimeout: vi.fn() };
+  for (const service of [other, alone]) core.add(service);
+  expect(core.nextTimeoutMs()).toBe(5);
+  for (const now of [5, 10]) core.onTimeout(now);
+  expect(alone.onTimeout.mock.calls).toEqual([[5], [10]]);
+  expect(other.onTimeout.mock.calls).toEqual([[10]]);
 });

@@ -70,7 +70,7 @@ export class Mesh implements MessageSide {
     });
     this.#wakeUp = new WakeUpTimer(environment, () => {
       this.#core.onTimeout(environment.now());
-      this.drain();
+      this.#settle();
     });
   }
 
@@ -163,10 +163,16 @@ export class Mesh implements MessageSide {
 
   drain(): void {
     this.#core.concern();
-    this.drainData();
+    this.#settle();
   }
 
+  /** The frames of one read share a step, so their replies share a frame. */
   drainData(): void {
+    if (this.#environment.defer === undefined) this.#settle();
+    else this.#drainSoon();
+  }
+
+  #settle(): void {
     this.#runServices();
     if (this.#isDraining || this.#isStopped) return;
     this.#wakeUp.set(this.#core.nextTimeoutMs());
@@ -241,7 +247,7 @@ export class Mesh implements MessageSide {
 
   readonly #drainNow = (): void => {
     this.#isDrainDue = false;
-    this.drainData();
+    this.#settle();
   };
 
   #endSent(): void {

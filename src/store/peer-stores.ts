@@ -68,6 +68,7 @@ export interface StoreStats {
 
 /** The stores that this peer has opened, or of which it keeps copies for others. */
 export class PeerStores implements Feature, Service<StoreFrame> {
+  readonly timesOutAlone = true;
   readonly members = new Map<string, StoreMember>();
   readonly #context: MemberContext;
   /** The stores whose journals this peer has looked for. */
@@ -189,8 +190,11 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     });
   }
 
-  update(now: number): void {
-    for (const member of this.members.values()) member.update(now);
+  update(now: number, hadOnlyOwnInput: boolean): void {
+    for (const member of this.members.values()) {
+      const { hasInput, shortage } = member.core;
+      if (!hadOnlyOwnInput || hasInput || shortage.hasNews) member.update(now);
+    }
     this.#context.blockedMembers.update(now);
   }
 

@@ -108,7 +108,9 @@ export class StoreCaller {
         if (this.#store.stage !== "running") this.#store.waits.lookSoon();
       };
       const { mesh, service } = this.#context;
-      mesh.run((now) => this.#store.core.calls.add(operation, onResult, now), service);
+      const { core } = this.#store;
+      core.hasInput = true;
+      mesh.run((now) => core.calls.add(operation, onResult, now), service);
     });
   }
 

@@ -1,12 +1,23 @@
 // A first-in, first-out queue whose entries can also be removed in constant time. A Set does both, but finding
 // its first entry takes longer with each one that was deleted before it.
 
-/** The position of a value in a queue. */
-export interface QueueNode<Value> {
-  readonly value: Value;
-  previous: QueueNode<Value> | undefined;
-  next: QueueNode<Value> | undefined;
+/**
+ * The position of a value in a queue. It is no object literal: after one slow queue, V8 would allocate the nodes of all
+ * queues in the old generation, where they keep their values alive.
+ */
+class QueueNode<Value> {
+  declare readonly value: Value;
+  declare previous: QueueNode<Value> | undefined;
+  declare next: QueueNode<Value> | undefined;
+
+  constructor(value: Value, previous: QueueNode<Value> | undefined) {
+    this.value = value;
+    this.previous = previous;
+    this.next = undefined;
+  }
 }
+
+export type { QueueNode };
 
 /** A doubly linked list. */
 export class LinkedQueue<Value> {
@@ -19,7 +30,7 @@ export class LinkedQueue<Value> {
   }
 
   push(value: Value): QueueNode<Value> {
-    const node = { value, previous: this.#last, next: undefined };
+    const node = new QueueNode(value, this.#last);
     if (this.#last === undefined) this.#first = node;
     else this.#last.next = node;
     this.#last = node;

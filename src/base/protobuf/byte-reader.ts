@@ -3,6 +3,10 @@
 
 /** Up to this length, a loop over the bytes is faster than calling the decoder. */
 const MAX_SHORT_TEXT = 64;
+/** Reused, so that a short text allocates only itself. */
+const CODES_BY_LENGTH = Array.from({ length: MAX_SHORT_TEXT + 1 }, (_, length) =>
+  Array.from({ length }, () => 0),
+);
 const MAX_VARINT_BYTES = 10;
 const MAX_UINT32 = 2 ** 32 - 1;
 
@@ -125,11 +129,11 @@ export class ByteReader {
 
   /** Decodes ASCII text. Returns undefined for any other text. */
   #shortAscii(start: number, size: number): string | undefined {
-    const codes: number[] = [];
-    for (let index = start; index < start + size; index += 1) {
-      const code = this.bytes[index] ?? 0;
+    const codes = CODES_BY_LENGTH[size] as number[];
+    for (let index = 0; index < size; index += 1) {
+      const code = this.bytes[start + index] ?? 0;
       if (code > 0x7f) return undefined;
-      codes.push(code);
+      codes[index] = code;
     }
     return String.fromCharCode.apply(undefined, codes);
   }

@@ -13,9 +13,8 @@ export class NativeFields {
   readonly #start: number;
   readonly #end: number;
   readonly #numbers = NO_FIELDS.slice();
+  /** Where each field's length stands. 0 for an absent field, since a tag comes first. */
   readonly #starts = NO_FIELDS.slice();
-  /** 0 for an absent field, since no field can end there. */
-  readonly #ends = NO_FIELDS.slice();
 
   constructor(reader: ByteReader, end: number) {
     this.#reader = reader;
@@ -75,10 +74,10 @@ export class NativeFields {
 
   /** Sets the reader to a field's content, and gives its end; undefined when it is absent. */
   begin(tag: number): number | undefined {
-    const end = this.#ends[tag >>> 3] ?? 0;
-    if (end === 0) return undefined;
-    this.#reader.position = this.#starts[tag >>> 3] ?? 0;
-    return end;
+    const start = this.#starts[tag >>> 3] ?? 0;
+    if (start === 0) return undefined;
+    this.#reader.position = start;
+    return this.#reader.size() + this.#reader.position;
   }
 
   #read(tag: number): void {
@@ -90,10 +89,8 @@ export class NativeFields {
     } else if (wireType === 0) {
       this.#numbers[field] = reader.number();
     } else {
-      const size = reader.size();
       this.#starts[field] = reader.position;
-      reader.position += size;
-      this.#ends[field] = reader.position;
+      reader.skip(tag);
     }
   }
 }

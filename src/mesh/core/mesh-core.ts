@@ -22,7 +22,9 @@ interface FrameRoute {
 
 /** A service's methods are bound once, because a look-up on so many classes is slow. */
 interface Runner {
-  readonly update: ((now: number) => void) | undefined;
+  readonly service: AnyService;
+  readonly timesOutAlone: boolean;
+  readonly update: Service["update"] | undefined;
   readonly nextAtMs: (() => number) | undefined;
   /** Its deadline when it was last asked. */
   atMs: number;
@@ -36,6 +38,7 @@ export class MeshCore {
   readonly #alone = new Map<AnyService | undefined, readonly Runner[]>();
   /** The services that an input has concerned since {@link nextTimeoutMs}: none, one or all. */
   #concerned: readonly Runner[] | undefined;
+  /** The first deadline that concerns all services. */
   #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
   readonly #fullLinks = new Set<number>();
@@ -67,6 +70,8 @@ export class MeshCore {
   add<Frame extends Message>(service: Service<Frame>): void {
     this.#services.push(service);
     const runner = {
+      service,
+      timesOutAlone: service.timesOutAlone === true,
       update: service.update?.bind(service),
       nextAtMs: service.nextAtMs?.bind(service),
       atMs: Number.POSITIVE_INFINITY,
@@ -129,7 +134,10 @@ export class MeshCore {
   }
 
   onTimeout(now: number): void {
-    for (const service of this.#services) service.onTimeout?.(now);
+    const alone =
+      now < this.#dueAtMs ? this.#all.find(({ atMs }) => now >= atMs)?.service : undefined;
+    this.concern(alone);
+    for (const service of alone ? [alone] : this.#services) service.onTimeout?.(now);
   }
 
   /** When {@link onTimeout} has something to do; undefined for never. */
@@ -138,8 +146,11 @@ export class MeshCore {
     this.#concerned = undefined;
     // Any service may have asked for a link.
     let atMs = this.context.links.nextAtMs();
-    for (const runner of this.#all) atMs = Math.min(atMs, runner.atMs);
     this.#dueAtMs = atMs;
+    for (const runner of this.#all) {
+      atMs = Math.min(atMs, runner.atMs);
+      if (!runner.timesOutAlone) this.#dueAtMs = Math.min(this.#dueAtMs, runner.atMs);
+    }
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
@@ -152,7 +163,7 @@ export class MeshCore {
     // After a stall, shards must notice it before a request reaches them.
     if (now >= this.#dueAtMs) this.concern();
     const runners = this.#concerned;
-    for (const { update } of runners ?? []) update?.(now);
+    for (const { update } of runners ?? []) update?.(now, runners !== this.#all);
     if (this.#concerned !== runners) return this.step(now);
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];

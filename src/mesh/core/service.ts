@@ -46,10 +46,15 @@ export type ServiceFacts = {
 export interface Service<Frame extends Message = never> {
   /** One of `CAPABILITIES`. The service hears nothing of links to peers that lack it. */
   readonly capability?: number;
+  /** Its deadlines come often, and concern no other service. */
+  readonly timesOutAlone?: boolean;
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
-  /** Called after each input, except the frames and calls of one other service. The members may have changed. */
-  update?(now: number): void;
+  /**
+   * Called after each input, except the frames and calls of one other service. The members may have changed, unless
+   * the inputs were only its own.
+   */
+  update?(now: number, hadOnlyOwnInput: boolean): void;
   /** When {@link onTimeout} or {@link update} has something to do; Infinity for never. */
   nextAtMs?(): number;
   /** Does what is due, if anything. */

@@ -28,3 +28,26 @@ test.each([
 test("the changes of a few members never wait, even under load", () => {
   expect(pauseAfter(LATE, "abc")).toBe(0);
 });
+
+function busyAt(now: number): Batching {
+  const batching = new Batching();
+  for (const owner of "abcd") batching.onActive(owner, now);
+  return batching;
+}
+
+test("the pause follows the backlog of two neighbours, until it is old or one answers in time", () => {
+  const batching = busyAt(1_000);
+  batching.onAnswered("a", 0, 1_000);
+  expect(batching.pauseMs(1_000)).toBe(20);
+  batching.onAnswered("b", 200, 1_000);
+  batching.onSent(1_000, 1_000);
+  expect([batching.nextAtMs, batching.pauseMs(5_000)]).toEqual([1_800, 20]);
+  batching.onAnswered("a", 1_090, 1_100);
+  expect(batching.nextAtMs).toBe(1_120);
+});
+
+test("the pause grows with the members that may send to one seed", () => {
+  const batching = busyAt(0);
+  batching.setSeedSenders(300);
+  expect(batching.pauseMs(0)).toBe(75);
+});

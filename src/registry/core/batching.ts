@@ -2,6 +2,7 @@
 // at once, theirs share frames. Those of a few members go at once, however frequent they are.
 //
 // The pace follows the CPU. A stall makes shards write and confirm, so at a fixed pace stalls would cause more stalls.
+// It also follows the neighbours, or healthy members would keep an overloaded machine overloaded.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 
@@ -19,28 +20,59 @@ const PAUSE_PER_DELAY = 24;
 const RISE = 1 / 8;
 /** The pause falls with time, and not with each batch: one that a frame triggers is never late. */
 const FALL_MS = 2_000;
+/** A seed may hear from every member, so while we send to one the pause grows with the cluster. */
+const SEED_PAUSE_PER_MEMBER_MS = 0.25;
+/** A fetch is answered at once, so one that takes this long has waited in a backlog. */
+const MIN_BACKLOG_MS = 400;
+const MAX_BACKLOG_MS = 2_000;
+/** A backlog counts for this multiple of its length. */
+const BACKLOG_MEMORY = 5;
+/** One slow neighbour must not hold up its own replacement. */
+const SLOW_NEIGHBOURS = 2;
 
 /** The pace of one peer's changes, announcements and confirmations. */
 export class Batching {
   /** The earliest time for the next batch. */
   nextAtMs = Number.NEGATIVE_INFINITY;
   #pauseMs = MIN_PAUSE_MS;
+  #seedPauseMs = 0;
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** When each of the latest owners was active, oldest first. */
   readonly #activeAtMs = new Map<string, number>();
+  /** The latest neighbours that answered late. */
+  readonly #backlogs = new Map<string, { readonly lengthMs: number; readonly untilMs: number }>();
 
   onActive(owner: string, now: number): void {
     setLatest(this.#activeAtMs, owner, now, BUSY_OWNERS);
   }
 
+  /** A neighbour has answered a fetch. */
+  onAnswered(address: string, askedAtMs: number, now: number): void {
+    const lengthMs = Math.min(now - askedAtMs, MAX_BACKLOG_MS);
+    if (lengthMs >= MIN_BACKLOG_MS) {
+      const untilMs = now + BACKLOG_MEMORY * lengthMs;
+      setLatest(this.#backlogs, address, { lengthMs, untilMs }, SLOW_NEIGHBOURS);
+    } else if (this.#backlogs.delete(address)) {
+      this.nextAtMs = Math.min(this.nextAtMs, now + this.pauseMs(now));
+    }
+  }
+
+  /** The number of members that may send to a seed as we do; 0 if we send to none. */
+  setSeedSenders(count: number): void {
+    this.#seedPauseMs = Math.min(count * SEED_PAUSE_PER_MEMBER_MS, MAX_PAUSE_MS);
+  }
+
   isBusy(now: number): boolean {
     const [oldestAtMs = now] = this.#activeAtMs.values();
-    return this.#activeAtMs.size === BUSY_OWNERS && now - oldestAtMs < BUSY_PAUSES * this.#pauseMs;
+    return (
+      this.#activeAtMs.size === BUSY_OWNERS &&
+      now - oldestAtMs < BUSY_PAUSES * this.#busyPauseMs(now)
+    );
   }
 
   /** The unit of the registry's other waits. */
   pauseMs(now: number): number {
-    return this.isBusy(now) ? this.#pauseMs : MIN_PAUSE_MS;
+    return this.isBusy(now) ? this.#busyPauseMs(now) : MIN_PAUSE_MS;
   }
 
   /** A batch was sent, whose oldest part was ready at `readyAtMs`. */
@@ -50,6 +82,13 @@ export class Batching {
     const weight = aimMs > this.#pauseMs ? RISE : Math.min(1, (now - this.#sentAtMs) / FALL_MS);
     this.#pauseMs += weight * (aimMs - this.#pauseMs);
     this.#sentAtMs = now;
-    if (this.isBusy(now)) this.nextAtMs = now + this.#pauseMs;
+    if (this.isBusy(now)) this.nextAtMs = now + this.#busyPauseMs(now);
+  }
+
+  #busyPauseMs(now: number): number {
+    let backlogMs = this.#backlogs.size === SLOW_NEIGHBOURS ? MAX_BACKLOG_MS : 0;
+    for (const { lengthMs, untilMs } of this.#backlogs.values())
+      backlogMs = now < untilMs ? Math.min(backlogMs, lengthMs) : 0;
+    return Math.max(this.#pauseMs, this.#seedPauseMs, backlogMs);
   }
 }

@@ -1,6 +1,7 @@
 // The receiving side of replication: keeps a copy of each live member's entries, and fetches what a
 // neighbour has announced. A transfer of several pages takes effect at once, with its last page.
 
+import type { Batching } from "./batching.js";
 import { type Delta, latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import {
@@ -25,6 +26,7 @@ export interface CopiesParts {
   readonly copies: Map<string, OwnerEntries>;
   readonly links: RegistryLinks;
   readonly index: RegistryIndex;
+  readonly batching: Batching;
 }
 
 /** The copies of other members' entries. */
@@ -61,8 +63,9 @@ export class RegistryCopies {
     const isWithdrawn =
       head.generation !== context.members.generations.get(owner) ||
       head.seq <= (link.fetches.get(owner)?.seq ?? 0);
-    if (isWithdrawn) link.fetches.delete(owner);
-    this.#recheck(owner);
+    if (isWithdrawn) this.#endFetch(link, owner);
+    // A look visits every link, and a seed hears of each change from every member.
+    if (!this.hasReached(head) && !this.#fetching.has(owner)) this.#recheck(owner);
   }
 
   onChanges(link: RegistryLink, page: ChangesFrame, now: number): void {
@@ -142,7 +145,7 @@ export class RegistryCopies {
       else if (offer.seq > seq) {
         isCurrent = false;
         if (link.fetches.has(owner) || link.fetches.size >= MAX_FETCHES) continue;
-        link.addFetch(owner, { seq }, now);
+        link.addFetch(owner, { seq, askedAtMs: now }, now);
         context.send(link.linkId, { type: "registry-fetch", head: { ...offer, seq }, offset: 0 });
         if (links.isFetching(owner, now)) break;
       }
@@ -158,6 +161,7 @@ export class RegistryCopies {
     // A page of an abandoned transfer.
     if (!isSameTransfer || offset !== received.changes.length) return;
     link.onAnswered(now);
+    if (offset === 0) this.#parts.batching.onAnswered(link.address, fetch.askedAtMs, now);
     for (const change of page.changes) {
       received.changes.push(change);
       received.byteLength += sizeOf(change);

@@ -23,6 +23,7 @@ const LAZY_PAUSES = 10;
 export interface Fetch {
   /** The sequence number of our copy when we asked. */
   readonly seq: number;
+  readonly askedAtMs: number;
   received?: Delta & { readonly changes: Change[]; byteLength: number };
 }
 
@@ -75,6 +76,14 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   /** A link to a former neighbour that another feature keeps open. The overlay reaches all members without it. */
   isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
     return now - usedSinceMs > IDLE_LINK_MS && !this.#context.members.neighbours.has(address);
+  }
+
+  /** Whether our batches also go to a member that is no neighbour, as they do after a join. */
+  maySendToSeed(now: number): boolean {
+    const { neighbours } = this.#context.members;
+    return [...this.used.values()].some(
+      (link) => !neighbours.has(link.address) && !this.isSpare(link, now),
+    );
   }
 
   /** Sends our own changes unasked if they fit one page. Otherwise readers fetch them. */

@@ -87,7 +87,13 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#copies.onLinksChanged(),
     );
     this.#links = links;
-    this.#copies = new RegistryCopies({ context, copies, links, index: this });
+    this.#copies = new RegistryCopies({
+      context,
+      copies,
+      links,
+      index: this,
+      batching: this.#batching,
+    });
     this.#confirmations = new Confirmations({
       context,
       links,
@@ -197,6 +203,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     }
     this.#links.sendAnnouncements(now);
     this.#confirmations.relay(now);
+    const { size } = this.#context.members.generations;
+    this.#batching.setSeedSenders(this.#links.maySendToSeed(now) ? size : 0);
     this.#batching.onSent(readyAtMs, now);
   }
 

@@ -41,8 +41,10 @@ const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-nu
 /** Release 0.3.0 ignores the code. It takes a cleared prefix as a delete of one key, which the clear covers. */
 const RECORD_CODES = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3, touched: 4 } as const;
 
-export type Item = Record<Exclude<keyof typeof ITEM, "key" | "value">, number> &
-  Pick<StoreRecord, "key" | "value">;
+export type Item = Record<Exclude<keyof typeof ITEM, "key" | "value">, number> & {
+  key: string;
+  value: string | undefined;
+};
 
 export function writeCaller(writer: ByteWriter, { caller, oldestId }: Caller): void {
   writer.number(ITEM.caller, caller);
@@ -232,45 +234,48 @@ export function readAll<Part>(
   return parts;
 }
 
-/** The numbers of the item that is being read, by field. `NativeFields` would allocate three arrays for each. */
+/** The numbers of the item that is being read, by field. `NativeFields` would allocate two arrays for each. */
 const NUMBERS = new Float64Array(16);
+/** A new object would box each of its large numbers. */
+const LATEST: Item = { ...ITEM, key: "", value: undefined };
 
+/** The result is valid until the next call. */
 export function readItem(reader: ByteReader, end: number): Item {
-  let key = "";
-  let value: string | undefined;
-  NUMBERS.fill(0);
+  const item = LATEST;
+  item.key = "";
+  item.value = undefined;
+  for (let field = 0; field < NUMBERS.length; field += 1) NUMBERS[field] = 0;
   while (reader.position < end) {
     const tag = reader.number();
-    if (tag === ITEM.key) key = reader.text(sizeWithin(reader, 1, MAX_KEY_BYTES));
+    if (tag === ITEM.key) item.key = reader.text(sizeWithin(reader, 1, MAX_KEY_BYTES));
     // The first byte names the encoding.
-    else if (tag === ITEM.value) value = reader.latin1(sizeWithin(reader, 1, 1 + MAX_VALUE_BYTES));
+    else if (tag === ITEM.value)
+      item.value = reader.latin1(sizeWithin(reader, 1, 1 + MAX_VALUE_BYTES));
     else if (tag > ITEM.readId || tag < ITEM.code || (tag & 7) !== 0) reader.skip(tag);
     else NUMBERS[tag >>> 3] = reader.number();
   }
   reader.expectEnd(end);
-  return {
-    key,
-    value,
-    code: numberOf(ITEM.code),
-    shard: numberOf(ITEM.shard),
-    stamp: numberOf(ITEM.stamp),
-    touched: numberOf(ITEM.touched),
-    timeMs: numberOf(ITEM.timeMs),
-    id: numberOf(ITEM.id),
-    claimId: numberOf(ITEM.claimId),
-    timeoutMs: numberOf(ITEM.timeoutMs),
-    caller: numberOf(ITEM.caller),
-    oldestId: numberOf(ITEM.oldestId),
-    term: numberOf(ITEM.term),
-    guessedSince: numberOf(ITEM.guessedSince),
-    readId: numberOf(ITEM.readId),
-  };
+  item.code = numberOf(ITEM.code);
+  item.shard = numberOf(ITEM.shard);
+  item.stamp = numberOf(ITEM.stamp);
+  item.touched = numberOf(ITEM.touched);
+  item.timeMs = numberOf(ITEM.timeMs);
+  item.id = numberOf(ITEM.id);
+  item.claimId = numberOf(ITEM.claimId);
+  item.timeoutMs = numberOf(ITEM.timeoutMs);
+  item.caller = numberOf(ITEM.caller);
+  item.oldestId = numberOf(ITEM.oldestId);
+  item.term = numberOf(ITEM.term);
+  item.guessedSince = numberOf(ITEM.guessedSince);
+  item.readId = numberOf(ITEM.readId);
+  return item;
 }
 
 function numberOf(tag: number): number {
   const value = NUMBERS[tag >>> 3] ?? 0;
   if (value > Number.MAX_SAFE_INTEGER) throw new Error("A number of a store is above 2^53.");
-  return value;
+  // As a float, a small number would be boxed in every object that takes it.
+  return value < 2 ** 30 ? value | 0 : value;
 }
 
 function sizeWithin(reader: ByteReader, least: number, most: number): number {

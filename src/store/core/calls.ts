@@ -43,20 +43,34 @@ interface Route {
   readonly channel: Channel | undefined;
 }
 
-interface Pending {
+/** A class, because V8 would allocate a literal in the old generation after one slow burst. */
+class Pending {
   readonly id: number;
   readonly operation: Operation;
   readonly endsAtMs: number;
   readonly onResult: OnResult;
   /** The reads that it is one of, or that it follows. */
-  readonly reads: Reads | undefined;
+  reads: Reads | undefined;
   /** Its id among those of its shard. */
   readonly place: QueueNode<number>;
   route: Route | undefined;
-  wasPosted: boolean;
+  wasPosted = false;
   grantRequest: GrantRequest | undefined;
   /** What it takes of its channel's window. */
-  sentBytes: number;
+  sentBytes = 0;
+
+  constructor(
+    place: QueueNode<number>,
+    operation: Operation,
+    endsAtMs: number,
+    onResult: OnResult,
+  ) {
+    this.id = place.value;
+    this.place = place;
+    this.operation = operation;
+    this.endsAtMs = endsAtMs;
+    this.onResult = onResult;
+  }
 }
 
 /** Reads a key of a shard that this member holds, if it need not wait. */
@@ -117,7 +131,7 @@ export class Calls {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
     let answer: Answer | undefined;
     if (this.#routeOf(operation.shard)?.channel?.isOwn) answer = this.#readOwn(operation, now);
-    else answer = this.#cache.read(operation, now);
+    else if (operation.expiryLagMs !== 0) answer = this.#cache.read(operation, now);
     if (answer !== undefined && this.#reads.size > 0) this.#endEarlierReads(operation, answer, now);
     return answer;
   }
@@ -126,20 +140,8 @@ export class Calls {
     this.#lastId += 1;
     const id = this.#lastId;
     const endsAtMs = now + this.#context.rules.timeoutMs;
-    const reads = this.#readsOf(operation, id);
-    const place = this.#idsOf(operation).push(id);
-    const pending = {
-      id,
-      operation,
-      endsAtMs,
-      onResult,
-      reads,
-      place,
-      route: undefined,
-      wasPosted: false,
-      grantRequest: undefined,
-      sentBytes: 0,
-    };
+    const pending = new Pending(this.#idsOf(operation).push(id), operation, endsAtMs, onResult);
+    pending.reads = this.#readsOf(operation, id);
     // The holder sends no revocation to the writer.
     if (isWrite(operation) && operation.name !== "touch") this.#cache.drop(operation.hash);
     this.#count(operation, 1);

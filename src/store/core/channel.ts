@@ -72,6 +72,8 @@ export class Channel {
   /** The calls that wait for their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   isOver = false;
+  /** Whether it is queued for {@link flush}. */
+  isDue = false;
   readonly #context: ChannelContext;
   readonly #unsent = new LinkedQueue<Batch>();
   readonly #unacknowledged = new LinkedQueue<Batch>();
@@ -79,7 +81,7 @@ export class Channel {
   #awaitsAnswers = false;
   #awaitsAck = false;
   /** The frames that carry this member's writes to the backups. */
-  readonly #replicating = new Set<Batch>();
+  readonly #replicating: Batch[] = [];
   #burstBytes = 0;
   #unsentBytes = 0;
 
@@ -138,13 +140,12 @@ export class Channel {
 
   /** A write of this member is on its way to a backup. The answers to its other writes wait for it. */
   onReplicating(batch: Batch): void {
-    this.#replicating.add(batch);
+    if (this.#replicating.lastIndexOf(batch) < 0) this.#replicating.push(batch);
   }
 
   /** `acknowledged` has carried the call's write. Any other answer goes at once. */
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
-    if (acknowledged !== undefined) this.#replicating.delete(acknowledged);
-    else if (this.#replicating.size > 0) this.#replicating.clear();
+    if (this.#replicating.length > 0) this.#onReplicated(acknowledged);
     this.#context.onDue(this);
     this.#closeIfFull("answers");
     this.#open.answers ??= this.#begin<AnswersFrame>({ kind: "answers", answers: [] });
@@ -185,20 +186,27 @@ export class Channel {
   onRested(): void {
     this.#awaitsAnswers = false;
     this.#awaitsAck = false;
-    this.#replicating.clear();
+    this.#replicating.length = 0;
     this.endBurst();
   }
 
   flush(now: number): void {
-    if (this.#replicating.size === 0) this.#close("answers");
-    this.#awaitsAnswers ||= this.#close("calls");
-    this.#awaitsAck ||= this.#close("writes");
+    const { answers, calls, writes } = this.#open;
+    if (answers && this.#replicating.length === 0) this.#close("answers");
+    if (calls) this.#awaitsAnswers ||= this.#close("calls");
+    if (writes) this.#awaitsAck ||= this.#close("writes");
     while (this.#burstBytes < BURST_BYTES && this.#unsent.size > 0 && this.#context.hasRoom()) {
       const batch = this.#takeUnsent();
       if (batch.listeners !== undefined) this.#unacknowledged.push(batch);
       this.#burstBytes += batch.bytes;
       this.#context.send(batch.body, now);
     }
+  }
+
+  #onReplicated(batch: Batch | undefined): void {
+    const batches = this.#replicating;
+    if (batch === undefined) batches.length = 0;
+    else if (batches.includes(batch)) batches.splice(batches.indexOf(batch), 1);
   }
 
   #closeIfFull(kind: keyof OpenBatches): void {

@@ -10,6 +10,8 @@ import type { OpenShard } from "./tombstones.js";
 
 /** A backup hears of a key's reads about this often while the key passes through its shard. */
 const REPORTS_IN_A_LIFE = 4;
+/** Otherwise each read of a small, hot cache would be reported. As a difference of stamps. */
+const LEAST_REPORT_SPAN = 2 ** 20;
 /** Readers report their hits late. As a difference of stamps. */
 const UNREPORTED_HITS = 2_000_000;
 /** Stamps of one millisecond differ by up to this. */
@@ -45,7 +47,7 @@ export class Eviction {
     if (!this.#isOn) return;
     const { records } = shard.copy;
     const stamp = this.#nextUse(now);
-    const span = Math.max(STAMPS_IN_MS, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
+    const span = Math.max(LEAST_REPORT_SPAN, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
     const before = records.use(key, stamp) ?? stamp;
     // The first read in each period is reported. A power of two keeps the periods in place while the span changes.
     const period = 2 ** Math.floor(Math.log2(span));

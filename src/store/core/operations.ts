@@ -20,7 +20,7 @@ export interface ShardView {
   /** The stamp at which the copy opened empty. */
   readonly since: number;
   read(key: string, clockMs: number): StoreRecord | undefined;
-  keys(): Iterable<string>;
+  keys(): string[];
   nextStamp(now: number): number;
   hasRoom(bytes: number, growth: number, now: number): boolean;
 }
@@ -47,7 +47,7 @@ export function outdatesReads(operation: Operation, view: ShardView, now: number
 export function recordsOf({ name, key }: Operation, view: ShardView, now: number): StoreRecord[] {
   const keys =
     name === "clear"
-      ? [...[...view.keys()].filter((each) => each.startsWith(key)), keyOfPrefix(key)]
+      ? [...view.keys().filter((each) => each.startsWith(key)), keyOfPrefix(key)]
       : [key];
   return keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
 }
@@ -146,7 +146,7 @@ function put(
 /** The tombstone of the prefix stops the keys that only other copies have. */
 function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   const { shard, key: prefix } = operation;
-  const live = [...view.keys()].filter((key) => key.startsWith(prefix) && isLive(key, view, now));
+  const live = view.keys().filter((key) => key.startsWith(prefix) && isLive(key, view, now));
   const keys = [...live, keyOfPrefix(prefix)];
   const records = keys.map((key) => tombstoneOf(shard, key, view, now));
   return { answer: answerOf(id, "done"), records };
@@ -155,9 +155,7 @@ function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
 /** A list comes in sorted pages. */
 function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
   const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
-  const keys = [...view.keys()].filter(
-    (key) => key > String(after) && key.startsWith(operation.key),
-  );
+  const keys = view.keys().filter((key) => key > String(after) && key.startsWith(operation.key));
   const page: string[] = [];
   let bytes = 0;
   for (const key of keys.sort()) {

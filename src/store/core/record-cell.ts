@@ -39,7 +39,6 @@ export function writeKey(slabs: Slabs, cell: Address, key: string): void {
   const page = slabs.pageOf(cell);
   const start = slabs.startOf(cell) + HEAD_BYTES;
   if (shape & 1) return page.write("utf16le", start, key);
-  // For a usual key, the loop is faster than a native call.
   for (let index = 0; index < key.length; index += 1)
     page.bytes[start + index] = key.charCodeAt(index);
 }

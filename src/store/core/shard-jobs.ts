@@ -4,6 +4,7 @@
 // stands in an overlay, which later calls see. The calls to one key are answered in their order. A write runs
 // only once no other member may answer reads of its key from a near cache.
 
+import { BusyMap } from "../../base/core/busy-map.js";
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { AckListener, Batch, Channel } from "./channel.js";
 import type { Copy } from "./copy.js";
@@ -76,7 +77,7 @@ export class ShardJobs implements ShardView, AckListener {
   readonly #waiting = new JobQueue();
   #pending = new LinkedQueue<PendingJob>();
   /** By key: its latest pending call, and its latest pending record. */
-  readonly #overlay = new Map<string, { last: PendingJob; record: StoreRecord | undefined }>();
+  #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
   #target: Target;
 
   constructor(parts: JobsParts, copy: Copy) {
@@ -188,7 +189,7 @@ export class ShardJobs implements ShardView, AckListener {
       for (const record of records) this.#budget.pendingBytes -= sizeOf(record);
     }
     this.#pending = new LinkedQueue();
-    this.#overlay.clear();
+    this.#overlay = new BusyMap();
     this.term = newId(this.#context);
     this.#lastStamp = 0;
   }
@@ -219,7 +220,7 @@ export class ShardJobs implements ShardView, AckListener {
     return record === undefined ? this.#copy.records.get(key, clockMs) : asOf(record, clockMs);
   }
 
-  keys(): Iterable<string> {
+  keys(): string[] {
     const { records } = this.#copy;
     const added = [...this.#overlay.keys()].filter((key) => records.get(key) === undefined);
     return records.keys().concat(added);
@@ -371,7 +372,7 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   #leaveOverlay(key: string, pending: PendingJob): void {
-    if (this.#overlay.get(key)?.last === pending) this.#overlay.delete(key);
+    if (this.#overlay.get(key)?.last === pending) this.#overlay.take(key);
   }
 
   #answer(job: Job, answer: Answer, batch: Batch | undefined, now: number): void {

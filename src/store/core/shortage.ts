@@ -47,8 +47,13 @@ export class OwnShortage implements GuardedStore {
     return this.#announced !== NO_SHORTAGE;
   }
 
+  /** The guard has looked at the memory, perhaps because another store has grown. */
+  get hasNews(): boolean {
+    return this.allowance !== this.#seen;
+  }
+
   update(copyCount: number, now: number): void {
-    if (this.allowance === this.#seen) return;
+    if (!this.hasNews) return;
     const { maxBytes, refusesWrites, refusesCopies } = this.allowance;
     this.#seen = this.allowance;
     if (refusesCopies) this.#refusedCopiesAtMs = now;

@@ -3,6 +3,7 @@
 //
 // Invariant: a link's frames are handled in their order, and each page and each `writes` is acknowledged.
 
+import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { Bequest } from "./bequest.js";
 import { Calls } from "./calls.js";
@@ -39,6 +40,9 @@ export class StoreCore {
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
   readonly shortage: OwnShortage;
+  /** Whether it has had an input since its deadline was last read. Idle stores are spared the steps of a busy one. */
+  hasInput = true;
+  #nextAtMs = Infinity;
   readonly #leases: Leases;
   readonly #cache: NearCache;
   #compactAtMs = Infinity;
@@ -46,7 +50,7 @@ export class StoreCore {
   readonly #own: Channel;
   /** By link id. */
   readonly #channels = new Map<number, Channel>();
-  readonly #due = new Set<Channel>();
+  readonly #due = new LinkedQueue<Channel>();
   readonly #restsUntilMs = new Map<Channel, number>();
   /** It may be earlier than any of those: an idle wake-up costs less than a timer for each frame. */
   #restAtMs = Infinity;
@@ -75,13 +79,17 @@ export class StoreCore {
       shortage: this.shortage,
       missing: this.missing,
       channelTo,
+      wake: () => {
+        this.hasInput = true;
+        host.wake();
+      },
     };
     this.#own = new Channel(membership.address, {
       isOwn: true,
       isOlderRelease: false,
       hasRoom: () => true,
       send: (body, now) => this.#handle(this.#own, body, now),
-      onDue: (channel) => this.#due.add(channel),
+      onDue: (channel) => this.#onDue(channel),
       afterInput: (call) => call(),
     });
     this.#leases = new Leases(this.#context);
@@ -141,6 +149,7 @@ export class StoreCore {
   }
 
   update(now: number): void {
+    this.hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.shortage.update(this.copies.all.size, now);
     this.bequest?.update(now);
@@ -151,8 +160,8 @@ export class StoreCore {
     this.holder?.budget.update(now);
     this.holder?.readers.flush();
     if (this.usage.slabs.needsCompaction) this.#compactAtMs = Math.min(this.#compactAtMs, now);
-    for (const channel of this.#due) {
-      this.#due.delete(channel);
+    for (let channel = this.#due.shift(); channel !== undefined; channel = this.#due.shift()) {
+      channel.isDue = false;
       if (channel.isOver) continue;
       channel.flush(now);
       if (channel.restMs === Infinity) this.#restsUntilMs.delete(channel);
@@ -165,7 +174,9 @@ export class StoreCore {
   }
 
   nextAtMs(): number {
-    return Math.min(
+    if (!this.hasInput) return this.#nextAtMs;
+    this.hasInput = false;
+    this.#nextAtMs = Math.min(
       this.#restAtMs,
       this.#compactAtMs,
       this.#cache.nextAtMs,
@@ -174,9 +185,11 @@ export class StoreCore {
       this.bequest?.nextAtMs() ?? Infinity,
       this.holder?.nextAtMs() ?? Infinity,
     );
+    return this.#nextAtMs;
   }
 
   onTimeout(now: number): void {
+    this.hasInput = true;
     this.#restAtMs = Infinity;
     for (const [channel, atMs] of this.#restsUntilMs) {
       if (atMs > now) this.#restAtMs = Math.min(this.#restAtMs, atMs);
@@ -187,6 +200,12 @@ export class StoreCore {
     this.#cache.onTimeout(now);
     this.calls.onTimeout(now);
     this.holder?.onTimeout(now);
+  }
+
+  #onDue(channel: Channel): void {
+    if (!channel.isDue) this.#due.push(channel);
+    channel.isDue = true;
+    this.hasInput = true;
   }
 
   #isForged(frame: FrameBody, now: number): boolean {
@@ -280,7 +299,7 @@ export class StoreCore {
         const readable = isOlderRelease(capabilities) ? forOlderRelease(body, clockMs) : body;
         mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
       },
-      onDue: (due) => this.#due.add(due),
+      onDue: (due) => this.#onDue(due),
       afterInput: this.#context.afterInput,
     });
     this.#channels.set(linkId, channel);

@@ -64,6 +64,7 @@ export class MemberCapabilities {
   /** 0 for an address that is not a live member. */
   of(address: string): number {
     if (address === this.#table.own.address) return OWN_CAPABILITIES;
+    if (this.#live !== undefined) return this.#live.get(address)?.capabilities ?? 0;
     const record = this.#table.live(address)?.record;
     if (record === undefined) return 0;
     return announcedIn(record) ?? this.#unannounced.get(address) ?? ASSUMED;
