@@ -91,7 +91,10 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.#onLinkChanged(link);
     },
     "link-room": ({ link }) => this.#onLinkChanged(link),
-    "link-over": ({ link }) => this.#onLinkChanged(link),
+    "link-over": ({ link }) => {
+      this.#context.blockedMembers.onLinkOver(link.address);
+      this.#onLinkChanged(link);
+    },
     // Too few members may be left to write without a backup.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.onHeard(address, now);

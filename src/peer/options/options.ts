@@ -167,7 +167,7 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly ownerId?: string | undefined;
   /**
-   * Whether this peer owns keys. Default `"always"`. `"auto"` is for a peer that only looks: until it gets a
+   * Whether this peer owns keys. Default `"always"`. `"auto"` is for an observer, such as an agent: until it gets a
    * handler, it owns keys only in a cluster without an `"always"` member. `"never"`: it owns none.
    */
   readonly ownsKeys?: OwnsKeys | undefined;

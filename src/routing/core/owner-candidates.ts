@@ -35,7 +35,7 @@ export function hasMinMembers(members: readonly Member[], minMembers: number): b
   return workingMembers(willing(members)).length >= minMembers;
 }
 
-/** Whether the member is an application that takes work, and no agent that only looks. */
+/** Whether the member is an application that takes work, and not an observer. */
 export function isWorker(member: Member): boolean {
   return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;
 }

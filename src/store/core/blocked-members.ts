@@ -72,6 +72,12 @@ export class BlockedMembers {
     if (this.#watches.has(address)) this.#send(linkId, "ping");
   }
 
+  /** The ping may have been lost with that link, while another one remains. */
+  onLinkOver(address: string): void {
+    const link = this.#context.mesh.links.to(address);
+    if (link !== undefined) this.onLinkReady(link);
+  }
+
   /** Pings a member, if there is a link to it. A slow dial would prove nothing. */
   watch(address: string, now: number): void {
     const { links, membership } = this.#context.mesh;
