@@ -9,7 +9,13 @@ import { buildRevision } from "../../scripts/revision.js";
 import { entriesOf, packCheckout } from "./build.js";
 import { keepDefaults } from "./defaults.js";
 import { shareOwnership } from "./ownership.js";
-import { compileTypeUses, runApplications, runPrograms, typeUsesOf } from "./programs.js";
+import {
+  applicationTestsOf,
+  compileTypeUses,
+  runApplications,
+  runPrograms,
+  typeUsesOf,
+} from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
 import { reopenStore, rollStore } from "./store.js";
 import { openStored, resumeCursor } from "./stored.js";
@@ -52,7 +58,7 @@ async function checkReleases(): Promise<void> {
         "generic wrappers and own interfaces": () => compileTypeUses(release, build),
       }),
       ...(!SUPERSEDED.includes(release.name) && { defaults: () => keepDefaults(release, build) }),
-      ...(existsSync(join(release.source, "test/applications")) && {
+      ...(applicationTestsOf(release).length > 0 && {
         applications: () => runApplications(release, build),
       }),
       ...(release.name !== "0f4be30" && {

@@ -1,6 +1,6 @@
 // Runs the README programs, the examples and the test applications of a release against another build.
 
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
@@ -92,6 +92,22 @@ function linesOf(output: string): string[] {
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
 }
 
+/**
+ * The release's application tests that `test:long` does not already run. While the checkout has their folder unchanged,
+ * those are the tests of the examples.
+ */
+export function applicationTestsOf({ source }: BuiltRevision): string[] {
+  const folder = "test/applications";
+  if (!existsSync(join(source, folder))) return [];
+  const files = readdirSync(join(source, folder)).map((name) => join(folder, name));
+  const textOf = (root: string, file: string): string =>
+    existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "";
+  const hasChanged = files.some((file) => textOf(source, file) !== textOf(ROOT, file));
+  return files
+    .filter((file) => file.endsWith(".test.ts"))
+    .filter((file) => hasChanged || textOf(source, file).includes("/examples/"));
+}
+
 /** Runs the release's own `test/applications`, where `gossip` is the other build. */
 export async function runApplications(release: BuiltRevision, build: BuiltRevision): Promise<void> {
   for (const path of ["test/applications", "test/support", "examples"]) {
@@ -103,7 +119,7 @@ export async function runApplications(release: BuiltRevision, build: BuiltRevisi
     '{"compilerOptions":{"target":"es2022"}}',
   );
   const test = {
-    include: ["test/applications/*.test.ts"],
+    include: applicationTestsOf(release),
     maxWorkers: 1,
     testTimeout: 120_000,
     expect: { poll: { timeout: 20_000 } },
