@@ -105,7 +105,7 @@ export function applicationTestsOf({ source }: BuiltRevision): string[] {
   const hasChanged = files.some((file) => textOf(source, file) !== textOf(ROOT, file));
   return files
     .filter((file) => file.endsWith(".test.ts"))
-    .filter((file) => hasChanged || textOf(source, file).includes("/examples/"));
+    .filter((file) => hasChanged || textOf(source, file).includes("examples/"));
 }
 
 /** Runs the release's own `test/applications`, where `gossip` is the other build. */
