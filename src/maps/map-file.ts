@@ -3,7 +3,7 @@
 
 import { copyFile, readdir, rename, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { thrownCode, thrownText, unlessMissing } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
 import {
   appendRegularFile,
@@ -288,8 +288,4 @@ function readIfThere(path: string): Promise<FileReading | undefined> {
   return readRegularFile(path, { maxBytes: MAX_FILE_BYTES, followsLinks: false }).catch(
     unlessMissing,
   );
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (thrownCode(error) !== "ENOENT") throw error;
 }

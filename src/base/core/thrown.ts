@@ -23,6 +23,11 @@ export function thrownCode(thrown: unknown): string | undefined {
   return typeof code === "string" ? code : undefined;
 }
 
+/** Throws the error again, unless it says that a file or its directory does not exist. */
+export function unlessMissing(error: unknown): undefined {
+  if (!["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) throw error;
+}
+
 /** The error's `cause`, if there is one. */
 export function thrownCause(thrown: unknown): unknown {
   return propertyOf(thrown, "cause");

@@ -32,7 +32,7 @@ export interface ReplicasParts {
   onDue(): void;
   /** A merge has changed records, perhaps before its last page. */
   onChanged(now: number): void;
-  onMerged(merge: Merge, now: number): void;
+  onMerged(merge: Merge): void;
 }
 
 /** What an adopted copy sends to its holder. */
@@ -301,7 +301,7 @@ export class ShardReplicas {
     if (!page.isLast) return;
     if (merge.hasChanged) this.#backup.refill();
     this.#onMerged(replica, page.summary.digest);
-    this.#parts.onMerged(merge, now);
+    this.#parts.onMerged(merge);
   }
 
   #onMerged(replica: Replica, digest: number): void {

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import type { Clock } from "../../base/clock.js";
-import { thrownCode } from "../../base/core/thrown.js";
+import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
 
@@ -47,7 +47,7 @@ export class StoreFolder {
   /** Rejects if the directory exists, and cannot be read. */
   async filesOf(store: string): Promise<StoreFileNames> {
     const stem = this.stemOf(store);
-    const names = await this.disk.list().catch((error) => unlessMissing<string[]>(error, []));
+    const names = (await this.disk.list().catch(unlessMissing)) ?? [];
     return {
       saved: names.find((name) => name === `${stem}.bin`),
       segments: names
@@ -94,17 +94,10 @@ export class StoreFolder {
   }
 
   async #readId(): Promise<number> {
-    const found = await readWhole(this.disk, DIRECTORY_ID_NAME).catch((error) =>
-      unlessMissing(error, ""),
-    );
-    const id = Number(found.toString());
+    const found = await readWhole(this.disk, DIRECTORY_ID_NAME).catch(unlessMissing);
+    const id = Number(found?.toString());
     if (!Number.isSafeInteger(id) || id <= 0) return this.#newId();
     this.#idSaved = Promise.resolve();
     return id;
   }
-}
-
-function unlessMissing<Fallback>(error: unknown, fallback: Fallback): Fallback {
-  if (["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) return fallback;
-  throw error;
 }
