@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { MAX_TERMS } from "../../src/store/core/history.js";
 import { DAY_MS } from "../../src/store/core/missing-holders.js";
 import { MAX_RECEIPT_BYTES } from "../../src/store/core/receipts.js";
+import { FRAME_BYTES } from "../../src/store/core/store-frames.js";
 import { StoreNet } from "../support/store-net.js";
 
 const MINUTE_MS = 60_000;
@@ -334,4 +335,17 @@ test("a holder that has given its copy to an heir does not take it back", () => 
   holder.core.bequeath([caller.address], () => {});
   net.settle();
   expect([holder.core.bequest.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
+});
+
+test("an heir that has refused a page does not take its copy for whole", () => {
+  const { net, caller: heir, holder } = store(1);
+  for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
+  holder.core.bequeath([heir.address], () => {});
+  net.update();
+  for (const refusesCopies of [false, true, false]) {
+    heir.core.shortage.allowance = { ...heir.core.shortage.allowance, refusesCopies };
+    expect(net.deliver(({ kind }) => kind === "keep")).toBe(true);
+  }
+  net.settle();
+  expect([holder.core.bequest.heirCount, heir.copy.history.isComplete]).toEqual([0, false]);
 });
