@@ -124,7 +124,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       oldestCallAtMs: () => this.#oldestCallAtMs,
       awaitedSince: (atMs) => this.#awaitedSince(atMs),
     });
-    this.#context = { ...context, service: this, guard, blockedMembers };
+    const hasUrgentMove = (): boolean =>
+      [...this.members.values()].some((member) => member.hasUrgentMove);
+    this.#context = { ...context, service: this, guard, blockedMembers, hasUrgentMove };
     context.mesh.add(this, storeCodec);
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, _value, now) => {
       this.members.get(name)?.core.gate.onAnnouncement(owner, now);

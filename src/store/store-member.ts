@@ -125,6 +125,7 @@ export class StoreMember implements CalledStore {
       mayWriteAlone: () => context.standing().mayTakeOver,
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
+      hasUrgentMove: context.hasUrgentMove,
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
       report: (code, message) => this.#reportLater(code, message),
     };
@@ -141,6 +142,14 @@ export class StoreMember implements CalledStore {
       if (isHeld && this.directory.stateOf(shard) === "closed") return awaitedCount;
     }
     return 0;
+  }
+
+  /** Whether keys that must not be evicted are on their way to a holder or a backup. */
+  get hasUrgentMove(): boolean {
+    const { holder, shortage } = this.core;
+    return (
+      holder !== undefined && !shortage.evicts && !this.directory.hasAllCopies(this.shardCount)
+    );
   }
 
   /** Problems that need an operator. */

@@ -30,4 +30,5 @@ export interface MemberContext extends StoresContext {
   readonly service: AnyService;
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;
+  hasUrgentMove(): boolean;
 }

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
-import { range } from "./support/stores.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 test("calls wait only for a few shards, however long the whole move takes", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
@@ -20,4 +20,42 @@ test("calls wait only for a few shards, however long the whole move takes", asyn
     await settle(sim, Promise.all(range(100).map((key) => store.get(`absent ${key}`))));
   }
   expect(sim.nowMs - nowMs).toBeGreaterThan(20_000);
+});
+
+const fill = (store, count) =>
+  Promise.all(range(count).map((key) => store.set(`${key}`, new Uint8Array(20_000))));
+
+test("sessions move before caches, so a leave that is cut off keeps them", async () => {
+  const { sim, store, open, run, sum } = await cluster(2);
+  const [leaver, successor] = sim.peers;
+  const openCaches = ({ peer }) =>
+    ["x", "y"].map((name) =>
+      peer.runtime.features.stores.open(name, { whenFull: "evict", onError: () => {} }, SHARDS),
+    );
+  sim.crash(successor);
+  await run(Promise.all([store, ...openCaches(leaver)].map((each) => fill(each, 300))));
+  sim.narrow(leaver, 1_000);
+  sim.restart(successor);
+  openCaches(successor);
+  open(successor);
+  await run(successor.peer.ready());
+  sim.leave(leaver);
+  await sim.runForAsync(12_000);
+  sim.crash(leaver);
+  await sim.runForAsync(3_000);
+  expect(sum("keys")).toBe(300);
+});
+
+test("a leave waits for the release of its copies as long as other shards gain backups", async () => {
+  const { sim } = await cluster(3, { peerOptions: { leaveTimeoutMs: 1_000 } });
+  const leaver = sim.peer(2);
+  const { core, directory } = leaver.peer.runtime.features.stores.members.get("s");
+  let backedCount = 0;
+  core.copies.onRelease = () => {};
+  directory.stateOf = (shard) => (shard < backedCount ? "backed" : "unbacked");
+  sim.leave(leaver);
+  for (; backedCount < 8; backedCount += 1) await sim.runForAsync(500);
+  expect(leaver.isRunning).toBe(true);
+  await sim.runForAsync(3_000);
+  expect(leaver.isRunning).toBe(false);
 });

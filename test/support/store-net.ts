@@ -84,6 +84,7 @@ class Member {
       isStalled: () => this.isPaused,
       isPaused: () => this.isPaused,
       mayWriteAlone: () => this.mayWriteAlone,
+      hasUrgentMove: () => false,
       mayInherit: () => true,
       afterInput: (call) => call(),
       report: (code, message) => this.reports.push(`${code}: ${message}`),

@@ -56,6 +56,7 @@ export interface ChannelContext {
   readonly isOwn: boolean;
   readonly isOlderRelease: boolean;
   hasRoom(): boolean;
+  givesWay(): boolean;
   send(body: FrameBody, now: number): void;
   /** The channel has something for {@link Channel.flush}. */
   onDue(channel: Channel): void;
@@ -104,6 +105,11 @@ export class Channel {
   get restMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
     return this.#open.calls || this.#open.writes || this.#open.answers ? GATHER_MS : Infinity;
+  }
+
+  /** The part of the window that a page takes. A store that gives way has one full page under way at a time. */
+  windowBytesOf(pageBytes: number): number {
+    return this.#context.givesWay() ? pageBytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES) : pageBytes;
   }
 
   /** Sends a frame of its own, behind the writes so far. */

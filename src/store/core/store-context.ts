@@ -48,6 +48,8 @@ export interface StoreHost {
   isSeeking(): boolean;
   /** Whether this member would keep copies that no holder takes. */
   mayInherit(): boolean;
+  /** Whether some store of this peer that does not evict is moving copies. Caches then leave the links to it. */
+  hasUrgentMove(): boolean;
   /** Calls back once the input of this turn has been handled. */
   afterInput(call: () => void): void;
   report(code: GossipErrorCode, message: string): void;

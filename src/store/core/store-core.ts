@@ -88,6 +88,7 @@ export class StoreCore {
       isOwn: true,
       isOlderRelease: false,
       hasRoom: () => true,
+      givesWay: () => false,
       send: (body, now) => this.#handle(this.#own, body, now),
       onDue: (channel) => this.#onDue(channel),
       afterInput: (call) => call(),
@@ -294,6 +295,7 @@ export class StoreCore {
       isOwn: false,
       isOlderRelease: isOlderRelease(capabilities),
       hasRoom: () => mesh.hasRoom(linkId),
+      givesWay: () => this.shortage.evicts && this.#context.hasUrgentMove(),
       send: (body, now) => {
         const clockMs = clockAt(now);
         const readable = isOlderRelease(capabilities) ? forOlderRelease(body, clockMs) : body;

@@ -64,7 +64,9 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     clock.ms = clockAt(now);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);
-    const windowBytes = Math.max(bytes, page.records.length * RECORD_WINDOW_BYTES);
+    const windowBytes = channel.windowBytesOf(
+      Math.max(bytes, page.records.length * RECORD_WINDOW_BYTES),
+    );
     const onAck = (now: number): void => {
       if (page.isLast && isWanted()) onArrived?.();
       channel.pages.release(windowBytes);
