@@ -327,23 +327,25 @@ export class StoreMember implements CalledStore {
     const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
     const left = (): number => calls.size + (this.directory.hasTaker ? listed() : 0);
     const wait = { timeoutMs: this.#context.leaveTimeoutMs };
-    let mostBacked = this.#backedCount;
+    const filled = new Set(this.#currentCopies());
     for (let before = left(); before > 0; before = left()) {
       try {
         await this.waits.until(() => left() < before, wait, String);
       } catch {
         // Its copies may wait behind those of other shards. Otherwise the stop reports what is left.
-        if (this.#backedCount <= mostBacked) return;
-        mostBacked = this.#backedCount;
+        const { size } = filled;
+        for (const copy of this.#currentCopies()) filled.add(copy);
+        if (filled.size === size) return;
       }
     }
   }
 
-  get #backedCount(): number {
-    const states = Array.from({ length: this.shardCount }, (_, shard) =>
-      this.directory.stateOf(shard),
-    );
-    return states.filter((state) => state === "backed").length;
+  /** Names them by shard and member, so that a copy that is filled again and again cannot prolong a leave. */
+  *#currentCopies(): Generator<string> {
+    for (let shard = 0; shard < this.shardCount; shard += 1) {
+      for (const [address, { state }] of this.directory.copiesOf(shard))
+        if (state === "current") yield `${shard} ${address}`;
+    }
   }
 
   stop(): void {

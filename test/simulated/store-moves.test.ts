@@ -46,16 +46,20 @@ test("sessions move before caches, so a leave that is cut off keeps them", async
   expect(sum("keys")).toBe(300);
 });
 
-test("a leave waits for the release of its copies as long as other shards gain backups", async () => {
-  const { sim } = await cluster(3, { peerOptions: { leaveTimeoutMs: 1_000 } });
-  const leaver = sim.peer(2);
-  const { core, directory } = leaver.peer.runtime.features.stores.members.get("s");
-  let backedCount = 0;
-  core.copies.onRelease = () => {};
-  directory.stateOf = (shard) => (shard < backedCount ? "backed" : "unbacked");
+test("a leave waits for the release of its copies as long as other copies are filled", async () => {
+  const { sim, store, open, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
+  const [stayer, newcomer, leaver] = sim.peers;
+  sim.crash(newcomer);
+  await run(fill(store, 400));
+  await run(store.ready());
+  leaver.peer.runtime.features.stores.members.get("s").core.copies.onRelease = () => {};
+  sim.narrow(stayer, 1_000);
   sim.leave(leaver);
-  for (; backedCount < 8; backedCount += 1) await sim.runForAsync(500);
+  await sim.runForAsync(200);
+  sim.restart(newcomer);
+  open(newcomer);
+  await sim.runForAsync(6_000);
   expect(leaver.isRunning).toBe(true);
-  await sim.runForAsync(3_000);
+  await sim.runForAsync(15_000);
   expect(leaver.isRunning).toBe(false);
 });
