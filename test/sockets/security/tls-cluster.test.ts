@@ -2,8 +2,10 @@
 // ends those whose certificate is over.
 
 import { once } from "node:events";
+import http2 from "node:http2";
 import net from "node:net";
 import tls from "node:tls";
+import { promisify } from "node:util";
 import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../../support/certificates.js";
 import { eventually } from "../../support/eventually.js";
@@ -17,8 +19,6 @@ test("the authority is replaced without losing a member", async () => {
   const next = await TestAuthority.make("the next authority");
   const cluster = await startTlsCluster([sound, sound, sound]);
   const peers = cluster.map(({ peer }) => peer);
-  const opened = () => peers.map((peer) => peer.stats().linksOpened);
-  const before = opened();
   const steps = [
     // All trust the new one, then all are signed by it, then the old one is dropped.
     await authority.issue({}, [authority, next]),
@@ -38,12 +38,21 @@ test("the authority is replaced without losing a member", async () => {
     const lost = logger.messages.filter((message) => /^(deleted|suspect)/.test(message));
     expect(lost.filter(isOfThese)).toEqual([]);
   }
-  // Only the last step renews links. If both ends dial at once, a probe on the surplus link causes a second dial.
-  const more = opened().map((count, index) => count - (before[index] ?? 0));
-  expect(Math.max(...more)).toBeLessThanOrEqual(steps.length + 2 * (peers.length - 1));
   const late = await startTlsPeer(await authority.issue({}, [authority, next]));
   await errorOf(late.peer.addSeed(peers[0]?.address ?? ""));
   await eventually(() => expect(peers[0]?.stats().tlsRefused.untrusted).toBeGreaterThan(0));
+});
+
+test("a connection stays open when an authority is added and the certificate changes", async () => {
+  const next = await TestAuthority.make("the next authority");
+  const renewed = await next.issue({}, [authority, next]);
+  const { peer } = await startTlsPeer(sound);
+  const session = http2.connect(`https://${peer.address}`, sound).on("error", () => {});
+  onTestFinished(() => session.destroy());
+  await once(session, "remoteSettings");
+  await peer.reloadTls(renewed);
+  await promisify(session.ping).call(session);
+  expect(session.closed).toBe(false);
 });
 
 test("a link ends when the authority of the other side is trusted no more, whoever opened it", async () => {
