@@ -16,6 +16,7 @@ const ORDER = {
     "discovery table replication links overlay detection self exchanges updates joining .",
   "src/store": "core codec disk .",
   "src/peer": "security storage discovery options settings engine members network worker .",
+  "src/adapters": "common stores sessions limiters shutdown next balancing sockets leases .",
   "src/simulator": "world checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",
   "src/agent/cli": "output common agent certs commands demo simulate .",

@@ -1,7 +1,7 @@
 // `gossip/events`: invalidates a cache key at every member.
 
 import type { Peer } from "../peer/peer.js";
-import { checkOption } from "./option-checks.js";
+import { checkOption } from "./common/option-checks.js";
 
 /** An `lru-cache`, a `Map`, or any cache with these methods. */
 export interface Cache {

@@ -2,16 +2,16 @@
 
 import { EventEmitter } from "node:events";
 import type { Store, StoreEntry } from "../store/store.js";
-import { openStore, reporter, type StoreAdapterOptions } from "./adapter-store.js";
-import { DEFAULT_STORES } from "./default-stores.js";
-import { type SessionClasses, sessionClasses } from "./session-classes.js";
-import { SessionSaves } from "./session-saves.js";
-import { type SessionRead, SessionTouches, TOLERANCE_MS } from "./session-touches.js";
-import type { PeerOrPromise } from "./starting-peer.js";
-import { callBack, fittingKey } from "./store-keys.js";
+import type { PeerOrPromise } from "./common/starting-peer.js";
+import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
+import { SessionSaves } from "./sessions/session-saves.js";
+import { type SessionRead, SessionTouches, TOLERANCE_MS } from "./sessions/session-touches.js";
+import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
+import { DEFAULT_STORES } from "./stores/default-stores.js";
+import { callBack, fittingKey } from "./stores/store-keys.js";
 
-export type { StoreAdapterOptions } from "./adapter-store.js";
-export type { PeerOrPromise } from "./starting-peer.js";
+export type { PeerOrPromise } from "./common/starting-peer.js";
+export type { StoreAdapterOptions } from "./stores/adapter-store.js";
 
 /** A session that is read often comes from the near cache, whose expiry lacks the routine touches of this time. */
 const EXPIRY_LAG_MS = 3_000;

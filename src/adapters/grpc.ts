@@ -7,11 +7,16 @@ import { thrownText } from "../base/core/thrown.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
 import type { Peer } from "../peer/peer.js";
-import { type Backend, type BackendOptions, backendsOf, hostOf } from "./backends.js";
-import { BALANCER_NAME, ROUTES_KEY, type Routes, registerBalancer } from "./grpc-balancer.js";
-import { HostAddresses } from "./host-addresses.js";
-import { checkOption } from "./option-checks.js";
-import { TrialCalls } from "./trial-calls.js";
+import { type Backend, type BackendOptions, backendsOf, hostOf } from "./balancing/backends.js";
+import {
+  BALANCER_NAME,
+  ROUTES_KEY,
+  type Routes,
+  registerBalancer,
+} from "./balancing/grpc-balancer.js";
+import { HostAddresses } from "./balancing/host-addresses.js";
+import { TrialCalls } from "./balancing/trial-calls.js";
+import { checkOption } from "./common/option-checks.js";
 
 /** Options of {@link registerGossipResolver}. */
 export interface GossipResolverOptions {

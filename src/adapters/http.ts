@@ -4,12 +4,12 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { knownOptions } from "../base/call-options.js";
 import type { Peer } from "../peer/peer.js";
 import { isTakingWork } from "../routing/core/working-members.js";
-import { isPromise, type PeerOrPromise, started } from "./starting-peer.js";
+import { isPromise, type PeerOrPromise, started } from "./common/starting-peer.js";
 
-export type { ClosableServer } from "./server-closer.js";
-export { type ShutdownOptions, shutDown } from "./shutdown.js";
-export { shutDownOnSignal } from "./signals.js";
-export type { PeerOrPromise } from "./starting-peer.js";
+export type { PeerOrPromise } from "./common/starting-peer.js";
+export type { ClosableServer } from "./shutdown/server-closer.js";
+export { type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
+export { shutDownOnSignal } from "./shutdown/signals.js";
 
 /** The paths of {@link healthHandler}. */
 export interface HealthHandlerOptions {

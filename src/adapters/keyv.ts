@@ -4,13 +4,18 @@ import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Store } from "../store/store.js";
-import { openStore, type Report, reporter, type StoreAdapterOptions } from "./adapter-store.js";
-import { DEFAULT_STORES } from "./default-stores.js";
-import type { PeerOrPromise } from "./starting-peer.js";
-import { fittingKey } from "./store-keys.js";
+import type { PeerOrPromise } from "./common/starting-peer.js";
+import {
+  openStore,
+  type Report,
+  reporter,
+  type StoreAdapterOptions,
+} from "./stores/adapter-store.js";
+import { DEFAULT_STORES } from "./stores/default-stores.js";
+import { fittingKey } from "./stores/store-keys.js";
 
-export type { StoreAdapterOptions } from "./adapter-store.js";
-export type { PeerOrPromise } from "./starting-peer.js";
+export type { PeerOrPromise } from "./common/starting-peer.js";
+export type { StoreAdapterOptions } from "./stores/adapter-store.js";
 
 /** What Keyv has serialized. */
 // biome-ignore lint/suspicious/noExplicitAny: each version of Keyv has another type for it

@@ -11,7 +11,7 @@ import {
   type PostgresClient,
   type PostgresPool,
   untilPrepared,
-} from "./postgres-sessions.js";
+} from "./leases/postgres-sessions.js";
 
 export type { PostgresClient, PostgresPool };
 

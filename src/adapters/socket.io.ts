@@ -12,8 +12,8 @@ import {
 import { knownOptions } from "../base/call-options.js";
 import { clearTimeout, setTimeout } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import { checkDuration } from "./option-checks.js";
-import { type Receiver, SocketServers } from "./socket-servers.js";
+import { checkDuration } from "./common/option-checks.js";
+import { type Receiver, SocketServers } from "./sockets/socket-servers.js";
 
 /** A namespace emits these itself. socket.io refuses them only at the sender, and any member can send. */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set(["connect", "connection", "new_namespace"]);

@@ -6,10 +6,10 @@ import { knownOptions } from "../base/call-options.js";
 import { formatAddress } from "../base/core/address.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Peer } from "../peer/peer.js";
-import { type Backend, type BackendOptions, cachedBackends, hostOf } from "./backends.js";
-import { checkOption } from "./option-checks.js";
-import { TrialCalls } from "./trial-calls.js";
-import { RoutedRequest, supportedHandler } from "./undici-request.js";
+import { type Backend, type BackendOptions, cachedBackends, hostOf } from "./balancing/backends.js";
+import { TrialCalls } from "./balancing/trial-calls.js";
+import { RoutedRequest, supportedHandler } from "./balancing/undici-request.js";
+import { checkOption } from "./common/option-checks.js";
 
 /** Options of {@link gossipDispatcher}. */
 export interface GossipDispatcherOptions extends BackendOptions {

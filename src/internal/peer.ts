@@ -1,6 +1,6 @@
 // What gossip-agent uses of a peer. It is no public API, and may change in any release.
 
-export { DEFAULT_STORES } from "../adapters/default-stores.js";
+export { DEFAULT_STORES } from "../adapters/stores/default-stores.js";
 export { Callbacks, kept } from "../base/callbacks.js";
 export {
   addressHint,

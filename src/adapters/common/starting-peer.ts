@@ -1,10 +1,10 @@
 // A peer that may still be starting, for programs without top-level `await`.
 
-import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
-import type { Peer } from "../peer/peer.js";
-import { startBehind } from "../peer/pending-start.js";
+import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import type { Peer } from "../../peer/peer.js";
+import { startBehind } from "../../peer/pending-start.js";
 import { checkOption } from "./option-checks.js";
 
 /** A peer, or the promise of one, as `Peer.start` returns it. */

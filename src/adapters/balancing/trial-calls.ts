@@ -1,10 +1,10 @@
 // How a degraded member earns its way back: a router lets a call through to it now and then, and reports the outcome.
 
-import { type FailureReason, GossipError } from "../base/core/errors.js";
-import { setLatest } from "../base/core/latest-entries.js";
-import type { CallOutcome } from "../membership/core/table/availability.js";
-import type { Peer } from "../peer/peer.js";
-import { TRIAL_PERIOD_MS } from "../routing/core/routing-timing.js";
+import { type FailureReason, GossipError } from "../../base/core/errors.js";
+import { setLatest } from "../../base/core/latest-entries.js";
+import type { CallOutcome } from "../../membership/core/table/availability.js";
+import type { Peer } from "../../peer/peer.js";
+import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";
 
 /** Nothing handles it: that a member says so shows that its event loop runs. */
 const PING = "gossip/ping";

@@ -3,8 +3,8 @@
 
 import type { Readable } from "node:stream";
 import * as undici from "undici";
-import { thrownCode } from "../base/core/thrown.js";
-import type { CallOutcome } from "../membership/core/table/availability.js";
+import { thrownCode } from "../../base/core/thrown.js";
+import type { CallOutcome } from "../../membership/core/table/availability.js";
 import type { Backend } from "./backends.js";
 import type { TrialCalls } from "./trial-calls.js";
 

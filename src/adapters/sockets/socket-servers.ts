@@ -3,12 +3,12 @@
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
-import { CAPABILITIES } from "../base/core/capabilities.js";
-import { queueMicrotask } from "../base/platform-timers.js";
-import type { Peer } from "../peer/peer.js";
-import type { PeerRegistry } from "../registry/peer-registry.js";
-import type { Subscription } from "../topics/subscription.js";
-import type { Topic } from "../topics/topic.js";
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import { queueMicrotask } from "../../base/platform-timers.js";
+import type { Peer } from "../../peer/peer.js";
+import type { PeerRegistry } from "../../registry/peer-registry.js";
+import type { Subscription } from "../../topics/subscription.js";
+import type { Topic } from "../../topics/topic.js";
 import { Assembly, piecesOf } from "./pieces.js";
 import { decodeMessage, encodeMessage } from "./socket-json.js";
 

@@ -1,8 +1,8 @@
 // The store of @fastify/rate-limit.
 
+import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
+import { callBack } from "../stores/store-keys.js";
 import { Counters, type Hits, type RateLimitOptions } from "./counters.js";
-import type { PeerOrPromise, WithValue } from "./starting-peer.js";
-import { callBack } from "./store-keys.js";
 
 /** The options that decide what a limiter counts, and for how long. */
 const RULE = [

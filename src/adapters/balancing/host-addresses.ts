@@ -2,7 +2,7 @@
 // that the whole process shares, and gives each address a quarter of a second.
 
 import { isIP } from "node:net";
-import type { Peer } from "../peer/peer.js";
+import type { Peer } from "../../peer/peer.js";
 
 /** How long an answer is used before the name is looked up again. */
 const KEPT_MS = 30_000;

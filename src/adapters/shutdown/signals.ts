@@ -1,11 +1,11 @@
 // Runs the shutdown on a signal, and then ends the process.
 
 import { constants } from "node:os";
-import { GossipError } from "../base/core/errors.js";
-import { monotonicMs, nextTick } from "../base/platform-timers.js";
-import { checkOption } from "./option-checks.js";
+import { GossipError } from "../../base/core/errors.js";
+import { monotonicMs, nextTick } from "../../base/platform-timers.js";
+import { checkOption } from "../common/option-checks.js";
+import type { PeerOrPromise } from "../common/starting-peer.js";
 import { Shutdown, type ShutdownOptions } from "./shutdown.js";
-import type { PeerOrPromise } from "./starting-peer.js";
 
 /** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
 const ECHO_MS = 500;

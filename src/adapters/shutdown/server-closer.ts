@@ -2,8 +2,8 @@
 
 import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
-import { clearInterval, monotonicMs, setInterval } from "../base/platform-timers.js";
-import type { Peer } from "../peer/peer.js";
+import { clearInterval, monotonicMs, setInterval } from "../../base/platform-timers.js";
+import type { Peer } from "../../peer/peer.js";
 
 const LOOK_PERIOD_MS = 50;
 /** A connection that has sent nothing for this long after the close, such as a browser's spare one, is closed. */

@@ -1,7 +1,7 @@
 // The storage of Nest's throttler.
 
+import type { PeerOrPromise } from "../common/starting-peer.js";
 import { Counters, type RateLimitOptions } from "./counters.js";
-import type { PeerOrPromise } from "./starting-peer.js";
 
 /** The `storage` of Nest's throttler. */
 export interface NestThrottlerStorage {

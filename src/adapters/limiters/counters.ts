@@ -1,12 +1,17 @@
 // The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
 
-import { kept } from "../base/callbacks.js";
-import type { Peer } from "../peer/peer.js";
-import type { Store } from "../store/store.js";
-import { openStore, type StoreAdapterOptions } from "./adapter-store.js";
-import { DEFAULT_STORES } from "./default-stores.js";
-import { onceResolved, type PeerOrPromise, started, type WithValue } from "./starting-peer.js";
-import { fittingKey, hashOf } from "./store-keys.js";
+import { kept } from "../../base/callbacks.js";
+import type { Peer } from "../../peer/peer.js";
+import type { Store } from "../../store/store.js";
+import {
+  onceResolved,
+  type PeerOrPromise,
+  started,
+  type WithValue,
+} from "../common/starting-peer.js";
+import { openStore, type StoreAdapterOptions } from "../stores/adapter-store.js";
+import { DEFAULT_STORES } from "../stores/default-stores.js";
+import { fittingKey, hashOf } from "../stores/store-keys.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {

@@ -1,7 +1,7 @@
 // Checks of the adapters' option values. A wrong one should fail at the start, not during a shutdown or a call.
 
-import { GossipError } from "../base/core/errors.js";
-import { MAX_TIMER_MS } from "../base/platform-timers.js";
+import { GossipError } from "../../base/core/errors.js";
+import { MAX_TIMER_MS } from "../../base/platform-timers.js";
 
 /** @throws GossipError INVALID_OPTION */
 export function checkOption(name: string, isValid: boolean, advice: string): void {

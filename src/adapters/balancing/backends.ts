@@ -1,13 +1,13 @@
 // Selects the members that serve calls, and finds their hosts and ports.
 
-import { parseAddress } from "../base/core/address.js";
-import { GossipError } from "../base/core/errors.js";
-import type { Member } from "../membership/core/table/member.js";
-import type { MemberFilter } from "../membership/member-filter.js";
-import type { Peer } from "../peer/peer.js";
-import { withoutDegraded } from "../routing/core/degraded-members.js";
-import { workingMembers } from "../routing/core/working-members.js";
-import { checkOption } from "./option-checks.js";
+import { parseAddress } from "../../base/core/address.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Member } from "../../membership/core/table/member.js";
+import type { MemberFilter } from "../../membership/member-filter.js";
+import type { Peer } from "../../peer/peer.js";
+import { withoutDegraded } from "../../routing/core/degraded-members.js";
+import { workingMembers } from "../../routing/core/working-members.js";
+import { checkOption } from "../common/option-checks.js";
 
 /** Selects the members to call, and their port. */
 export interface BackendOptions {

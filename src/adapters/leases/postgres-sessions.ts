@@ -1,7 +1,7 @@
 // Finds a connection for a lease: one of the application's pool if it can, and otherwise a spare one.
 
 import type { EventEmitter } from "node:events";
-import { clearTimeout, setTimeout } from "../base/platform-timers.js";
+import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
 
 /** The part of a `pg` client that a lease uses. */
 export interface PostgresClient {

@@ -1,8 +1,8 @@
 // What the adapters of a store share: keys of any length, and callbacks.
 
 import { createHash } from "node:crypto";
-import { MAX_KEY_BYTES } from "../base/core/payload.js";
-import { nextTick } from "../base/platform-timers.js";
+import { MAX_KEY_BYTES } from "../../base/core/payload.js";
+import { nextTick } from "../../base/platform-timers.js";
 
 /** A host's key may be a whole URL or query, so a long one ends in its hash. */
 export function fittingKey(given: string): string {

@@ -1,7 +1,7 @@
 // What the adapter knows of the internals of Next.js.
 
 import { performance } from "node:perf_hooks";
-import { hashOf } from "./store-keys.js";
+import { hashOf } from "../stores/store-keys.js";
 
 /** A page, a response or the result of a fetch. */
 export interface CacheEntry {

@@ -1,10 +1,10 @@
 // The store of express-rate-limit and express-slow-down.
 
-import { kept } from "../base/callbacks.js";
-import { reporter } from "./adapter-store.js";
+import { kept } from "../../base/callbacks.js";
+import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
+import { reporter } from "../stores/adapter-store.js";
+import { fittingKey } from "../stores/store-keys.js";
 import { Counters, type Hits, type RateLimitOptions, ruleOf } from "./counters.js";
-import type { PeerOrPromise, WithValue } from "./starting-peer.js";
-import { fittingKey } from "./store-keys.js";
 
 /** The options that decide what a limiter counts. */
 const RULE = [

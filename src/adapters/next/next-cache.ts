@@ -1,11 +1,18 @@
 // The cache handler of Next.js. What a server renders goes to a store; the pages of the build stay on its disk.
 
 import { AsyncLocalStorage } from "node:async_hooks";
-import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
-import type { Store } from "../store/store.js";
-import { openStore, type Report, reporter, type StoreAdapterOptions } from "./adapter-store.js";
-import { DEFAULT_STORES } from "./default-stores.js";
+import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Store } from "../../store/store.js";
+import { type PeerOrPromise, started } from "../common/starting-peer.js";
+import {
+  openStore,
+  type Report,
+  reporter,
+  type StoreAdapterOptions,
+} from "../stores/adapter-store.js";
+import { DEFAULT_STORES } from "../stores/default-stores.js";
+import { fittingKey } from "../stores/store-keys.js";
 import { decodeEntry, encodeEntry } from "./next-entries.js";
 import {
   buildOf,
@@ -18,8 +25,6 @@ import {
   type NextHost,
 } from "./next-host.js";
 import { SharedTags, TAG_LIFETIME_MS } from "./next-tags.js";
-import { type PeerOrPromise, started } from "./starting-peer.js";
-import { fittingKey } from "./store-keys.js";
 
 /**
  * The default export of the file that `cacheHandler` names in the configuration of Next.js 16. Servers of one build share

@@ -3,7 +3,7 @@ import { createServer, get } from "node:http";
 import { connect } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { startPeer } from "../../test/support/peers.js";
+import { startPeer } from "../../../test/support/peers.js";
 import { ServerCloser } from "./server-closer.js";
 
 async function serve(handler) {

@@ -1,9 +1,9 @@
 // The conditional saves of @fastify/session. Parallel saves of one session share a write, because each would
 // otherwise make all the others retry.
 
-import { GossipError } from "../base/core/errors.js";
-import type { Store } from "../store/store.js";
-import { fittingKey } from "./store-keys.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { Store } from "../../store/store.js";
+import { fittingKey } from "../stores/store-keys.js";
 
 interface Save {
   readonly generation: string;

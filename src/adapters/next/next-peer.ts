@@ -1,15 +1,15 @@
 // Starts one peer for each Next.js server, and stops it after the server.
 
 import { subscribe } from "node:diagnostics_channel";
-import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
-import type { PeerOptions } from "../peer/options/options.js";
-import { Peer } from "../peer/peer.js";
-import { pendingStart } from "../peer/pending-start.js";
+import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
+import type { PeerOptions } from "../../peer/options/options.js";
+import { Peer } from "../../peer/peer.js";
+import { pendingStart } from "../../peer/pending-start.js";
+import { started } from "../common/starting-peer.js";
+import type { ShutdownOptions } from "../shutdown/shutdown.js";
+import { shutDownOnSignal } from "../shutdown/signals.js";
 import { isBuilding, isDeveloping } from "./next-host.js";
-import type { ShutdownOptions } from "./shutdown.js";
-import { shutDownOnSignal } from "./signals.js";
-import { started } from "./starting-peer.js";
 
 /** Global, because each bundle and each hot reload evaluates this module again. */
 const RUNNING = Symbol.for("gossip.next.peer");

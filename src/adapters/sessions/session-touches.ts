@@ -1,10 +1,10 @@
 // The touches that no response waits for. Each names the version that its request has read, so it yields to a
 // later save or logout at any member.
 
-import type { Peer } from "../peer/peer.js";
-import type { Store, StoreEntry } from "../store/store.js";
-import type { Report } from "./adapter-store.js";
-import { type PeerOrPromise, started } from "./starting-peer.js";
+import type { Peer } from "../../peer/peer.js";
+import type { Store, StoreEntry } from "../../store/store.js";
+import { type PeerOrPromise, started } from "../common/starting-peer.js";
+import type { Report } from "../stores/adapter-store.js";
 
 const DELAY_MS = 900;
 /** A larger batch would hold up the requests behind it. */

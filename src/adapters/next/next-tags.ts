@@ -1,11 +1,11 @@
 // Shares the revalidations of Next.js through a map, so that checking a page's tags needs no call.
 
-import { kept } from "../base/callbacks.js";
-import { pause } from "../base/platform-timers.js";
-import { json } from "../base/values/payload-encoding.js";
-import type { SharedMap } from "../maps/shared-map.js";
-import type { Peer } from "../peer/peer.js";
-import { fittingKey } from "./store-keys.js";
+import { kept } from "../../base/callbacks.js";
+import { pause } from "../../base/platform-timers.js";
+import { json } from "../../base/values/payload-encoding.js";
+import type { SharedMap } from "../../maps/shared-map.js";
+import type { Peer } from "../../peer/peer.js";
+import { fittingKey } from "../stores/store-keys.js";
 
 /** The map forgets a revalidation after this time, which bounds its size. */
 export const TAG_LIFETIME_MS = 7 * 86_400_000;

@@ -1,10 +1,10 @@
 // A limiter of rate-limiter-flexible. It extends the base class of that library's stores, which has the blocks, the
 // delays and the insurance.
 
+import { checkOption } from "../common/option-checks.js";
+import type { PeerOrPromise } from "../common/starting-peer.js";
+import { fittingKey } from "../stores/store-keys.js";
 import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
-import { checkOption } from "./option-checks.js";
-import type { PeerOrPromise } from "./starting-peer.js";
-import { fittingKey } from "./store-keys.js";
 
 /** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
 export interface FlexibleLibrary<Settings, Limiter> {

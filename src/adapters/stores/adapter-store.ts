@@ -1,19 +1,19 @@
 // Opens the store of an adapter, and reports the errors that its host would hide.
 
-import { kept } from "../base/callbacks.js";
-import { GossipError } from "../base/core/errors.js";
-import { thrownText } from "../base/core/thrown.js";
-import { warnOnce } from "../base/logger.js";
-import type { KeyFilter } from "../base/values/state-values.js";
-import type { Peer } from "../peer/peer.js";
-import { Store, type StoreOptions } from "../store/store.js";
+import { kept } from "../../base/callbacks.js";
+import { GossipError } from "../../base/core/errors.js";
+import { thrownText } from "../../base/core/thrown.js";
+import { warnOnce } from "../../base/logger.js";
+import type { KeyFilter } from "../../base/values/state-values.js";
+import type { Peer } from "../../peer/peer.js";
+import { Store, type StoreOptions } from "../../store/store.js";
 import {
   checkPeer,
   isPromise,
   onceResolved,
   type PeerOrPromise,
   started,
-} from "./starting-peer.js";
+} from "../common/starting-peer.js";
 
 /** Without `onError`, one kind of failure is reported once in this time. */
 const REPORT_PERIOD_MS = 60_000;

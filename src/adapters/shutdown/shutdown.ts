@@ -1,13 +1,13 @@
 // The steps of a graceful shutdown.
 
-import { knownOptions } from "../base/call-options.js";
-import { Callbacks } from "../base/callbacks.js";
-import { SILENT_LOGGER } from "../base/logger.js";
-import { monotonicMs, nextTurn, pause } from "../base/platform-timers.js";
-import type { Peer } from "../peer/peer.js";
-import { checkDuration, checkOption } from "./option-checks.js";
+import { knownOptions } from "../../base/call-options.js";
+import { Callbacks } from "../../base/callbacks.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
+import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
+import type { Peer } from "../../peer/peer.js";
+import { checkDuration, checkOption } from "../common/option-checks.js";
+import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
-import { isPromise, type PeerOrPromise, started } from "./starting-peer.js";
 
 /** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
