@@ -13,8 +13,7 @@ import { CANDIDATES_TABLE, CLAIMS_TABLE, readClaimKey } from "../shards/core/sha
 import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { storeCodec } from "./codec/store-codec.js";
-import { BlockedMembers, SILENT_TABLE } from "./core/blocked-members.js";
-import { MemoryGuard } from "./core/memory-guard.js";
+import { BlockedMembers, SILENT_TABLE } from "./core/cluster/blocked-members.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -22,8 +21,9 @@ import {
   PROBATION_TABLE,
   SHORTAGES_TABLE,
   StoreDirectory,
-} from "./core/store-directory.js";
-import type { StoreFrame } from "./core/store-frames.js";
+} from "./core/cluster/store-directory.js";
+import { MemoryGuard } from "./core/memory/memory-guard.js";
+import type { StoreFrame } from "./core/model/store-frames.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
 import type { StoreShare } from "./store-member.js";

@@ -4,12 +4,12 @@ import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { isTraced, traced } from "../base/traces.js";
 import type { Waits } from "../base/waits.js";
-import type { CallResult, OnResult } from "./core/calls.js";
-import type { StoreRules } from "./core/store-context.js";
+import type { CallResult, OnResult } from "./core/client/calls.js";
+import type { StoreRules } from "./core/cluster/store-context.js";
+import type { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { Answer, Operation } from "./core/model/store-frames.js";
+import { clockAt } from "./core/model/store-frames.js";
 import type { StoreCore } from "./core/store-core.js";
-import type { StoreDirectory } from "./core/store-directory.js";
-import type { Answer, Operation } from "./core/store-frames.js";
-import { clockAt } from "./core/store-frames.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */

@@ -1,9 +1,9 @@
 // Checks the options of a store.
 
 import { GossipError } from "../base/core/errors.js";
-import { MAX_TIMEOUT_MS } from "./core/receipts.js";
-import type { StoreRules } from "./core/store-context.js";
-import { MAX_TTL_MS } from "./core/store-frames.js";
+import type { StoreRules } from "./core/cluster/store-context.js";
+import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
+import { MAX_TTL_MS } from "./core/model/store-frames.js";
 
 const DEFAULT_MAX_BYTES = 256 * 1_024 * 1_024;
 const DEFAULT_NEAR_CACHE_BYTES = 8 * 1_024 * 1_024;

@@ -9,8 +9,8 @@ import { jsonOf } from "../base/values/json-loss.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { StateValues, ValuesContext } from "../base/values/state-values.js";
 import type { ValueOptions } from "../base/values/value-options.js";
-import { JSON_MARK } from "./core/operations.js";
-import { MAX_VALUE_BYTES } from "./core/store-frames.js";
+import { JSON_MARK } from "./core/copy/operations.js";
+import { MAX_VALUE_BYTES } from "./core/model/store-frames.js";
 
 const BYTES_MARK = String.fromCharCode(ENCODINGS.indexOf("bytes"));
 const NOT_ASCII = /[\u0080-\uffff]/;

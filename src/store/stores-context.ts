@@ -6,8 +6,8 @@ import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
-import type { BlockedMembers } from "./core/blocked-members.js";
-import type { MemoryGuard } from "./core/memory-guard.js";
+import type { BlockedMembers } from "./core/cluster/blocked-members.js";
+import type { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 export interface StoresContext extends FeatureContext {

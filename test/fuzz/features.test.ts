@@ -8,7 +8,7 @@ import { sealed } from "../../src/base/sealed-file.js";
 import { readJournal, readMaps, writeRecord } from "../../src/maps/map-format.js";
 import { MessageCodec } from "../../src/mesh/message-codec.js";
 import { Simulator } from "../../src/simulator/index.js";
-import { MAX_TIMEOUT_MS } from "../../src/store/core/receipts.js";
+import { MAX_TIMEOUT_MS } from "../../src/store/core/copy/receipts.js";
 import { pagesIn } from "../../src/store/disk/store-file.js";
 import { settle } from "../simulated/support/settle.js";
 import { limitMemory } from "../simulated/support/stores.js";

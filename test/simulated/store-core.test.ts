@@ -1,10 +1,10 @@
 // One test for each rule of the store's core that depends on the order of frames.
 
 import { describe, expect, test } from "vitest";
-import { MAX_TERMS } from "../../src/store/core/history.js";
-import { DAY_MS } from "../../src/store/core/missing-holders.js";
-import { MAX_RECEIPT_BYTES } from "../../src/store/core/receipts.js";
-import { FRAME_BYTES } from "../../src/store/core/store-frames.js";
+import { DAY_MS } from "../../src/store/core/cluster/missing-holders.js";
+import { MAX_TERMS } from "../../src/store/core/copy/history.js";
+import { MAX_RECEIPT_BYTES } from "../../src/store/core/copy/receipts.js";
+import { FRAME_BYTES } from "../../src/store/core/model/store-frames.js";
 import { StoreNet } from "../support/store-net.js";
 
 const MINUTE_MS = 60_000;

@@ -7,18 +7,18 @@ import { ByteReader } from "../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../src/store/codec/store-codec.js";
-import { Copy } from "../../src/store/core/copy.js";
-import { MemoryGuard } from "../../src/store/core/memory-guard.js";
-import { Merge } from "../../src/store/core/merge.js";
-import { JSON_MARK } from "../../src/store/core/operations.js";
-import { StoreCore } from "../../src/store/core/store-core.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   StoreDirectory,
-} from "../../src/store/core/store-directory.js";
-import { clockAt, hashOf } from "../../src/store/core/store-frames.js";
-import { pagesOf } from "../../src/store/core/transfer.js";
+} from "../../src/store/core/cluster/store-directory.js";
+import { pagesOf } from "../../src/store/core/cluster/transfer.js";
+import { Copy } from "../../src/store/core/copy/copy.js";
+import { Merge } from "../../src/store/core/copy/merge.js";
+import { JSON_MARK } from "../../src/store/core/copy/operations.js";
+import { MemoryGuard } from "../../src/store/core/memory/memory-guard.js";
+import { clockAt, hashOf } from "../../src/store/core/model/store-frames.js";
+import { StoreCore } from "../../src/store/core/store-core.js";
 
 const WRITER = new ByteWriter();
 

@@ -1,7 +1,7 @@
 // What docs/STORE.md promises, as a map that never forgets. It checks the calls of one caller in their order.
 
 import { strictEqual } from "node:assert";
-import { JSON_MARK } from "../../src/store/core/operations.js";
+import { JSON_MARK } from "../../src/store/core/copy/operations.js";
 
 export class StoreReference {
   /** By key: `{ value, writtenAt, touchedAt, expiresAt, isGuess }`. A delete has no value. */

@@ -3,7 +3,7 @@
 import { promisify } from "node:util";
 import { deserialize, serialize } from "node:v8";
 import { brotliCompress, brotliDecompress, constants } from "node:zlib";
-import { MAX_VALUE_BYTES } from "../../store/core/store-frames.js";
+import { MAX_VALUE_BYTES } from "../../store/core/model/store-frames.js";
 import type { CacheEntry } from "./next-host.js";
 
 /** Only an entry that would not fit is compressed, because that costs time at each hit. */

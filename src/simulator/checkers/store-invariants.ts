@@ -1,9 +1,9 @@
 // The invariants that the files of src/store/core state, checked across the cores of one store.
 
-import type { Copy } from "../../store/core/copy.js";
+import type { Copy } from "../../store/core/copy/copy.js";
+import type { StoreRecord } from "../../store/core/model/store-record.js";
+import { compareVersions, lastChangeOf, sizeOf } from "../../store/core/model/store-record.js";
 import type { StoreCore } from "../../store/core/store-core.js";
-import type { StoreRecord } from "../../store/core/store-record.js";
-import { compareVersions, lastChangeOf, sizeOf } from "../../store/core/store-record.js";
 
 /** Holds between any two steps. Returns what is broken, if anything. */
 export function brokenInvariant({ copies, usage }: StoreCore): string | undefined {

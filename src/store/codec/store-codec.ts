@@ -5,9 +5,9 @@ import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../../mesh/message-codec.js";
-import { MAX_TERMS } from "../core/history.js";
-import { MAX_MISSING } from "../core/missing-holders.js";
-import type { FrameBody, Notice, StoreFrame, Summary } from "../core/store-frames.js";
+import { MAX_MISSING } from "../core/cluster/missing-holders.js";
+import { MAX_TERMS } from "../core/copy/history.js";
+import type { FrameBody, Notice, StoreFrame, Summary } from "../core/model/store-frames.js";
 import * as items from "./store-items.js";
 
 /** The tag of `Message.store`. */

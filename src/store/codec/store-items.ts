@@ -4,7 +4,7 @@ import { MAX_KEY_BYTES } from "../../base/core/payload.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import type { NativeFields } from "../../base/protobuf/native-fields.js";
-import { MAX_TIMEOUT_MS } from "../core/receipts.js";
+import { MAX_TIMEOUT_MS } from "../core/copy/receipts.js";
 import type {
   Answer,
   Call,
@@ -12,10 +12,10 @@ import type {
   MissingHolder,
   Receipt,
   TermMark,
-} from "../core/store-frames.js";
-import { hashOf, MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "../core/store-frames.js";
-import type { StoreRecord } from "../core/store-record.js";
-import { keyOfPrefix, prefixIn } from "../core/store-record.js";
+} from "../core/model/store-frames.js";
+import { hashOf, MAX_TTL_MS, MAX_VALUE_BYTES, OPERATIONS } from "../core/model/store-frames.js";
+import type { StoreRecord } from "../core/model/store-record.js";
+import { keyOfPrefix, prefixIn } from "../core/model/store-record.js";
 
 /** All items are one message, so that one loop reads them. */
 const ITEM = {

@@ -5,24 +5,24 @@
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import { Bequest } from "./bequest.js";
-import { Calls } from "./calls.js";
-import { Channel } from "./channel.js";
-import type { Usage } from "./copy.js";
-import { Holder } from "./holder.js";
-import { Leases } from "./leases.js";
-import { LocalCopies } from "./local-copies.js";
-import { MissingHolders } from "./missing-holders.js";
-import { NearCache } from "./near-cache.js";
-import { forOlderRelease, isOlderRelease } from "./older-release.js";
-import { RecoveryGate } from "./recovery-gate.js";
-import { OwnShortage } from "./shortage.js";
-import { Slabs } from "./slabs.js";
-import type { StoreContext, StoreHost } from "./store-context.js";
-import { newId, stampAt } from "./store-context.js";
-import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./store-frames.js";
-import { clockAt, hashOf, shardOf, shiftFrame } from "./store-frames.js";
-import { lastChangeOf } from "./store-record.js";
+import { Bequest } from "./backup/bequest.js";
+import { LocalCopies } from "./backup/local-copies.js";
+import { Leases } from "./cache/leases.js";
+import { NearCache } from "./cache/near-cache.js";
+import { Calls } from "./client/calls.js";
+import { Channel } from "./cluster/channel.js";
+import { MissingHolders } from "./cluster/missing-holders.js";
+import { RecoveryGate } from "./cluster/recovery-gate.js";
+import { OwnShortage } from "./cluster/shortage.js";
+import type { StoreContext, StoreHost } from "./cluster/store-context.js";
+import { newId, stampAt } from "./cluster/store-context.js";
+import type { Usage } from "./copy/copy.js";
+import { Holder } from "./holder/holder.js";
+import { Slabs } from "./memory/slabs.js";
+import { forOlderRelease, isOlderRelease } from "./model/older-release.js";
+import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
+import { clockAt, hashOf, shardOf, shiftFrame } from "./model/store-frames.js";
+import { lastChangeOf } from "./model/store-record.js";
 
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
 const STAMP_HEADROOM = 2 ** 50;

@@ -10,8 +10,8 @@ import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import { summaryOf, writeAll, writeSummary } from "../codec/store-codec.js";
 import * as items from "../codec/store-items.js";
-import type { CopyChange } from "../core/change-log.js";
-import type { MissingHolder } from "../core/store-frames.js";
+import type { CopyChange } from "../core/model/change-log.js";
+import type { MissingHolder } from "../core/model/store-frames.js";
 
 const MAGIC = "GOSSIPJOURNAL";
 const VERSION = 1;

@@ -1,9 +1,9 @@
 // Rebuilds a member's copies from its journal, up to the first hole.
 
 import { thrownText } from "../../base/core/thrown.js";
-import type { CopyChange } from "../core/change-log.js";
-import { History } from "../core/history.js";
-import { clockAt, shift } from "../core/store-frames.js";
+import { History } from "../core/copy/history.js";
+import type { CopyChange } from "../core/model/change-log.js";
+import { clockAt, shift } from "../core/model/store-frames.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { entriesIn, SegmentReader } from "./journal-format.js";
 import type { Segment } from "./journal-segments.js";

@@ -6,10 +6,10 @@
 
 import type { Clock } from "../../base/clock.js";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
-import type { ChangeLog, CopyChange } from "../core/change-log.js";
-import type { Copy, Usage } from "../core/copy.js";
-import { clockAt } from "../core/store-frames.js";
-import { sizeOf } from "../core/store-record.js";
+import type { Copy, Usage } from "../core/copy/copy.js";
+import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
+import { clockAt } from "../core/model/store-frames.js";
+import { sizeOf } from "../core/model/store-record.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { BlockWriter } from "./journal-format.js";
 import type { JournalSegments } from "./journal-segments.js";

@@ -1,9 +1,9 @@
 // The copies that a member reads from its disk, before it lists them.
 
-import type { ChangeLog } from "../core/change-log.js";
-import type { Usage } from "../core/copy.js";
-import { Copy } from "../core/copy.js";
-import { HARMLESS_BYTES } from "../core/memory-guard.js";
+import type { Usage } from "../core/copy/copy.js";
+import { Copy } from "../core/copy/copy.js";
+import { HARMLESS_BYTES } from "../core/memory/memory-guard.js";
+import type { ChangeLog } from "../core/model/change-log.js";
 
 /** The copies of one store. */
 export class LoadedCopies {

@@ -5,7 +5,7 @@ import { thrownText } from "../../base/core/thrown.js";
 import { readWhole } from "../../base/disk.js";
 import type { KindLogger } from "../../base/logger.js";
 import { withTimeout } from "../../base/timeouts.js";
-import type { Copy } from "../core/copy.js";
+import type { Copy } from "../core/copy/copy.js";
 import type { StoreCore } from "../core/store-core.js";
 import { Journal } from "./journal.js";
 import { JournalReplay } from "./journal-replay.js";

@@ -9,12 +9,12 @@ import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import type { FileFormat } from "../../base/sealed-file.js";
 import { sealed, unsealed } from "../../base/sealed-file.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
-import type { Copy } from "../core/copy.js";
-import { Merge } from "../core/merge.js";
-import { forOlderRelease } from "../core/older-release.js";
-import type { Page } from "../core/store-frames.js";
-import { clockAt, FRAME_BYTES, shiftFrame } from "../core/store-frames.js";
-import { pagesOf } from "../core/transfer.js";
+import { pagesOf } from "../core/cluster/transfer.js";
+import type { Copy } from "../core/copy/copy.js";
+import { Merge } from "../core/copy/merge.js";
+import { forOlderRelease } from "../core/model/older-release.js";
+import type { Page } from "../core/model/store-frames.js";
+import { clockAt, FRAME_BYTES, shiftFrame } from "../core/model/store-frames.js";
 import type { LoadedCopies } from "./loaded-copies.js";
 
 const FORMAT: FileFormat = { magic: "GOSSIPSTORE", version: 1, noun: "a store file" };

@@ -5,9 +5,9 @@ import { tryRandom } from "../../../src/simulator/random-run.js";
 import { shrink } from "../../../src/simulator/shrink.js";
 import { storyOf } from "../../../src/simulator/story.js";
 import { playStoreRun } from "../../../src/simulator/workloads/store-run.js";
-import { Leases } from "../../../src/store/core/leases.js";
-import { NearCache } from "../../../src/store/core/near-cache.js";
-import { Readers } from "../../../src/store/core/readers.js";
+import { Leases } from "../../../src/store/core/cache/leases.js";
+import { NearCache } from "../../../src/store/core/cache/near-cache.js";
+import { Readers } from "../../../src/store/core/cache/readers.js";
 import { JournalSegments } from "../../../src/store/disk/journal-segments.js";
 import { Store } from "../../../src/store/store.js";
 

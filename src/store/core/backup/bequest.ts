@@ -1,0 +1,92 @@
+// A member that leaves with copies which no holder takes gives them to members that have not opened the store. Those
+// heirs list them like any copy, so the next holder merges and releases them.
+//
+// Invariant: an heir counts only once it has acknowledged the last page of every copy, and has refused none.
+
+import type { Channel } from "../cluster/channel.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { sendCopy } from "../cluster/transfer.js";
+import type { Copy } from "../copy/copy.js";
+
+const HEIRS = 2;
+/** After this many silence periods without an acknowledgement, the next candidate is tried. */
+const PATIENCE = 4;
+
+interface Heir {
+  channel: Channel | undefined;
+  unconfirmedCopies: number;
+  givesUpAtMs: number;
+}
+
+/** The last copies of one member, on their way. */
+export class Bequest {
+  /** The number of members that have all copies. */
+  heirCount = 0;
+  readonly #context: StoreContext;
+  readonly #copies: readonly Copy[];
+  readonly #candidates: string[];
+  readonly #heirs = new Map<string, Heir>();
+  #onEnd: (() => void) | undefined;
+
+  constructor(context: StoreContext, copies: Copy[], candidates: string[], onEnd: () => void) {
+    this.#context = context;
+    this.#copies = copies;
+    this.#candidates = candidates;
+    this.#onEnd = onEnd;
+  }
+
+  onAck(address: string, now: number): void {
+    const heir = this.#heirs.get(address);
+    if (heir !== undefined) heir.givesUpAtMs = this.#deadline(now);
+  }
+
+  onRefusal(address: string): void {
+    this.#drop(address);
+  }
+
+  nextAtMs(): number {
+    return Math.min(...Array.from(this.#heirs.values(), ({ givesUpAtMs }) => givesUpAtMs));
+  }
+
+  update(now: number): void {
+    const { mesh, channelTo } = this.#context;
+    for (const [address, { unconfirmedCopies, givesUpAtMs }] of this.#heirs) {
+      if (unconfirmedCopies === 0) this.heirCount += 1;
+      const isGone = now >= givesUpAtMs || mesh.membership.statusOf(address) !== "live";
+      if (unconfirmedCopies === 0 || isGone) this.#drop(address);
+    }
+    for (const address of this.#candidates.splice(0, HEIRS - this.heirCount - this.#heirs.size)) {
+      const givesUpAtMs = this.#deadline(now);
+      mesh.links.want(address, now);
+      this.#heirs.set(address, { channel: undefined, unconfirmedCopies: Infinity, givesUpAtMs });
+    }
+    for (const [address, heir] of this.#heirs) {
+      const channel = channelTo(address);
+      if (channel !== undefined && channel !== heir.channel) this.#send(heir, channel, now);
+    }
+    if (this.#heirs.size > 0) return;
+    this.#onEnd?.();
+    this.#onEnd = undefined;
+  }
+
+  #send(heir: Heir, channel: Channel, now: number): void {
+    heir.channel = channel;
+    heir.unconfirmedCopies = this.#copies.length;
+    const isWanted = (): boolean => this.#heirs.get(channel.address)?.channel === channel;
+    const onArrived = (): void => {
+      heir.unconfirmedCopies -= 1;
+    };
+    for (const copy of this.#copies) {
+      const transfer = { round: 0, copy, summary: () => copy.summary, isWanted, onArrived };
+      sendCopy(channel, { kind: "keep", ...transfer }, now);
+    }
+  }
+
+  #deadline(now: number): number {
+    return now + PATIENCE * this.#context.silenceMs;
+  }
+
+  #drop(address: string): void {
+    if (this.#heirs.delete(address)) this.#context.mesh.links.release(address);
+  }
+}

@@ -1,0 +1,243 @@
+// The copies at one member, and its answers to their holders.
+//
+// Invariant (the fence): a copy takes writes only from the holder that adopted it last, and a holder merges a copy
+// before it serves. So a write of an earlier holder is either in that merge, or is refused and never acknowledged.
+
+import { claimKey } from "../../../shards/core/shard-entries.js";
+import type { Channel } from "../cluster/channel.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { newId } from "../cluster/store-context.js";
+import type { Listing } from "../cluster/store-directory.js";
+import { COPIES_TABLE, encodeListing } from "../cluster/store-directory.js";
+import { pagesOf, RECEIPT_FRAME_BYTES, sendCopy } from "../cluster/transfer.js";
+import { Copy } from "../copy/copy.js";
+import { Merge } from "../copy/merge.js";
+import { HARMLESS_BYTES } from "../memory/memory-guard.js";
+import type { ChangeLog } from "../model/change-log.js";
+import type {
+  AdoptFrame,
+  Adoption,
+  PageFrame,
+  SummaryFrame,
+  WritesFrame,
+} from "../model/store-frames.js";
+import { clockAt } from "../model/store-frames.js";
+import { ITEM_BYTES, type StoreRecord } from "../model/store-record.js";
+import { BackupFeed } from "./backup-feed.js";
+
+/** A copy, and whose it is. */
+export interface LocalCopy {
+  readonly copy: Copy;
+  tenure: number;
+  round: number;
+  /** The link over which it was adopted. Undefined at its holder, and after a refusal. */
+  channel: Channel | undefined;
+  /** Whether it has all acknowledged writes of its adoption. */
+  isCurrent: boolean;
+  feed: BackupFeed;
+  listed: Listing | undefined;
+  /** By sender: the bequests that are arriving. An adoption ends them. */
+  readonly bequests: Map<Channel, Merge>;
+}
+
+/** The copies of one store at this member. */
+export class LocalCopies {
+  readonly all = new Map<number, LocalCopy>();
+  log: ChangeLog | undefined;
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+  }
+
+  of(shard: number): LocalCopy {
+    return this.all.get(shard) ?? this.#add(new Copy(shard, this.#context.usage, this.log));
+  }
+
+  /** Lists a copy from the disk. One that this member has inherited is merged into it. */
+  restore(copy: Copy, now: number): void {
+    const inherited = this.all.get(copy.shard);
+    if (inherited !== undefined) {
+      const { summary } = inherited.copy;
+      const merge = new Merge(copy, summary);
+      const source = { kind: "page", copy: inherited.copy, summary: () => summary } as const;
+      for (const page of pagesOf(source, { ms: clockAt(now) })) merge.add(page, now);
+      inherited.copy.discard();
+    }
+    const local = this.#add(copy);
+    local.listed = inherited?.listed;
+    this.#disown(local, now);
+  }
+
+  /** Takes in a page of a copy that no holder takes. */
+  onKeep(channel: Channel, page: PageFrame, now: number): void {
+    const { shard, summary, isFirst, isLast } = page;
+    const { mayInherit, shortage } = this.#context;
+    const local = mayInherit() && !shortage.allowance.refusesCopies ? this.of(shard) : undefined;
+    // The pages that follow a refused one must not complete the copy.
+    if (local === undefined) this.all.get(shard)?.bequests.delete(channel);
+    else if (isFirst) {
+      if (local.round !== 0) this.#disown(local, now);
+      local.bequests.set(channel, new Merge(local.copy, summary));
+    }
+    const merge = local?.bequests.get(channel);
+    merge?.add(page, now);
+    if (local === undefined || merge === undefined)
+      return channel.send({ kind: "refusal", shard, round: 0 });
+    if (isLast) local.bequests.delete(channel);
+    this.announce(local, now);
+  }
+
+  /** Gives the copy to a holder, which is this member if there is no channel. */
+  adopt(local: LocalCopy, to: Pick<LocalCopy, "tenure" | "round" | "channel">, now: number): void {
+    Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
+    local.bequests.clear();
+    this.announce(local, now);
+  }
+
+  /** A new holder finds the copies in the registry, so a copy is announced before a write to it is acknowledged. */
+  announce(local: LocalCopy, now: number): void {
+    const { copy, tenure, round, isCurrent, listed } = local;
+    const earlier = copy.history.isComplete ? "whole" : "partial";
+    const state = isCurrent ? "current" : earlier;
+    if (listed === undefined && state === "partial" && copy.records.size === 0) return;
+    if (listed?.tenure === tenure && listed.round === round && listed.state === state) return;
+    local.listed = { tenure, round, state };
+    this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
+  }
+
+  /** Only the rightful holder gets a copy, or two would take it from each other for ever. */
+  onAdopt(channel: Channel, { shard, round, tenure }: AdoptFrame, now: number): void {
+    const { directory, mesh, missing } = this.#context;
+    const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
+    if (isOpenHere || !this.#isRightful(channel, shard))
+      return channel.send({ kind: "refusal", shard, round });
+    const local = this.of(shard);
+    // It has come late over an earlier link.
+    if (tenure === local.tenure && round < local.round) return;
+    const { summary, receipts } = local.copy;
+    // Without a digest, the holder pulls the copy, and gets the receipts in pages.
+    const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
+    const answer: SummaryFrame = {
+      kind: "summary",
+      shard,
+      round,
+      previousRound: local.round,
+      summary: isShort ? summary : { ...summary, digest: 0 },
+      receipts: isShort ? receipts.all() : [],
+      missing: missing.list(now),
+    };
+    channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));
+    this.adopt(local, { tenure, round, channel }, now);
+  }
+
+  onPull(channel: Channel, adoption: Adoption, now: number): void {
+    const copy = this.#adopted(channel, adoption)?.copy;
+    if (copy === undefined) return;
+    const { shard, round } = adoption;
+    if (channel.pages.waiting > 2 * this.#context.shardCount)
+      return channel.send({ kind: "refusal", shard, round });
+    const isWanted = (): boolean => this.#adopted(channel, adoption) !== undefined;
+    sendCopy(channel, { kind: "page", round, copy, summary: () => copy.summary, isWanted }, now);
+  }
+
+  onFill(channel: Channel, page: PageFrame, now: number): void {
+    const local = this.#adopted(channel, page);
+    if (local === undefined) return;
+    if (this.#refuses(channel, local, page.records.length > 0)) return this.#refuse(local);
+    local.isCurrent = local.feed.onPage(page, now);
+    this.announce(local, now);
+  }
+
+  onWrites(channel: Channel, frame: WritesFrame, now: number): void {
+    const { receipts } = frame;
+    const records = frame.records.map((record) => this.#checked(channel, record));
+    const refused = new Set<number>();
+    const adoptedOf = (shard: number): LocalCopy | undefined => {
+      const local = this.all.get(shard);
+      return local?.channel === channel ? local : void refused.add(shard);
+    };
+    for (const record of records) {
+      const local = adoptedOf(record.shard);
+      local?.feed.onWrite(record, now);
+      if (local !== undefined && local.listed === undefined) this.announce(local, now);
+    }
+    for (const receipt of receipts) {
+      const copy = adoptedOf(receipt.shard)?.copy;
+      copy?.receipts.add(receipt, now);
+      copy?.commitReceipt(receipt);
+    }
+    for (const shard of refused) channel.send({ kind: "refusal", shard, round: 0 });
+  }
+
+  onRelease(channel: Channel, { shard, round }: Adoption, now: number): void {
+    const local = this.all.get(shard);
+    if (local?.channel !== channel || local.round !== round) return;
+    this.all.delete(shard);
+    local.copy.discard();
+    this.#context.registry.delete(COPIES_TABLE, this.#keyOf(local.copy), now);
+  }
+
+  /** Holders heed a shortage long before this, unless they are faulty or run release 0.3.0. */
+  get #isOverrun(): boolean {
+    const { guard, usage, rules } = this.#context;
+    return guard.isExhausted && usage.recordBytes > 2 * rules.maxBytes + HARMLESS_BYTES;
+  }
+
+  /** Returns the record with its value. One that cannot be taken ends the adoption, before any of its frame is stored. */
+  #checked(channel: Channel, record: StoreRecord): StoreRecord {
+    const { shard, kind } = record;
+    const local = this.all.get(shard);
+    if (local?.channel !== channel) return record;
+    const whole = kind === "touched" ? local.feed.withValue(record) : record;
+    if (whole === undefined || this.#refuses(channel, local, kind === "value"))
+      local.channel = undefined;
+    return whole ?? record;
+  }
+
+  #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
+    // The successor has not found an unlisted copy, and so has not adopted it.
+    const isReplaced = listed === undefined && !this.#isRightful(channel, copy.shard);
+    return isReplaced || (needsRoom && this.#isOverrun);
+  }
+
+  #refuse(local: LocalCopy): void {
+    local.channel?.send({ kind: "refusal", shard: local.copy.shard, round: local.round });
+    local.channel = undefined;
+  }
+
+  #isRightful({ address }: Channel, shard: number): boolean {
+    return (this.#context.directory.holderOf(shard) ?? address) === address;
+  }
+
+  /** The copy, if that adoption still stands. Otherwise the holder is told. */
+  #adopted(channel: Channel, { shard, round }: Adoption): LocalCopy | undefined {
+    const local = this.all.get(shard);
+    if (local?.channel === channel && local.round === round) return local;
+    return void channel.send({ kind: "refusal", shard, round });
+  }
+
+  /** A holder that has adopted the copy sees another tenure, and merges it again. */
+  #disown(local: LocalCopy, now: number): void {
+    this.adopt(local, { tenure: newId(this.#context), round: 0, channel: undefined }, now);
+  }
+
+  #add(copy: Copy): LocalCopy {
+    const local = {
+      copy,
+      tenure: 0,
+      round: 0,
+      channel: undefined,
+      isCurrent: false,
+      feed: new BackupFeed(copy),
+      listed: undefined,
+      bequests: new Map(),
+    };
+    this.all.set(copy.shard, local);
+    return local;
+  }
+
+  #keyOf({ shard }: Copy): string {
+    return claimKey(this.#context.directory.group, shard);
+  }
+}

@@ -1,0 +1,223 @@
+// Which members have cached which keys of this holder. Keys are named by their hashes.
+//
+// Invariant: a key counts as being revoked until each of its readers has dropped it, or that reader's lease has ended.
+// A broken link ends no lease. A reader is sent its revocations before its next lease.
+
+import type { Channel } from "../cluster/channel.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import type { Call } from "../model/store-frames.js";
+import { shardOf } from "../model/store-frames.js";
+import { LEASE_WAIT_MS } from "./leases.js";
+
+/** Beyond this many grants of one shard, the older half is revoked. */
+const MAX_GRANTS = 4_096;
+/** A reader without a lease is told of revocations only before its next one, or once this many have gathered. */
+const MAX_UNSENT = 1_024;
+/** A reader that has made a write wait gets no lease for this long. */
+const LATE_MS = 10_000;
+/** A call with a shorter timeout could fail while it waits for a lease to end. */
+export const PATIENT_TIMEOUT_MS = 1_000;
+const HURRIED_MS = 3_600_000;
+
+interface Reader {
+  readonly channel: Channel;
+  leaseEndsAtMs: number;
+  lateUntilMs: number;
+  /** The revoked hashes that it has not been sent. */
+  unsent: number[];
+  /** Those of them for which calls wait. */
+  open: Revocation | undefined;
+}
+
+interface Revocation {
+  readonly id: number;
+  readonly reader: Reader;
+  readonly hashes: number[];
+  readonly madeAtMs: number;
+  readonly endsAtMs: number;
+}
+
+interface ShardGrants {
+  /** By hash, the oldest first. */
+  readonly readers: Map<number, Reader[]>;
+  count: number;
+  /** By hash: the number of readers that are awaited. */
+  readonly revoking: Map<number, number>;
+}
+
+/** The readers of one holder. */
+export class Readers {
+  readonly #context: StoreContext;
+  readonly #onRevoked: (shard: number) => void;
+  readonly #readers = new WeakMap<Channel, Reader>();
+  readonly #shards: (ShardGrants | undefined)[] = [];
+  /** By id. */
+  readonly #revocations = new Map<number, Revocation>();
+  /** The readers that have an open revocation. */
+  readonly #due: Reader[] = [];
+  /** The cached keys that were written since the last sweep, and in the period before. They get no grants. */
+  #written = [new Set<number>(), new Set<number>()] as const;
+  #hurriedUntilMs = Number.NEGATIVE_INFINITY;
+  #lastId = 0;
+  /** It may be earlier than the end of any revocation: an idle wake-up costs less than a timer for each write. */
+  nextAtMs = Infinity;
+
+  constructor(context: StoreContext, onRevoked: (shard: number) => void) {
+    this.#context = context;
+    this.#onRevoked = onRevoked;
+  }
+
+  /** Whether any key of the shard is cached, or is being revoked. */
+  hasAny(shard: number): boolean {
+    const grants = this.#shards[shard];
+    return grants !== undefined && grants.count + grants.revoking.size > 0;
+  }
+
+  isRevoking(hash: number): boolean {
+    return this.#grantsOf(hash)?.revoking.has(hash) === true;
+  }
+
+  isRevokingIn(shard: number): boolean {
+    return (this.#shards[shard]?.revoking.size ?? 0) > 0;
+  }
+
+  /** Callers of release 0.3.0 do not announce a short timeout. */
+  onOlderCall({ timeoutMs }: Call, now: number): void {
+    if (timeoutMs < PATIENT_TIMEOUT_MS) this.#hurriedUntilMs = now + HURRIED_MS;
+  }
+
+  /** Returns false if the member may not use its cached entries now. */
+  renew(channel: Channel, now: number): boolean {
+    const reader = this.#readerOf(channel);
+    this.#send(reader);
+    if (!this.#mayCache(reader, now)) return false;
+    reader.leaseEndsAtMs = now + LEASE_WAIT_MS;
+    return true;
+  }
+
+  /** Returns true if the member may cache the answer that is about to be sent. */
+  grant(channel: Channel, hash: number, now: number): boolean {
+    const { directory, guard, shardCount } = this.#context;
+    const [reader, shard] = [this.#readerOf(channel), shardOf(hash, shardCount)];
+    if (this.#written[0].has(hash) || this.#written[1].has(hash) || guard.isHeapShort) return false;
+    if (!this.#mayCache(reader, now) || directory.claimsOf(shard).size !== 1) return false;
+    this.#shards[shard] ??= { readers: new Map(), count: 0, revoking: new Map() };
+    const grants = this.#shards[shard];
+    if (grants.count >= MAX_GRANTS) this.revokeShard(shard, now, MAX_GRANTS / 2);
+    const readers = grants.readers.get(hash) ?? [];
+    if (readers.includes(reader)) return true;
+    grants.readers.set(hash, readers.concat(reader));
+    grants.count += 1;
+    return true;
+  }
+
+  /** Returns true if the key was cached. A member that writes a key has dropped it by itself. */
+  revoke(hash: number, now: number, writer?: Channel): boolean {
+    const grants = this.#grantsOf(hash);
+    if (grants?.readers.has(hash) !== true) return false;
+    this.#written[0].add(hash);
+    this.#revoke(grants, hash, now, writer);
+    return true;
+  }
+
+  revokeShard(shard: number, now: number, keptCount = 0): void {
+    const grants = this.#shards[shard];
+    for (const hash of grants?.readers.keys() ?? []) {
+      if (grants === undefined || grants.count <= keptCount) return;
+      this.#revoke(grants, hash, now, undefined);
+    }
+  }
+
+  onRevoked(channel: Channel, id: number): void {
+    const revocation = this.#revocations.get(id);
+    if (revocation?.reader.channel === channel) this.#end(revocation);
+  }
+
+  /** Sends the revocations of this step. */
+  flush(): void {
+    for (let reader = this.#due.pop(); reader !== undefined; reader = this.#due.pop())
+      this.#send(reader);
+  }
+
+  sweep(): void {
+    if (this.#written[0].size + this.#written[1].size > 0)
+      this.#written = [new Set(), this.#written[0]];
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs) return;
+    this.flush();
+    this.nextAtMs = Infinity;
+    for (const revocation of this.#revocations.values()) {
+      const { reader, endsAtMs } = revocation;
+      if (now < endsAtMs) this.nextAtMs = Math.min(this.nextAtMs, endsAtMs);
+      else this.#end(revocation);
+      if (now >= endsAtMs && now - revocation.madeAtMs > LEASE_WAIT_MS / 3)
+        reader.lateUntilMs = now + LATE_MS;
+    }
+  }
+
+  #mayCache({ lateUntilMs }: Reader, now: number): boolean {
+    const isHurried = now < this.#hurriedUntilMs || this.#context.directory.hasHurriedCaller;
+    return now >= lateUntilMs && !isHurried;
+  }
+
+  #grantsOf(hash: number): ShardGrants | undefined {
+    return this.#shards[shardOf(hash, this.#context.shardCount)];
+  }
+
+  #readerOf(channel: Channel): Reader {
+    const never = Number.NEGATIVE_INFINITY;
+    const reader = this.#readers.get(channel) ?? {
+      channel,
+      leaseEndsAtMs: never,
+      lateUntilMs: never,
+      unsent: [],
+      open: undefined,
+    };
+    this.#readers.set(channel, reader);
+    return reader;
+  }
+
+  #revoke(grants: ShardGrants, hash: number, now: number, writer: Channel | undefined): void {
+    for (const reader of grants.readers.get(hash) ?? []) {
+      grants.count -= 1;
+      if (reader.channel === writer) continue;
+      if (now < reader.leaseEndsAtMs) {
+        reader.open ??= this.#begin(reader, now);
+        reader.open.hashes.push(hash);
+        grants.revoking.set(hash, (grants.revoking.get(hash) ?? 0) + 1);
+      }
+      if (reader.unsent.push(hash) >= MAX_UNSENT) this.#send(reader);
+    }
+    grants.readers.delete(hash);
+  }
+
+  #begin(reader: Reader, now: number): Revocation {
+    this.#lastId += 1;
+    const endsAtMs = reader.leaseEndsAtMs;
+    const revocation = { id: this.#lastId, reader, hashes: [], madeAtMs: now, endsAtMs };
+    this.#revocations.set(revocation.id, revocation);
+    this.#due.push(reader);
+    this.nextAtMs = Math.min(this.nextAtMs, endsAtMs);
+    return revocation;
+  }
+
+  #send(reader: Reader): void {
+    if (reader.unsent.length === 0) return;
+    reader.channel.send({ kind: "revoke", id: reader.open?.id ?? 0, hashes: reader.unsent });
+    reader.unsent = [];
+    reader.open = undefined;
+  }
+
+  #end({ id, hashes }: Revocation): void {
+    this.#revocations.delete(id);
+    for (const hash of hashes) {
+      const { revoking } = this.#grantsOf(hash) as ShardGrants;
+      const left = (revoking.get(hash) ?? 0) - 1;
+      if (left > 0) revoking.set(hash, left);
+      else revoking.delete(hash);
+      this.#onRevoked(shardOf(hash, this.#context.shardCount));
+    }
+  }
+}

@@ -1,0 +1,180 @@
+// Bounds the memory of one store at a holder. Only holders drop keys, and their backups follow them.
+//
+// Invariant: expired keys yield first, then older deletes, and then, if every holder evicts, the values that were
+// used least recently. A store that refuses never drops a value.
+
+import type { StoreContext } from "../cluster/store-context.js";
+import type { Shortage } from "../cluster/store-directory.js";
+import { NO_SHORTAGE } from "../cluster/store-directory.js";
+import { clockAt } from "../model/store-frames.js";
+import type { Eviction } from "./eviction.js";
+import type { OpenShard } from "./tombstones.js";
+import { Tombstones } from "./tombstones.js";
+
+/** Eviction frees a little more than is needed, so that it runs in batches. */
+const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
+/** One step evicts this many values at most, and looks at about this many for expired ones. */
+const STEP = { evictions: 2_048, expiries: 20_000 };
+/** For this long after a holder has gone, the store keeps the room that it had. */
+const KEPT_ROOM_MS = 3_600_000;
+
+/** The room of one holder. */
+export class MemoryBudget {
+  /** The calls that wait at this holder. */
+  queuedBytes = 0;
+  /** The writes that wait for their backups. */
+  pendingBytes = 0;
+  /** The writes that were refused for lack of room. */
+  refusals = 0;
+  /** When {@link update} has more to evict. */
+  nextAtMs = Infinity;
+  readonly #context: StoreContext;
+  readonly #open: ReadonlyMap<number, OpenShard>;
+  readonly #eviction: Eviction;
+  readonly #tombstones: Tombstones;
+  /** The deletes that did not count against the budget when it last ran out. */
+  #reservedBytes = 0;
+  #holderCount = 0;
+  /** The number of holders for which the room is reckoned, and until when it may be above the real one. */
+  #reckoned = { count: 0, untilMs: 0 };
+  /** The most copies that a member may come to have. */
+  #mostCopies: number;
+  #evictionsLeft = 0;
+
+  constructor(context: StoreContext, open: ReadonlyMap<number, OpenShard>, eviction: Eviction) {
+    this.#context = context;
+    this.#open = open;
+    this.#eviction = eviction;
+    this.#tombstones = new Tombstones(context);
+    this.#mostCopies = context.shardCount;
+  }
+
+  /** The size of its values, over its share. Tombstones yield to them. */
+  get fullness(): number {
+    let bytes = 0;
+    for (const { copy } of this.#open.values()) bytes += copy.records.bytesOf("value");
+    return bytes === 0 ? 0 : Math.min(1, bytes / this.#maxBytes);
+  }
+
+  /** This holder's share. */
+  get #maxBytes(): number {
+    return this.#context.rules.maxBytes * Math.min(1, this.#open.size / this.#mostCopies);
+  }
+
+  get #usedBytes(): number {
+    return this.#context.usage.heldBytes - this.#reservedBytes;
+  }
+
+  /** The share leaves room for a dead member's copies. So it need not shrink when one member has gone. */
+  countHolders(now: number): void {
+    const { directory, shardCount } = this.#context;
+    const { size } = directory.holders;
+    if (size < this.#holderCount) this.#reckoned = { count: size + 1, untilMs: now + KEPT_ROOM_MS };
+    this.#holderCount = size;
+    const count = Math.max(size, now < this.#reckoned.untilMs ? this.#reckoned.count : 0);
+    const usual = (2 * shardCount) / Math.max(1, count - 1);
+    // A member's number of copies is about Poisson distributed, and the margin is two standard deviations.
+    this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
+  }
+
+  admits(shard: OpenShard, bytes: number, growth: number, now: number): boolean {
+    const isAdmitted = this.#context.shortage.evicts
+      ? bytes <= this.#maxBytes
+      : growth <= 0 || this.#makeRoom(shard, growth, now);
+    if (!isAdmitted) this.refusals += 1;
+    return isAdmitted;
+  }
+
+  /** Forgets the tombstones that are no longer needed, and returns their number. */
+  sweep(shard: OpenShard, now: number): number {
+    this.#reservedBytes = 0;
+    const isShort = this.#shortageOf(shard).refusesWrites;
+    if (isShort) this.#dropTombstones([shard], () => false, now);
+    return this.#tombstones.sweep(shard, now);
+  }
+
+  /** Makes room if there is too little. */
+  update(now: number): void {
+    this.#evictionsLeft = STEP.evictions;
+    if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
+    if (this.#context.directory.shortages.size > 0)
+      for (const shard of this.#open.values()) this.#shrinkShard(shard, now);
+    this.nextAtMs = this.#evictionsLeft === 0 ? now + 1 : Infinity;
+  }
+
+  #makeRoom(shard: OpenShard, growth: number, now: number): boolean {
+    if (this.#shortageOf(shard).refusesWrites) return false;
+    const fits = (): boolean => this.#usedBytes + this.pendingBytes + growth <= this.#maxBytes;
+    if (!fits()) this.#dropAllTombstones(fits, now);
+    return fits();
+  }
+
+  /** The worse of this member's and the backup's. */
+  #shortageOf({ jobs }: OpenShard): Omit<Shortage, "refusesCopies"> {
+    const { directory, mesh } = this.#context;
+    if (directory.shortages.size === 0) return NO_SHORTAGE;
+    const own = directory.shortages.get(mesh.membership.address) ?? NO_SHORTAGE;
+    const other = directory.shortages.get(jobs.backup?.address ?? "") ?? NO_SHORTAGE;
+    return {
+      maxCopyBytes: Math.min(own.maxCopyBytes, other.maxCopyBytes),
+      refusesWrites: own.refusesWrites || other.refusesWrites,
+    };
+  }
+
+  /** Shards that do not serve yet are left out with their share, so that the others do not pay for them. */
+  #shrinkShare(now: number): void {
+    const maxBytes = withSlack(this.#maxBytes);
+    this.#dropAllTombstones(() => this.#usedBytes <= maxBytes, now);
+    const serving: OpenShard[] = [];
+    let limitBytes = maxBytes;
+    for (const shard of this.#open.values()) {
+      if (this.#tombstones.mayForget(shard, now)) serving.push(shard);
+      else limitBytes += Math.max(0, shard.copy.bytes - maxBytes / this.#open.size);
+    }
+    this.#evict(serving, () => this.#usedBytes <= limitBytes, now);
+  }
+
+  #shrinkShard(shard: OpenShard, now: number): void {
+    const { maxCopyBytes } = this.#shortageOf(shard);
+    if (shard.copy.bytes <= maxCopyBytes || !this.#tombstones.mayForget(shard, now)) return;
+    const maxBytes = withSlack(maxCopyBytes) + this.#tombstones.reservedBytesOf(shard, now);
+    const fits = (): boolean => shard.copy.bytes <= maxBytes;
+    this.#dropTombstones([shard], fits, now);
+    this.#evict([shard], fits, now);
+  }
+
+  #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
+    if (!this.#context.shortage.evicts) return;
+    // Values that are in use go to the end, so each is tried twice at most.
+    let tries = 2 * sumOver(shards, ({ copy }) => copy.records.valueCount);
+    for (; tries > 0 && this.#evictionsLeft > 0 && !fits(); tries -= 1) {
+      if (!this.#eviction.evictOne(shards, now)) return;
+      this.#evictionsLeft -= 1;
+    }
+  }
+
+  #dropAllTombstones(fits: () => boolean, now: number): void {
+    const shards = [...this.#open.values()];
+    this.#reservedBytes = sumOver(shards, (shard) => this.#tombstones.reservedBytesOf(shard, now));
+    this.#dropTombstones(shards, fits, now);
+  }
+
+  #dropTombstones(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
+    let visited = 0;
+    for (const shard of shards) {
+      if (fits()) return;
+      if (visited < STEP.expiries) visited += shard.copy.records.expire(clockAt(now));
+      this.#tombstones.dropExpired(shard, now);
+    }
+    for (let dropped = 1; dropped > 0 && !fits(); )
+      dropped = sumOver(shards, (shard) => this.#tombstones.dropOlderDeletes(shard, now));
+  }
+}
+
+function withSlack(maxBytes: number): number {
+  return maxBytes - Math.min(EVICTED.mostBytes, EVICTED.share * maxBytes);
+}
+
+function sumOver(shards: readonly OpenShard[], countOf: (shard: OpenShard) => number): number {
+  return shards.reduce((total, shard) => total + countOf(shard), 0);
+}

@@ -1,0 +1,100 @@
+// When a holder forgets tombstones. Only a tombstone stops a change that its copy has not seen, and only a missing copy
+// can have such a change.
+//
+// Invariant: while a copy is missing, each shard keeps its latest deletes, however old they are and however full the
+// store is. A shard that does not serve forgets nothing.
+
+import type { Channel } from "../cluster/channel.js";
+import { DAY_MS } from "../cluster/missing-holders.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import type { Copy } from "../copy/copy.js";
+import { clockAt } from "../model/store-frames.js";
+import type { StoreRecord, TombstoneKind } from "../model/store-record.js";
+import { TOMBSTONE_MS } from "../model/store-record.js";
+
+/** The bytes of those latest deletes, over all shards. They come on top of `maxBytes`. */
+const RESERVE_BYTES = 4 * 1_024 * 1_024;
+
+/** A shard that is open here. */
+export interface OpenShard {
+  readonly copy: Copy;
+  readonly jobs: { readonly backup: Channel | undefined; forget(record: StoreRecord): boolean };
+  readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
+}
+
+/** The tombstones of one holder. Each method that forgets returns how many it has forgotten. */
+export class Tombstones {
+  readonly #context: StoreContext;
+
+  constructor(context: StoreContext) {
+    this.#context = context;
+  }
+
+  /** A holder that has stood still may have been replaced. */
+  mayForget({ copy, replicas }: OpenShard, now: number): boolean {
+    return replicas?.isServing === true && !this.#context.isPaused(copy.shard, now);
+  }
+
+  /** The bytes of the deletes that do not yield to values. */
+  reservedBytesOf(shard: OpenShard, now: number): number {
+    const bytes = shard.copy.records.bytesOf("deleted");
+    if (bytes === 0 || this.#missingForMs(shard, now) === Infinity) return 0;
+    return Math.min(bytes, this.#shardReserveBytes);
+  }
+
+  /** Forgets the tombstones that are no longer needed. */
+  sweep(shard: OpenShard, now: number): number {
+    const { records } = shard.copy;
+    if (records.size === records.valueCount) return 0;
+    const keptBytes = this.reservedBytesOf(shard, now);
+    if (this.#missingForMs(shard, now) >= DAY_MS)
+      return (
+        this.dropExpired(shard, now) +
+        this.#forget(shard, "deleted", { keptBytes, keptMs: TOMBSTONE_MS }, now)
+      );
+    // A day of expired rate limits would fill the store after each crash.
+    const expired = { keptBytes: this.#shardReserveBytes, keptMs: TOMBSTONE_MS };
+    return (
+      this.#forget(shard, "expired", expired, now) +
+      this.#forget(shard, "deleted", { keptBytes, keptMs: DAY_MS }, now)
+    );
+  }
+
+  dropExpired(shard: OpenShard, now: number): number {
+    return this.#forget(shard, "expired", { keptBytes: 0 }, now);
+  }
+
+  /** Forgets the older half of the deletes, as far as the reserve allows. */
+  dropOlderDeletes(shard: OpenShard, now: number): number {
+    const half = shard.copy.records.bytesOf("deleted") / 2;
+    const keptBytes = Math.max(half, this.reservedBytesOf(shard, now));
+    return this.#forget(shard, "deleted", { keptBytes }, now);
+  }
+
+  get #shardReserveBytes(): number {
+    return RESERVE_BYTES / this.#context.shardCount;
+  }
+
+  /** A listed copy that lags counts as missing too. */
+  #missingForMs({ replicas }: OpenShard, now: number): number {
+    return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;
+  }
+
+  /** Forgets the oldest tombstones, until those that are left fit `keptBytes` or are younger than `keptMs`. */
+  #forget(
+    shard: OpenShard,
+    kind: TombstoneKind,
+    { keptBytes, keptMs = Number.NEGATIVE_INFINITY }: { keptBytes: number; keptMs?: number },
+    now: number,
+  ): number {
+    const { records } = shard.copy;
+    if (records.bytesOf(kind) <= keptBytes || !this.mayForget(shard, now)) return 0;
+    let count = 0;
+    for (const record of records.all(kind)) {
+      const ageMs = clockAt(now) - (record.expiresAtMs - TOMBSTONE_MS);
+      if (ageMs < keptMs || records.bytesOf(kind) <= keptBytes) break;
+      if (shard.jobs.forget(record)) count += 1;
+    }
+    return count;
+  }
+}

@@ -1,0 +1,368 @@
+// The calls of this member to one store. Each goes to its shard's holder, and is sent again in its order whenever the
+// holder, its claim or the link changes.
+//
+// Invariant: each route gets a shard's unanswered calls in the order of their ids, and only its answers count. A read
+// is answered at once only if no write of this member to its key is under way.
+
+import { BusyMap } from "../../../base/core/busy-map.js";
+import type { QueueNode } from "../../../base/core/linked-queue.js";
+import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import type { GrantRequest, NearCache } from "../cache/near-cache.js";
+import type { Channel } from "../cluster/channel.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { newId } from "../cluster/store-context.js";
+import { answerOf, isWrite } from "../copy/operations.js";
+import { hasOlderRelease, isUnknownToOlderRelease } from "../model/older-release.js";
+import type { Answer, AnswersFrame, Call, Caller, Operation } from "../model/store-frames.js";
+import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+
+/** Each write releases the receipts before it. After a burst of this size, a frame of its own releases the last ones. */
+const RELEASED_BYTES = 32 * 1_024;
+const RELEASE_MS = 1_000;
+const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
+/** The heap that a call takes beside its operation: its promise, its callbacks and its places in the queues. */
+const CALL_BYTES = 800;
+/** Keys share the counts of their pending writes. That only sends a few more reads to their holders. */
+const WRITE_COUNTS = 1_024;
+
+/** An answer with times on this member's clock, or why there is none. */
+export type CallResult = Answer | "timed-out" | "unsupported";
+export type OnResult = (result: CallResult, now: number) => void;
+
+/** Unanswered reads of one key, with no write between them. */
+interface Reads {
+  lastId: number;
+  readonly ids: LinkedQueue<number>;
+  isBeforeWrite: boolean;
+}
+
+/** Where the calls to a shard go. */
+interface Route {
+  readonly address: string;
+  readonly claimId: number;
+  readonly channel: Channel | undefined;
+}
+
+/** A class, because V8 would allocate a literal in the old generation after one slow burst. */
+class Pending {
+  readonly id: number;
+  readonly operation: Operation;
+  readonly endsAtMs: number;
+  readonly onResult: OnResult;
+  /** The reads that it is one of, or that it follows. */
+  reads: Reads | undefined;
+  /** Its id among those of its shard. */
+  readonly place: QueueNode<number>;
+  route: Route | undefined;
+  wasPosted = false;
+  grantRequest: GrantRequest | undefined;
+  /** What it takes of its channel's window. */
+  sentBytes = 0;
+
+  constructor(
+    place: QueueNode<number>,
+    operation: Operation,
+    endsAtMs: number,
+    onResult: OnResult,
+  ) {
+    this.id = place.value;
+    this.place = place;
+    this.operation = operation;
+    this.endsAtMs = endsAtMs;
+    this.onResult = onResult;
+  }
+}
+
+/** Reads a key of a shard that this member holds, if it need not wait. */
+export type ReadOwn = (operation: Operation, now: number) => Answer | undefined;
+
+/** The calls that have not ended. */
+export class Calls {
+  readonly #context: StoreContext;
+  readonly #cache: NearCache;
+  readonly #readOwn: ReadOwn;
+  /** By hash: the pending calls that a later read must not overtake. */
+  readonly #writeCounts = new Uint32Array(WRITE_COUNTS);
+  #clearCount = 0;
+  /** Oldest first, which is also the order of their deadlines. */
+  readonly #pending = new LinkedQueue<Pending>();
+  readonly #byId = new BusyMap<number, QueueNode<Pending>>();
+  readonly #idsByShard: readonly LinkedQueue<number>[];
+  /** By key: the reads that no write has followed yet. */
+  readonly #reads = new BusyMap<string, Reads>();
+  /** The size of the receipts that each holder has made since the last release. */
+  readonly #receiptBytes = new Map<Channel, number>();
+  #releaseAtMs = Infinity;
+  readonly #routes = new Map<number, Route | undefined>();
+  readonly #caller: number;
+  #areRoutesStale = false;
+  #lastId = 0;
+  /** It may be earlier than the first deadline: an idle wake-up costs less than a timer for each call. */
+  #dueAtMs = Infinity;
+
+  constructor(context: StoreContext, cache: NearCache, readOwn: ReadOwn) {
+    this.#cache = cache;
+    this.#readOwn = readOwn;
+    this.#context = context;
+    this.#caller = newId(context);
+    this.#idsByShard = Array.from({ length: context.shardCount }, () => new LinkedQueue());
+  }
+
+  get size(): number {
+    return this.#pending.size;
+  }
+
+  /** When the oldest call was made; Infinity without one. */
+  get oldestAtMs(): number {
+    return (this.#pending.first?.endsAtMs ?? Infinity) - this.#context.rules.timeoutMs;
+  }
+
+  /** The holders of the calls that were made until then. */
+  awaitedSince(atMs: number): string[] {
+    if (this.oldestAtMs > atMs) return [];
+    return this.#idsByShard.flatMap(({ first }) => {
+      const { endsAtMs = Infinity, route } = this.#byId.get(first ?? 0)?.value ?? {};
+      return route && endsAtMs - this.#context.rules.timeoutMs <= atMs ? route.address : [];
+    });
+  }
+
+  /** Answers a `get` from this member's own memory, if it can. It needs no step of the core. */
+  readAtOnce(operation: Operation, now: number): Answer | undefined {
+    if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
+    let answer: Answer | undefined;
+    if (this.#routeOf(operation.shard)?.channel?.isOwn) answer = this.#readOwn(operation, now);
+    else if (operation.expiryLagMs !== 0) answer = this.#cache.read(operation, now);
+    if (answer !== undefined && this.#reads.size > 0) this.#endEarlierReads(operation, answer, now);
+    return answer;
+  }
+
+  add(operation: Operation, onResult: OnResult, now: number): void {
+    this.#lastId += 1;
+    const id = this.#lastId;
+    const endsAtMs = now + this.#context.rules.timeoutMs;
+    const pending = new Pending(this.#idsOf(operation).push(id), operation, endsAtMs, onResult);
+    pending.reads = this.#readsOf(operation, id);
+    // The holder sends no revocation to the writer.
+    if (isWrite(operation) && operation.name !== "touch") this.#cache.drop(operation.hash);
+    this.#count(operation, 1);
+    this.#context.guard.onGrown(CALL_BYTES + sizeOf(operation));
+    this.#byId.set(id, this.#pending.push(pending));
+    this.#dueAtMs = Math.min(this.#dueAtMs, endsAtMs);
+    if (!this.#areRoutesStale) this.#send(pending, this.#routeOf(operation.shard), now);
+  }
+
+  /** To be called when a claim or a link has changed. */
+  onRoutesChanged(): void {
+    this.#areRoutesStale = true;
+  }
+
+  onAnswers(channel: Channel, { answers }: AnswersFrame, now: number): void {
+    let receiptBytes = 0;
+    for (const answer of answers) {
+      const pending = this.#byId.get(answer.id)?.value;
+      if (pending?.route?.channel !== channel) continue;
+      if (pending.reads?.isBeforeWrite !== false)
+        receiptBytes += ITEM_BYTES + (answer.value?.length ?? 0);
+      const { operation, grantRequest } = pending;
+      if (answer.isGranted && grantRequest !== undefined && !this.#hasPendingWrite(operation))
+        this.#cache.onGranted(operation, answer, grantRequest, now);
+      this.#end(pending, answer, now);
+    }
+    if (receiptBytes > 0) {
+      const bytes = (this.#receiptBytes.get(channel) ?? 0) + receiptBytes;
+      this.#receiptBytes.set(channel, bytes);
+      this.#releaseAtMs = Math.min(this.#releaseAtMs, now + RELEASE_MS);
+      if (bytes >= RELEASED_AT_ONCE_BYTES) this.#releaseReceipts();
+    }
+    channel.onAnswers();
+    channel.calls.fill(now);
+  }
+
+  update(now: number): void {
+    if (!this.#areRoutesStale) return;
+    this.#areRoutesStale = false;
+    const before = new Map(this.#routes);
+    this.#routes.clear();
+    for (const pending of [...this.#pending]) {
+      const { shard } = pending.operation;
+      const route = this.#routeOf(shard, before.get(shard));
+      if (route !== pending.route) this.#send(pending, route, now);
+    }
+    for (const route of before.values()) route?.channel?.calls.fill(now);
+  }
+
+  nextAtMs(): number {
+    return Math.min(this.#dueAtMs, this.#releaseAtMs);
+  }
+
+  /** Ends the calls whose time is over at `untilMs`. */
+  onTimeout(now: number, untilMs = now): void {
+    const channels = new Set<Channel | undefined>();
+    for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
+      if (first.endsAtMs > untilMs) break;
+      channels.add(first.route?.channel);
+      this.#end(first, "timed-out", now);
+    }
+    for (const channel of channels) {
+      channel?.dropCallsBefore(this.#from.oldestId);
+      channel?.calls.fill(now);
+    }
+    this.#dueAtMs = this.#pending.first?.endsAtMs ?? Infinity;
+    if (now >= this.#releaseAtMs) this.#releaseReceipts();
+  }
+
+  get #from(): Caller {
+    return { caller: this.#caller, oldestId: this.#pending.first?.id ?? this.#lastId + 1 };
+  }
+
+  #idsOf({ shard }: Operation): LinkedQueue<number> {
+    return this.#idsByShard[shard] as LinkedQueue<number>;
+  }
+
+  #count(operation: Operation, sign: 1 | -1): void {
+    const { name, hash, expiryLagMs } = operation;
+    const index = hash & (WRITE_COUNTS - 1);
+    this.#context.guard.callBytes += sign * (CALL_BYTES + sizeOf(operation));
+    if (name === "clear") this.#clearCount += sign;
+    else if (name !== "get" || expiryLagMs === 0)
+      this.#writeCounts[index] = (this.#writeCounts[index] ?? 0) + sign;
+  }
+
+  #hasPendingWrite({ hash }: Operation): boolean {
+    return this.#clearCount > 0 || this.#writeCounts[hash & (WRITE_COUNTS - 1)] !== 0;
+  }
+
+  /** Their own answers could be newer than that of the read after them. */
+  #endEarlierReads({ key }: Operation, answer: Answer, now: number): void {
+    for (const id of [...(this.#reads.get(key)?.ids ?? [])]) {
+      const pending = this.#byId.get(id)?.value;
+      if (pending === undefined) continue;
+      const channel = pending.route?.channel;
+      this.#end(pending, answer, now);
+      channel?.calls.fill(now);
+      this.#context.wake();
+    }
+  }
+
+  #readsOf({ name, key }: Operation, id: number): Reads | undefined {
+    if (name === "keys" || name === "clear" || name === "reserve") return undefined;
+    const earlier = this.#reads.size === 0 ? undefined : this.#reads.take(key);
+    if (name === "get") {
+      const reads = earlier ?? { lastId: id, ids: new LinkedQueue(), isBeforeWrite: false };
+      reads.lastId = id;
+      reads.ids.push(id);
+      this.#reads.set(key, reads);
+      return reads;
+    }
+    if (earlier !== undefined) earlier.isBeforeWrite = true;
+    return earlier;
+  }
+
+  #releaseReceipts(): void {
+    for (const [channel, bytes] of this.#receiptBytes) {
+      if (bytes < RELEASED_BYTES) continue;
+      const releases = this.#idsByShard.map((ids, shard) => ({
+        caller: this.#caller,
+        oldestId: ids.first ?? this.#lastId + 1,
+        shard,
+        answer: answerOf(0, "done"),
+      }));
+      channel.send({ kind: "calls", from: this.#from, calls: [], releases });
+    }
+    this.#receiptBytes.clear();
+    this.#releaseAtMs = Infinity;
+  }
+
+  #routeOf(shard: number, before?: Route): Route | undefined {
+    const known = this.#routes.get(shard);
+    if (known !== undefined || this.#routes.has(shard)) return known;
+    const { directory, channelTo } = this.#context;
+    const address = directory.holderOf(shard);
+    let route: Route | undefined;
+    if (address !== undefined) {
+      const [claimId, channel] = [directory.claimOf(shard, address)?.id ?? 0, channelTo(address)];
+      const isSame =
+        before?.address === address && before.claimId === claimId && before.channel === channel;
+      route = isSame ? before : { address, claimId, channel };
+    }
+    this.#routes.set(shard, route);
+    return route;
+  }
+
+  #send(pending: Pending, route: Route | undefined, now: number): void {
+    this.#leaveRoute(pending);
+    if (route === undefined) return;
+    if (isUnknownToOlderRelease(pending.operation) && this.#hasOlderHolder(route))
+      return this.#end(pending, "unsupported", now);
+    pending.route = route;
+    const { address, channel } = route;
+    const { links, membership } = this.#context.mesh;
+    if (address !== membership.address) links.want(address, now);
+    if (channel === undefined) return;
+    if (channel.calls.tryTake(sizeOf(pending.operation))) this.#post(pending, channel, now);
+    else this.#awaitWindow(pending.id, route, channel, now);
+  }
+
+  /** The window keeps only the id, so that a call that has ended frees its value. */
+  #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
+    channel.calls.begin((now) => {
+      const pending = this.#byId.get(id)?.value;
+      return pending?.route === route ? this.#post(pending, channel, now) : 0;
+    });
+    channel.calls.fill(now);
+  }
+
+  /** Returns what the call takes of the window. */
+  #post(pending: Pending, channel: Channel, now: number): number {
+    const { operation } = pending;
+    // A late answer to the first sending could bring a grant from before a change of the claims.
+    const isCachable = operation.name === "get" && operation.expiryLagMs !== 0 && !channel.isOwn;
+    if (isCachable && !pending.wasPosted)
+      pending.grantRequest = this.#cache.request(operation, channel, now);
+    else pending.grantRequest = undefined;
+    pending.wasPosted = true;
+    pending.sentBytes = sizeOf(operation);
+    channel.addCall(this.#callOf(pending, now), this.#from);
+    return pending.sentBytes;
+  }
+
+  #callOf({ id, operation, endsAtMs, reads, route, grantRequest }: Pending, now: number): Call {
+    const needsReceipt = reads?.isBeforeWrite && this.#byId.get(reads.lastId) !== undefined;
+    return {
+      operation,
+      id,
+      claimId: route?.claimId ?? 0,
+      timeoutMs: Math.max(0, Math.floor(endsAtMs - now)),
+      ageMs: Math.max(0, Math.floor(now - endsAtMs + this.#context.rules.timeoutMs)),
+      oldestId: this.#idsOf(operation).first ?? id,
+      readId: needsReceipt ? reads.lastId : 0,
+      wantsGrant: grantRequest !== undefined,
+    };
+  }
+
+  /** Any holder may be the backup, which must keep the receipt. */
+  #hasOlderHolder({ address }: Route): boolean {
+    const { directory, mesh } = this.#context;
+    return hasOlderRelease([address, ...directory.holders.keys()], mesh.membership);
+  }
+
+  #leaveRoute(pending: Pending): void {
+    const { route } = pending;
+    if (route === undefined) return;
+    this.#context.mesh.links.release(route.address);
+    route.channel?.calls.release(pending.sentBytes);
+    pending.route = undefined;
+    pending.sentBytes = 0;
+  }
+
+  #end(pending: Pending, result: CallResult, now: number): void {
+    const { id, operation, reads, place } = pending;
+    this.#leaveRoute(pending);
+    this.#pending.remove(this.#byId.take(id) as QueueNode<Pending>);
+    this.#idsOf(operation).remove(place);
+    this.#count(operation, -1);
+    if (reads?.ids.first === id) reads.ids.shift();
+    if (reads?.lastId === id && !reads.isBeforeWrite) this.#reads.take(operation.key);
+    pending.onResult(result, now);
+  }
+}

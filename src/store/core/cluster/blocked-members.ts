@@ -1,0 +1,139 @@
+// Finds the member whose application does not answer, long before it is declared failed. A member whose calls wait
+// announces a doubt. The others then ask that member themselves, and bear witness if it stays silent.
+//
+// Invariant: it takes two witnesses, and a member that misses two others says nothing. Time is counted in ticks, so a
+// stall of this process accuses nobody.
+
+import { bytesOfText } from "../../../base/core/byte-text.js";
+import { thrownCode } from "../../../base/core/thrown.js";
+import type { ReadyLink } from "../../../membership/core/links/link-details.js";
+import type { ServiceContext } from "../../../mesh/core/service.js";
+import type { Registry } from "../../../registry/core/registry.js";
+import { isOlderRelease } from "../model/older-release.js";
+import type { StoreFrame } from "../model/store-frames.js";
+import { TICKS_UNTIL_SILENT } from "./silence.js";
+
+/** The key is the silent member's address, and the value is `doubt` or `witness`. */
+export const SILENT_TABLE = "store-silent";
+const WITNESSES = 2;
+/** A call waits this long before its holder is pinged, and a ping this long before the doubt. */
+const TICKS = { untilPing: 2, untilDoubt: 5 };
+
+/** What the search needs from its peer. */
+export interface BlockedMembersContext {
+  readonly mesh: ServiceContext;
+  readonly registry: Pick<Registry, "set" | "delete" | "ownersOf" | "keys">;
+  readonly silenceMs: number;
+  /** When the oldest call to any store was made; Infinity without one. */
+  oldestCallAtMs(): number;
+  /** The members for which calls have waited since then. */
+  awaitedSince(atMs: number): Iterable<string>;
+}
+
+/** A member that has not answered a ping. */
+interface Watch {
+  ticks: number;
+  doubtedTicks: number;
+}
+
+/** The search of one peer, for all its stores. */
+export class BlockedMembers {
+  nextAtMs = Infinity;
+  readonly #context: BlockedMembersContext;
+  readonly #tickMs: number;
+  readonly #watches = new Map<string, Watch>();
+
+  constructor(context: BlockedMembersContext) {
+    this.#context = context;
+    this.#tickMs = context.silenceMs / TICKS_UNTIL_SILENT;
+  }
+
+  /** The one member that witnesses call silent. Those that announce a blocked thread themselves do not count. */
+  get silent(): string | undefined {
+    const { registry, mesh } = this.#context;
+    const all = registry
+      .keys(SILENT_TABLE)
+      .filter((address) => !mesh.blocked.has(address) && this.#isWitnessed(address));
+    return all.length === 1 ? all[0] : undefined;
+  }
+
+  onPing({ linkId }: ReadyLink): void {
+    this.#send(linkId, "pong");
+  }
+
+  /** For each frame of a store, and for a member that has gone. */
+  onHeard(address: string, now: number): void {
+    if (this.#watches.size === 0 || !this.#watches.delete(address)) return;
+    this.#context.mesh.links.release(address, "keeping");
+    this.#context.registry.delete(SILENT_TABLE, address, now);
+  }
+
+  onLinkReady({ linkId, address }: ReadyLink): void {
+    if (this.#watches.has(address)) this.#send(linkId, "ping");
+  }
+
+  /** The ping may have been lost with that link, while another one remains. */
+  onLinkOver(address: string): void {
+    const link = this.#context.mesh.links.to(address);
+    if (link !== undefined) this.onLinkReady(link);
+  }
+
+  /** Pings a member, if there is a link to it. A slow dial would prove nothing. */
+  watch(address: string, now: number): void {
+    const { links, membership } = this.#context.mesh;
+    const link = links.to(address);
+    if (link === undefined || isOlderRelease(link.capabilities)) return;
+    if (this.#watches.has(address) || membership.statusOf(address) !== "live") return;
+    this.#watches.set(address, { ticks: 0, doubtedTicks: 0 });
+    links.want(address, now, "keeping");
+    this.#send(link.linkId, "ping");
+    this.nextAtMs = Math.min(this.nextAtMs, now + this.#tickMs);
+  }
+
+  update(now: number): void {
+    if (this.nextAtMs !== Infinity) return;
+    const pingAtMs = this.#context.oldestCallAtMs() + TICKS.untilPing * this.#tickMs;
+    this.nextAtMs = Math.max(now + this.#tickMs, this.#watches.size > 0 ? now : pingAtMs);
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs) return;
+    const { awaitedSince, mesh } = this.#context;
+    this.nextAtMs = Infinity;
+    for (const watch of this.#watches.values()) watch.ticks += 1;
+    const missed = [...this.#watches].filter(
+      ([address, { ticks }]) => ticks >= TICKS.untilDoubt && !mesh.blocked.has(address),
+    );
+    for (const [address, watch] of this.#watches)
+      this.#judge(address, watch, missed.length <= 1, now);
+    for (const address of awaitedSince(now - TICKS.untilPing * this.#tickMs))
+      this.watch(address, now);
+  }
+
+  #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {
+    const { registry } = this.#context;
+    const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
+    if (isDoubted) watch.doubtedTicks += 1;
+    if (!maySpeak || this.#isWitnessed(address)) return;
+    if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#say("witness", address, now);
+    else if (!isDoubted && watch.ticks >= TICKS.untilDoubt) this.#say("doubt", address, now);
+  }
+
+  #say(word: "doubt" | "witness", address: string, now: number): void {
+    try {
+      this.#context.registry.set(SILENT_TABLE, address, bytesOfText(word), now);
+    } catch (error) {
+      // Other members, or the failure detector, do it in its place.
+      if (thrownCode(error) !== "REGISTRY_FULL") throw error;
+    }
+  }
+
+  #isWitnessed(address: string): boolean {
+    const words = [...this.#context.registry.ownersOf(SILENT_TABLE, address).values()];
+    return words.filter((word) => word === "witness").length >= WITNESSES;
+  }
+
+  #send(linkId: number, kind: "ping" | "pong"): void {
+    this.#context.mesh.send<StoreFrame>(linkId, { type: "store", kind, name: "", clockMs: 0 });
+  }
+}

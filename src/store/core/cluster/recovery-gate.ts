@@ -1,0 +1,216 @@
+// Keeps a shard closed while members may still return with a newer copy in their journals. A journal is named by the id
+// of its data directory, because addresses change.
+//
+// Invariant: the roster has every journal that this member has seen since each shard last had its copies. A journal that
+// has a later write than ours is in our roster, or in that of a journal in it.
+
+import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
+import type { Copy } from "../copy/copy.js";
+import type { Gate, StoreHost, Verdict } from "./store-context.js";
+import { stampAt } from "./store-context.js";
+import { JOURNALS_TABLE } from "./store-directory.js";
+
+const DEFAULT_RECOVERY_MS = 10_000;
+/** An entry of the registry names this many absent journals at most. */
+const MAX_ANNOUNCED = 200;
+
+/** What a member announces. */
+interface Announcement {
+  /** 0 without a journal. */
+  readonly id: number;
+  /** It has seen two journals fail, which may have been a holder and its backup. */
+  readonly hasLostTwo: boolean;
+  readonly awaited: readonly number[];
+  readonly givenUp: readonly number[];
+}
+
+/** The wait of one member for absent journals. */
+interface Wait {
+  endsAtMs: number;
+  /** The time counts from the first start of a member, which may be this one's. */
+  hasSeenStart: boolean;
+}
+
+/** The gate of one store at one member. */
+export class RecoveryGate implements Gate {
+  readonly #roster = new Set<number>();
+  /** The roster of the last run, until this member has listed its copies. */
+  #restored: readonly number[] = [];
+  readonly #context: StoreHost;
+  readonly #onChanged: () => void;
+  /** By address: the other members' announcements. */
+  readonly #others = new Map<string, Announcement>();
+  readonly #failed = new Set<number>();
+  readonly #givenUp = new Set<number>();
+  #awaited: ReadonlySet<number> = new Set();
+  /** Undefined until this member has listed its copies. */
+  #ownId: number | undefined;
+  /** It has started with a roster, and still waits for it. */
+  #isStarting = false;
+  #hasLostTwo = false;
+  #wait: Wait | undefined;
+  #announced = "";
+  #isDue = false;
+
+  constructor(context: StoreHost, onChanged: () => void) {
+    this.#context = context;
+    this.#onChanged = onChanged;
+    for (const address of context.directory.journals.keys()) this.onAnnouncement(address, 0);
+  }
+
+  /** The number of journals for which some member waits. */
+  get awaitedCount(): number {
+    return this.#awaited.size;
+  }
+
+  get roster(): number[] {
+    return [...this.#restored, ...this.#roster];
+  }
+
+  /** A replay may take seconds, in which a member without a journal must not open the shards empty. */
+  announceLoading(id: number, now: number): void {
+    const { registry, directory } = this.#context;
+    this.#announced = "loading";
+    registry.set(JOURNALS_TABLE, directory.name, encodeFields([0, false, [id], []]), now);
+  }
+
+  restore(roster: readonly number[]): void {
+    this.#restored = roster;
+  }
+
+  /** To be called once this member has listed its copies. Without a journal its id is 0. */
+  begin(id: number, now: number): void {
+    if (this.#restored.length > 0) {
+      for (const each of this.#restored) this.#roster.add(each);
+      this.#restored = [];
+      this.#isStarting = true;
+      this.#wait = { endsAtMs: now + this.#recoveryMs, hasSeenStart: true };
+    }
+    this.#ownId = id;
+    this.#isDue = true;
+  }
+
+  verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict {
+    if (this.#awaited.size + this.#givenUp.size === 0) return "open";
+    const { isComplete, since, wasLost } = copy.history;
+    // A member without its disk may have started first, and taken itself for a new cluster.
+    const isNew = !wasLost && since > stampAt(this.#context, now) - 1_000 * DEFAULT_RECOVERY_MS;
+    const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
+    const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
+    if (hasAllWrites && !mayHaveOpenedEarly) return "open";
+    return this.#awaited.size > 0 ? "wait" : "unsure";
+  }
+
+  onAnnouncement(address: string, now: number): void {
+    const { directory, mesh } = this.#context;
+    if (address === mesh.membership.address) return;
+    const text = directory.journals.get(address);
+    const id = this.#others.get(address)?.id ?? 0;
+    const isStart =
+      text !== undefined && !this.#others.has(address) && !announcementIn(text).hasLostTwo;
+    if (isStart && this.#wait?.hasSeenStart === false)
+      this.#wait = { endsAtMs: now + this.#recoveryMs, hasSeenStart: true };
+    if (text !== undefined) this.#others.set(address, announcementIn(text));
+    else this.#others.delete(address);
+    if (text === undefined && id !== 0 && mesh.membership.statusOf(address) !== "left")
+      this.#failed.add(id);
+    this.#isDue = true;
+  }
+
+  /** A claim or a copy has changed, so each shard may have its copies again. */
+  onShardsChanged(): void {
+    this.#isDue ||= this.#wait !== undefined || this.#givenUp.size > 0;
+  }
+
+  nextAtMs(): number {
+    return this.#wait?.endsAtMs ?? Infinity;
+  }
+
+  /** Returns true if the roster has changed. */
+  update(now: number): boolean {
+    if (!this.#isDue && now < this.nextAtMs()) return false;
+    this.#isDue = false;
+    const before = { roster: [...this.#roster].join(), inputs: this.#inputsOfVerdict };
+    const others = [...this.#others.values()];
+    const present = new Set([this.#ownId ?? 0, ...others.map(({ id }) => id)]);
+    for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
+    for (const id of present) this.#onPresent(id);
+    const own = this.#updateWait(present, now);
+    const all = [...own, ...others.flatMap(({ awaited }) => awaited)];
+    this.#awaited = new Set(all.filter((id) => !present.has(id) && !this.#givenUp.has(id)));
+    this.#hasLostTwo = this.#failed.size > 1 || others.some(({ hasLostTwo }) => hasLostTwo);
+    this.#announce(own, now);
+    if (this.#inputsOfVerdict !== before.inputs) this.#onChanged();
+    return [...this.#roster].join() !== before.roster;
+  }
+
+  get #recoveryMs(): number {
+    return this.#context.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;
+  }
+
+  get #isSomeoneStarting(): boolean {
+    const isStarting = ({ awaited, hasLostTwo }: Announcement): boolean =>
+      awaited.length > 0 && !hasLostTwo;
+    return this.#isStarting || [...this.#others.values()].some(isStarting);
+  }
+
+  get #inputsOfVerdict(): string {
+    return [this.#awaited.size > 0, this.#hasLostTwo, this.#isSomeoneStarting].join();
+  }
+
+  #onPresent(id: number): void {
+    if (id !== 0 && id !== this.#ownId) this.#roster.add(id);
+    this.#givenUp.delete(id);
+    this.#failed.delete(id);
+  }
+
+  /** Returns the journals of the roster for which this member still waits. */
+  #updateWait(present: ReadonlySet<number>, now: number): number[] {
+    const absent = [...this.#roster].filter((id) => !present.has(id));
+    if (this.#wait !== undefined && now >= this.#wait.endsAtMs) {
+      // A member that has not found its cluster cannot tell who is back.
+      if (this.#context.isSeeking()) this.#wait.endsAtMs = now + this.#recoveryMs + 1_000;
+      else for (const id of absent) this.#givenUp.add(id);
+    }
+    const awaited = absent.filter((id) => !this.#givenUp.has(id));
+    this.#isStarting &&= awaited.length > 0;
+    const mayPrune = !this.#isStarting && absent.length + this.#givenUp.size > 0;
+    if (mayPrune && this.#context.directory.hasAllCopies(this.#context.shardCount)) {
+      for (const id of absent) this.#roster.delete(id);
+      this.#failed.clear();
+      this.#givenUp.clear();
+      awaited.length = 0;
+    }
+    if (awaited.length === 0) this.#wait = undefined;
+    else this.#wait ??= { endsAtMs: now + this.#recoveryMs, hasSeenStart: false };
+    return awaited;
+  }
+
+  /** After one failure or a leave, every member knows as much by itself. */
+  #announce(awaited: readonly number[], now: number): void {
+    const { registry, directory } = this.#context;
+    if (this.#ownId === undefined) return;
+    const hasLostTwo = this.#failed.size > 1;
+    const told = this.#isStarting || hasLostTwo ? awaited : [];
+    const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
+    const lists = [told, givenUp].map((ids) => ids.slice(0, MAX_ANNOUNCED));
+    const fields = [this.#ownId, hasLostTwo, ...lists];
+    const text = this.#ownId === 0 && lists.flat().length === 0 ? "" : JSON.stringify(fields);
+    if (text === this.#announced) return;
+    this.#announced = text;
+    if (text === "") registry.delete(JOURNALS_TABLE, directory.name, now);
+    else registry.set(JOURNALS_TABLE, directory.name, encodeFields(fields), now);
+  }
+}
+
+function announcementIn(text: string): Announcement {
+  const [id, hasLostTwo, awaited, givenUp] = fieldsIn(text);
+  const idsIn = (list: unknown): number[] =>
+    Array.isArray(list) ? list.filter((each) => Number.isSafeInteger(each) && each > 0) : [];
+  return {
+    id: idsIn([id])[0] ?? 0,
+    hasLostTwo: hasLostTwo === true,
+    awaited: idsIn(awaited),
+    givenUp: idsIn(givenUp),
+  };
+}

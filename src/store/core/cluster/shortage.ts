@@ -1,0 +1,92 @@
+// Tells the other members what the memory guard allows one store here. Only holders evict and refuse, so a member
+// needs their help with the copies that it keeps for them.
+
+import type { Usage } from "../copy/copy.js";
+import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
+import { FULL_ALLOWANCE } from "../memory/memory-guard.js";
+import type { StoreHost } from "./store-context.js";
+import type { Shortage } from "./store-directory.js";
+import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.js";
+
+/** A smaller change of the bound on a copy is not worth an announcement. */
+const NOTABLE_CHANGE = 0.03;
+/** Good news waits this long after any other, so that a member at its limit does not flood the registry. */
+const RELIEF_MS = 500;
+/** Shards move for a member that takes no copies, so it keeps to that for a while. */
+const NO_COPIES_MS = 15_000;
+const REPORT_EVERY_MS = 600_000;
+
+/** One store under the guard. */
+export class OwnShortage implements GuardedStore {
+  allowance = FULL_ALLOWANCE;
+  /** Whether all holders evict. One that has been told to refuse may have sessions to keep. */
+  evicts = false;
+  readonly #host: StoreHost;
+  readonly #usage: Usage;
+  #seen: Allowance = FULL_ALLOWANCE;
+  #announced = NO_SHORTAGE;
+  #announcedAtMs = Number.NEGATIVE_INFINITY;
+  #refusedCopiesAtMs = Number.NEGATIVE_INFINITY;
+  #reportedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(host: StoreHost, usage: Usage) {
+    this.#host = host;
+    this.#usage = usage;
+    host.guard.stores.add(this);
+  }
+
+  get bytes(): number {
+    return this.#usage.recordBytes;
+  }
+
+  get freeBytes(): number {
+    return this.#usage.slabs.freeBytes;
+  }
+
+  get isAnnounced(): boolean {
+    return this.#announced !== NO_SHORTAGE;
+  }
+
+  /** The guard has looked at the memory, perhaps because another store has grown. */
+  get hasNews(): boolean {
+    return this.allowance !== this.#seen;
+  }
+
+  update(copyCount: number, now: number): void {
+    if (!this.hasNews) return;
+    const { maxBytes, refusesWrites, refusesCopies } = this.allowance;
+    this.#seen = this.allowance;
+    if (refusesCopies) this.#refusedCopiesAtMs = now;
+    const shortage = {
+      maxCopyBytes: Math.floor(maxBytes / Math.max(1, copyCount)),
+      refusesWrites,
+      refusesCopies: now < this.#refusedCopiesAtMs + NO_COPIES_MS,
+    };
+    const isRelief = now >= this.#announcedAtMs + RELIEF_MS && isWorse(this.#announced, shortage);
+    if (isRelief || isWorse(shortage, this.#announced)) this.#announce(shortage, now);
+    if (!(refusesWrites || refusesCopies) || now < this.#reportedAtMs + REPORT_EVERY_MS) return;
+    this.#reportedAtMs = now;
+    this.#host.report(
+      "STORE_FULL",
+      "this process is nearly out of memory, so it refuses new keys, and shards may stay without a backup. Give it more memory, or add members",
+    );
+  }
+
+  #announce(shortage: Shortage, now: number): void {
+    const { registry, directory } = this.#host;
+    this.#announced = isWorse(shortage, NO_SHORTAGE) ? shortage : NO_SHORTAGE;
+    this.#announcedAtMs = now;
+    if (this.isAnnounced)
+      registry.set(SHORTAGES_TABLE, directory.name, encodeShortage(shortage), now);
+    else registry.delete(SHORTAGES_TABLE, directory.name, now);
+  }
+}
+
+/** Whether `a` allows less than `b` in any respect. */
+function isWorse(a: Shortage, b: Shortage): boolean {
+  return (
+    a.maxCopyBytes < (1 - NOTABLE_CHANGE) * b.maxCopyBytes ||
+    (a.refusesWrites && !b.refusesWrites) ||
+    (a.refusesCopies && !b.refusesCopies)
+  );
+}

@@ -1,0 +1,89 @@
+// Sends a whole copy in pages.
+//
+// Invariant: the keys are listed with the first page, and each page has its records as they are when it is sent.
+
+import { pageAt } from "../../../mesh/core/transfer-window.js";
+import type { Copy } from "../copy/copy.js";
+import { sizeOfReceipt } from "../copy/receipts.js";
+import type { Page, PageFrame, Summary } from "../model/store-frames.js";
+import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+import type { Channel } from "./channel.js";
+
+/** Release 0.3.0 reads only the receipts of the last page, so a frame takes as many as fit beside a large one. */
+export const RECEIPT_FRAME_BYTES = 1_000_000;
+/** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
+const RECORD_WINDOW_BYTES = 1_400;
+
+/** One sending of a copy. */
+export interface Transfer {
+  readonly kind: PageFrame["kind"];
+  readonly round: number;
+  readonly copy: Copy;
+  summary(): Summary;
+  isWanted(): boolean;
+  onArrived?(): void;
+}
+
+/** The pages of a copy. */
+export function* pagesOf(
+  { kind, copy, summary }: Pick<Transfer, "kind" | "copy" | "summary">,
+  clock: { readonly ms: number },
+): Generator<Page> {
+  const { shard } = copy;
+  const keys = kind === "same" ? [] : copy.records.keys();
+  let head = { shard, summary: summary(), isFirst: true, isLast: false };
+  const laterHead = { ...head, summary: { ...head.summary, marks: undefined }, isFirst: false };
+  for (let next = 0; next < keys.length; head = laterHead) {
+    const records: StoreRecord[] = [];
+    for (let bytes = 0; next < keys.length && bytes < FRAME_BYTES; next += 1) {
+      const record = copy.records.get(keys[next] ?? "", clock.ms);
+      if (record === undefined) continue;
+      records.push(record);
+      bytes += sizeOf(record);
+    }
+    yield { ...head, records, receipts: [] };
+  }
+  const all = kind === "fill" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
+  for (let next = 0, isLast = false; !isLast; head = laterHead) {
+    const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
+    next += receipts.length;
+    isLast = next === all.length;
+    yield { ...head, summary: summary(), records: [], receipts, isLast };
+  }
+}
+
+export function sendCopy(channel: Channel, transfer: Transfer, now: number): void {
+  const { kind, round, isWanted, onArrived } = transfer;
+  const clock = { ms: 0 };
+  const pages = pagesOf(transfer, clock);
+  const sendPage = (now: number): number => {
+    // The missing records of a released copy would count as deleted.
+    if (!isWanted() || transfer.copy.isDiscarded) return 0;
+    clock.ms = clockAt(now);
+    const page = pages.next().value as Page;
+    const bytes = sizeOfPage(page);
+    const windowBytes = channel.windowBytesOf(
+      Math.max(bytes, page.records.length * RECORD_WINDOW_BYTES),
+    );
+    const onAck = (now: number): void => {
+      if (page.isLast && isWanted()) onArrived?.();
+      channel.pages.release(windowBytes);
+      channel.pages.fill(now);
+    };
+    channel.send({ ...page, kind, round }, bytes, { onAck });
+    if (!page.isLast) channel.pages.proceed(sendPage);
+    return windowBytes;
+  };
+  // Calls wait for a pull, but not for a fill.
+  channel.pages.begin(sendPage, kind === "page");
+  channel.pages.fill(now);
+}
+
+function sizeOfPage({ records, receipts }: Page): number {
+  let bytes = ITEM_BYTES;
+  for (const record of records) bytes += sizeOf(record);
+  for (const receipt of receipts) bytes += sizeOfReceipt(receipt);
+  return bytes;
+}

@@ -1,0 +1,168 @@
+// One member's copy of one shard: its records, its receipts, and what it has seen.
+//
+// Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen. Each change
+// goes through this class, which tells the journal.
+
+import type { MemoryGuard } from "../memory/memory-guard.js";
+import { type RecordMemory, RecordTable } from "../memory/record-table.js";
+import type { ChangeLog } from "../model/change-log.js";
+import type { Receipt, Summary } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { forgotten, lastChangeOf, NO_TERM } from "../model/store-record.js";
+import { History } from "./history.js";
+import { Receipts } from "./receipts.js";
+
+/** The memory of one store at this member. */
+export interface Usage extends RecordMemory {
+  readonly guard: MemoryGuard;
+  /** The records of all copies. */
+  recordBytes: number;
+  /** The records of the shards that are open here. */
+  heldBytes: number;
+  receiptBytes: number;
+}
+
+/** One copy. */
+export class Copy {
+  readonly shard: number;
+  readonly usage: Usage;
+  readonly records: RecordTable;
+  readonly receipts: Receipts;
+  history = new History();
+  highestStamp = 0;
+  /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
+  isDoubtful = false;
+  isDiscarded = false;
+  /** It comes from a disk, and has not served since. Other disks may have later writes. */
+  isRecovered = false;
+  log: ChangeLog | undefined;
+  bytes = 0;
+  /** Whether its marks are known to cover all its records, so that a holder with later marks need not pull it. */
+  #isAllSeen = false;
+  #isHeld = false;
+  /** The latest change that has come without a term. */
+  #latestWithoutTerm = 0;
+
+  constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
+    this.log = log;
+    this.shard = shard;
+    this.usage = usage;
+    this.records = new RecordTable(shard, usage, (bytes) => this.#grow(bytes));
+    this.receipts = new Receipts(usage);
+  }
+
+  get digest(): number {
+    return this.isDoubtful ? 0 : this.records.digest;
+  }
+
+  get summary(): Summary {
+    const { digest, highestStamp, isRecovered } = this;
+    return {
+      ...this.history.summary,
+      digest,
+      highestStamp,
+      openTerm: NO_TERM,
+      openStamp: 0,
+      isRecovered,
+      isAllSeen: this.#isAllSeen,
+    };
+  }
+
+  hasDigest(digest: number): boolean {
+    return digest !== 0 && digest === this.digest;
+  }
+
+  setHeld(isHeld: boolean): void {
+    this.usage.heldBytes += (Number(isHeld) - Number(this.#isHeld)) * this.bytes;
+    this.#isHeld = isHeld;
+  }
+
+  raiseStamp(stamp: number): void {
+    this.highestStamp = Math.max(this.highestStamp, stamp);
+  }
+
+  onLoaded(): void {
+    const { records, history } = this;
+    this.isRecovered = true;
+    this.#isAllSeen = records.everyVersion((version) => history.hasSeen(version));
+  }
+
+  put(record: StoreRecord): void {
+    this.#store(record);
+    this.log?.add({ type: "put", record });
+  }
+
+  /** Stores the next change of a term of which the copy has had all earlier ones. */
+  commit(record: StoreRecord): void {
+    this.#store(record);
+    this.history.see(record.term, lastChangeOf(record));
+    this.log?.add({ type: "commit", record });
+  }
+
+  remove(record: StoreRecord): void {
+    this.records.remove(record.key);
+    this.log?.add({ type: "remove", record: forgotten(record) });
+  }
+
+  /** Drops a tombstone, or evicts a value. */
+  forget(record: StoreRecord): void {
+    const { kind, key, stamp, term } = record;
+    this.records.remove(key);
+    if (kind === "deleted") this.history.onDeleteForgotten(term, stamp);
+    // Release 0.3.0 forgets expired keys much later, so they must not raise the floor above its unseen records.
+    this.history.raiseFloor(kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp);
+    this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
+  }
+
+  /** The receipt must be among the copy's. */
+  commitReceipt(receipt: Receipt): void {
+    if (receipt.isPending) receipt.isPending = false;
+    this.log?.add({ type: "receipt", receipt });
+  }
+
+  /** To be called once this copy has merged all records and receipts of the other. */
+  absorb(summary: Summary): void {
+    const isOnlySource = !this.history.isComplete;
+    if (summary.isComplete)
+      this.isRecovered = summary.isRecovered && (isOnlySource || this.isRecovered);
+    this.raiseStamp(summary.highestStamp);
+    this.history.absorb(summary);
+    if (summary.openTerm !== NO_TERM) this.history.see(summary.openTerm, summary.openStamp);
+    this.logSummary();
+  }
+
+  /** The same for a copy that has become equal to the other. */
+  takeOver(summary: Summary): void {
+    this.history = new History();
+    this.absorb(summary);
+  }
+
+  logSummary(): void {
+    if (this.log === undefined) return;
+    this.log.add({ type: "summary", shard: this.shard, summary: this.summary });
+    for (const receipt of this.receipts.committed()) this.log.add({ type: "receipt", receipt });
+  }
+
+  /** Gives its bytes back. The copy must not be used afterwards. */
+  discard(): void {
+    this.isDiscarded = true;
+    this.records.discard();
+    this.receipts.dropIdle(Infinity);
+    this.log?.add({ type: "release", shard: this.shard });
+    this.log = undefined;
+  }
+
+  #store(record: StoreRecord): void {
+    const stamp = lastChangeOf(record);
+    this.raiseStamp(stamp);
+    if (record.term === NO_TERM) this.#latestWithoutTerm = Math.max(this.#latestWithoutTerm, stamp);
+    this.#isAllSeen = false;
+    this.records.put(record);
+  }
+
+  #grow(bytes: number): void {
+    this.bytes += bytes;
+    this.usage.recordBytes += bytes;
+    if (this.#isHeld) this.usage.heldBytes += bytes;
+  }
+}

@@ -1,0 +1,149 @@
+// What one copy has seen, which tells a record that it has dropped from one that it never had. This is the
+// observed-remove rule of dotted version vectors. A term is a run of changes by one holder, without a rollback.
+//
+// Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
+
+import type { HistorySummary, TermMark } from "../model/store-frames.js";
+import type { RecordVersion, StoreRecord } from "../model/store-record.js";
+import { lastChangeOf, NO_TERM } from "../model/store-record.js";
+
+export const MAX_TERMS = 1_024;
+/** This many terms stay even if no record has them any more, for the sake of old copies. */
+const RECENT_TERMS = 128;
+
+type Mark = { -readonly [Field in keyof TermMark]: TermMark[Field] };
+
+/** The history of one copy. */
+export class History {
+  /** Whether the copy was once whole. */
+  isComplete = false;
+  /** The stamp at which the copy, or the oldest one that it descends from, opened empty. */
+  since = Infinity;
+  /** Whether it was known then that other copies had existed. */
+  wasLost = false;
+  /** Release 0.3.0 has no terms, and takes a lacking record between `since` and this stamp as deleted. */
+  #floor = 0;
+  /** Terms that ended until this stamp may have been dropped from the table. */
+  #foldedUntil = 0;
+  /** The mark of `NO_TERM` is the floor that holders of release 0.3.0 have reached. */
+  readonly #marks = new Map<number, Mark>();
+
+  static from(summary: HistorySummary): History {
+    const history = new History();
+    history.absorb(summary);
+    return history;
+  }
+
+  get summary(): HistorySummary {
+    return {
+      isComplete: this.isComplete,
+      since: this.isComplete ? this.since : 0,
+      floor: this.#floor,
+      wasLost: this.wasLost,
+      foldedUntil: this.#foldedUntil,
+      marks: Array.from(this.#marks.values(), (mark) => ({ ...mark })),
+    };
+  }
+
+  hasSeen(record: RecordVersion): boolean {
+    return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
+  }
+
+  /** Whether this copy has had every change that the other's marks cover. */
+  includes({ isComplete, since, marks }: HistorySummary): boolean {
+    if (!isComplete || since < this.since || marks === undefined) return false;
+    return marks.every(({ term, seen }) => seen <= this.#seenOf(term));
+  }
+
+  /** For a key that the copy lacks: whether it has dropped that record. */
+  hasDropped(record: StoreRecord): boolean {
+    if (this.hasSeen(record)) return true;
+    const floor = record.term === NO_TERM ? this.#floor : this.#seenOf(NO_TERM);
+    return record.stamp > this.since && lastChangeOf(record) <= floor;
+  }
+
+  /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */
+  latestDeleteMissedBy(other: History): number {
+    // A process that has run as a cluster of its own must not empty the cluster that it joins, nor the reverse.
+    const younger = this.since > other.since ? this : other;
+    if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
+    let latest = 0;
+    for (const { term, forgotten } of this.#marks.values()) {
+      const mark = other.#marks.get(term);
+      const known = mark === undefined ? other.#foldedUntil : endOf(mark);
+      if (forgotten > known) latest = Math.max(latest, forgotten);
+    }
+    return latest;
+  }
+
+  beginEmpty(since: number, wasLost: boolean): void {
+    this.isComplete = true;
+    this.since = since;
+    this.wasLost = wasLost;
+  }
+
+  /** The copy must have had every earlier change of the term. */
+  see(term: number, stamp: number): void {
+    if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
+  }
+
+  raiseFloor(stamp: number): void {
+    this.#floor = Math.max(this.#floor, stamp);
+  }
+
+  onDeleteForgotten(term: number, stamp: number): void {
+    if (term === NO_TERM || stamp === 0) return;
+    const mark = this.#markOf(term);
+    mark.forgotten = Math.max(mark.forgotten, stamp);
+  }
+
+  /** To be called once this copy has merged all records of the other. */
+  absorb(other: HistorySummary): void {
+    if (!other.isComplete) return;
+    if (other.since < this.since) this.beginEmpty(other.since, other.wasLost);
+    this.raiseFloor(other.floor);
+    this.#foldedUntil = Math.max(this.#foldedUntil, other.foldedUntil);
+    if (other.marks === undefined) this.see(NO_TERM, other.floor);
+    for (const { term, seen, forgotten } of other.marks ?? []) {
+      this.see(term, seen);
+      this.onDeleteForgotten(term, forgotten);
+    }
+  }
+
+  /** Drops old terms that no value has. A dropped term counts as unseen. */
+  fold(values: Iterable<StoreRecord>): void {
+    if (this.#marks.size <= 2 * RECENT_TERMS) return;
+    const used = new Set(Array.from(values, ({ term }) => term));
+    for (const mark of this.#oldMarks()) if (!used.has(mark.term)) this.#drop(mark);
+  }
+
+  #seenOf(term: number): number {
+    return this.#marks.get(term)?.seen ?? 0;
+  }
+
+  #markOf(term: number): Mark {
+    const known = this.#marks.get(term);
+    if (known !== undefined) return known;
+    if (this.#marks.size >= MAX_TERMS)
+      for (const old of this.#oldMarks().slice(0, RECENT_TERMS)) this.#drop(old);
+    const mark = { term, seen: 0, forgotten: 0 };
+    this.#marks.set(term, mark);
+    return mark;
+  }
+
+  /** Oldest first. The latest forgotten delete stays, because it stands in for those of the dropped terms. */
+  #oldMarks(): Mark[] {
+    const marks = [...this.#marks.values()].sort((a, b) => endOf(a) - endOf(b));
+    const latestDelete = marks.reduce((a, b) => (a.forgotten > b.forgotten ? a : b));
+    return marks.slice(0, -RECENT_TERMS).filter((mark) => mark !== latestDelete);
+  }
+
+  #drop(mark: Mark): void {
+    this.#marks.delete(mark.term);
+    this.#foldedUntil = Math.max(this.#foldedUntil, endOf(mark));
+  }
+}
+
+function endOf({ seen, forgotten }: TermMark): number {
+  return Math.max(seen, forgotten);
+}

@@ -1,0 +1,199 @@
+// What each operation does to a shard: its answer, and the records that it writes.
+//
+// Invariant: each record that an operation writes has a new stamp of the present term, in rising order.
+
+import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
+import { ENCODINGS } from "../../../base/core/payload.js";
+import type { Answer, Call, Operation } from "../model/store-frames.js";
+import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { keyOfPrefix, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
+
+/** The first byte of a value in JSON. */
+export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
+export const NO_RECORDS: readonly StoreRecord[] = [];
+const UNNOTICED_GAIN_MS = 3_000;
+
+/** A shard with the writes that are not acknowledged yet. */
+export interface ShardView {
+  readonly term: number;
+  /** The stamp at which the copy opened empty. */
+  readonly since: number;
+  read(key: string, clockMs: number): StoreRecord | undefined;
+  keys(): string[];
+  nextStamp(now: number): number;
+  hasRoom(bytes: number, growth: number, now: number): boolean;
+}
+
+export interface Effect {
+  readonly answer: Answer;
+  readonly records: readonly StoreRecord[];
+}
+
+export function isWrite({ name }: Operation): boolean {
+  return name !== "get" && name !== "keys" && name !== "reserve";
+}
+
+/** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime a little. */
+export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
+  if (operation.name !== "touch" || operation.ifVersion === undefined) return isWrite(operation);
+  const old = view.read(operation.key, clockAt(now));
+  if (old?.kind !== "value") return false;
+  const gainMs = expiryOf(operation, now) - old.expiresAtMs;
+  return gainMs < 0 || gainMs > UNNOTICED_GAIN_MS;
+}
+
+/** The present records of the keys that a write concerns. */
+export function recordsOf({ name, key }: Operation, view: ShardView, now: number): StoreRecord[] {
+  const keys =
+    name === "clear"
+      ? [...view.keys().filter((each) => each.startsWith(key)), keyOfPrefix(key)]
+      : [key];
+  return keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
+}
+
+export function read(id: number, key: string, view: ShardView, now: number): Answer {
+  const record = view.read(key, clockAt(now));
+  return record?.kind === "value" ? answerOf(id, "done", record) : answerOf(id, "absent");
+}
+
+export function execute(call: Call, view: ShardView, now: number): Effect {
+  const { id, operation } = call;
+  const { name, key, ifVersion } = operation;
+  if (name === "get" || name === "reserve") return unchanged(read(id, key, view, now));
+  if (name === "keys") return unchanged(listKeys(call, view, now));
+  if (name === "clear") return clear(call, view, now);
+  const found = view.read(key, clockAt(now));
+  const old = found?.kind === "value" ? found : undefined;
+  if (name === "fill")
+    return old || operation.value === undefined
+      ? unchanged(answerOf(id, "absent"))
+      : put(call, found, view, now);
+  if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0))
+    return unchanged({
+      ...answerOf(id, old ? "other-version" : "absent"),
+      version: old?.stamp ?? 0,
+    });
+  if (name === "set" || name === "increment") return put(call, found, view, now);
+  return touchOrDelete(call, old, view, now);
+}
+
+function touchOrDelete(
+  { id, operation }: Call,
+  old: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+): Effect {
+  const { name, shard, key } = operation;
+  const answer = answerOf(id, old ? "done" : "absent", name === "take" ? old : undefined);
+  // A plain delete also leaves a tombstone for an absent key, which another copy may have.
+  if (old === undefined && name !== "delete") return unchanged(answer);
+  if (old === undefined || name !== "touch")
+    return { answer, records: [tombstoneOf(shard, key, view, now)] };
+  const expiresAtMs = expiryOf(operation, now);
+  const touched = { ...old, touched: view.nextStamp(now), term: view.term, expiresAtMs };
+  return { answer, records: [touched] };
+}
+
+export function answerOf(id: number, outcome: Answer["outcome"], record?: StoreRecord): Answer {
+  return {
+    id,
+    outcome,
+    value: record?.value,
+    version: record?.stamp ?? 0,
+    expiresAtMs: record?.expiresAtMs ?? 0,
+    isGranted: false,
+  };
+}
+
+function put(
+  { id, operation }: Call,
+  found: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+): Effect {
+  const { name, shard, key, ifVersion } = operation;
+  const old = found?.kind === "value" ? found : undefined;
+  let { value = JSON_MARK } = operation;
+  let expiresAtMs = expiryOf(operation, now);
+  if (name === "increment") {
+    const sum = numberIn(old?.value ?? `${JSON_MARK}0`) + Number(value);
+    if (!Number.isFinite(sum)) return unchanged(answerOf(id, "no-number"));
+    value = JSON_MARK + sum;
+    expiresAtMs = old?.expiresAtMs ?? expiresAtMs;
+  }
+  const bytes = sizeOf({ key, value });
+  if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))
+    return unchanged(answerOf(id, "full"));
+  const reliesOnOld = name === "increment" || ifVersion !== undefined;
+  const isGuess = reliesOnOld && (found === undefined || found.guessedSince !== 0);
+  const record: StoreRecord = {
+    kind: "value",
+    shard,
+    key,
+    stamp: view.nextStamp(now),
+    touched: 0,
+    used: 0,
+    term: view.term,
+    guessedSince: isGuess ? view.since : 0,
+    value,
+    expiresAtMs,
+  };
+  const answer = answerOf(id, "done", name === "increment" ? record : undefined);
+  return { answer, records: [record] };
+}
+
+/** The tombstone of the prefix stops the keys that only other copies have. */
+function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
+  const { shard, key: prefix } = operation;
+  const live = view.keys().filter((key) => key.startsWith(prefix) && isLive(key, view, now));
+  const keys = [...live, keyOfPrefix(prefix)];
+  const records = keys.map((key) => tombstoneOf(shard, key, view, now));
+  return { answer: answerOf(id, "done"), records };
+}
+
+/** A list comes in sorted pages. */
+function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
+  const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
+  const keys = view.keys().filter((key) => key > String(after) && key.startsWith(operation.key));
+  const page: string[] = [];
+  let bytes = 0;
+  for (const key of keys.sort()) {
+    if (!isLive(key, view, now)) continue;
+    bytes += key.length + 3;
+    if (bytes > FRAME_BYTES) break;
+    page.push(key);
+  }
+  return { ...answerOf(id, bytes > FRAME_BYTES ? "more-keys" : "done"), value: fieldsText(page) };
+}
+
+function isLive(key: string, view: ShardView, now: number): boolean {
+  return view.read(key, clockAt(now))?.kind === "value";
+}
+
+export function unchanged(answer: Answer): Effect {
+  return { answer, records: NO_RECORDS };
+}
+
+function expiryOf({ ttlMs }: Operation, now: number): number {
+  return ttlMs === 0 ? 0 : clockAt(now) + ttlMs;
+}
+
+function numberIn(value: string): number {
+  return value[0] === JSON_MARK && value.length > 1 ? Number(value.slice(1)) : Number.NaN;
+}
+
+function tombstoneOf(shard: number, key: string, view: ShardView, now: number): StoreRecord {
+  return {
+    kind: "deleted",
+    shard,
+    key,
+    stamp: view.nextStamp(now),
+    touched: 0,
+    used: 0,
+    term: view.term,
+    guessedSince: 0,
+    value: undefined,
+    expiresAtMs: clockAt(now) + TOMBSTONE_MS,
+  };
+}

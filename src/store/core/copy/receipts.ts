@@ -1,0 +1,118 @@
+// The answers to the latest calls of one shard, so that a repeated call gets the same answer and takes no effect.
+//
+// Invariant: a receipt stays until its caller no longer waits for that call. A holder without room makes callers wait.
+
+import { setLatest } from "../../../base/core/latest-entries.js";
+import type { Caller, Receipt } from "../model/store-frames.js";
+import { ITEM_BYTES } from "../model/store-record.js";
+
+export const MAX_TIMEOUT_MS = 60_000;
+/** While the receipts of all its copies take more, a holder admits only one write of a caller to each shard. */
+export const MAX_RECEIPT_BYTES = 64 * 1_024 * 1_024;
+/** Only a faulty holder sends this much for one shard. */
+const MAX_SHARD_BYTES = 8 * MAX_RECEIPT_BYTES;
+const MAX_IDLE_CALLERS = 1_024;
+
+interface Account {
+  oldestId: number;
+  /** Above the id of each receipt so far. */
+  nextId: number;
+  usedAtMs: number;
+  readonly byId: Map<number, Receipt>;
+}
+
+export function sizeOfReceipt({ answer }: Receipt): number {
+  return ITEM_BYTES + (answer.value?.length ?? 0);
+}
+
+/** The receipts of one copy. */
+export class Receipts {
+  bytes = 0;
+  readonly #usage: { receiptBytes: number };
+  /** By caller. */
+  readonly #accounts = new Map<number, Account>();
+  /** By idle caller: its calls below this id have ended. One may still come over a link that has hung. */
+  readonly #idle = new Map<number, number>();
+
+  constructor(usage: { receiptBytes: number }) {
+    this.#usage = usage;
+  }
+
+  find(caller: number, id: number): Receipt | undefined {
+    return this.#accounts.get(caller)?.byId.get(id);
+  }
+
+  /** Whether the caller no longer waits for the call. */
+  hasEnded(caller: number, id: number): boolean {
+    return id < (this.#accounts.get(caller)?.oldestId ?? this.#idle.get(caller) ?? 0);
+  }
+
+  all(): Receipt[] {
+    return [...this.#accounts.values()].flatMap(({ byId }) => [...byId.values()]);
+  }
+
+  committed(): Receipt[] {
+    return this.all().filter(({ isPending }) => isPending !== true);
+  }
+
+  /** A receipt for a call that has ended only releases the earlier ones. */
+  add(receipt: Receipt, now: number): void {
+    const { caller, oldestId, answer } = receipt;
+    this.release(receipt);
+    const account = this.#accounts.get(caller) ?? {
+      oldestId,
+      nextId: 0,
+      usedAtMs: now,
+      byId: new Map(),
+    };
+    if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
+    const old = account.byId.get(answer.id);
+    this.#accounts.set(caller, account);
+    account.usedAtMs = now;
+    account.nextId = Math.max(account.nextId, answer.id + 1);
+    account.byId.set(answer.id, receipt);
+    this.#grow(sizeOfReceipt(receipt) - (old === undefined ? 0 : sizeOfReceipt(old)));
+  }
+
+  /** Takes in the receipts of another copy. Ours stand, because the other may have undone writes. */
+  merge(receipts: readonly Receipt[], now: number): void {
+    for (const receipt of receipts)
+      if (this.find(receipt.caller, receipt.answer.id) === undefined) this.add(receipt, now);
+  }
+
+  /** Drops the receipts for which the caller no longer waits. Returns true if there were any. */
+  release({ caller, oldestId }: Caller): boolean {
+    const account = this.#accounts.get(caller);
+    if (account === undefined || oldestId <= account.oldestId) return false;
+    const { size } = account.byId;
+    account.oldestId = oldestId;
+    for (const receipt of account.byId.values()) {
+      if (receipt.answer.id >= oldestId) break;
+      this.delete(receipt);
+    }
+    return account.byId.size < size;
+  }
+
+  /** Drops that very receipt, and none that has replaced it. */
+  delete(receipt: Receipt): void {
+    const byId = this.#accounts.get(receipt.caller)?.byId;
+    if (byId?.get(receipt.answer.id) !== receipt) return;
+    byId.delete(receipt.answer.id);
+    this.#grow(-sizeOfReceipt(receipt));
+  }
+
+  /** Drops the receipts of the callers whose calls have all timed out by now. */
+  dropIdle(now: number): void {
+    for (const [caller, { usedAtMs, nextId }] of this.#accounts) {
+      if (now - usedAtMs < MAX_TIMEOUT_MS) continue;
+      this.release({ caller, oldestId: Infinity });
+      this.#accounts.delete(caller);
+      setLatest(this.#idle, caller, nextId, MAX_IDLE_CALLERS);
+    }
+  }
+
+  #grow(bytes: number): void {
+    this.bytes += bytes;
+    this.#usage.receiptBytes += bytes;
+  }
+}

@@ -1,0 +1,59 @@
+// Another member's copy of a shard, as its holder sees it:
+//
+//   unadopted → adopting → differing → pulling → merged → released
+//
+// An equal or empty copy skips to `merged`. A new link, a refusal or another holder leads back to the start.
+//
+// Invariant: a merged copy refuses all other holders, and has no acknowledged write that the holder lacks.
+
+import type { Channel } from "../cluster/channel.js";
+import type { Listing } from "../cluster/store-directory.js";
+import type { Merge } from "../copy/merge.js";
+import type { SummaryFrame } from "../model/store-frames.js";
+
+type Stage =
+  /** `refused` becomes `unadopted` at the next tick. */
+  | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
+  | { readonly name: "differing"; readonly answer: SummaryFrame }
+  | { readonly name: "pulling"; readonly merge: Merge }
+  /** The digest is the one that it had at its adoption. */
+  | { readonly name: "merged"; readonly digest: number };
+
+/** A member that has a copy, or is to get one. */
+export class Replica {
+  readonly address: string;
+  channel: Channel | undefined;
+  stage: Stage = { name: "unadopted" };
+  /** Names its latest adoption. */
+  round = 0;
+  /** If nobody has adopted it since this round, it has nothing to merge. */
+  mergedRound: number | undefined;
+  /** Calls wait for such a copy. */
+  mayHaveNewerWrites = false;
+  /** Its latest listing under another holder's tenure. */
+  formerListing: Listing | undefined;
+  #listedTenure: number | undefined;
+
+  constructor(address: string) {
+    this.address = address;
+  }
+
+  get owesAnswer(): boolean {
+    return this.stage.name !== "merged" && this.stage.name !== "released";
+  }
+
+  /** Returns true if the listing shows that another holder has adopted the copy since the last one. */
+  onListing(listing: Listing | undefined, ownTenure: number): boolean {
+    const hasChanged = listing?.tenure !== this.#listedTenure;
+    this.#listedTenure = listing?.tenure;
+    if (listing?.tenure === ownTenure) return false;
+    this.formerListing = listing;
+    return hasChanged && listing !== undefined;
+  }
+
+  onMerged(digest: number): void {
+    this.stage = { name: "merged", digest };
+    this.mergedRound = this.round;
+    this.mayHaveNewerWrites = false;
+  }
+}

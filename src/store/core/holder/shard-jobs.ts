@@ -1,0 +1,406 @@
+// The calls to one shard at its holder.
+//
+// Invariant: a write enters the copy, and is answered, only once the backup has it and its receipt. Until then it
+// stands in an overlay, which later calls see. The calls to one key are answered in their order. A write runs
+// only once no other member may answer reads of its key from a near cache.
+
+import { BusyMap } from "../../../base/core/busy-map.js";
+import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import type { Leases } from "../cache/leases.js";
+import type { Readers } from "../cache/readers.js";
+import type { MemoryBudget } from "../capacity/memory-budget.js";
+import type { AckListener, Batch, Channel } from "../cluster/channel.js";
+import { TICKS_UNTIL_SILENT } from "../cluster/silence.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { newId, stampAt } from "../cluster/store-context.js";
+import type { Copy } from "../copy/copy.js";
+import type { Effect, ShardView } from "../copy/operations.js";
+import {
+  answerOf,
+  execute,
+  isWrite,
+  NO_RECORDS,
+  outdatesReads,
+  read,
+  recordsOf,
+  unchanged,
+} from "../copy/operations.js";
+import type { Answer, Operation, Receipt, Summary } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { asOf, forgotten, sizeOf } from "../model/store-record.js";
+import { type Job, JobQueue } from "./job-queue.js";
+import { LoadTokens } from "./load-tokens.js";
+
+/** About as long as it takes to declare the other holders failed. */
+const CUT_OFF_SILENCES = 6;
+
+/** What the calls to a shard need from its holder. */
+export interface JobsParts {
+  readonly context: StoreContext;
+  readonly budget: MemoryBudget;
+  readonly readers: Readers;
+  readonly leases: Leases;
+  admits(shard: number, bytes: number, growth: number, now: number): boolean;
+  onUsed(operation: Operation, now: number): void;
+}
+
+/** A call that has run, and is not answered yet. */
+interface PendingJob extends Effect {
+  readonly job: Job;
+  /** A repeated write changes nothing. But the backup may lack its first attempt, so it is sent the records. */
+  readonly isRepeat: boolean;
+  /** Undefined for a read. */
+  readonly receipt: Receipt | undefined;
+  /** What the reads before this write see when they are repeated. */
+  readonly readReceipt: Receipt | undefined;
+  /** The frame that carries its receipt to the backup. */
+  batch: Batch | undefined;
+}
+
+/** Where writes go: to a backup, or nowhere if there is no other holder. Undefined while they must wait. */
+export type Target = Channel | "alone" | undefined;
+
+/** The calls to one shard. */
+export class ShardJobs implements ShardView, AckListener {
+  term: number;
+  /** Whether the backup has every committed value, so that a touch need not carry one. */
+  isBackupFilled = false;
+  readonly tokens: LoadTokens;
+  readonly #parts: JobsParts;
+  readonly #context: StoreContext;
+  readonly #copy: Copy;
+  readonly #budget: MemoryBudget;
+  /** Differs between holders, so that the two sides of a split do not give equal stamps. */
+  readonly #stampOffset: number;
+  /** The latest stamp of the term, or 0. */
+  #lastStamp = 0;
+  readonly #waiting = new JobQueue();
+  #pending = new LinkedQueue<PendingJob>();
+  /** By key: its latest pending call, and its latest pending record. */
+  #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
+  #target: Target;
+
+  constructor(parts: JobsParts, copy: Copy) {
+    const { context, budget } = parts;
+    this.#parts = parts;
+    this.tokens = new LoadTokens(context.mesh.membership);
+    this.term = newId(context);
+    this.#context = context;
+    this.#copy = copy;
+    this.#budget = budget;
+    this.#stampOffset = this.term % 500;
+  }
+
+  get since(): number {
+    return this.#copy.history.since;
+  }
+
+  get backup(): Channel | undefined {
+    return typeof this.#target === "object" ? this.#target : undefined;
+  }
+
+  get hasAside(): boolean {
+    return this.#waiting.hasAside;
+  }
+
+  get hasPending(): boolean {
+    return this.#pending.size > 0;
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.size + this.#pending.size === 0;
+  }
+
+  /** The copy's summary for its backup, which has been sent the pending writes too. */
+  get summary(): Summary {
+    return { ...this.#copy.summary, openTerm: this.term, openStamp: this.#lastStamp };
+  }
+
+  /** Whether a waiting call has used two thirds of its time by then. Calls from before `sinceMs` do not count. */
+  isOverdue(atMs: number, sinceMs: number): boolean {
+    for (const { call, endsAtMs } of this.#waiting) {
+      const madeAtMs = endsAtMs - call.timeoutMs - call.ageMs;
+      if (madeAtMs >= sinceMs && atMs >= endsAtMs - call.timeoutMs / 3) return true;
+    }
+    return false;
+  }
+
+  add(job: Job): void {
+    this.#budget.queuedBytes += sizeOf(job.call.operation);
+    this.#waiting.push(job);
+  }
+
+  /** For a claim that opens again with another copy: its callers still wait. */
+  moveTo(successor: ShardJobs): void {
+    successor.#waiting.resume([...this.#waiting]);
+  }
+
+  /** The calls that were put aside are tried again in the next {@link run}. */
+  resume(): void {
+    this.#waiting.resume();
+  }
+
+  run(now: number): void {
+    for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
+      // The caller has given up, or repeats the call over another link.
+      if (now >= job.endsAtMs || job.channel.isOver) this.#end(job);
+      else if (this.#copy.receipts.hasEnded(job.caller, job.call.id)) this.#end(job);
+      else if (this.#holdsUpLink(job, now)) this.#waiting.putAside(job, "link");
+      else if (this.#awaitsReaders(job, now)) this.#waiting.putAside(job, "key");
+      else if (isWrite(job.call.operation)) this.#write(job, now);
+      else this.#read(job, now);
+    }
+  }
+
+  /** Answers a `get` of this member itself, if nothing stands before it. */
+  readAtOnce(operation: Operation, now: number): Answer | undefined {
+    const { readers, leases, onUsed } = this.#parts;
+    const { key, hash } = operation;
+    if (this.#waiting.size > 0 || (this.hasPending && this.#overlay.has(key))) return undefined;
+    if (readers.isRevoking(hash) || !leases.useOwn(now, now)) return undefined;
+    onUsed(operation, now);
+    return read(0, key, this, now);
+  }
+
+  dropTimedOut(now: number): void {
+    const oldest = this.#pending.first?.job;
+    if (this.#target === undefined && oldest && oldest.endsAtMs <= now) this.rollBack();
+    for (let job = this.#waiting.shiftTimedOut(now); job; job = this.#waiting.shiftTimedOut(now))
+      this.#end(job);
+  }
+
+  /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
+  setTarget(target: Target): void {
+    this.#target = target;
+    this.isBackupFilled = false;
+    if (target === "alone" && this.hasPending) this.rollBack();
+    for (const pending of this.#pending) this.#replicate(pending, pending.records);
+  }
+
+  /**
+   * Undoes the unacknowledged writes, whose calls wait again. A former backup may have them, so the term ends: its mark
+   * must never cover them. There must be no backup meanwhile.
+   */
+  rollBack(): void {
+    this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
+    for (const { isRepeat, records, receipt, readReceipt } of this.#pending) {
+      if (isRepeat) continue;
+      for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
+      for (const record of records) this.#budget.pendingBytes -= sizeOf(record);
+    }
+    this.#pending = new LinkedQueue();
+    this.#overlay = new BusyMap();
+    this.term = newId(this.#context);
+    this.#lastStamp = 0;
+  }
+
+  /** Drops a record here and at the backup. Returns false if a pending call needs it. */
+  forget(record: StoreRecord): boolean {
+    if (this.#overlay.has(record.key)) return false;
+    this.#copy.forget(record);
+    this.backup?.addWrite(forgotten(record));
+    return true;
+  }
+
+  /** Drops the receipts that a caller no longer needs, here and at the backup. */
+  releaseReceipts(release: Receipt): void {
+    if (this.#copy.receipts.release(release)) this.backup?.addWrite(undefined, release);
+  }
+
+  onAck(now: number): void {
+    for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
+      if (first.receipt !== undefined && first.batch?.isAcknowledged !== true) return;
+      this.#pending.shift();
+      this.#commit(first, now);
+    }
+  }
+
+  read(key: string, clockMs: number): StoreRecord | undefined {
+    const record = this.hasPending ? this.#overlay.get(key)?.record : undefined;
+    return record === undefined ? this.#copy.records.get(key, clockMs) : asOf(record, clockMs);
+  }
+
+  keys(): string[] {
+    const { records } = this.#copy;
+    const added = [...this.#overlay.keys()].filter((key) => records.get(key) === undefined);
+    return records.keys().concat(added);
+  }
+
+  nextStamp(now: number): number {
+    const stamp = stampAt(this.#context, now) + this.#stampOffset;
+    this.#lastStamp = Math.max(stamp, this.#copy.highestStamp + 1);
+    this.#copy.raiseStamp(this.#lastStamp);
+    return this.#lastStamp;
+  }
+
+  hasRoom(bytes: number, growth: number, now: number): boolean {
+    return this.#parts.admits(this.#copy.shard, bytes, growth, now);
+  }
+
+  /** Whether the call must wait, and the later calls of its member with it. */
+  #holdsUpLink({ call, channel, endsAtMs }: Job, now: number): boolean {
+    const { readers, leases } = this.#parts;
+    const { operation, timeoutMs } = call;
+    const { name, shard } = operation;
+    if (name === "clear") readers.revokeShard(shard, now);
+    const isScan = name === "clear" || name === "keys";
+    if (isScan && (this.#waiting.holdsKeys || readers.isRevokingIn(shard))) return true;
+    if (isWrite(operation)) return false;
+    if (channel.isCongested) return true;
+    // A member that no other holder answers for so long is cut off. The wait must not make its reads fail.
+    const { silenceMs } = this.#context;
+    const waitMs = Math.min(CUT_OFF_SILENCES * silenceMs, timeoutMs / 2);
+    const hasTime = now + silenceMs / TICKS_UNTIL_SILENT < endsAtMs - timeoutMs + waitMs;
+    return channel.isOwn && !leases.useOwn(endsAtMs - timeoutMs, now) && hasTime;
+  }
+
+  /** Reads wait too, because an eviction or a merge may have changed the key already. */
+  #awaitsReaders({ call: { operation }, channel }: Job, now: number): boolean {
+    const { readers } = this.#parts;
+    const { name, shard, hash } = operation;
+    if (!readers.hasAny(shard)) return false;
+    if (outdatesReads(operation, this, now))
+      readers.revoke(hash, now, name === "touch" ? undefined : channel);
+    return readers.isRevoking(hash);
+  }
+
+  #read(job: Job, now: number): void {
+    const { call, channel } = job;
+    const { id, operation, readId } = call;
+    const { name, key, hash } = operation;
+    const earlier = readId === 0 ? undefined : this.#copy.receipts.find(job.caller, readId);
+    let answer = earlier ? { ...earlier.answer, id } : execute(call, this, now).answer;
+    const needsToken = name === "reserve" && answer.outcome === "absent";
+    if (needsToken && !this.tokens.reserve(operation, channel.address, now))
+      answer = { ...answer, outcome: "other-version", version: 1 };
+    const mustWait = this.hasPending && (name === "keys" || this.#overlay.has(key));
+    // New grants could keep a `clear` waiting for ever.
+    const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasAside;
+    if (mayGrant && this.#parts.readers.grant(channel, hash, now))
+      answer = { ...answer, isGranted: true };
+    if (!mustWait) return this.#answer(job, answer, undefined, now);
+    this.#enqueue({
+      job,
+      answer,
+      records: NO_RECORDS,
+      isRepeat: false,
+      receipt: undefined,
+      readReceipt: undefined,
+      batch: undefined,
+    });
+  }
+
+  /** A refused write gets a receipt too, or its repeat could succeed after the caller's later calls. */
+  #write(job: Job, now: number): void {
+    const { caller, call } = job;
+    const { receipts } = this.#copy;
+    const earlier = receipts.find(caller, call.id);
+    const isRepeat = earlier !== undefined;
+    const readReceipt =
+      isRepeat || call.readId === 0
+        ? receipts.find(caller, call.readId)
+        : this.#addReceipt(job, read(call.readId, call.operation.key, this, now), now);
+    const { answer, records } = isRepeat
+      ? { answer: earlier.answer, records: recordsOf(call.operation, this, now) }
+      : this.#execute(job, now);
+    const receipt = earlier ?? this.#addReceipt(job, answer, now);
+    const pending = { job, answer, records, isRepeat, receipt, readReceipt, batch: undefined };
+    if (!isRepeat) for (const record of records) this.#budget.pendingBytes += sizeOf(record);
+    if (this.#needsBackup(pending)) this.#enqueue(pending);
+    else this.#commit(pending, now);
+  }
+
+  #execute({ call }: Job, now: number): Effect {
+    const mayRun = this.tokens.onWrite(call.operation);
+    return mayRun ? execute(call, this, now) : unchanged(answerOf(call.id, "absent"));
+  }
+
+  /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
+  #needsBackup({ records }: PendingJob): boolean {
+    if (this.#target !== undefined) return this.#target !== "alone";
+    return records.length > 0 || this.hasPending || this.#context.mayWriteAlone();
+  }
+
+  #addReceipt({ caller, call }: Job, answer: Answer, now: number): Receipt {
+    const receipt = {
+      caller,
+      oldestId: call.oldestId,
+      shard: this.#copy.shard,
+      answer,
+      isPending: true,
+    };
+    this.#copy.receipts.add(receipt, now);
+    return receipt;
+  }
+
+  #enqueue(pending: PendingJob): void {
+    const { name, key } = pending.job.call.operation;
+    const isValueKnown =
+      name === "touch" && this.isBackupFilled && !pending.isRepeat && !this.#overlay.has(key);
+    const isShort = isValueKnown && this.backup?.isOlderRelease === false;
+    if (pending.records.length === 0)
+      this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
+    for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });
+    this.#pending.push(pending);
+    this.#replicate(pending, isShort ? pending.records.map(withoutValue) : pending.records);
+  }
+
+  #replicate(pending: PendingJob, records: readonly StoreRecord[]): void {
+    const { job, receipt, readReceipt } = pending;
+    const target = this.#target;
+    pending.batch = undefined;
+    if (receipt === undefined || typeof target !== "object") return;
+    if (readReceipt !== undefined) target.addWrite(undefined, readReceipt);
+    for (let index = 0; index < records.length - 1; index += 1) target.addWrite(records[index]);
+    pending.batch = target.addWrite(records.at(-1), receipt);
+    pending.batch.listeners?.add(this);
+    if (!job.channel.isOwn) job.channel.onReplicating(pending.batch);
+  }
+
+  #commit(pending: PendingJob, now: number): void {
+    const { job, answer, records, isRepeat, batch, receipt, readReceipt } = pending;
+    if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
+    for (const record of records) {
+      this.#leaveOverlay(record.key, pending);
+      if (isRepeat) continue;
+      this.#copy.commit(record);
+      this.#budget.pendingBytes -= sizeOf(record);
+    }
+    if (readReceipt !== undefined) this.#copy.commitReceipt(readReceipt);
+    if (receipt !== undefined) this.#copy.commitReceipt(receipt);
+    this.#answer(job, answer, batch, now);
+  }
+
+  #leaveOverlay(key: string, pending: PendingJob): void {
+    if (this.#overlay.get(key)?.last === pending) this.#overlay.take(key);
+  }
+
+  #answer(job: Job, answer: Answer, batch: Batch | undefined, now: number): void {
+    if (answer.outcome === "done") this.#parts.onUsed(job.call.operation, now);
+    job.channel.addAnswer(answer, batch);
+    this.#end(job);
+  }
+
+  #end({ call }: Job): void {
+    this.#budget.queuedBytes -= sizeOf(call.operation);
+  }
+}
+
+function withoutValue(record: StoreRecord): StoreRecord {
+  return { ...record, kind: "touched", value: undefined };
+}
+
+/** A merge may bring undone writes back, so the reads before them learn where their receipts would be. */
+function withReadIds(jobs: readonly Job[]): Job[] {
+  const readIds = new Map<string, number>();
+  const latestFirst = jobs.toReversed().map((job) => {
+    const { id, operation, readId } = job.call;
+    const callerAndKey = `${job.caller} ${operation.key}`;
+    if (readId !== 0) readIds.set(callerAndKey, readId);
+    const nextReadId = readIds.get(callerAndKey) ?? 0;
+    // A lower id is that of an earlier write, which has come again over another link.
+    if (operation.name !== "get" || nextReadId < id) return job;
+    return { ...job, call: { ...job.call, readId: nextReadId } };
+  });
+  return latestFirst.reverse();
+}

@@ -1,0 +1,387 @@
+// A holder's dealings with the other copies of one shard during one tenure, which lasts while the shard stays open
+// there. It adopts and merges every copy that the registry lists, fills the backup, and then releases the others.
+//
+// Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
+// open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is filled.
+
+import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
+import type { Channel } from "../cluster/channel.js";
+import { TICKS_UNTIL_SILENT } from "../cluster/silence.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { newId } from "../cluster/store-context.js";
+import type { Listing } from "../cluster/store-directory.js";
+import { Merge } from "../copy/merge.js";
+import type { PageFrame, RefusalFrame, SummaryFrame } from "../model/store-frames.js";
+import type { Losses } from "./losses.js";
+import { Replica } from "./replica.js";
+import { ShardBackup } from "./shard-backup.js";
+import type { ShardJobs } from "./shard-jobs.js";
+
+/** Covers the rounding of the start of a process, and of the age of a call. */
+const START_SLACK_MS = 100;
+
+/** What the replicas of a shard work with. */
+export interface ReplicasParts {
+  readonly context: StoreContext;
+  readonly copies: LocalCopies;
+  readonly local: LocalCopy;
+  readonly jobs: ShardJobs;
+  readonly losses: Losses;
+  isSilent(address: string): boolean;
+  /** {@link ShardReplicas.update} must be called soon. */
+  onDue(): void;
+  /** A merge has changed records, perhaps before its last page. */
+  onChanged(now: number): void;
+  onMerged(merge: Merge): void;
+}
+
+/** What an adopted copy sends to its holder. */
+export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
+
+/** One tenure of one shard. */
+export class ShardReplicas {
+  /** Whether calls may run. */
+  isServing = false;
+  readonly #parts: ReplicasParts;
+  readonly #shard: number;
+  readonly #tenure: number;
+  readonly #replicas = new Map<string, Replica>();
+  readonly #backup: ShardBackup;
+  /** By earlier tenure: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
+  readonly #coveredRounds = new Map<number, number>();
+  #latestRound: number;
+  /** `passed`: the shard serves although journals are absent. */
+  #gate: "open" | "closed" | "passed" = "open";
+  /** The merges that a power cut could still undo. */
+  #unsyncedMerges = 0;
+
+  constructor(parts: ReplicasParts, now: number) {
+    const { context, copies, local, jobs, onDue } = parts;
+    this.#parts = parts;
+    this.#shard = local.copy.shard;
+    this.#tenure = newId(context);
+    this.#latestRound = this.#tenure;
+    this.#backup = new ShardBackup(local.copy, jobs, onDue);
+    this.#noteCovered(local.listed);
+    copies.adopt(local, { tenure: this.#tenure, round: 0, channel: undefined }, now);
+  }
+
+  /** Whether no listed copy lags behind the holder's. */
+  get isSettled(): boolean {
+    const { target, isFilled } = this.#backup;
+    return [...this.#replicas.values()].every((replica) =>
+      replica === target ? isFilled : replica.stage.name === "released",
+    );
+  }
+
+  /** Whether it waits for the data of another copy, and for nothing else. */
+  get isArriving(): boolean {
+    return !this.isServing && this.#gate !== "closed" && !this.#lacksRoom;
+  }
+
+  /** The members that owe an answer. */
+  awaited(): string[] {
+    const { target, owesAnswer } = this.#backup;
+    return [...this.#replicas.values()]
+      .filter((replica) => !isUnpulledJournal(replica))
+      .filter(({ stage }) => !(stage.name === "differing" && this.#lacksRoom))
+      .filter((replica) => replica.owesAnswer || (replica === target && owesAnswer))
+      .map(({ address }) => address);
+  }
+
+  has(address: string): boolean {
+    return this.#replicas.has(address);
+  }
+
+  /** Returns true if {@link update} has something to try again. */
+  onTick(now: number): boolean {
+    const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
+    for (const replica of refused) replica.stage = { name: "unadopted" };
+    if (this.#gate === "closed" && this.#isOverdue(now)) return true;
+    return refused.length > 0 || this.#backup.target === undefined;
+  }
+
+  update(now: number): void {
+    const { context, local } = this.#parts;
+    const backup = this.#chooseBackup(now);
+    const all = [...this.#replicas.values()];
+    for (const replica of all) this.#adopt(replica, now);
+    for (const replica of all) this.#mergeIfEqual(replica, now);
+    const needed = all.filter((replica) => this.#mustWaitFor(replica));
+    // Shards move with each member that returns, so journals are pulled only once the gate is open.
+    const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
+    this.#pullNext(isGateOpen ? all : all.filter((replica) => !isUnpulledJournal(replica)));
+    this.isServing = isGateOpen && needed.length === 0;
+    if (this.isServing && !local.isCurrent) this.#beginServing(now);
+
+    this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
+    if (!this.isServing) return;
+    // A backup without room still gets the writes, and the other copies stay.
+    const lacksRoom = backup && context.directory.lacksRoom(backup.address, this.#shard);
+    if (lacksRoom && !this.#backup.isFilled) this.#backup.refill();
+    else this.#backup.fillIfDue(now);
+    if ((backup !== undefined && !this.#backup.isFilled) || this.#unsyncedMerges > 0) return;
+    for (const replica of all) if (replica !== backup) this.#release(replica);
+  }
+
+  onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
+    const replica = this.#replicas.get(channel.address);
+    if (replica?.channel !== channel) return;
+    // Writes that are refused during an adoption were sent before it.
+    const isOfWrite = frame.kind === "refusal" && frame.round === 0;
+    if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
+    if (frame.kind === "refusal") this.#onRefusal(replica);
+    else if (frame.kind === "summary") this.#onSummary(replica, frame);
+    else this.#onPage(replica, frame, now);
+    this.#parts.onDue();
+  }
+
+  /** A copy that has only begun to arrive is listed now, so that the next holder releases it. */
+  end(now: number): void {
+    this.#parts.copies.announce(this.#parts.local, now);
+    for (const replica of this.#replicas.values()) this.#remove(replica);
+    this.#backup.rollBack();
+  }
+
+  /** The shard then goes to a member that has room, or has a copy already. */
+  get #lacksRoom(): boolean {
+    const { directory, mesh } = this.#parts.context;
+    return directory.lacksRoom(mesh.membership.address, this.#shard);
+  }
+
+  /** The best candidate that answers; undefined if there is no other holder. */
+  #chooseBackup(now: number): Replica | undefined {
+    const { context, isSilent } = this.#parts;
+    const { directory } = context;
+    const rankOf = (address: string): number => Number(directory.lacksRoom(address, this.#shard));
+    const ranked = this.#possibleBackups();
+    const candidates =
+      directory.shortages.size === 0 ? ranked : ranked.toSorted((a, b) => rankOf(a) - rankOf(b));
+    const chosen = candidates.findIndex((address) => !isSilent(address));
+    // The silent candidates before it stay, so that we notice when they answer again.
+    this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
+    const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
+    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+    // A replaced backup must stop listing its copy as current.
+    const { target } = this.#backup;
+    if (typeof target === "object" && target !== backup) this.#restart(target);
+    return backup;
+  }
+
+  /** A holder that is set aside comes last: it answers or fails soon, unless it has announced its block. */
+  #possibleBackups(): readonly string[] {
+    const { directory, mesh } = this.#parts.context;
+    const own = mesh.membership.address;
+    const ranked = directory.backupsOf(this.#shard, own);
+    if (ranked.length > 0) return ranked;
+    return [...directory.setAside].filter(
+      (address) => address !== own && directory.holders.has(address) && !mesh.blocked.has(address),
+    );
+  }
+
+  /** Keeps one replica for each listed copy and each of these candidates. */
+  #track(candidates: readonly string[], now: number): void {
+    const { directory, mesh, channelTo } = this.#parts.context;
+    const listings = directory.copiesOf(this.#shard);
+    listings.delete(mesh.membership.address);
+    const needed = new Set([...listings.keys(), ...candidates]);
+    for (const address of needed) this.#add(address, now);
+    for (const replica of this.#replicas.values()) {
+      const { address, stage, channel } = replica;
+      const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#tenure);
+      const hasSameLink = channel === channelTo(address);
+      const awaitsRelease = stage.name === "merged" && hasSameLink;
+      if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
+      if (!needed.has(address) && !awaitsRelease) this.#remove(replica);
+      else if (wasAdoptedByAnotherHolder || !hasSameLink) this.#restart(replica);
+    }
+  }
+
+  #add(address: string, now: number): void {
+    if (this.#replicas.has(address)) return;
+    this.#parts.context.mesh.links.want(address, now, "keeping");
+    this.#replicas.set(address, new Replica(address));
+  }
+
+  #remove({ address }: Replica): void {
+    this.#parts.context.mesh.links.release(address, "keeping");
+    this.#replicas.delete(address);
+  }
+
+  #restart(replica: Replica): void {
+    if (replica === this.#backup.target) this.#backup.setTarget(undefined);
+    replica.channel = this.#parts.context.channelTo(replica.address);
+    replica.stage = { name: "unadopted" };
+  }
+
+  /** Writes that have no backup were made without that copy, and must not be sent on. */
+  #expectNewerWrites(replica: Replica): void {
+    const { target } = this.#backup;
+    replica.mayHaveNewerWrites = true;
+    this.isServing = false;
+    if (target === undefined || target === replica) this.#rollBackPending();
+  }
+
+  #rollBackPending(): void {
+    if (this.#parts.jobs.hasPending) this.#backup.rollBack();
+  }
+
+  #adopt(replica: Replica, now: number): void {
+    if (replica.stage.name !== "unadopted" || replica.channel === undefined) return;
+    this.#latestRound += 1;
+    replica.round = this.#latestRound;
+    replica.stage = { name: "adopting" };
+    replica.channel.send({
+      kind: "adopt",
+      shard: this.#shard,
+      round: replica.round,
+      tenure: this.#tenure,
+      missing: this.#parts.context.missing.list(now),
+    });
+  }
+
+  #onRefusal(replica: Replica): void {
+    this.#expectNewerWrites(replica);
+    this.#restart(replica);
+    replica.stage = { name: "refused" };
+  }
+
+  #onSummary(replica: Replica, answer: SummaryFrame): void {
+    if (replica.stage.name !== "adopting") return;
+    const { summary, previousRound } = answer;
+    const isEmpty = !summary.isComplete && summary.highestStamp === 0;
+    this.#parts.local.copy.raiseStamp(summary.highestStamp);
+    if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary.digest);
+    replica.stage = { name: "differing", answer };
+    this.#expectNewerWrites(replica);
+  }
+
+  #mergeIfEqual(replica: Replica, now: number): void {
+    if (replica.stage.name !== "differing") return;
+    const { copy } = this.#parts.local;
+    const { summary, receipts } = replica.stage.answer;
+    // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
+    if (copy.isRecovered && !summary.isRecovered) return;
+    const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
+    if (summary.isAllSeen && !copy.isDoubtful && copy.history.includes(summary))
+      return this.#onMerged(replica, digest);
+    if (!copy.hasDigest(summary.digest)) return;
+    copy.receipts.merge(receipts, now);
+    copy.absorb(summary);
+    this.#onMerged(replica, digest);
+  }
+
+  /**
+   * One at a time, because the others then often turn out to be equal. A former holder goes first, because it has no
+   * unacknowledged write.
+   */
+  #pullNext(all: readonly Replica[]): void {
+    const { local, isSilent } = this.#parts;
+    const answering = all.filter(({ address }) => !isSilent(address));
+    const isFormerHolder = ({ formerListing, stage }: Replica): boolean =>
+      formerListing?.round === 0 && (stage.name === "adopting" || stage.name === "differing");
+    const next =
+      answering.find(({ stage }) => stage.name === "pulling") ??
+      answering.find(isFormerHolder) ??
+      all.find(({ stage }) => stage.name === "differing");
+    if (next?.stage.name !== "differing" || this.#lacksRoom) return;
+    next.stage = { name: "pulling", merge: new Merge(local.copy, next.stage.answer.summary) };
+    next.channel?.send({ kind: "pull", shard: this.#shard, round: next.round });
+    this.#pullNext(all);
+  }
+
+  #onPage(replica: Replica, page: PageFrame, now: number): void {
+    if (replica.stage.name !== "pulling") return;
+    // A new adoption ends the transfer. Nothing is marked as seen, and the source keeps its copy.
+    if (this.#lacksRoom) return this.#restart(replica);
+    const { merge } = replica.stage;
+    if (page.isLast) this.#rollBackPending();
+    merge.add(page, now);
+    if (merge.hasChanged) this.#parts.onChanged(now);
+    if (!page.isLast) return;
+    if (merge.hasChanged) this.#backup.refill();
+    this.#onMerged(replica, page.summary.digest);
+    this.#parts.onMerged(merge);
+  }
+
+  #onMerged(replica: Replica, digest: number): void {
+    replica.onMerged(digest);
+    this.#noteCovered(replica.formerListing);
+    const { log } = this.#parts.local.copy;
+    if (log === undefined) return;
+    this.#unsyncedMerges += 1;
+    log.whenSynced(() => {
+      this.#unsyncedMerges -= 1;
+      this.#parts.onDue();
+    });
+  }
+
+  #passesGate(now: number): boolean {
+    if (this.#gate === "passed") return true;
+    const { context, local, losses } = this.#parts;
+    const wasCurrent = local.isCurrent || this.#coveredRounds.size > 0;
+    const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
+    if (verdict === "open") this.#gate = "open";
+    else if (verdict === "wait" && !this.#isOverdue(now)) this.#gate = "closed";
+    else {
+      this.#gate = "passed";
+      losses.onUnsure(this.#shard, now);
+    }
+    return this.#gate !== "closed";
+  }
+
+  /** At its default, the gate makes no call fail. A call from before this process started has waited for the outage. */
+  #isOverdue(now: number): boolean {
+    const { context, jobs } = this.#parts;
+    const nextTickAtMs = now + context.silenceMs / TICKS_UNTIL_SILENT;
+    const { membership } = context.mesh;
+    const startedAtMs =
+      now - Math.max(0, membership.wallMs(now) - membership.generation()) - START_SLACK_MS;
+    return context.rules.recoveryMs === undefined && jobs.isOverdue(nextTickAtMs, startedAtMs);
+  }
+
+  #noteCovered(listing: Listing | undefined): void {
+    if (listing?.state !== "current") return;
+    const round = listing.round === 0 ? Infinity : listing.round;
+    this.#coveredRounds.set(listing.tenure, Math.max(round, this.#coveredRoundOf(listing)));
+  }
+
+  #coveredRoundOf({ tenure }: Listing): number {
+    return this.#coveredRounds.get(tenure) ?? -1;
+  }
+
+  /** A silent copy is not needed once we serve, or if we have one that is as recent. */
+  #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
+    if (!mayHaveNewerWrites) return false;
+    const { local, isSilent } = this.#parts;
+    const isCovered = formerListing && this.#coveredRoundOf(formerListing) >= formerListing.round;
+    return !(isSilent(address) && (local.isCurrent || isCovered === true));
+  }
+
+  #beginServing(now: number): void {
+    const { copies, local, losses } = this.#parts;
+    const { history, records } = local.copy;
+    if (!history.isComplete) losses.beginEmpty(local.copy, now);
+    local.copy.isRecovered = false;
+    history.fold(records.all("value"));
+    local.isCurrent = true;
+    copies.announce(local, now);
+    // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.
+    for (const replica of this.#replicas.values()) {
+      const listing = replica.mayHaveNewerWrites ? replica.formerListing : undefined;
+      if (listing?.state === "current" && this.#coveredRoundOf(listing) === Infinity)
+        replica.mergedRound = listing.round || undefined;
+    }
+  }
+
+  #release(replica: Replica): void {
+    if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
+    replica.stage = { name: "released" };
+    replica.mergedRound = undefined;
+    replica.channel?.send({ kind: "release", shard: this.#shard, round: replica.round });
+  }
+}
+
+function isUnpulledJournal({ stage }: Replica): boolean {
+  return stage.name === "differing" && stage.answer.summary.isRecovered;
+}

@@ -1,0 +1,132 @@
+// Keeps the stores of a process from exhausting its memory. It reads what the process really takes, so queues, indexes
+// and unused space all count.
+//
+// Invariant: it acts only near a limit. Evicting stores shrink first, then writes are refused, and then transfers.
+
+import type { Memory } from "../../../base/core/memory.js";
+
+const MIB = 1_024 * 1_024;
+/** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
+const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64 * MIB };
+/** The steps of headroom below which each measure begins. */
+const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
+/** Beyond this share of its limit, V8 gives up after a few collections that free little. */
+const SHORT_HEAP_SHARE = 0.8;
+/** Less than this does not endanger a process, so to refuse it would only add a fault. */
+export const HARMLESS_BYTES = 2 * MIB;
+const LOOK = { everyBytes: MIB, everyMs: 250 };
+
+/** What the guard allows one store at this member. */
+export interface Allowance {
+  /** For an evicting store: the size to which its copies may grow, or must shrink. */
+  readonly maxBytes: number;
+  readonly refusesWrites: boolean;
+  readonly refusesCopies: boolean;
+  /** Its size, over the size at which the guard would act on it. */
+  readonly fullness: number;
+}
+
+export const FULL_ALLOWANCE: Allowance = {
+  maxBytes: Infinity,
+  refusesWrites: false,
+  refusesCopies: false,
+  fullness: 0,
+};
+
+/** A store, as the guard sees it. */
+export interface GuardedStore {
+  readonly bytes: number;
+  /** Memory that it has, and will use again or give back. */
+  readonly freeBytes: number;
+  readonly evicts: boolean;
+  allowance: Allowance;
+}
+
+/** The guard of all stores of one peer. */
+export class MemoryGuard {
+  readonly memory: Memory;
+  readonly stores = new Set<GuardedStore>();
+  /** The calls of this peer that have not ended. */
+  callBytes = 0;
+  /** Queues and caches, which are in the heap, must not grow. */
+  isHeapShort = false;
+  /** The container is about to end the process. */
+  isExhausted = false;
+  /** Applies while the heap is short. */
+  #maxCallBytes = Infinity;
+  #unseenBytes = 0;
+  #lookedAtMs = 0;
+  #isWatching = false;
+
+  constructor(memory: Memory) {
+    this.memory = memory;
+  }
+
+  get refusesCalls(): boolean {
+    return this.isHeapShort && this.callBytes > this.#maxCallBytes;
+  }
+
+  /** A burst within one turn can exhaust the memory, so the guard does not only look by the clock. */
+  onGrown(bytes: number): void {
+    this.#unseenBytes += bytes;
+    if (this.#unseenBytes >= LOOK.everyBytes) this.#look();
+  }
+
+  nextAtMs(): number {
+    return this.#isWatching ? this.#lookedAtMs + LOOK.everyMs : Infinity;
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs()) return;
+    this.#lookedAtMs = now;
+    this.#look();
+  }
+
+  #look(): void {
+    const stores = [...this.stores];
+    const heap = this.memory.heap();
+    const { usedBytes, limitBytes } = this.memory.resident();
+    const storeBytes = sumOf(stores.map(({ bytes }) => bytes));
+    const share = Math.min(STEP.mostBytes, STEP.ofLimit * limitBytes, STEP.ofStores * storeBytes);
+    const step = Math.max(STEP.leastBytes, share);
+    const freeBytes = limitBytes - usedBytes + sumOf(stores.map((store) => store.freeBytes));
+    const roomAbove = (steps: number): number => freeBytes - steps * step;
+    const caches = stores.filter(({ evicts }) => evicts).map(({ bytes }) => bytes);
+    const cacheBytes = Math.max(HARMLESS_BYTES, levelOf(caches, roomAbove(HEADROOM.evict)));
+    const evictableBytes = sumOf(caches.map((bytes) => Math.max(0, bytes - HARMLESS_BYTES)));
+    const writeRoom = roomAbove(HEADROOM.refuseWrites) + evictableBytes;
+    const copyRoom = roomAbove(HEADROOM.refuseCopies) + evictableBytes;
+    const isNear = roomAbove(HEADROOM.announce) < 0;
+    this.#unseenBytes = 0;
+    this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
+    this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
+    const leftBytes = Math.min(freeBytes, heap.limitBytes - heap.usedBytes);
+    this.#maxCallBytes = Math.max(HARMLESS_BYTES, leftBytes / 2);
+    this.#isWatching = this.isHeapShort || (limitBytes < Infinity && storeBytes > 0);
+    for (const store of stores) {
+      const { bytes, evicts } = store;
+      const maxBytes = evicts ? cacheBytes : Math.max(HARMLESS_BYTES, bytes + writeRoom);
+      store.allowance = {
+        maxBytes: evicts && isNear ? maxBytes : Infinity,
+        refusesWrites: !evicts && bytes > maxBytes,
+        refusesCopies: bytes > HARMLESS_BYTES && (copyRoom < 0 || this.isExhausted),
+        fullness: Math.min(1, bytes / maxBytes),
+      };
+    }
+  }
+}
+
+/** The bound on each size with which their sum changes by `room`. So the largest cache shrinks first. */
+function levelOf(sizes: readonly number[], room: number): number {
+  const largestFirst = sizes.toSorted((a, b) => b - a);
+  let total = room;
+  for (const [index, size] of largestFirst.entries()) {
+    total += size;
+    if (total / (index + 1) >= (largestFirst[index + 1] ?? 0)) return total / (index + 1);
+  }
+  return 0;
+}
+
+function sumOf(numbers: readonly number[]): number {
+  return numbers.reduce((sum, each) => sum + each, 0);
+}

@@ -1,0 +1,136 @@
+// A record in a cell: eight integers, six floats, the key and the value.
+
+import type { RecordVersion, StoreRecord } from "../model/store-record.js";
+import { ITEM_BYTES, lastChangeOf } from "../model/store-record.js";
+import type { Address, Slabs } from "./slabs.js";
+
+export const STORED_KINDS = ["value", "deleted", "expired"] as const;
+export type StoredKind = (typeof STORED_KINDS)[number];
+
+// The indexes of the integers.
+export const PREVIOUS = 1;
+export const NEXT = 2;
+export const NEXT_IN_BUCKET = 3;
+export const BUCKET_HASH = 4;
+export const KEY_HASH = 5;
+/** Twice its length, and one more if it is in UTF-16. */
+const KEY_SHAPE = 6;
+/** Four times its length, and the index of the record's kind. */
+const VALUE_SHAPE = 7;
+
+// The indexes of the floats.
+const STAMP = 4;
+const TOUCHED = 5;
+const TERM = 6;
+const GUESSED_SINCE = 7;
+export const EXPIRY = 8;
+export const USED = 9;
+
+const HEAD_BYTES = 80;
+const NOT_LATIN1 = /[\u0100-\uffff]/;
+
+export function cellBytesOf({ key, value = "" }: StoreRecord): number {
+  return HEAD_BYTES + keyBytesOf(shapeOf(key)) + value.length;
+}
+
+export function writeKey(slabs: Slabs, cell: Address, key: string): void {
+  const shape = shapeOf(key);
+  slabs.setInteger(cell, KEY_SHAPE, shape);
+  const page = slabs.pageOf(cell);
+  const start = slabs.startOf(cell) + HEAD_BYTES;
+  if (shape & 1) return page.write("utf16le", start, key);
+  for (let index = 0; index < key.length; index += 1)
+    page.bytes[start + index] = key.charCodeAt(index);
+}
+
+/** The cell must have the record's key. */
+export function writeVersion(slabs: Slabs, cell: Address, record: StoreRecord): void {
+  const { kind, value = "" } = record;
+  slabs.setInteger(cell, VALUE_SHAPE, 4 * value.length + STORED_KINDS.indexOf(kind as StoredKind));
+  slabs.setFloat(cell, STAMP, record.stamp);
+  slabs.setFloat(cell, TOUCHED, record.touched);
+  slabs.setFloat(cell, TERM, record.term);
+  slabs.setFloat(cell, GUESSED_SINCE, record.guessedSince);
+  slabs.setFloat(cell, EXPIRY, record.expiresAtMs);
+  slabs.setFloat(cell, USED, Math.max(record.used, lastChangeOf(record)));
+  if (value !== "") slabs.pageOf(cell).write("latin1", valueStartOf(slabs, cell), value);
+}
+
+export function keyIn(slabs: Slabs, cell: Address): string {
+  const shape = slabs.integer(cell, KEY_SHAPE);
+  const start = slabs.startOf(cell) + HEAD_BYTES;
+  return slabs.pageOf(cell).read(encodingOf(shape), start, start + keyBytesOf(shape));
+}
+
+export function hasKey(slabs: Slabs, cell: Address, key: string): boolean {
+  if (slabs.integer(cell, KEY_SHAPE) !== 2 * key.length) return keyIn(slabs, cell) === key;
+  const { bytes } = slabs.pageOf(cell);
+  const start = slabs.startOf(cell) + HEAD_BYTES;
+  for (let index = 0; index < key.length; index += 1)
+    if (bytes[start + index] !== key.charCodeAt(index)) return false;
+  return true;
+}
+
+/** As an index into {@link STORED_KINDS}. */
+export function kindIn(slabs: Slabs, cell: Address): number {
+  return slabs.integer(cell, VALUE_SHAPE) & 3;
+}
+
+export function recordIn(slabs: Slabs, cell: Address, shard: number, key: string): StoreRecord {
+  const shape = slabs.integer(cell, VALUE_SHAPE);
+  const kind = STORED_KINDS[shape & 3] as StoredKind;
+  const start = valueStartOf(slabs, cell);
+  const end = start + (shape >> 2);
+  const stamp = slabs.float(cell, STAMP);
+  const touched = slabs.float(cell, TOUCHED);
+  const used = slabs.float(cell, USED);
+  return {
+    kind,
+    shard,
+    key,
+    stamp,
+    touched,
+    used: used > Math.max(stamp, touched) ? used : 0,
+    term: slabs.float(cell, TERM),
+    guessedSince: slabs.float(cell, GUESSED_SINCE),
+    value: kind === "value" ? slabs.pageOf(cell).read("latin1", start, end) : undefined,
+    expiresAtMs: slabs.float(cell, EXPIRY),
+  };
+}
+
+export function versionIn(slabs: Slabs, cell: Address): RecordVersion {
+  return {
+    stamp: slabs.float(cell, STAMP),
+    touched: slabs.float(cell, TOUCHED),
+    term: slabs.float(cell, TERM),
+  };
+}
+
+/** What `sizeOf` gives for its record. */
+export function countedBytesIn(slabs: Slabs, cell: Address): number {
+  const keyLength = slabs.integer(cell, KEY_SHAPE) >> 1;
+  return ITEM_BYTES + keyLength + (slabs.integer(cell, VALUE_SHAPE) >> 2);
+}
+
+/** Its part of a copy's digest. Release 0.3.0 computes the same. */
+export function digestIn(slabs: Slabs, cell: Address): number {
+  const keyHash = slabs.integer(cell, KEY_HASH);
+  const version = (slabs.float(cell, STAMP) | 0) ^ Math.imul(slabs.float(cell, TOUCHED) | 0, 31);
+  return Math.imul(keyHash | 1, version ^ keyHash);
+}
+
+function valueStartOf(slabs: Slabs, cell: Address): number {
+  return slabs.startOf(cell) + HEAD_BYTES + keyBytesOf(slabs.integer(cell, KEY_SHAPE));
+}
+
+function shapeOf(key: string): number {
+  return 2 * key.length + Number(NOT_LATIN1.test(key));
+}
+
+function keyBytesOf(shape: number): number {
+  return (shape >> 1) << (shape & 1);
+}
+
+function encodingOf(shape: number): "latin1" | "utf16le" {
+  return shape & 1 ? "utf16le" : "latin1";
+}

@@ -1,0 +1,240 @@
+// The records of one copy, by key. Values stand in the order of their use, and tombstones in that of their arrival.
+//
+// Invariant: a key has at most one record, and the digest and the byte counts are sums over all records.
+
+import { keyHashOf } from "../../../routing/core/owner-set.js";
+import type { RecordVersion, StoreRecord } from "../model/store-record.js";
+import { asOf, keyOfPrefix, prefixIn } from "../model/store-record.js";
+import { CellList } from "./cell-list.js";
+import { KeyIndex } from "./key-index.js";
+import type { StoredKind } from "./record-cell.js";
+import * as cells from "./record-cell.js";
+import type { Address, Slabs } from "./slabs.js";
+import { NOWHERE } from "./slabs.js";
+
+/** After a look for expired values, the next waits this long for each value that it would visit. */
+const EXPIRY_PAUSE_MS = 0.05;
+
+/** Where the tables of one store keep their records. */
+export interface RecordMemory {
+  readonly slabs: Slabs;
+  readonly hashSeed: number;
+}
+
+/** Values and tombstones. */
+export class RecordTable {
+  readonly #shard: number;
+  readonly #slabs: Slabs;
+  readonly #owner: number;
+  readonly #onGrown: (bytes: number) => void;
+  readonly #index: KeyIndex;
+  /** One for each stored kind. */
+  #lists: readonly CellList[];
+  /** The lengths of the prefixes that have had a tombstone. */
+  readonly #prefixLengths = new Set<number>();
+  #digest = 0;
+  /** No value expires earlier. */
+  #expiresAtMs = Infinity;
+  #expiredAtMs = 0;
+
+  constructor(shard: number, { slabs, hashSeed }: RecordMemory, onGrown: (bytes: number) => void) {
+    this.#shard = shard;
+    this.#slabs = slabs;
+    this.#onGrown = onGrown;
+    this.#index = new KeyIndex(slabs, hashSeed);
+    this.#lists = cells.STORED_KINDS.map(() => new CellList(slabs));
+    this.#owner = slabs.addOwner((from, to) => {
+      this.#index.relink(from, to);
+      this.#listWith(to).onMoved(to);
+    });
+  }
+
+  get valueCount(): number {
+    return this.#values.size;
+  }
+
+  get size(): number {
+    return this.#index.size;
+  }
+
+  /** Never 0. */
+  get digest(): number {
+    return 1 + (this.#digest >>> 0);
+  }
+
+  /** The stamp at which the first value was last used; Infinity without values. */
+  get oldestUse(): number {
+    return this.valueCount === 0 ? Infinity : this.#useOf(this.#values.first);
+  }
+
+  /** The value that was used least recently. */
+  get oldest(): StoreRecord | undefined {
+    return this.valueCount === 0 ? undefined : this.#recordIn(this.#values.first);
+  }
+
+  bytesOf(kind: StoredKind): number {
+    return this.#listOf(kind).bytes;
+  }
+
+  /** Deletes come first, so that a merge knows the cleared prefixes before it meets their keys. */
+  keys(): string[] {
+    const keys: string[] = [];
+    for (const list of [this.#listOf("deleted"), this.#listOf("expired"), this.#values])
+      for (let cell = list.first; cell !== NOWHERE; cell = list.after(cell))
+        keys.push(cells.keyIn(this.#slabs, cell));
+    return keys;
+  }
+
+  /** For use within one step. Only the record that was just given may be removed meanwhile. */
+  *all(kind: StoredKind): Generator<StoreRecord> {
+    const list = this.#listOf(kind);
+    for (let cell = list.first; cell !== NOWHERE; ) {
+      const record = this.#recordIn(cell);
+      cell = list.after(cell);
+      yield record;
+    }
+  }
+
+  /** It reads no keys and no values. */
+  everyVersion(holds: (version: RecordVersion) => boolean): boolean {
+    return this.#lists.every((list) =>
+      list.cells().every((cell) => holds(cells.versionIn(this.#slabs, cell))),
+    );
+  }
+
+  /** Without a time, the record as it is stored. */
+  get(key: string, clockMs = 0): StoreRecord | undefined {
+    const cell = this.#index.find(key);
+    return cell === NOWHERE ? undefined : asOf(this.#recordIn(cell, key), clockMs);
+  }
+
+  /** Whether a later `clear` covers the value. */
+  isCleared({ kind, key, stamp }: StoreRecord): boolean {
+    if (kind !== "value") return false;
+    for (const length of this.#prefixLengths) {
+      const clear = this.get(keyOfPrefix(key.slice(0, length)));
+      if (clear !== undefined && clear.stamp > stamp) return true;
+    }
+    return false;
+  }
+
+  put(record: StoreRecord): void {
+    const { kind, key, expiresAtMs } = record;
+    if (kind === "forgotten") return this.remove(key);
+    const cell = this.#cellFor(record);
+    cells.writeVersion(this.#slabs, cell, record);
+    this.#count(cell, 1).push(cell);
+    if (kind === "value") this.#noteExpiry(expiresAtMs);
+    else if (prefixIn(key) !== undefined) this.#prefixLengths.add(key.length - 1);
+  }
+
+  remove(key: string): void {
+    const cell = this.#index.find(key);
+    if (cell !== NOWHERE) this.#free(cell);
+  }
+
+  /** Makes a value the most recently used one. Returns the stamp of its use before, if it is there. */
+  use(key: string, stamp: number): number | undefined {
+    const cell = this.#index.find(key);
+    if (cell === NOWHERE || this.#listWith(cell) !== this.#values) return undefined;
+    const before = this.#useOf(cell);
+    this.#values.moveToEnd(cell);
+    this.#slabs.setFloat(cell, cells.USED, stamp);
+    return before;
+  }
+
+  /** Transfers and merges add values out of order. No use is later than `stamp`, whatever another clock has said. */
+  sortByUse(stamp: number): void {
+    const values = this.#values;
+    for (const cell of values.cells().sort((a, b) => this.#useOf(a) - this.#useOf(b))) {
+      values.moveToEnd(cell);
+      if (this.#useOf(cell) > stamp) this.#slabs.setFloat(cell, cells.USED, stamp);
+    }
+  }
+
+  /** Replaces the expired values by tombstones. Returns the number of values that it has looked at. */
+  expire(clockMs: number): number {
+    const { valueCount } = this;
+    if (clockMs < Math.max(this.#expiresAtMs, this.#expiredAtMs + valueCount * EXPIRY_PAUSE_MS))
+      return 0;
+    this.#expiresAtMs = Infinity;
+    this.#expiredAtMs = clockMs;
+    for (let cell = this.#values.first; cell !== NOWHERE; ) {
+      const next = this.#values.after(cell);
+      const atMs = this.#slabs.float(cell, cells.EXPIRY);
+      if (atMs === 0 || atMs > clockMs) this.#noteExpiry(atMs);
+      else this.put(asOf(this.#recordIn(cell), clockMs));
+      cell = next;
+    }
+    return valueCount;
+  }
+
+  /** Frees all records. Nothing may be put afterwards. */
+  discard(): void {
+    for (const list of this.#lists) {
+      for (const cell of list.cells()) this.#slabs.free(cell);
+      this.#onGrown(-list.bytes);
+    }
+    this.#lists = this.#lists.map(() => new CellList(this.#slabs));
+    this.#index.clear();
+    this.#slabs.removeOwner(this.#owner);
+  }
+
+  get #values(): CellList {
+    return this.#lists[0] as CellList;
+  }
+
+  #listOf(kind: StoredKind): CellList {
+    return this.#lists[cells.STORED_KINDS.indexOf(kind)] as CellList;
+  }
+
+  #listWith(cell: Address): CellList {
+    return this.#lists[cells.kindIn(this.#slabs, cell)] as CellList;
+  }
+
+  #useOf(cell: Address): number {
+    return this.#slabs.float(cell, cells.USED);
+  }
+
+  #recordIn(cell: Address, key = cells.keyIn(this.#slabs, cell)): StoreRecord {
+    return cells.recordIn(this.#slabs, cell, this.#shard, key);
+  }
+
+  /** A cell with the record's key, which is in no list. */
+  #cellFor(record: StoreRecord): Address {
+    const { key } = record;
+    const slabs = this.#slabs;
+    const bytes = cells.cellBytesOf(record);
+    const old = this.#index.find(key);
+    if (old !== NOWHERE && slabs.suits(old, bytes)) {
+      this.#count(old, -1).remove(old);
+      return old;
+    }
+    if (old !== NOWHERE) this.#free(old);
+    const cell = slabs.allocate(bytes, this.#owner);
+    cells.writeKey(slabs, cell, key);
+    slabs.setInteger(cell, cells.KEY_HASH, keyHashOf(key));
+    this.#index.add(key, cell);
+    return cell;
+  }
+
+  #free(cell: Address): void {
+    this.#count(cell, -1).remove(cell);
+    this.#index.remove(cell);
+    this.#slabs.free(cell);
+  }
+
+  /** Returns the list of the cell's kind. */
+  #count(cell: Address, sign: 1 | -1): CellList {
+    const list = this.#listWith(cell);
+    const growth = sign * cells.countedBytesIn(this.#slabs, cell);
+    this.#digest = (this.#digest + sign * cells.digestIn(this.#slabs, cell)) | 0;
+    list.bytes += growth;
+    this.#onGrown(growth);
+    return list;
+  }
+
+  #noteExpiry(atMs: number): void {
+    if (atMs !== 0) this.#expiresAtMs = Math.min(this.#expiresAtMs, atMs);
+  }
+}

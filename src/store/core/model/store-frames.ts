@@ -1,0 +1,290 @@
+// What the members of a store send to each other. Times are on the sender's clock, which each frame carries, so the
+// receiver gets remaining lifetimes.
+
+import { keyHashOf } from "../../../routing/core/owner-set.js";
+import type { StoreRecord } from "./store-record.js";
+
+export const MAX_VALUE_BYTES = 1_048_576;
+/** A hundred years. */
+export const MAX_TTL_MS = 100 * 365 * 86_400_000;
+/** A frame takes no more items once it has this size. */
+export const FRAME_BYTES = 60_000;
+/** The keys of one `uses`. */
+export const MAX_USES = 512;
+
+export const OPERATIONS = [
+  "get",
+  "set",
+  "increment",
+  "touch",
+  "delete",
+  "clear",
+  "keys",
+  "take",
+  "deleteIf",
+  // A `get` that also takes the token to load an absent key, and the write that gives it back.
+  "reserve",
+  "fill",
+] as const;
+
+/** What a caller asks for. */
+export interface Operation {
+  readonly name: (typeof OPERATIONS)[number];
+  readonly shard: number;
+  /** For `clear` and `keys`, a prefix. */
+  readonly key: string;
+  /** The {@link hashOf} the key. */
+  readonly hash: number;
+  /** For `increment`, the amount as text. For `keys`, the last key of the page before, as JSON. */
+  readonly value: string | undefined;
+  /** 0 for none. */
+  readonly ttlMs: number;
+  /** For `reserve` and `fill`, the token. */
+  readonly ifVersion: number | undefined;
+  /** The age up to which a cached answer will do. A conditional touch may have lengthened its lifetime since. */
+  expiryLagMs?: number;
+}
+
+/** An operation on its way to a holder. */
+export interface Call {
+  readonly operation: Operation;
+  /** Rises with each call of one caller. */
+  readonly id: number;
+  /** The holder's claim. A call that outlives it is dropped, because its caller has turned to the next holder. */
+  readonly claimId: number;
+  /** The time that is left, and the time since it was made. */
+  readonly timeoutMs: number;
+  readonly ageMs: number;
+  /** The lowest id for which the caller still waits at this shard. */
+  readonly oldestId: number;
+  /**
+   * Set if a write follows unanswered reads of its key: the id of the last of them. The write leaves the old value as
+   * a receipt under that id, and the reads look there when they are repeated. Otherwise 0.
+   */
+  readonly readId: number;
+  /** The caller would cache the answer. */
+  readonly wantsGrant: boolean;
+}
+
+/** The result of a call. */
+export interface Answer {
+  readonly id: number;
+  readonly outcome: "done" | "absent" | "other-version" | "more-keys" | "full" | "no-number";
+  /** For `keys`, a page as JSON. */
+  readonly value: string | undefined;
+  readonly version: number;
+  readonly expiresAtMs: number;
+  /** The caller may cache it until it is revoked. */
+  readonly isGranted: boolean;
+}
+
+/** A process that calls, and the lowest id for which it still waits. */
+export interface Caller {
+  readonly caller: number;
+  readonly oldestId: number;
+}
+
+/** An answer that each copy keeps for a while, so that a repeated call takes no effect. */
+export interface Receipt extends Caller {
+  readonly shard: number;
+  readonly answer: Answer;
+  /** At its holder, until the write is committed. Such a receipt goes only to the backup. */
+  isPending?: boolean;
+}
+
+/** What a copy knows of one term. */
+export interface TermMark {
+  readonly term: number;
+  /** The copy has had every change of the term up to this stamp. */
+  readonly seen: number;
+  /** The stamp of the term's latest delete whose tombstone is forgotten, or 0. */
+  readonly forgotten: number;
+}
+
+/** What a copy has seen. `History` explains the fields. */
+export interface HistorySummary {
+  readonly isComplete: boolean;
+  readonly since: number;
+  readonly floor: number;
+  readonly wasLost: boolean;
+  readonly foldedUntil: number;
+  /** Undefined from release 0.3.0, and between the first and the last page. */
+  readonly marks: readonly TermMark[] | undefined;
+}
+
+/** What a copy says about itself. */
+export interface Summary extends HistorySummary {
+  /** Equal for copies with the same records. 0 equals nothing. */
+  readonly digest: number;
+  readonly highestStamp: number;
+  /** In a fill: the holder's present term, and the stamp of its latest change, acknowledged or not. */
+  readonly openTerm: number;
+  readonly openStamp: number;
+  /** As in `Copy`. */
+  readonly isRecovered: boolean;
+  readonly isAllSeen: boolean;
+}
+
+/** A holder that has failed, and may return with its copies. */
+export interface MissingHolder {
+  readonly address: string;
+  readonly missingForMs: number;
+}
+
+/** Names one adoption of one copy. */
+export interface Adoption {
+  readonly shard: number;
+  /** Rises within a tenure. */
+  readonly round: number;
+}
+
+export interface CallsFrame {
+  readonly kind: "calls";
+  readonly from: Caller;
+  readonly calls: Call[];
+  /** Receipts without an answer, which release the earlier ones of their shards. */
+  readonly releases: readonly Receipt[];
+}
+
+export interface AnswersFrame {
+  readonly kind: "answers";
+  readonly answers: Answer[];
+}
+
+/** A holder takes a member's copy, which from then on refuses all other holders. */
+export interface AdoptFrame extends Adoption {
+  readonly kind: "adopt";
+  readonly tenure: number;
+  readonly missing: readonly MissingHolder[];
+}
+
+/** Accepts an adoption. */
+export interface SummaryFrame extends Adoption {
+  readonly kind: "summary";
+  readonly previousRound: number;
+  readonly summary: Summary;
+  readonly receipts: readonly Receipt[];
+  readonly missing: readonly MissingHolder[];
+}
+
+/** The copy belongs to another holder. The round is 0 if writes are refused. */
+export interface RefusalFrame extends Adoption {
+  readonly kind: "refusal";
+}
+
+/** The holder asks for an adopted copy, or lets the member drop it. */
+interface OrderFrame extends Adoption {
+  readonly kind: "pull" | "release";
+}
+
+/** A part of a copy. The receipts follow the records. */
+export interface Page {
+  readonly shard: number;
+  readonly summary: Summary;
+  readonly records: readonly StoreRecord[];
+  readonly receipts: readonly Receipt[];
+  readonly isFirst: boolean;
+  readonly isLast: boolean;
+}
+
+/**
+ * `page` answers a pull, and `fill` goes to the backup. `same` is a fill without records, for an equal copy. `keep` goes
+ * to an heir.
+ */
+export interface PageFrame extends Adoption, Page {
+  readonly kind: "page" | "fill" | "same" | "keep";
+}
+
+/** Changes, for the backup. */
+export interface WritesFrame {
+  readonly kind: "writes";
+  readonly records: StoreRecord[];
+  readonly receipts: Receipt[];
+}
+
+/** Answers each page and each `writes`, in their order. */
+interface AckFrame {
+  readonly kind: "ack";
+}
+
+/** `renew` asks for a lease, with the time as its id. `revoked` answers a `revoke` whose id is not 0. */
+interface ReaderFrame {
+  readonly kind: "renew" | "revoked";
+  readonly id: number;
+}
+
+/** Answers a `renew`. */
+export interface LeaseFrame {
+  readonly kind: "lease";
+  readonly id: number;
+  readonly allowsCache: boolean;
+  /** The giver knows of no successor to any shard that the asker holds. */
+  readonly allowsOwn: boolean;
+}
+
+/** The reader must drop the entries whose keys have these hashes. */
+interface RevokeFrame {
+  readonly kind: "revoke";
+  readonly id: number;
+  readonly hashes: readonly number[];
+}
+
+/** These keys have been read. It goes from a reader to their holder, and from there to the backup. */
+interface UsesFrame {
+  readonly kind: "uses";
+  readonly keys: readonly string[];
+}
+
+/** Shows that a member's application runs. It belongs to no store. */
+interface PingFrame {
+  readonly kind: "ping" | "pong";
+}
+
+/** The frames that carry no calls and no copies. */
+export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
+
+export type FrameBody =
+  | Notice
+  | CallsFrame
+  | AnswersFrame
+  | AdoptFrame
+  | SummaryFrame
+  | RefusalFrame
+  | OrderFrame
+  | PageFrame
+  | WritesFrame
+  | AckFrame;
+
+/** A frame of one store. */
+export type StoreFrame = FrameBody & {
+  readonly type: "store";
+  readonly name: string;
+  readonly clockMs: number;
+};
+
+/** Signed, so that a Map keeps it without an allocation. */
+export function hashOf(key: string): number {
+  return keyHashOf(key) | 0;
+}
+
+export function shardOf(hash: number, shardCount: number): number {
+  return (hash >>> 0) % shardCount;
+}
+
+/** The clock of expiries. It is whole, and stays positive when a time of another member is moved onto it. */
+export function clockAt(now: number): number {
+  return 2 ** 42 + Math.floor(now);
+}
+
+/** Moves an expiry from one clock onto another. */
+export function shift(item: { expiresAtMs: number }, byMs: number): void {
+  if (item.expiresAtMs !== 0)
+    item.expiresAtMs = Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs));
+}
+
+/** The same for all expiries of a frame, whose items must not be shared. */
+export function shiftFrame(body: FrameBody | Page, byMs: number): void {
+  if ("answers" in body) for (const answer of body.answers) shift(answer, byMs);
+  if ("receipts" in body) for (const { answer } of body.receipts) shift(answer, byMs);
+  if ("records" in body) for (const record of body.records) shift(record, byMs);
+}
