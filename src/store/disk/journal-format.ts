@@ -4,7 +4,7 @@
 // constant, the CRC-32 of its content, and the content. Numbers of four bytes have the lowest first. The content is a
 // protobuf message whose fields are entries, in their order. A block takes effect whole or not at all.
 
-import { crc32 } from "node:zlib";
+import { crc32 } from "../../base/crc32.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
