@@ -25,6 +25,7 @@ import type { StepObserver } from "./world/observers.js";
 import { forkRandom } from "./world/random.js";
 import type { SimPeer } from "./world/sim-peer.js";
 import { Simulator } from "./world/simulator.js";
+import { combinedHash } from "./world/trace.js";
 
 /** Shards would triple the cost of larger runs. */
 const MOST_PEERS_WITH_SHARDS = 12;
@@ -140,7 +141,7 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     known: [],
     thrown,
     doubtfulRemovals: checkers.doubtfulRemovals,
-    traceHash: sim.traceHash,
+    traceHash: store ? combinedHash([sim.traceHash, store.traceHash]) : sim.traceHash,
     steps: sim.steps,
   };
 }

@@ -40,6 +40,7 @@ const GROUP_BYTES = 400;
 export interface StoreRunResult {
   readonly violation: Violation | undefined;
   readonly story: readonly string[];
+  readonly traceHash: string;
 }
 
 /** The seed alone determines the run. */
@@ -48,11 +49,12 @@ export async function playStoreRun(seed: number): Promise<StoreRunResult> {
   const { sim, story } = cluster;
   try {
     await play(cluster);
-    return { violation: undefined, story };
+    return { violation: undefined, story, traceHash: sim.traceHash };
   } catch (error) {
     const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
     cluster.tell(`BROKEN: store: ${message}`);
-    return { violation: { invariant: "store", atMs: sim.nowMs, message }, story };
+    const violation: Violation = { invariant: "store", atMs: sim.nowMs, message };
+    return { violation, story, traceHash: sim.traceHash };
   }
 }
 

@@ -27,6 +27,13 @@ export class Trace {
   }
 }
 
+/** One hash for several traces, in their order. */
+export function combinedHash(hashes: readonly string[]): string {
+  const trace = new Trace();
+  for (const digit of hashes.join("")) trace.add(0, 0, 0, Number.parseInt(digit, 16));
+  return trace.hash;
+}
+
 function hex(value: number): string {
   return (value >>> 0).toString(16).padStart(8, "0");
 }

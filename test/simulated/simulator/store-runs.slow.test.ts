@@ -46,6 +46,16 @@ test.each([
   expect((await playStoreRun(seed)).violation?.message).toMatch(/get from [^;]*$/);
 });
 
+test("the hash of a random run covers its store run", async () => {
+  const hashOfRun = async () =>
+    (await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true })).traceHash;
+  const hash = await hashOfRun();
+  expect(await hashOfRun()).toBe(hash);
+  // Only the store run takes keys.
+  vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
+  expect(await hashOfRun()).not.toBe(hash);
+});
+
 test("a random run fails with its store run, and tells that story", async () => {
   vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
   const failed = await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true });
