@@ -1,5 +1,6 @@
 // Runs the shutdown on a signal, and then ends the process.
 
+import asyncHooks from "node:async_hooks";
 import { constants } from "node:os";
 import { GossipError } from "../../base/core/errors.js";
 import { monotonicMs, nextTick } from "../../base/platform-timers.js";
@@ -44,8 +45,7 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
     if (underWay.size === 0) {
       process.on("uncaughtException", ignoreEndedWait);
-      if (process.listeners(signal).some((listener) => !ownListeners.has(listener)))
-        dropRepeat(signal);
+      dropRepeat(signal);
     }
     const ending = shutdown.run().finally(() => {
       underWay.delete(ending);
@@ -74,16 +74,25 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
 
 /**
  * Frameworks such as Nest raise the signal again when their hooks have run. A listener cannot tell who sent a signal,
- * so the repeat is dropped where it is sent.
+ * so the repeat is dropped where it is sent. Its sender has stopped listening, to get the signal's default action.
+ * A signal that a timer sends is a watchdog's, and passes.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
+  const others = process.listeners(signal).filter((listener) => !ownListeners.has(listener));
+  if (others.length === 0) return;
   const kill = process.kill.bind(process);
   expectedRepeat = signal;
   process.kill = (pid, sent = "SIGTERM") => {
     if (pid !== process.pid || sent !== expectedRepeat) return kill(pid, sent);
+    const hasWithdrawn = others.some((listener) => !process.listeners(signal).includes(listener));
+    if (!hasWithdrawn || isInTimerCallback()) return kill(pid, sent);
     expectedRepeat = undefined;
     return true;
   };
+}
+
+function isInTimerCallback(): boolean {
+  return asyncHooks.executionAsyncResource().constructor?.name === "Timeout";
 }
 
 /** A shutdown ends waits such as `await peer.ready()`. Their errors would end the process before it has saved its data. */

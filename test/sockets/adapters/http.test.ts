@@ -83,15 +83,19 @@ test("a second signal ends the process at once, whatever the first one waits for
 
 test.each([
   ["one repeat is ignored", "repeat()", "down\n"],
+  ["a repeat after a clean-up is ignored", "pause(1).then(repeat)", "down\n"],
+  ["a watchdog's timer ends the process", "setTimeout(repeat, 1)", ""],
+  ["a sender that still listens ends the process", 'process.on("SIGTERM", listener); repeat()', ""],
   ["a second repeat ends the process", "repeat(); repeat()", ""],
   ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
 ])("beside a framework's listener, %s", async (_, listener, stdout) => {
   const program = `
     import { execSync } from "node:child_process";
+    import { setTimeout as pause } from "node:timers/promises";
     import { Peer } from "gossip";
     import { shutDownOnSignal } from "gossip/http";
     const repeat = () => process.kill(process.pid, "SIGTERM");
-    process.once("SIGTERM", () => { ${listener} });
+    process.once("SIGTERM", function listener() { ${listener} });
     const peer = Peer.start({ address: "127.0.0.1:0" });
     shutDownOnSignal(peer, { noticeMs: ${stdout ? 100 : 600_000}, onShutdown: () => console.log("down") });
     repeat();`;
