@@ -30,13 +30,15 @@ export class KeyvStore extends EventEmitter {
   /** Keyv 4 and 5 iterate only over the dialects that they know. */
   readonly opts = { dialect: "redis", url: "" };
   readonly #report: Report;
+  readonly #isEvicting: boolean;
   #prefix = { namespace: "", text: '""' };
 
   /** @internal */
-  constructor(store: Store, report: Report) {
+  constructor(store: Store, report: Report, isEvicting: boolean) {
     super();
     this.store = store;
     this.#report = report;
+    this.#isEvicting = isEvicting;
   }
 
   /** A value, or undefined. */
@@ -44,15 +46,17 @@ export class KeyvStore extends EventEmitter {
     return await this.store.get(this.#keyOf(key));
   }
 
-  /** Writes a value. Without a lifetime in milliseconds it gets the store's. A failed write deletes the key. */
+  /** Writes a value. Without a lifetime in milliseconds it gets the store's. In a store that evicts, a failed write deletes the key. */
   async set(key: string, value: KeyvData, ttl?: number): Promise<boolean> {
     if (ttl !== undefined && ttl < 0) return await this.delete(key).then(() => true);
     const stored = this.#keyOf(key);
     try {
       return await this.store.set(stored, value, { ttlMs: Number(ttl) || undefined });
     } catch (error) {
-      // Keyv swallows the error, so the application would go on reading the value that it has replaced.
       this.#report(`a write to the store ${this.store.name} failed`, error);
+      // A store that refuses may have the only copy of the old value.
+      if (!this.#isEvicting) throw error;
+      // Keyv swallows the error, so the application would go on reading the value that it has replaced.
       const deleted = this.store.delete(stored).catch(() => {});
       const hasTimedOut =
         error instanceof GossipError && ["NOT_OWNER", "REQUEST_FAILED"].includes(error.code);
@@ -128,5 +132,5 @@ export class KeyvStore extends EventEmitter {
  */
 export function keyvStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): KeyvStore {
   const store = openStore(peer, DEFAULT_STORES.cache, options);
-  return new KeyvStore(store, reporter(peer, options));
+  return new KeyvStore(store, reporter(peer, options), options.whenFull !== "refuse");
 }

@@ -1,6 +1,7 @@
 // The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
 
 import { kept } from "../../base/callbacks.js";
+import { warnOnce } from "../../base/logger.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
 import {
@@ -15,7 +16,7 @@ import { fittingKey, hashOf } from "../stores/store-keys.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
-  /** Limiters with the same prefix share their counters. Without one, limiters with different rules count apart. */
+  /** Limiters with the same prefix share their counters. Without one, a limiter's keys depend on its rule and on the peer's other limiters. */
   readonly prefix?: string | undefined;
 }
 
@@ -34,16 +35,22 @@ interface Group {
   firstSuffix?: string;
 }
 
+const COLLISION_WARNING =
+  "rate limiters without a prefix collide, so their keys depend on the limiters of this process, " +
+  "and a process with other limiters counts separately: give each limiter's store a prefix";
+
 const groupsByPeer = new WeakMap<Peer, Map<string, Group>>();
 
 /** Counters with a fixed window. */
 export class Counters {
   readonly store: Store;
   readonly #peer: Promise<Peer>;
+  readonly #hasPrefix: boolean;
 
-  constructor(peer: PeerOrPromise, { prefix: _, ...options }: RateLimitOptions) {
+  constructor(peer: PeerOrPromise, { prefix, ...options }: RateLimitOptions) {
     this.store = openStore(peer, DEFAULT_STORES.rateLimits, options);
     this.#peer = started(peer);
+    this.#hasPrefix = prefix !== undefined;
   }
 
   /**
@@ -65,6 +72,7 @@ export class Counters {
       groupsByPeer.set(peer, groups.set(name, group));
       if (settings === "unknown") group.unknownRuleCount += 1;
       group.hasOtherRules ||= rule !== group.firstRule;
+      if (group.hasOtherRules && !this.#hasPrefix) warnOnce(peer.logger, COLLISION_WARNING);
       return { rule, group };
     });
     void kept(registered);

@@ -7,6 +7,7 @@ import { keyvStore } from "gossip/keyv";
 import {
   expressRateLimitStore,
   fastifyRateLimitStore,
+  flexibleRateLimiter,
   nestThrottlerStorage,
 } from "gossip/rate-limit";
 import { expect, test, vi } from "vitest";
@@ -27,6 +28,75 @@ function fastifyLimiter(peer, rule: object, options = {}) {
   const store = "routeInfo" in rule ? root.child(rule) : root;
   return async () => (await promisify((done) => store.incr("ada", done, HOUR_MS))()).current;
 }
+
+/** Stands in for rate-limiter-flexible, whose base class keeps the settings. */
+class FlexibleBase {
+  constructor(settings: object) {
+    Object.assign(this, settings);
+  }
+}
+
+function flexibleLimiter(peer, rule: object) {
+  const library = { RateLimiterRedis: class extends FlexibleBase {}, RateLimiterRes: class {} };
+  const limiter = new (flexibleRateLimiter(peer, library))(rule);
+  return async () => (await limiter._upsert("ada", 1, HOUR_MS, false)).value;
+}
+
+function spyLogger() {
+  return { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+}
+
+test.each([
+  [
+    "Express",
+    expressLimiter,
+    {
+      windowMs: 2 * HOUR_MS,
+      limit: 4,
+      keyGenerator: () => "ada",
+      skip: () => false,
+      skipFailedRequests: true,
+      skipSuccessfulRequests: true,
+      requestWasSuccessful: () => true,
+    },
+  ],
+  [
+    "Fastify",
+    fastifyLimiter,
+    {
+      max: 4,
+      timeWindow: HOUR_MS,
+      continueExceeding: true,
+      exponentialBackoff: true,
+      keyGenerator: () => "ada",
+      nameSpace: "login",
+    },
+  ],
+  ["flexible", flexibleLimiter, { points: 4, duration: 60, blockDuration: 60 }],
+])(
+  "%s limiters that differ in any one field of their rule count apart",
+  async (_, limiter, fields) => {
+    const peer = await startPeer({ logger: spyLogger() });
+    await limiter(peer, {})();
+    for (const [name, value] of Object.entries(fields))
+      expect(await limiter(peer, { [name]: value })(), name).toBe(1);
+    expect(await limiter(peer, {})()).toBe(2);
+  },
+);
+
+test.each([
+  ["Express", expressLimiter, [{}, { skipFailedRequests: true }, { skipSuccessfulRequests: true }]],
+  ["Fastify", fastifyLimiter, [{ max: 3 }, { max: 4 }, { max: 5 }]],
+])("%s limiters that collide without a prefix cause one warning", async (_, limiter, rules) => {
+  const logger = spyLogger();
+  const peer = await startPeer({ logger });
+  const warnings = () => logger.warn.mock.calls.filter(([, text]) => text.includes("prefix"));
+  for (const rule of rules) await limiter(peer, { ...rule, routeInfo: {} }, { prefix: "login" })();
+  for (const rule of [rules[0], rules[0]]) await limiter(peer, rule)();
+  expect(warnings()).toHaveLength(0);
+  for (const rule of rules) await limiter(peer, rule)();
+  expect(warnings()).toHaveLength(1);
+});
 
 test.each([
   ["Express", expressLimiter, [{}, { skipSuccessfulRequests: true }]],
@@ -85,16 +155,17 @@ test("a refund that fails is reported, and does not reject", async () => {
 });
 
 test.each([
-  ["INVALID_VALUE", 1_100_000],
-  ["STORE_FULL", 200_000],
-])(
-  "a cache write that fails with %s deletes the old value, and is reported",
-  async (code, length) => {
+  [undefined, "INVALID_VALUE", undefined, 1_100_000],
+  ["refuse", "INVALID_VALUE", "old", 1_100_000],
+  ["refuse", "STORE_FULL", "old", 200_000],
+] as const)(
+  "with whenFull %s, a Keyv write that fails with %s leaves the value %s, and is reported",
+  async (whenFull, code, left, length) => {
     const onError = vi.fn();
-    const cache = keyvStore(startPeer(), { onError, maxBytes: 100_000, whenFull: "refuse" });
+    const cache = keyvStore(startPeer(), { onError, maxBytes: 100_000, whenFull });
     await cache.set("page", "old");
     await expect(cache.set("page", "x".repeat(length))).rejects.toMatchObject({ code });
-    expect(await cache.get("page")).toBeUndefined();
+    expect(await cache.get("page")).toBe(left);
     expect(onError).toHaveBeenCalledWith(expect.objectContaining({ code }));
   },
 );
@@ -128,7 +199,7 @@ test("a loaded session has the expiry of its last touch, and costs no call of th
 });
 
 test("the warning for an option of a Redis store names its counterpart", async () => {
-  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const logger = spyLogger();
   sessionStore(await startPeer({ logger }), { prefix: "shop:", ttl: 60 });
   expect(logger.warn.mock.calls.join()).toMatch(
     /prefix: give name.*ttl: give ttlMs, in milliseconds/,
