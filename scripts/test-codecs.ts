@@ -5,14 +5,14 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { dirname, relative } from "node:path";
 import { buf } from "./buf.js";
+import { filesIn } from "./files-in.js";
 
 const TEMPLATE = "test/buf.gen.yaml";
 const FOLDER = "test/gen";
@@ -35,13 +35,6 @@ export function setup(): void {
   } finally {
     rmSync(scratch, { recursive: true });
   }
-}
-
-function filesIn(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => join(entry.parentPath, entry.name))
-    .sort();
 }
 
 /** Covers the output too, because a checkout of an older commit replaces or deletes it. */

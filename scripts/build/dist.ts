@@ -1,8 +1,9 @@
 // The files of a build, and how they get into dist/.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { type BuildOptions, build } from "esbuild";
+import { filesIn } from "../files-in.js";
 
 export interface BuiltFile {
   readonly path: string;
@@ -65,8 +66,7 @@ export function writeDist(
     writeFileSync(path, bytes, { mode: bytes.toString("utf8", 0, 2) === "#!" ? 0o755 : 0o644 });
   }
   const written = new Set(files.map(({ path }) => resolve(path)));
-  for (const entry of readdirSync("dist", { recursive: true, withFileTypes: true })) {
-    const path = resolve(join(entry.parentPath, entry.name));
-    if (entry.isFile() && isReplaced(path) && !written.has(path)) rmSync(path);
+  for (const path of filesIn(resolve("dist"))) {
+    if (isReplaced(path) && !written.has(path)) rmSync(path);
   }
 }

@@ -1,6 +1,6 @@
 // `gossip members`: the members that an agent lists, once or as they change.
 
-import { styleText } from "node:util";
+import util from "node:util";
 import { type Command, Option } from "commander";
 import { printable } from "gossip/internal/peer.js";
 import type { Member, WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -176,7 +176,8 @@ function showAnswer(
 function shownTable(members: readonly Member[], flags: MembersFlags): string {
   const { header } = flags;
   const lines = fitted(memberTable(members, agentNowMs(flags), { header })).split("\n");
-  if (!hasColors()) return lines.join("\n");
+  // Node.js has `styleText` from 20.12 on.
+  if (!hasColors() || util.styleText === undefined) return lines.join("\n");
   const offset = header ? 1 : 0;
   return lines.map((line, index) => colored(line, members[index - offset]?.status)).join("\n");
 }
@@ -184,11 +185,11 @@ function shownTable(members: readonly Member[], flags: MembersFlags): string {
 function colored(line: string, status: MemberStatus | undefined): string {
   switch (status) {
     case MemberStatus.SUSPECTED:
-      return styleText("yellow", line);
+      return util.styleText("yellow", line);
     case MemberStatus.FAILED:
-      return styleText("red", line);
+      return util.styleText("red", line);
     case MemberStatus.LEFT:
-      return styleText("dim", line);
+      return util.styleText("dim", line);
     default:
       return line;
   }
