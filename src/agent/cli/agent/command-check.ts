@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import type { Readable } from "node:stream";
-import { type ProgramEnd, programEnd } from "./program-run.js";
+import { type ProgramEnd, programEnd, SUPERVISED } from "./program-run.js";
 import type { Check, CheckResult } from "./service-health.js";
 
 /** Only the end of the output is kept, for the failure reason. */
@@ -11,9 +11,10 @@ const MAX_OUTPUT_CHARACTERS = 1_024;
 /** Runs `command` in a shell. The command and its children end with the check. */
 export function commandCheck(command: string): Check {
   return async (signal) => {
-    const child = spawn("/bin/sh", ["-c", command], {
+    const child = spawn(command, {
+      shell: true,
       stdio: ["ignore", "pipe", "pipe"],
-      detached: true,
+      ...SUPERVISED,
     });
     // Despite their type, the pipes are undefined when file descriptors run out.
     const pipes: readonly (Readable | undefined)[] = [child.stdout, child.stderr];

@@ -101,8 +101,9 @@ export function fileWriter(descriptor: number): WriteLine {
 }
 
 function isFile(): boolean {
+  if (process.stdout.isTTY) return false;
   const stats = fstatSync(STANDARD_OUTPUT);
-  return !process.stdout.isTTY && !stats.isFIFO() && !stats.isSocket();
+  return !stats.isFIFO() && !stats.isSocket();
 }
 
 /**

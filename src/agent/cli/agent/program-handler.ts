@@ -11,7 +11,7 @@ import {
 import { jsonOrBytes } from "../common/json-or-bytes.js";
 import { formatDuration } from "../output/output.js";
 import { failureText } from "./command-check.js";
-import { programEnd } from "./program-run.js";
+import { programEnd, SUPERVISED } from "./program-run.js";
 
 /** Programs of one handler that run at once; further requests wait for their turn. */
 export const PROGRAM_CONCURRENCY = 4;
@@ -20,7 +20,7 @@ const MAX_ANSWER_BYTES = 1_048_576;
 /** Only the end of standard error is kept, for the failure reason. */
 const MAX_ERROR_CHARACTERS = 1_024;
 /** The only variables that a program inherits: the agent's environment may hold secrets. */
-const PASSED_VARIABLES = ["PATH", "HOME", "USER", "LANG", "TZ", "TMPDIR"];
+const PASSED_VARIABLES = ["PATH", "HOME", "USER", "LANG", "TZ", "TMPDIR", "PATHEXT", "COMSPEC"];
 
 /** Runs the program for each request. The command is split at whitespace, without a shell. */
 export function programHandler(
@@ -107,7 +107,7 @@ async function runProgram(command: string, task: ProgramTask): Promise<Buffer> {
   const tooMuch = new AbortController();
   const child = spawn(program, words, {
     stdio: ["pipe", "pipe", "pipe"],
-    detached: true,
+    ...SUPERVISED,
     env: { ...passedVariables(), ...variables },
   });
   const chunks: Buffer[] = [];

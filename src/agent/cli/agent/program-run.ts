@@ -1,9 +1,14 @@
-// Supervises a program in its own process group, so that its children end with it.
+// Supervises a program so that its children end with it.
 
-import type { ChildProcess } from "node:child_process";
+import { type ChildProcess, execFile, type SpawnOptions } from "node:child_process";
 
 /** How long output may still arrive after the program exits. */
 const OUTPUT_GRACE_MS = 100;
+const HAS_GROUPS = process.platform !== "win32";
+const KILLED = { code: null, signalName: "SIGKILL" } as const;
+
+/** Gives a program its own process group. On Windows, `detached` would open a console window instead. */
+export const SUPERVISED = { detached: HAS_GROUPS, windowsHide: true } satisfies SpawnOptions;
 
 /** How a program ended, or why it never ran. */
 export type ProgramEnd =
@@ -15,30 +20,25 @@ export type ProgramEnd =
   | { readonly type: "not-run"; readonly error: Error };
 
 /**
- * Waits for a program that was started `detached` to exit, and for its remaining output. Kills its
- * process group when `signal` aborts.
+ * Waits for a program that was started with {@link SUPERVISED} to exit, and for its remaining output. Kills it
+ * and its children when `signal` aborts.
  */
 export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<ProgramEnd> {
   return new Promise((resolve) => {
-    const killGroup = (): void => {
-      if (child.pid === undefined) return;
-      try {
-        process.kill(-child.pid, "SIGKILL");
-      } catch {
-        // The whole group has already exited.
-      }
-    };
+    const kill = (): void => (HAS_GROUPS ? killGroup(child) : killTree(child));
     const end = (how: ProgramEnd): void => {
-      signal.removeEventListener("abort", killGroup);
+      signal.removeEventListener("abort", kill);
       // Despite their type, the pipes are undefined when file descriptors run out.
       for (const pipe of child.stdio ?? []) pipe?.destroy();
       resolve(how);
     };
-    signal.addEventListener("abort", killGroup);
+    signal.addEventListener("abort", kill);
     child.once("error", (error) => end({ type: "not-run", error }));
     child.once("exit", (code, signalName) => {
-      killGroup();
-      const finish = (): void => end({ type: "ended", code, signalName });
+      kill();
+      // Windows reports a kill as an ordinary exit code.
+      const how = !HAS_GROUPS && signal.aborted ? KILLED : { code, signalName };
+      const finish = (): void => end({ type: "ended", ...how });
       // A process that left the group may hold the pipes open forever.
       const timer = setTimeout(finish, OUTPUT_GRACE_MS);
       child.once("close", () => {
@@ -46,6 +46,22 @@ export function programEnd(child: ChildProcess, signal: AbortSignal): Promise<Pr
         finish();
       });
     });
-    if (signal.aborted) killGroup();
+    if (signal.aborted) kill();
   });
+}
+
+function killGroup({ pid }: ChildProcess): void {
+  if (pid === undefined) return;
+  try {
+    process.kill(-pid, "SIGKILL");
+  } catch {
+    // The whole group has already exited.
+  }
+}
+
+/** Windows finds the children only while the program runs. Afterwards its id may belong to another process. */
+function killTree(child: ChildProcess): void {
+  if (child.pid === undefined || (child.exitCode ?? child.signalCode) !== null) return;
+  const flags = ["/pid", String(child.pid), "/t", "/f"];
+  execFile("taskkill", flags, { windowsHide: true }, () => child.kill("SIGKILL"));
 }

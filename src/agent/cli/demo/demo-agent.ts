@@ -8,6 +8,8 @@ import type { Actions, MemberSetup, Outcome } from "./demo-member.js";
 /** Relative to this file's place in the build; see scripts/build/code.ts. */
 const MEMBER = fileURLToPath(new URL("../cli/demo/demo-member.js", import.meta.url));
 
+export type Ending = "kill" | "leave";
+
 /** Controls one process. */
 export class DemoAgent {
   readonly name: string;
@@ -51,9 +53,11 @@ export class DemoAgent {
     return this.#valueOf(id) as Promise<Awaited<ReturnType<Actions[Name]>>>;
   }
 
-  /** SIGTERM makes it leave. Resolves once the process has ended. */
-  end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
-    this.#child.kill(signal);
+  /** Resolves once the process has ended. */
+  end(how: Ending): Promise<void> {
+    if (how === "kill") this.#child.kill("SIGKILL");
+    // Not by SIGTERM, which kills on Windows. The process may end before it answers.
+    else this.call("leave").catch(() => {});
     return this.ended;
   }
 

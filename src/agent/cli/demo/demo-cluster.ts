@@ -2,7 +2,7 @@
 
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { CommandFailed } from "../common/command-failed.js";
-import { DemoAgent } from "./demo-agent.js";
+import { DemoAgent, type Ending } from "./demo-agent.js";
 
 /** The first shows the dashboard, and the others join through it. */
 export const NAMES = ["alice", "bob", "carol", "dave", "erin"] as const;
@@ -48,8 +48,8 @@ export class DemoCast {
   }
 
   /** Ends all processes, and prevents new ones from starting. */
-  async end(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
+  async end(how: Ending): Promise<void> {
     this.#isOver = true;
-    await Promise.all(this.agents.map((agent) => agent.end(signal)));
+    await Promise.all(this.agents.map((agent) => agent.end(how)));
   }
 }

@@ -96,6 +96,10 @@ const actions = {
     return users.filter((user, index) => found[index] === `cart of ${user}`).length;
   },
   runsSingleton: () => billing?.isRunning === true,
+  async leave(): Promise<void> {
+    await peer.leave();
+    process.exit(0);
+  },
 };
 
 const send = (outcome: Outcome): void => void process.send?.(outcome, () => {});
@@ -110,5 +114,4 @@ process.on("message", async ([id, action, args]: [number, keyof Actions, unknown
 const told = Promise.race([once(process, "SIGTERM"), admin.left]);
 send({ id: 0, value: { address: peer.address, admin: admin.address } });
 await told;
-await peer.leave();
-process.exit(0);
+await actions.leave();

@@ -76,7 +76,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
   const { name, address } = victim;
   await scene(`${name} holds sessions, runs the singleton "billing", and is killed (kill -9).`);
   await step("crash", `the other four have noticed that ${name} is dead`, async () => {
-    await victim.end("SIGKILL");
+    await victim.end("kill");
     await everyone((agent) => agent.call("seesStatus", address, "failed"));
   });
   await step("singleton", "the singleton runs at another process", () => singletonHolder(cast));
@@ -90,7 +90,7 @@ export async function playRound(stage: Stage, round: number): Promise<void> {
 
   await scene("erin is told to leave.");
   await step("leave", "those who stay know that she left, and did not crash", async () => {
-    await erin.end("SIGTERM");
+    await erin.end("leave");
     await everyone((agent) => agent.call("seesStatus", erin.address, "left"));
   });
 }

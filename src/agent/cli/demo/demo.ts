@@ -42,7 +42,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
   const quitter = new AbortController();
   const quit = (): void => {
     quitter.abort();
-    void cast.end("SIGKILL");
+    void cast.end("kill");
   };
   for (const signal of END_SIGNALS) process.on(signal, quit);
   const tell = json === true ? tellPrograms : tellPeople;
@@ -53,7 +53,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
     // Quitting interrupts the current step; that is expected.
     if (!quitter.signal.aborted) throw error;
   } finally {
-    await cast.end("SIGKILL");
+    await cast.end("kill");
     for (const signal of END_SIGNALS) process.off(signal, quit);
   }
   if (!quitter.signal.aborted) return;
@@ -64,7 +64,7 @@ async function demo({ once, json }: DemoFlags): Promise<void> {
 async function playOnce(stage: Stage): Promise<void> {
   await open(stage);
   await playRound(stage, 1);
-  await stage.cast.end("SIGTERM");
+  await stage.cast.end("leave");
   stage.tell({ type: "end", text: "The others have left too. All went as it should." });
 }
 
