@@ -19,6 +19,8 @@ const NEEDS_A_PROCESS =
   /\bvi\.(?!fn|waitFor)|prototype\b|getActiveResourcesInfo|memoryUsage|process\.(on|env)|node:(inspector|v8|async_hooks)/;
 const ISOLATED = ["src", "test"]
   .flatMap((folder) => readdirSync(folder, { recursive: true }).map((file) => `${folder}/${file}`))
+  // They serve as patterns, in which the backslash of Windows would be an escape.
+  .map((file) => file.replaceAll("\\", "/"))
   .filter((file) => file.endsWith(".test.ts") && NEEDS_A_PROCESS.test(readFileSync(file, "utf8")));
 const NOT_QUICK = [
   "**/*.slow.test.ts",

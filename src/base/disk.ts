@@ -1,9 +1,9 @@
 // The files of a data directory, real or simulated. Every method fails with the system's error.
 
 import { closeSync, constants, openSync, unlinkSync, writeSync } from "node:fs";
-import { readdir, rename, unlink } from "node:fs/promises";
+import { readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { flushPath, readRegularChunks, replaceRegularFile } from "./regular-file.js";
+import { flushPath, readRegularChunks, renameFile, replaceRegularFile } from "./regular-file.js";
 
 const FILE_MODE = 0o600;
 
@@ -55,7 +55,7 @@ export function realDisk(dir: string): Disk {
       name === undefined
         ? flushPath(dir, "directory").catch(() => {})
         : flushPath(pathOf(name), "file"),
-    rename: (from, to) => rename(pathOf(from), pathOf(to)),
+    rename: (from, to) => renameFile(pathOf(from), pathOf(to)),
     remove: (name) => unlink(pathOf(name)),
     removeNow: (name) => unlinkSync(pathOf(name)),
   };

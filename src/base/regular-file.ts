@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, rename, stat, unlink, writeFile } from "node:fs/promises";
 import { thrownCode } from "./core/thrown.js";
+import { pause } from "./platform-timers.js";
 
 const MIB = 1_048_576;
 const CHUNK_BYTES = 65_536;
@@ -16,6 +17,9 @@ const CANNOT_FLUSH: ReadonlySet<string | undefined> = new Set([
   "ENOTSUP",
   "EOPNOTSUPP",
 ]);
+/** The error codes of Windows for a file that another program has open. */
+const IN_USE: ReadonlySet<string | undefined> = new Set(["EPERM", "EACCES", "EBUSY"]);
+const RENAME = { tries: 20, pauseMs: 50 };
 
 /** How a file is read. */
 export interface ReadRule {
@@ -100,12 +104,29 @@ export async function replaceRegularFile(
   const file = await open(temporary, flags, mode);
   try {
     const isFlushed = await written(file, content);
-    beforeReplacing();
-    await rename(temporary, path);
+    await renameFile(temporary, path, beforeReplacing);
     return isFlushed;
   } catch (error) {
     await unlink(temporary).catch(() => {});
     throw error;
+  }
+}
+
+/** Windows refuses to rename while another program, such as a virus scanner, reads either file. This waits a second for it. */
+export async function renameFile(
+  from: string,
+  to: string,
+  beforeEachTry: () => void = () => {},
+): Promise<void> {
+  for (let tries = 1; ; tries += 1) {
+    beforeEachTry();
+    try {
+      return await rename(from, to);
+    } catch (error) {
+      const isInUse = process.platform === "win32" && IN_USE.has(thrownCode(error));
+      if (!isInUse || tries === RENAME.tries) throw error;
+    }
+    await pause(RENAME.pauseMs);
   }
 }
 

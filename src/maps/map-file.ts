@@ -1,7 +1,7 @@
 // Keeps the maps in the data directory. Changes go to a journal, which is folded into the map file when it has
 // outgrown that, and at the stop. Errors are logged and counted, and do not stop the peer.
 
-import { copyFile, readdir, rename, unlink } from "node:fs/promises";
+import { copyFile, readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { thrownCode, thrownText, unlessMissing } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
@@ -9,6 +9,7 @@ import {
   appendRegularFile,
   type FileReading,
   readRegularFile,
+  renameFile,
   replaceRegularFile,
 } from "../base/regular-file.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -161,8 +162,8 @@ export class MapFile {
 
   /** Changes the suffix of the map file and of its journal. */
   async #move(from: string, to: string): Promise<void> {
-    await rename(this.#file + from, this.#file + to);
-    await rename(this.#journal + from, this.#journal + to).catch(unlessMissing);
+    await renameFile(this.#file + from, this.#file + to);
+    await renameFile(this.#journal + from, this.#journal + to).catch(unlessMissing);
   }
 
   async #load({ maps, checksum, byteLength }: MapReading & { type: "maps" }): Promise<void> {

@@ -3,15 +3,16 @@
 
 import type { Cluster } from "node:cluster";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
-import { readdir, readFile, stat } from "node:fs/promises";
-import { createServer, type Server } from "node:net";
+import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { builtinModule } from "../base/builtin-module.js";
 import { formatAddress, parseAddress, parseListenAddress } from "../base/core/address.js";
 import { namedSource, type SeedSource } from "./discovery/seed-source.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import type { ResolvedOptions } from "./options/options.js";
 import { SNAPSHOT_NAME } from "./storage/data-dir.js";
+import type { HeldSocket } from "./storage/local-socket.js";
+import { markedPorts, markPort } from "./worker-markers.js";
 
 const MAX_WORKERS = 256;
 const OFFSETS = Array.from({ length: MAX_WORKERS }, (_, offset) => offset);
@@ -22,8 +23,7 @@ export function mayMove({ listenRetryMs, advertiseAddress }: ResolvedOptions): b
   if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
   if (process.env["pm_id"] !== undefined) return true;
   if (process.send === undefined) return false;
-  // Loaded late, and not by `import()`, which fails in a `node:vm` context.
-  return (process.getBuiltinModule("node:cluster") as unknown as Cluster).isWorker;
+  return (builtinModule("node:cluster") as unknown as Cluster).isWorker;
 }
 
 /**
@@ -42,16 +42,14 @@ export async function workerDirs(dataDir: string): Promise<string[]> {
   return dirs.sort((a, b) => (savedAtMs.get(b) ?? 0) - (savedAtMs.get(a) ?? 0));
 }
 
-/**
- * The ports that the workers of one machine share. A worker that has moved holds an abstract socket, which Linux lists
- * until its process ends. So a worker that later gets the first port can tell its siblings from unrelated peers.
- */
+/** The ports that the workers of one machine share. */
 export class WorkerPorts {
   readonly addresses: readonly string[];
   readonly #options: ResolvedOptions;
+  readonly #ports: readonly number[];
   readonly #first: number;
   readonly #prefix: string;
-  #marker: Server | undefined;
+  #marker: HeldSocket | undefined;
 
   /** Undefined on a random port, and without a name, keys or TLS, where siblings could be of another cluster. */
   static of(options: ResolvedOptions): WorkerPorts | undefined {
@@ -63,8 +61,8 @@ export class WorkerPorts {
   private constructor(options: ResolvedOptions) {
     const { address, cluster } = options;
     const { host = "", port = 0 } = parseListenAddress(address) ?? {};
-    const ports = OFFSETS.map((offset) => port + offset).filter((each) => each <= 65_535);
-    this.addresses = ports.map((each) => formatAddress(host, each));
+    this.#ports = OFFSETS.map((offset) => port + offset).filter((each) => each <= 65_535);
+    this.addresses = this.#ports.map((each) => formatAddress(host, each));
     this.#options = options;
     this.#first = port;
     const hash = createHash("sha256").update(`${address} ${cluster}`).digest("hex");
@@ -74,24 +72,22 @@ export class WorkerPorts {
   /** Announces the port that this worker got. Returns the source of its siblings, if it has any. */
   async occupy(port: number): Promise<SeedSource[]> {
     if (port === this.#first) {
-      if ((await this.#marked()).length === 0) return [];
-    } else if (process.platform === "linux") {
-      this.#marker = createServer((socket) => socket.destroy()).on("error", () => {});
-      this.#marker.listen({ path: `\0${this.#prefix}${port}`, exclusive: true }).unref();
+      if ((await markedPorts(this.#prefix, this.#ports)).length === 0) return [];
+    } else {
       // Without the marker, siblings wait until this worker dials them.
-      await once(this.#marker, "listening").catch(() => {});
+      this.#marker = await markPort(this.#prefix, port).catch(() => undefined);
     }
     const name = `workers://${advertisedAddress(this.#options, this.#first)}`;
     return [namedSource(name, () => this.#siblings(port))];
   }
 
   release(): void {
-    this.#marker?.close();
+    void this.#marker?.release();
   }
 
   async #siblings(port: number): Promise<string[]> {
     const upToOwn = OFFSETS.slice(0, port - this.#first + 1).map((offset) => this.#first + offset);
-    const here = [...upToOwn, ...(await this.#marked())];
+    const here = [...upToOwn, ...(await markedPorts(this.#prefix, this.#ports))];
     // The first port of a seed's machine is vacant once its worker has been scaled away.
     const seeds = port === this.#first ? [] : this.#options.seeds.map(parseAddress);
     return [
@@ -100,11 +96,5 @@ export class WorkerPorts {
         seed?.port === this.#first ? formatAddress(seed.host, port) : [],
       ),
     ];
-  }
-
-  async #marked(): Promise<number[]> {
-    const sockets = await readFile("/proc/net/unix", "latin1").catch(() => "");
-    const matches = sockets.matchAll(new RegExp(`@${this.#prefix}(\\d+)`, "g"));
-    return Array.from(matches, ([, port]) => Number(port));
   }
 }

@@ -1,13 +1,14 @@
 // The files of a peer's data directory: the snapshot, which is replaced atomically, and any unusable file that
 // was found in its place.
 
-import { lstat, mkdir, readdir, rename, unlink } from "node:fs/promises";
+import { lstat, mkdir, readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownCode } from "../../base/core/thrown.js";
-import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js";
+import { readRegularFile, renameFile, replaceRegularFile } from "../../base/regular-file.js";
 import { DIRECTORY_ID_NAME } from "../../store/disk/store-folder.js";
-import { type DataDirLock, lockDataDir } from "./data-dir-lock.js";
+import { lockDataDir } from "./data-dir-lock.js";
+import type { HeldSocket } from "./local-socket.js";
 
 export const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
@@ -30,7 +31,7 @@ export class DataDir {
   readonly file: string;
   readonly #dir: string;
   readonly #maxBytes: number;
-  #lock: DataDirLock | undefined;
+  #lock: HeldSocket | undefined;
   #isGivenUp = false;
 
   /** A snapshot has at most `maxBytes`. */
@@ -99,7 +100,7 @@ export class DataDir {
     const ages = await Promise.all(paths.map(modifiedAtMs));
     const oldest = ages.indexOf(Math.min(...ages));
     const path = paths[oldest] ?? join(this.#dir, `${ASIDE_PREFIX}1`);
-    await rename(this.file, path);
+    await renameFile(this.file, path);
     return path;
   }
 
