@@ -113,7 +113,7 @@ function fetchPieces(
       })
       .then(() => {
         window.release(bytes);
-        window.fill();
+        window.startWaiting();
       });
     return bytes;
   };
@@ -140,7 +140,7 @@ function fetchPieces(
     }
   };
   window.begin(() => start(0, source.firstPieceBytes));
-  window.fill();
+  window.startWaiting();
 }
 
 function readPiece(answer: unknown): { id: number; length: number; data: Uint8Array } {

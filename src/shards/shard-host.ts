@@ -137,7 +137,7 @@ export class ShardHost<State = unknown> {
     const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
     const ignores =
       placement &&
-      ((address: string) => placement.setAside.has(address) && !placement.setAside.has(own));
+      ((address: string) => placement.excluded.has(address) && !placement.excluded.has(own));
     return registry.core.confirm(onDone, now, spares, ignores);
   }
 
@@ -317,7 +317,7 @@ export class ShardHost<State = unknown> {
     const { environment, standing, stallMs } = this.#context;
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
-    if (this.#placement?.setAside.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
+    if (this.#placement?.excluded.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
     const isBroken = now < this.#aside.untilMs;
     this.#claims.update({ ...standing(), ...(this.#isRetired && { weight: 0 }), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
@@ -330,7 +330,7 @@ export class ShardHost<State = unknown> {
     this.#waits.look();
   }
 
-  /** Any other claim is that of a member that is set aside, and must lose to this one. */
+  /** Any other claim is that of a member that is excluded, and must lose to this one. */
   #originOf(shard: number, now: number): Origin {
     const { mesh, failed, directory } = this.#context;
     return {

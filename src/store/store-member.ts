@@ -11,11 +11,11 @@ import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
 import type { LocalCopy } from "./core/backup/local-copies.js";
-import { PATIENT_TIMEOUT_MS } from "./core/cache/readers.js";
-import { reviewBlocked } from "./core/cluster/set-aside.js";
+import { SHORT_TIMEOUT_MS } from "./core/cache/readers.js";
+import { reviewBlocked } from "./core/cluster/exclusion.js";
 import type { StoreHost, StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
-import { HOLDERS_TABLE, HURRIED_TABLE } from "./core/cluster/store-directory.js";
+import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
 import { isOlderRelease } from "./core/model/older-release.js";
 import { StoreCore } from "./core/store-core.js";
 import { StoreDisk } from "./disk/store-disk.js";
@@ -121,7 +121,7 @@ export class StoreMember implements CalledStore {
       confirm: (onDone, now) => (this.#host as ShardHost).confirm(onDone, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
-        this.core.bequest !== undefined || this.#host?.isPaused(shard, now) !== false,
+        this.core.handoff !== undefined || this.#host?.isPaused(shard, now) !== false,
       mayWriteAlone: () => context.standing().mayTakeOver,
       isSeeking: () => context.join.isSeeking,
       mayInherit: () => this.role === "heir" && this.stage === "running",
@@ -195,8 +195,10 @@ export class StoreMember implements CalledStore {
     Object.assign(this.rules, rules);
     this.role = isHolding ? "holder" : "caller";
     this.#context.join.fitInto(rules.timeoutMs);
-    if (rules.timeoutMs < PATIENT_TIMEOUT_MS)
-      this.#announce(() => this.#context.registry.set(HURRIED_TABLE, this.name, new Uint8Array()));
+    if (rules.timeoutMs < SHORT_TIMEOUT_MS)
+      this.#announce(() =>
+        this.#context.registry.set(SHORT_TIMEOUTS_TABLE, this.name, new Uint8Array()),
+      );
     if (!isHolding) return;
     if (this.#disk !== undefined) return void this.#holdOnceLoaded(this.#disk);
     this.run((now) => this.core.gate.begin(0, now));
@@ -316,7 +318,9 @@ export class StoreMember implements CalledStore {
     candidates.unshift(...candidates.splice(-1));
     candidates.splice(MAX_HEIR_CANDIDATES);
     if (candidates.length === 0) return;
-    await new Promise<void>((resolve) => this.run(() => this.core.bequeath(candidates, resolve)));
+    await new Promise<void>((resolve) =>
+      this.run(() => this.core.handOffLastCopies(candidates, resolve)),
+    );
     // A candidate may have opened the store meanwhile.
     await this.#whileDraining();
   }
@@ -355,7 +359,7 @@ export class StoreMember implements CalledStore {
     this.loads.stop();
     this.core.calls.onTimeout(this.#context.environment.now(), Infinity);
     this.#disk?.close();
-    const isKept = this.#disk?.isLoaded === true || (this.core.bequest?.heirCount ?? 0) > 0;
+    const isKept = this.#disk?.isLoaded === true || (this.core.handoff?.heirCount ?? 0) > 0;
     if (wasLeaving && !isKept) this.#reportLastCopies();
   }
 
@@ -379,7 +383,7 @@ export class StoreMember implements CalledStore {
     shortage.evicts =
       texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
     if (holder === undefined) return;
-    if (this.directory.onHoldersChanged() || this.directory.setAside.size > 0)
+    if (this.directory.onHoldersChanged() || this.directory.excluded.size > 0)
       holder.onMemberChanged();
     const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
     const fault =
@@ -427,7 +431,7 @@ export class StoreMember implements CalledStore {
     const count = [...this.core.copies.all.values()].filter(isLast).length;
     const message = `the keys of ${count} shards are lost, because this member has left with their last copies. Give it a dataDir`;
     // The last member of a cluster is expected to take its memory along.
-    const isLastMember = this.directory.holders.size === 0 && this.core.bequest === undefined;
+    const isLastMember = this.directory.holders.size === 0 && this.core.handoff === undefined;
     if (count > 0 && !isLastMember) this.report("STATE_LOST", message);
     else if (count > 0) this.logger.warn({ code: "STATE_LOST" }, `${this.subject}: ${message}`);
   }

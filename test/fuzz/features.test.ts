@@ -54,9 +54,9 @@ async function cluster() {
 
 const { codec, frames } = await cluster();
 // Equal copies are not pulled, so the cluster has sent none of these.
-const fills = frames.flat().filter(({ kind }) => kind === "fill");
+const pages = frames.flat().filter(({ kind }) => kind === "resync");
 for (const kind of ["pull", "page", "refusal"])
-  frames.push(fills.map((fill) => ({ ...fill, kind })));
+  frames.push(pages.map((page) => ({ ...page, kind })));
 const drawnFrame = fc.oneof(...frames.map((ofKind) => fc.constantFrom(...ofKind)));
 const drawnNumber = fc.constantFrom(...NUMBERS, ...Array(30).fill(null));
 const drawnNumbers = fc.array(drawnNumber, { minLength: 5 });

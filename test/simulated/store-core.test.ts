@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { DAY_MS } from "../../src/store/core/cluster/missing-holders.js";
-import { MAX_TERMS } from "../../src/store/core/copy/history.js";
 import { MAX_RECEIPT_BYTES } from "../../src/store/core/copy/receipts.js";
+import { MAX_TERMS } from "../../src/store/core/copy/version-vector.js";
 import { FRAME_BYTES } from "../../src/store/core/model/store-frames.js";
 import { StoreNet } from "../support/store-net.js";
 
@@ -113,7 +113,7 @@ describe("a move", () => {
     const next = net.holdersOn(0).find((each) => ![holder, backup, spare].includes(each));
     spare.directory.backupsOf = () => [next.address];
     net.moveTo(spare);
-    net.runFor(300, (frame) => !(frame.kind === "fill" && frame.isLast));
+    net.runFor(300, (frame) => !(frame.kind === "resync" && frame.isLast));
     expect([valueAt(holder, "k"), valueAt(backup, "k")]).toEqual(["1", "1"]);
     expect(spare.directory.stateOf(0)).toBe("unbacked");
     net.settle();
@@ -331,21 +331,21 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
 
 test("a holder that has given its copy to an heir does not take it back", () => {
   const { net, caller, holder } = store(1);
-  holder.directory.copiesOf = () => new Map([[caller.address, { tenure: 1, round: 0 }]]);
-  holder.core.bequeath([caller.address], () => {});
+  holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1, round: 0 }]]);
+  holder.core.handOffLastCopies([caller.address], () => {});
   net.settle();
-  expect([holder.core.bequest.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
+  expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
 });
 
 test("an heir that has refused a page does not take its copy for whole", () => {
   const { net, caller: heir, holder } = store(1);
   for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
-  holder.core.bequeath([heir.address], () => {});
+  holder.core.handOffLastCopies([heir.address], () => {});
   net.update();
   for (const refusesCopies of [false, true, false]) {
     heir.core.shortage.allowance = { ...heir.core.shortage.allowance, refusesCopies };
     expect(net.deliver(({ kind }) => kind === "keep")).toBe(true);
   }
   net.settle();
-  expect([holder.core.bequest.heirCount, heir.copy.history.isComplete]).toEqual([0, false]);
+  expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
 });

@@ -107,7 +107,7 @@ export class ReplicaLinks<Link extends ReplicaLink> {
   sendPages(now: number): void {
     this.#filledAtMs = now;
     for (const { linkId, window } of this.used.values()) {
-      if (window.hasWaiting && this.#context.hasRoom(linkId)) window.fill(now);
+      if (window.hasWaiting && this.#context.hasRoom(linkId)) window.startWaiting(now);
     }
   }
 

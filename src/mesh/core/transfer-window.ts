@@ -48,7 +48,7 @@ export class TransferWindow<Input = void> {
   }
 
   /** Starts pieces until the window is full. Each is given `input`, such as the time. */
-  fill(input: Input): void {
+  startWaiting(input: Input): void {
     while (this.hasWaiting && this.#bytes < this.#maxBytes) this.startNext(input);
   }
 

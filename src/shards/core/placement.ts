@@ -5,7 +5,7 @@ import type { ShardDirectory } from "./shard-directory.js";
 /** The members that a group leaves out. */
 export interface Placement {
   /** Their applications do not answer. Their shards are taken over as if they had failed. */
-  readonly setAside: ReadonlySet<string>;
+  readonly excluded: ReadonlySet<string>;
   /** The shards that are open at this member, and whose data is still on its way. */
   readonly arriving: ReadonlySet<number>;
   /** Whether the member should not hold the shard. It gets it only if all others decline too. */
@@ -18,13 +18,13 @@ export type ShardView = Pick<
   "candidatesOf" | "claimsOf" | "holderOf" | "lastCopyOf" | "hasOpened"
 >;
 
-/** The directory without the entries of the other members that are set aside. */
+/** The directory without the entries of the other members that are excluded. */
 export function viewOf(directory: ShardView, placement: Placement, ownAddress: string): ShardView {
   const shown = <Entry>(entries: ReadonlyMap<string, Entry>): ReadonlyMap<string, Entry> => {
-    const { setAside } = placement;
-    // A member that is set aside must take nothing from another.
-    if (setAside.size === 0 || setAside.has(ownAddress)) return entries;
-    return new Map([...entries].filter(([address]) => !setAside.has(address)));
+    const { excluded } = placement;
+    // A member that is excluded must take nothing from another.
+    if (excluded.size === 0 || excluded.has(ownAddress)) return entries;
+    return new Map([...entries].filter(([address]) => !excluded.has(address)));
   };
   return {
     candidatesOf: (group) => shown(directory.candidatesOf(group)),

@@ -18,7 +18,7 @@ export function brokenInvariant({ copies, usage }: StoreCore): string | undefine
       return `shard ${copy.shard} has a change above its highest stamp`;
     if (new Set(records.map(({ key }) => key)).size < records.length)
       return `shard ${copy.shard} has two records of one key`;
-    if (isCurrent && !(copy.history.isComplete && listed?.state === "current"))
+    if (isCurrent && !(copy.versions.isComplete && listed?.state === "current"))
       return `shard ${copy.shard} is current, but is not whole or not listed so`;
     for (const record of records) recordBytes += sizeOf(record);
     receiptBytes += copy.receipts.bytes;
@@ -32,9 +32,13 @@ export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | und
   const locals = cores
     .flatMap(({ copies }) => [...copies.all.values()])
     .filter(({ listed }) => listed);
-  for (const { copy, tenure, isCurrent } of locals) {
+  for (const { copy, holderEpoch, isCurrent } of locals) {
     const others = locals.filter((other) => other.copy.shard === copy.shard && other.copy !== copy);
-    if (!isCurrent || others.length > 1 || others.some((other) => other.tenure !== tenure))
+    if (
+      !isCurrent ||
+      others.length > 1 ||
+      others.some((other) => other.holderEpoch !== holderEpoch)
+    )
       return `shard ${copy.shard} has a copy that is neither its holder's nor a filled backup`;
     if (others.some((other) => !isPartOf(copy, other.copy)))
       return `the backup of shard ${copy.shard} differs from its holder`;
@@ -47,7 +51,7 @@ export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | und
 function isPartOf(copy: Copy, other: Copy): boolean {
   return recordsOf(copy).every((record) => {
     const twin = other.records.get(record.key);
-    const isSeenAlike = copy.history.hasSeen(record) === other.history.hasSeen(record);
+    const isSeenAlike = copy.versions.hasSeen(record) === other.versions.hasSeen(record);
     return twin !== undefined && compareVersions(record, twin) === 0 && isSeenAlike;
   });
 }

@@ -199,14 +199,18 @@ export class StoreApplications implements StepObserver {
 
   /** The fence: an adopted copy gets no write that its holder does not know. */
   #checkFence({ sim, member }: Application): void {
-    for (const [shard, { copy, channel, tenure, round }] of member.core.copies.all) {
+    for (const [shard, { copy, channel, holderEpoch, round }] of member.core.copies.all) {
       const before = this.#stamps.get(copy);
       this.#stamps.set(copy, { round, stamp: copy.highestStamp });
       if (channel === undefined || before?.round !== round || before.stamp === copy.highestStamp)
         continue;
       for (const other of this.#applications.values()) {
         const held = other.member.core.copies.all.get(shard);
-        if (held?.tenure === tenure && !held.channel && held.copy.highestStamp < copy.highestStamp)
+        if (
+          held?.holderEpoch === holderEpoch &&
+          !held.channel &&
+          held.copy.highestStamp < copy.highestStamp
+        )
           this.#report(`${sim.address} has taken a write behind the back of its holder`);
       }
     }
@@ -242,8 +246,10 @@ export class StoreApplications implements StepObserver {
     if (all.some((each) => each !== beside && isStill(each.sim))) return false;
     return Array.from({ length: SHARD_COUNT }).every((_, shard) => {
       const copies = all.flatMap(({ member }) => member.core.copies.all.get(shard) ?? []);
-      const tenure = copies.find(({ channel }) => channel === undefined)?.tenure;
-      return copies.filter((local) => local.isCurrent && local.tenure === tenure).length > 1;
+      const holderEpoch = copies.find(({ channel }) => channel === undefined)?.holderEpoch;
+      return (
+        copies.filter((local) => local.isCurrent && local.holderEpoch === holderEpoch).length > 1
+      );
     });
   }
 

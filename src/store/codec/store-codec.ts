@@ -6,7 +6,7 @@ import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../../mesh/message-codec.js";
 import { MAX_MISSING } from "../core/cluster/missing-holders.js";
-import { MAX_TERMS } from "../core/copy/history.js";
+import { MAX_TERMS } from "../core/copy/version-vector.js";
 import type { FrameBody, Notice, StoreFrame, Summary } from "../core/model/store-frames.js";
 import * as items from "./store-items.js";
 
@@ -30,7 +30,7 @@ const KINDS: readonly FrameBody["kind"][] = [
   "refusal",
   "pull",
   "page",
-  "fill",
+  "resync",
   "same",
   "writes",
   "release",
@@ -44,7 +44,7 @@ const FRAME = {
   clockMs: 0x18,
   shard: 0x20,
   round: 0x28,
-  tenure: 0x30,
+  holderEpoch: 0x30,
   previousRound: 0x30,
   isFirst: 0x38,
   isLast: 0x40,
@@ -96,7 +96,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   if (!("shard" in frame)) return writeNotice(writer, frame);
   writer.number(FRAME.shard, frame.shard);
   writer.number(FRAME.round, frame.round);
-  if (frame.kind === "adopt") writer.number(FRAME.tenure, frame.tenure);
+  if (frame.kind === "adopt") writer.number(FRAME.holderEpoch, frame.holderEpoch);
   if (frame.kind === "summary") writer.number(FRAME.previousRound, frame.previousRound);
   if ("isFirst" in frame) {
     writer.flag(FRAME.isFirst, frame.isFirst);
@@ -198,7 +198,7 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
   if (kind === "refusal" || kind === "pull" || kind === "release") return { kind, ...adoption };
   const missing = items.readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
   if (kind === "adopt")
-    return { kind, ...adoption, tenure: fields.safeInteger(FRAME.tenure), missing };
+    return { kind, ...adoption, holderEpoch: fields.safeInteger(FRAME.holderEpoch), missing };
   const summaryEnd = fields.begin(FRAME.summary);
   if (summaryEnd === undefined) throw new Error("A copy of a store has no summary.");
   const summary = summaryOf(new NativeFields(reader, summaryEnd));

@@ -5,7 +5,7 @@
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
-import { Bequest } from "./backup/bequest.js";
+import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
 import { LocalCopies } from "./backup/local-copies.js";
 import { Leases } from "./cache/leases.js";
 import { NearCache } from "./cache/near-cache.js";
@@ -36,7 +36,7 @@ export class StoreCore {
   readonly usage: Usage;
   readonly missing: MissingHolders;
   readonly gate: RecoveryGate;
-  bequest: Bequest | undefined;
+  handoff: LastCopyHandoff | undefined;
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
   readonly shortage: OwnShortage;
@@ -108,9 +108,9 @@ export class StoreCore {
   }
 
   /** Gives all copies to the first candidates that take them. */
-  bequeath(candidates: string[], onEnd: () => void): void {
+  handOffLastCopies(candidates: string[], onEnd: () => void): void {
     const copies = Array.from(this.copies.all.values(), ({ copy }) => copy);
-    this.bequest = new Bequest(this.#context, copies, candidates, onEnd);
+    this.handoff = new LastCopyHandoff(this.#context, copies, candidates, onEnd);
   }
 
   onFrame(link: ReadyLink, frame: StoreFrame, now: number): void {
@@ -153,10 +153,10 @@ export class StoreCore {
     this.hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.shortage.update(this.copies.all.size, now);
-    this.bequest?.update(now);
+    this.handoff?.update(now);
     this.calls.update(now);
     // Or it would adopt the copies of its heirs, and release them.
-    if (this.bequest === undefined) this.holder?.update(now);
+    if (this.handoff === undefined) this.holder?.update(now);
     this.#own.flush(now);
     this.holder?.budget.update(now);
     this.holder?.readers.flush();
@@ -165,10 +165,10 @@ export class StoreCore {
       channel.isDue = false;
       if (channel.isOver) continue;
       channel.flush(now);
-      if (channel.restMs === Infinity) this.#restsUntilMs.delete(channel);
+      if (channel.lingerMs === Infinity) this.#restsUntilMs.delete(channel);
       else if (!this.#restsUntilMs.has(channel))
-        this.#restsUntilMs.set(channel, now + channel.restMs);
-      this.#restAtMs = Math.min(this.#restAtMs, now + channel.restMs);
+        this.#restsUntilMs.set(channel, now + channel.lingerMs);
+      this.#restAtMs = Math.min(this.#restAtMs, now + channel.lingerMs);
     }
     // The mesh sends the frames only after this update.
     this.copies.log?.flush();
@@ -183,7 +183,7 @@ export class StoreCore {
       this.#cache.nextAtMs,
       this.calls.nextAtMs(),
       this.gate.nextAtMs(),
-      this.bequest?.nextAtMs() ?? Infinity,
+      this.handoff?.nextAtMs() ?? Infinity,
       this.holder?.nextAtMs() ?? Infinity,
     );
     return this.#nextAtMs;
@@ -194,7 +194,7 @@ export class StoreCore {
     this.#restAtMs = Infinity;
     for (const [channel, atMs] of this.#restsUntilMs) {
       if (atMs > now) this.#restAtMs = Math.min(this.#restAtMs, atMs);
-      else if (this.#restsUntilMs.delete(channel)) channel.onRested();
+      else if (this.#restsUntilMs.delete(channel)) channel.onLingerTimeout();
     }
     if (now >= this.#compactAtMs) this.usage.slabs.compact();
     this.#compactAtMs = this.usage.slabs.needsCompaction ? now + 1 : Infinity;
@@ -225,7 +225,7 @@ export class StoreCore {
       case "calls":
         return holder?.onCalls(channel, frame, now);
       case "ack":
-        this.bequest?.onAck(channel.address, now);
+        this.handoff?.onAck(channel.address, now);
         return channel.onAck(now);
       case "adopt":
         return this.#onAdopt(channel, frame, now);
@@ -237,7 +237,7 @@ export class StoreCore {
         missing.onReported(frame.missing, now);
         return holder?.onReplicaFrame(channel, frame, now);
       case "refusal":
-        this.bequest?.onRefusal(channel.address);
+        this.handoff?.onRefusal(channel.address);
         return holder?.onReplicaFrame(channel, frame, now);
       case "page":
         holder?.onReplicaFrame(channel, frame, now);
@@ -248,9 +248,9 @@ export class StoreCore {
       case "keep":
         copies.onKeep(channel, frame, now);
         break;
-      case "fill":
+      case "resync":
       case "same":
-        copies.onFill(channel, frame, now);
+        copies.onResync(channel, frame, now);
         break;
       default:
         return this.#onNotice(channel, frame, now);

@@ -61,7 +61,7 @@ export async function mergeStoreFile(
   for (const page of pagesIn(content, copies.shardCount)) {
     const copy = copies.of(page.shard);
     const now = clock.now();
-    const isInJournal = copy.history.isComplete && copy.hasDigest(page.summary.digest);
+    const isInJournal = copy.versions.isComplete && copy.hasDigest(page.summary.digest);
     if (page.isFirst) merge = isInJournal ? undefined : new Merge(copy, page.summary);
     shiftFrame(page, clockAt(now) - Math.floor(clock.wallClockMs()));
     merge?.add(page, now);

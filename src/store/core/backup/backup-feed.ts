@@ -1,11 +1,11 @@
-// Makes a backup's copy equal to its holder's, from the pages of a fill and the writes that travel beside them. The
+// Makes a backup's copy equal to its holder's, from the pages of a resync and the writes that travel beside them. The
 // holder has merged the copy before, so its word stands.
 //
-// Invariant: until a fill is whole, the copy forgets nothing and its history does not grow. From then on it has every
+// Invariant: until a resync is whole, the copy forgets nothing and its version vector does not grow. From then on it has every
 // change of the holder's term, in their order.
 
 import type { Copy } from "../copy/copy.js";
-import { History } from "../copy/history.js";
+import { VersionVector } from "../copy/version-vector.js";
 import type { PageFrame, Receipt, Summary } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
@@ -14,10 +14,10 @@ import { compareVersions, lastChangeOf, NO_TERM } from "../model/store-record.js
 /** A value expires at the backup later than at its holder, by the time that it took to arrive. */
 const EXPIRY_LAG_MS = 5_000;
 
-/** A fill under way. */
-interface Fill {
+/** A resync under way. */
+interface Resync {
   /** What the holder had seen when it listed its keys. */
-  readonly history: History;
+  readonly versions: VersionVector;
   readonly term: number;
   /** The copy's earlier keys that no page has named. */
   readonly unnamedKeys: Set<string>;
@@ -28,10 +28,10 @@ interface Fill {
 /** The input of one copy, for as long as one adoption lasts. */
 export class BackupFeed {
   readonly #copy: Copy;
-  #state: "unfilled" | Fill | "filled" = "unfilled";
-  /** The holder's term, once the copy is filled. */
+  #state: "behind" | Resync | "in-sync" = "behind";
+  /** The holder's term, once the copy is in sync. */
   #term = NO_TERM;
-  /** By key: what the holder has forgotten before the fill was whole. */
+  /** By key: what the holder has forgotten before the resync was whole. */
   readonly #toForget = new Map<string, StoreRecord>();
 
   constructor(copy: Copy) {
@@ -60,43 +60,43 @@ export class BackupFeed {
   onPage(page: PageFrame, now: number): boolean {
     const copy = this.#copy;
     if (page.isFirst) this.#state = this.#begin(page);
-    const fill = this.#state;
-    if (typeof fill === "string") return false;
+    const resync = this.#state;
+    if (typeof resync === "string") return false;
     for (const record of page.records) {
       const own = copy.records.get(record.key);
-      fill.unnamedKeys.delete(record.key);
+      resync.unnamedKeys.delete(record.key);
       // A page has only acknowledged writes, so a later one may have gone ahead of it.
-      const isAhead = own?.term === fill.term && compareVersions(own, record) > 0;
+      const isAhead = own?.term === resync.term && compareVersions(own, record) > 0;
       if (!isAhead) copy.put(record);
     }
     for (const receipt of page.receipts) copy.receipts.add(receipt, now);
     if (!page.isLast) return false;
-    if (page.kind === "fill") copy.isDoubtful = false;
-    this.#finish(fill, page.summary, now);
+    if (page.kind === "resync") copy.isDoubtful = false;
+    this.#finish(resync, page.summary, now);
     return true;
   }
 
-  #begin({ kind, summary }: PageFrame): Fill {
+  #begin({ kind, summary }: PageFrame): Resync {
     const { records, receipts } = this.#copy;
     return {
-      history: History.from(summary),
+      versions: VersionVector.from(summary),
       term: summary.openTerm,
       unnamedKeys: new Set(kind === "same" ? [] : records.keys()),
       earlierReceipts: receipts.all(),
     };
   }
 
-  #finish(fill: Fill, summary: Summary, now: number): void {
+  #finish(resync: Resync, summary: Summary, now: number): void {
     const copy = this.#copy;
-    for (const key of fill.unnamedKeys) {
+    for (const key of resync.unnamedKeys) {
       const own = copy.records.get(key);
-      const isAhead = own?.term === fill.term && !fill.history.hasDropped(own);
+      const isAhead = own?.term === resync.term && !resync.versions.hasDropped(own);
       if (own !== undefined && !isAhead) copy.remove(own);
     }
-    for (const receipt of fill.earlierReceipts) copy.receipts.delete(receipt);
+    for (const receipt of resync.earlierReceipts) copy.receipts.delete(receipt);
     copy.takeOver(summary);
-    this.#state = "filled";
-    this.#term = fill.term;
+    this.#state = "in-sync";
+    this.#term = resync.term;
     for (const record of this.#toForget.values()) this.#forget(record, now);
     this.#toForget.clear();
   }
@@ -105,8 +105,8 @@ export class BackupFeed {
     const copy = this.#copy;
     const own = copy.records.get(record.key, clockAt(now) + EXPIRY_LAG_MS);
     if (own === undefined || compareVersions(own, record) > 0) return;
-    if (this.#state !== "filled") return void this.#toForget.set(record.key, record);
+    if (this.#state !== "in-sync") return void this.#toForget.set(record.key, record);
     copy.forget(own);
-    if (this.#term === NO_TERM) copy.history.see(NO_TERM, own.stamp);
+    if (this.#term === NO_TERM) copy.versions.see(NO_TERM, own.stamp);
   }
 }

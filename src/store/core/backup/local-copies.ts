@@ -28,7 +28,7 @@ import { BackupFeed } from "./backup-feed.js";
 /** A copy, and whose it is. */
 export interface LocalCopy {
   readonly copy: Copy;
-  tenure: number;
+  holderEpoch: number;
   round: number;
   /** The link over which it was adopted. Undefined at its holder, and after a refusal. */
   channel: Channel | undefined;
@@ -36,8 +36,8 @@ export interface LocalCopy {
   isCurrent: boolean;
   feed: BackupFeed;
   listed: Listing | undefined;
-  /** By sender: the bequests that are arriving. An adoption ends them. */
-  readonly bequests: Map<Channel, Merge>;
+  /** By sender: the handoffs that are arriving. An adoption ends them. */
+  readonly handoffs: Map<Channel, Merge>;
 }
 
 /** The copies of one store at this member. */
@@ -75,46 +75,51 @@ export class LocalCopies {
     const { mayInherit, shortage } = this.#context;
     const local = mayInherit() && !shortage.allowance.refusesCopies ? this.of(shard) : undefined;
     // The pages that follow a refused one must not complete the copy.
-    if (local === undefined) this.all.get(shard)?.bequests.delete(channel);
+    if (local === undefined) this.all.get(shard)?.handoffs.delete(channel);
     else if (isFirst) {
       if (local.round !== 0) this.#disown(local, now);
-      local.bequests.set(channel, new Merge(local.copy, summary));
+      local.handoffs.set(channel, new Merge(local.copy, summary));
     }
-    const merge = local?.bequests.get(channel);
+    const merge = local?.handoffs.get(channel);
     merge?.add(page, now);
     if (local === undefined || merge === undefined)
       return channel.send({ kind: "refusal", shard, round: 0 });
-    if (isLast) local.bequests.delete(channel);
+    if (isLast) local.handoffs.delete(channel);
     this.announce(local, now);
   }
 
   /** Gives the copy to a holder, which is this member if there is no channel. */
-  adopt(local: LocalCopy, to: Pick<LocalCopy, "tenure" | "round" | "channel">, now: number): void {
+  adopt(
+    local: LocalCopy,
+    to: Pick<LocalCopy, "holderEpoch" | "round" | "channel">,
+    now: number,
+  ): void {
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
-    local.bequests.clear();
+    local.handoffs.clear();
     this.announce(local, now);
   }
 
   /** A new holder finds the copies in the registry, so a copy is announced before a write to it is acknowledged. */
   announce(local: LocalCopy, now: number): void {
-    const { copy, tenure, round, isCurrent, listed } = local;
-    const earlier = copy.history.isComplete ? "whole" : "partial";
+    const { copy, holderEpoch, round, isCurrent, listed } = local;
+    const earlier = copy.versions.isComplete ? "whole" : "partial";
     const state = isCurrent ? "current" : earlier;
     if (listed === undefined && state === "partial" && copy.records.size === 0) return;
-    if (listed?.tenure === tenure && listed.round === round && listed.state === state) return;
-    local.listed = { tenure, round, state };
+    if (listed?.holderEpoch === holderEpoch && listed.round === round && listed.state === state)
+      return;
+    local.listed = { holderEpoch, round, state };
     this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
   }
 
   /** Only the rightful holder gets a copy, or two would take it from each other for ever. */
-  onAdopt(channel: Channel, { shard, round, tenure }: AdoptFrame, now: number): void {
+  onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
     const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
     if (isOpenHere || !this.#isRightful(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
     // It has come late over an earlier link.
-    if (tenure === local.tenure && round < local.round) return;
+    if (holderEpoch === local.holderEpoch && round < local.round) return;
     const { summary, receipts } = local.copy;
     // Without a digest, the holder pulls the copy, and gets the receipts in pages.
     const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
@@ -128,7 +133,7 @@ export class LocalCopies {
       missing: missing.list(now),
     };
     channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));
-    this.adopt(local, { tenure, round, channel }, now);
+    this.adopt(local, { holderEpoch, round, channel }, now);
   }
 
   onPull(channel: Channel, adoption: Adoption, now: number): void {
@@ -141,7 +146,7 @@ export class LocalCopies {
     sendCopy(channel, { kind: "page", round, copy, summary: () => copy.summary, isWanted }, now);
   }
 
-  onFill(channel: Channel, page: PageFrame, now: number): void {
+  onResync(channel: Channel, page: PageFrame, now: number): void {
     const local = this.#adopted(channel, page);
     if (local === undefined) return;
     if (this.#refuses(channel, local, page.records.length > 0)) return this.#refuse(local);
@@ -217,21 +222,21 @@ export class LocalCopies {
     return void channel.send({ kind: "refusal", shard, round });
   }
 
-  /** A holder that has adopted the copy sees another tenure, and merges it again. */
+  /** A holder that has adopted the copy sees another epoch, and merges it again. */
   #disown(local: LocalCopy, now: number): void {
-    this.adopt(local, { tenure: newId(this.#context), round: 0, channel: undefined }, now);
+    this.adopt(local, { holderEpoch: newId(this.#context), round: 0, channel: undefined }, now);
   }
 
   #add(copy: Copy): LocalCopy {
     const local = {
       copy,
-      tenure: 0,
+      holderEpoch: 0,
       round: 0,
       channel: undefined,
       isCurrent: false,
       feed: new BackupFeed(copy),
       listed: undefined,
-      bequests: new Map(),
+      handoffs: new Map(),
     };
     this.all.set(copy.shard, local);
     return local;

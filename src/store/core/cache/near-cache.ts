@@ -23,7 +23,7 @@ interface Entry {
   readonly key: string;
   readonly answer: Answer;
   readonly lease: Lease;
-  readonly epoch: number;
+  readonly claimVersion: number;
   readonly askedAtMs: number;
   readonly endsAtMs: number;
   hasUnreportedHit: boolean;
@@ -32,7 +32,7 @@ interface Entry {
 /** A read that has asked for a grant. */
 export interface GrantRequest {
   readonly lease: Lease;
-  readonly epoch: number;
+  readonly claimVersion: number;
   readonly askedAtMs: number;
 }
 
@@ -47,19 +47,23 @@ export class NearCache {
   #older = new Map<number, Entry>();
   #recentBytes = 0;
   /** By shard: rises with each change of its claims. */
-  readonly #epochs: number[];
+  readonly #claimVersions: number[];
   #readHashes: Int32Array | undefined;
   #hits: Entry[] = [];
 
   constructor(context: StoreContext, leases: Leases) {
     this.#context = context;
     this.#leases = leases;
-    this.#epochs = Array.from({ length: context.shardCount }, () => 0);
+    this.#claimVersions = Array.from({ length: context.shardCount }, () => 0);
   }
 
   read({ key, hash, shard, expiryLagMs = Infinity }: Operation, now: number): Answer | undefined {
     const entry = this.#recent.get(hash) ?? this.#promote(hash);
-    if (entry?.key !== key || entry.epoch !== this.#epochs[shard] || now >= entry.endsAtMs)
+    if (
+      entry?.key !== key ||
+      entry.claimVersion !== this.#claimVersions[shard] ||
+      now >= entry.endsAtMs
+    )
       return undefined;
     if (now >= entry.askedAtMs + expiryLagMs) return undefined;
     if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
@@ -84,18 +88,18 @@ export class NearCache {
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
     this.#leases.use(lease, now);
-    return { lease, epoch: this.#epochs[shard] ?? 0, askedAtMs: now };
+    return { lease, claimVersion: this.#claimVersions[shard] ?? 0, askedAtMs: now };
   }
 
   onGranted({ key, hash }: Operation, answer: Answer, request: GrantRequest, now: number): void {
-    const { lease, epoch, askedAtMs } = request;
+    const { lease, claimVersion, askedAtMs } = request;
     const lifetimeMs = answer.expiresAtMs === 0 ? Infinity : answer.expiresAtMs - clockAt(now) - 1;
     const entry = {
       // The application's key may be a slice of a long string, which it would keep alive.
       key: [key.slice(0, 1), key.slice(1)].join(""),
       answer,
       lease,
-      epoch,
+      claimVersion,
       askedAtMs,
       endsAtMs: askedAtMs + LIFETIME_SHARE * lifetimeMs,
       hasUnreportedHit: false,
@@ -114,7 +118,7 @@ export class NearCache {
   }
 
   onClaimChanged(shard: number): void {
-    this.#epochs[shard] = (this.#epochs[shard] ?? 0) + 1;
+    this.#claimVersions[shard] = (this.#claimVersions[shard] ?? 0) + 1;
   }
 
   onTimeout(now: number): void {

@@ -16,8 +16,8 @@ const MAX_UNSENT = 1_024;
 /** A reader that has made a write wait gets no lease for this long. */
 const LATE_MS = 10_000;
 /** A call with a shorter timeout could fail while it waits for a lease to end. */
-export const PATIENT_TIMEOUT_MS = 1_000;
-const HURRIED_MS = 3_600_000;
+export const SHORT_TIMEOUT_MS = 1_000;
+const REMEMBERED_TIMEOUT_MS = 3_600_000;
 
 interface Reader {
   readonly channel: Channel;
@@ -57,7 +57,7 @@ export class Readers {
   readonly #due: Reader[] = [];
   /** The cached keys that were written since the last sweep, and in the period before. They get no grants. */
   #written = [new Set<number>(), new Set<number>()] as const;
-  #hurriedUntilMs = Number.NEGATIVE_INFINITY;
+  #shortTimeoutUntilMs = Number.NEGATIVE_INFINITY;
   #lastId = 0;
   /** It may be earlier than the end of any revocation: an idle wake-up costs less than a timer for each write. */
   nextAtMs = Infinity;
@@ -83,7 +83,7 @@ export class Readers {
 
   /** Callers of release 0.3.0 do not announce a short timeout. */
   onOlderCall({ timeoutMs }: Call, now: number): void {
-    if (timeoutMs < PATIENT_TIMEOUT_MS) this.#hurriedUntilMs = now + HURRIED_MS;
+    if (timeoutMs < SHORT_TIMEOUT_MS) this.#shortTimeoutUntilMs = now + REMEMBERED_TIMEOUT_MS;
   }
 
   /** Returns false if the member may not use its cached entries now. */
@@ -158,8 +158,9 @@ export class Readers {
   }
 
   #mayCache({ lateUntilMs }: Reader, now: number): boolean {
-    const isHurried = now < this.#hurriedUntilMs || this.#context.directory.hasHurriedCaller;
-    return now >= lateUntilMs && !isHurried;
+    const hasShortTimeout =
+      now < this.#shortTimeoutUntilMs || this.#context.directory.hasShortTimeout;
+    return now >= lateUntilMs && !hasShortTimeout;
   }
 
   #grantsOf(hash: number): ShardGrants | undefined {

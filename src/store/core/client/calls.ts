@@ -175,7 +175,7 @@ export class Calls {
       if (bytes >= RELEASED_AT_ONCE_BYTES) this.#releaseReceipts();
     }
     channel.onAnswers();
-    channel.calls.fill(now);
+    channel.calls.startWaiting(now);
   }
 
   update(now: number): void {
@@ -188,7 +188,7 @@ export class Calls {
       const route = this.#routeOf(shard, before.get(shard));
       if (route !== pending.route) this.#send(pending, route, now);
     }
-    for (const route of before.values()) route?.channel?.calls.fill(now);
+    for (const route of before.values()) route?.channel?.calls.startWaiting(now);
   }
 
   nextAtMs(): number {
@@ -205,7 +205,7 @@ export class Calls {
     }
     for (const channel of channels) {
       channel?.dropCallsBefore(this.#from.oldestId);
-      channel?.calls.fill(now);
+      channel?.calls.startWaiting(now);
     }
     this.#dueAtMs = this.#pending.first?.endsAtMs ?? Infinity;
     if (now >= this.#releaseAtMs) this.#releaseReceipts();
@@ -239,7 +239,7 @@ export class Calls {
       if (pending === undefined) continue;
       const channel = pending.route?.channel;
       this.#end(pending, answer, now);
-      channel?.calls.fill(now);
+      channel?.calls.startWaiting(now);
       this.#context.wake();
     }
   }
@@ -309,7 +309,7 @@ export class Calls {
       const pending = this.#byId.get(id)?.value;
       return pending?.route === route ? this.#post(pending, channel, now) : 0;
     });
-    channel.calls.fill(now);
+    channel.calls.startWaiting(now);
   }
 
   /** Returns what the call takes of the window. */

@@ -6,7 +6,7 @@ const [FIRST, SECOND] = [{}, {}];
 test.each([
   ["the other backup acknowledges", (channel) => channel.addAnswer({ id: 2 }, SECOND), [1, 2]],
   ["a read is answered", (channel) => channel.addAnswer({ id: 3 }, undefined), [1, 3]],
-  ["its time is over", (channel) => channel.onRested(), [1]],
+  ["its time is over", (channel) => channel.onLingerTimeout(), [1]],
 ])("the answer to one of two writes waits until %s", (_, happen, ids) => {
   const frames = [];
   const send = ({ answers }) => frames.push(answers.map(({ id }) => id));
@@ -16,7 +16,7 @@ test.each([
   channel.addAnswer({ id: 1 }, FIRST);
   channel.flush(0);
   expect(frames).toEqual([]);
-  expect(channel.restMs).toBe(5);
+  expect(channel.lingerMs).toBe(5);
   happen(channel);
   channel.flush(0);
   expect(frames).toEqual([ids]);

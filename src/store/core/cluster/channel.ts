@@ -29,7 +29,7 @@ const BURST_BYTES = 256 * 1_024;
 const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
 /** How long items wait at most to share a frame: calls and writes for the reply to the frame before, answers for more. */
-const GATHER_MS = 5;
+const LINGER_MS = 5;
 
 /** The frames that take further items. */
 interface OpenBatches {
@@ -101,10 +101,10 @@ export class Channel {
     return this.#unsentBytes > CONGESTED_BYTES;
   }
 
-  /** After how long {@link onRested} has something to send. */
-  get restMs(): number {
+  /** After how long {@link onLingerTimeout} has something to send. */
+  get lingerMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
-    return this.#open.calls || this.#open.writes || this.#open.answers ? GATHER_MS : Infinity;
+    return this.#open.calls || this.#open.writes || this.#open.answers ? LINGER_MS : Infinity;
   }
 
   /** The part of the window that a page takes. A store that gives way has one full page under way at a time. */
@@ -173,7 +173,7 @@ export class Channel {
   /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
   onAnswers(): void {
     if (this.#open.calls === undefined) this.#awaitsAnswers = false;
-    else this.#context.afterInput(() => this.onRested());
+    else this.#context.afterInput(() => this.onLingerTimeout());
   }
 
   onAck(now: number): void {
@@ -189,7 +189,7 @@ export class Channel {
     this.#context.onDue(this);
   }
 
-  onRested(): void {
+  onLingerTimeout(): void {
     this.#awaitsAnswers = false;
     this.#awaitsAck = false;
     this.#replicating.length = 0;

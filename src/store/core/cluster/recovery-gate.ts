@@ -92,7 +92,7 @@ export class RecoveryGate implements Gate {
 
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict {
     if (this.#awaited.size + this.#givenUp.size === 0) return "open";
-    const { isComplete, since, wasLost } = copy.history;
+    const { isComplete, since, wasLost } = copy.versions;
     // A member without its disk may have started first, and taken itself for a new cluster.
     const isNew = !wasLost && since > stampAt(this.#context, now) - 1_000 * DEFAULT_RECOVERY_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;

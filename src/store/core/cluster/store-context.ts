@@ -36,7 +36,7 @@ export interface StoreHost {
   isPaused(shard: number, now: number): boolean;
   /** The same, for all shards. */
   isStalled(now: number): boolean;
-  /** Calls back once all members that are not set aside have this member's claims. Returns a way to cancel. */
+  /** Calls back once all members that are not excluded have this member's claims. Returns a way to cancel. */
   confirm(onDone: (now: number) => void, now: number): () => void;
   /** Unlike `now`, it goes on while the machine sleeps. */
   wallClockMs(): number;

@@ -18,7 +18,7 @@ export const JOURNALS_TABLE = "store-journals";
 /** One entry for each member whose memory runs short. The key is the name. */
 export const SHORTAGES_TABLE = "store-shortages";
 /** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
-export const HURRIED_TABLE = "store-hurried";
+export const SHORT_TIMEOUTS_TABLE = "store-hurried";
 /** One entry for each holder with a {@link ProbationNotice}. The key is the name. */
 export const PROBATION_TABLE = "store-probation";
 
@@ -42,15 +42,15 @@ export const NO_SHORTAGE: Shortage = {
 /**
  * - `partial`: the copy has only some of the records;
  * - `whole`: it once had all;
- * - `current`: it has all records of its tenure.
+ * - `current`: it has all records of its epoch.
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
 /** What a member announces about one of its copies. */
 export interface Listing {
   /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
-  readonly tenure: number;
-  /** Rises with each adoption in a tenure; 0 at the holder. */
+  readonly holderEpoch: number;
+  /** Rises with each adoption in an epoch; 0 at the holder. */
   readonly round: number;
   readonly state: (typeof COPY_STATES)[number];
 }
@@ -69,14 +69,14 @@ export interface DirectorySources {
   metadataOf(address: string, key: "zone" | "machine"): string | undefined;
 }
 
-export function encodeListing({ tenure, state, round }: Listing): Uint8Array {
-  return encodeFields([tenure, state, round]);
+export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Array {
+  return encodeFields([holderEpoch, state, round]);
 }
 
 function decodeListing(text: string): Listing {
-  const [tenure, state, round] = fieldsIn(text);
+  const [holderEpoch, state, round] = fieldsIn(text);
   return {
-    tenure: typeof tenure === "number" ? tenure : 0,
+    holderEpoch: typeof holderEpoch === "number" ? holderEpoch : 0,
     round: typeof round === "number" ? round : 0,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
   };
@@ -101,11 +101,11 @@ function decodeShortage(text: string): Shortage {
 
 /** One store, as any member sees it. */
 export class StoreDirectory implements Placement {
-  setAside: ReadonlySet<string> = new Set();
+  excluded: ReadonlySet<string> = new Set();
   readonly arriving = new Set<number>();
   /** Whether the others could take this member's shards while it runs. */
   isReplaceable = false;
-  /** Holders of release 0.3.0 know of no member that declines a shard, or is set aside. */
+  /** Holders of release 0.3.0 know of no member that declines a shard, or is excluded. */
   hasOlderHolder = false;
   /** By address. */
   shortages: ReadonlyMap<string, Shortage> = new Map();
@@ -153,8 +153,8 @@ export class StoreDirectory implements Placement {
     return [...this.#probations.values()].some((text) => fieldsIn(text)[0] === notice);
   }
 
-  get hasHurriedCaller(): boolean {
-    return this.#sources.registry.ownersOf(HURRIED_TABLE, this.name).size > 0;
+  get hasShortTimeout(): boolean {
+    return this.#sources.registry.ownersOf(SHORT_TIMEOUTS_TABLE, this.name).size > 0;
   }
 
   /** Returns true if that may move a shard or a backup. */
@@ -210,17 +210,19 @@ export class StoreDirectory implements Placement {
   /** `unbacked`: the holder has every copy merged, but no other member has all of it. */
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
-    for (const address of this.setAside) copies.delete(address);
+    for (const address of this.excluded) copies.delete(address);
     const own = copies.get(this.holderOf(shard) ?? "");
     if (own?.state !== "current") return "closed";
     const all = [...copies.values()];
-    const current = all.filter(({ tenure, state }) => tenure === own.tenure && state === "current");
+    const current = all.filter(
+      ({ holderEpoch, state }) => holderEpoch === own.holderEpoch && state === "current",
+    );
     return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
   }
 
   /** Whether every shard is open, with a backup if two holders exist. */
   hasAllCopies(shardCount: number): boolean {
-    const needsBackup = this.holders.size - this.setAside.size > 1;
+    const needsBackup = this.holders.size - this.excluded.size > 1;
     for (let left = shardCount; left > 0; left -= 1) {
       const state = this.stateOf(this.#lackingShard);
       if (state === "closed" || (state === "unbacked" && needsBackup)) return false;
@@ -287,7 +289,7 @@ export class StoreDirectory implements Placement {
       [...this.holders.keys()].flatMap((address) => {
         const candidacy = this.candidates.get(address);
         const weight = weightOf(candidacy);
-        if (this.setAside.has(address) || weight > 0 !== isWorking) return [];
+        if (this.excluded.has(address) || weight > 0 !== isWorking) return [];
         return { address, id: candidacy?.id, weight: weight || 1 };
       }),
     );

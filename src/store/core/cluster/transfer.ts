@@ -45,7 +45,8 @@ export function* pagesOf(
     }
     yield { ...head, records, receipts: [] };
   }
-  const all = kind === "fill" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
+  const all =
+    kind === "resync" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
   for (let next = 0, isLast = false; !isLast; head = laterHead) {
     const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
     next += receipts.length;
@@ -70,15 +71,15 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     const onAck = (now: number): void => {
       if (page.isLast && isWanted()) onArrived?.();
       channel.pages.release(windowBytes);
-      channel.pages.fill(now);
+      channel.pages.startWaiting(now);
     };
     channel.send({ ...page, kind, round }, bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };
-  // Calls wait for a pull, but not for a fill.
+  // Calls wait for a pull, but not for a resync.
   channel.pages.begin(sendPage, kind === "page");
-  channel.pages.fill(now);
+  channel.pages.startWaiting(now);
 }
 
 function sizeOfPage({ records, receipts }: Page): number {

@@ -9,8 +9,8 @@ import type { ChangeLog } from "../model/change-log.js";
 import type { Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { forgotten, lastChangeOf, NO_TERM } from "../model/store-record.js";
-import { History } from "./history.js";
 import { Receipts } from "./receipts.js";
+import { VersionVector } from "./version-vector.js";
 
 /** The memory of one store at this member. */
 export interface Usage extends RecordMemory {
@@ -28,7 +28,7 @@ export class Copy {
   readonly usage: Usage;
   readonly records: RecordTable;
   readonly receipts: Receipts;
-  history = new History();
+  versions = new VersionVector();
   highestStamp = 0;
   /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
   isDoubtful = false;
@@ -58,7 +58,7 @@ export class Copy {
   get summary(): Summary {
     const { digest, highestStamp, isRecovered } = this;
     return {
-      ...this.history.summary,
+      ...this.versions.summary,
       digest,
       highestStamp,
       openTerm: NO_TERM,
@@ -82,9 +82,9 @@ export class Copy {
   }
 
   onLoaded(): void {
-    const { records, history } = this;
+    const { records, versions } = this;
     this.isRecovered = true;
-    this.#isAllSeen = records.everyVersion((version) => history.hasSeen(version));
+    this.#isAllSeen = records.everyVersion((version) => versions.hasSeen(version));
   }
 
   put(record: StoreRecord): void {
@@ -95,7 +95,7 @@ export class Copy {
   /** Stores the next change of a term of which the copy has had all earlier ones. */
   commit(record: StoreRecord): void {
     this.#store(record);
-    this.history.see(record.term, lastChangeOf(record));
+    this.versions.see(record.term, lastChangeOf(record));
     this.log?.add({ type: "commit", record });
   }
 
@@ -108,9 +108,9 @@ export class Copy {
   forget(record: StoreRecord): void {
     const { kind, key, stamp, term } = record;
     this.records.remove(key);
-    if (kind === "deleted") this.history.onDeleteForgotten(term, stamp);
+    if (kind === "deleted") this.versions.onDeleteForgotten(term, stamp);
     // Release 0.3.0 forgets expired keys much later, so they must not raise the floor above its unseen records.
-    this.history.raiseFloor(kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp);
+    this.versions.raiseFloor(kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp);
     this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
   }
 
@@ -122,18 +122,18 @@ export class Copy {
 
   /** To be called once this copy has merged all records and receipts of the other. */
   absorb(summary: Summary): void {
-    const isOnlySource = !this.history.isComplete;
+    const isOnlySource = !this.versions.isComplete;
     if (summary.isComplete)
       this.isRecovered = summary.isRecovered && (isOnlySource || this.isRecovered);
     this.raiseStamp(summary.highestStamp);
-    this.history.absorb(summary);
-    if (summary.openTerm !== NO_TERM) this.history.see(summary.openTerm, summary.openStamp);
+    this.versions.absorb(summary);
+    if (summary.openTerm !== NO_TERM) this.versions.see(summary.openTerm, summary.openStamp);
     this.logSummary();
   }
 
   /** The same for a copy that has become equal to the other. */
   takeOver(summary: Summary): void {
-    this.history = new History();
+    this.versions = new VersionVector();
     this.absorb(summary);
   }
 

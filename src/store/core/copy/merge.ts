@@ -1,7 +1,7 @@
 // Merges another copy into this member's, page by page. The other copy does not change meanwhile.
 //
 // Invariant: a copy's lack of a record removes it only if that copy has seen it, or has forgotten a later delete that
-// the other has missed. The history grows only with the last page, so a merge that breaks off proves nothing.
+// the other has missed. The version vector grows only with the last page, so a merge that breaks off proves nothing.
 
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Receipt, Summary } from "../model/store-frames.js";
@@ -9,16 +9,16 @@ import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { asOf, compareVersions, prefixIn, sizeOf } from "../model/store-record.js";
 import type { Copy } from "./copy.js";
-import { History } from "./history.js";
 import { sizeOfReceipt } from "./receipts.js";
+import { VersionVector } from "./version-vector.js";
 
 /** Expiries differ this much only by the time that records take to arrive. */
 const SAME_EXPIRY_MS = 100;
 
-/** A record, and the history of the copy that has it. */
+/** A record, and the version vector of the copy that has it. */
 interface Side {
   readonly record: StoreRecord;
-  readonly history: History;
+  readonly versions: VersionVector;
 }
 
 /** One merge. */
@@ -29,7 +29,7 @@ export class Merge {
   doubtedKeys = 0;
   readonly #copy: Copy;
   readonly #summary: Summary;
-  readonly #source: History;
+  readonly #source: VersionVector;
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
   /** A whole copy may serve if the source falls silent, so it takes records only together with their receipts. */
@@ -39,11 +39,11 @@ export class Merge {
   constructor(copy: Copy, summary: Summary) {
     this.#copy = copy;
     this.#summary = summary;
-    this.#source = History.from(summary);
+    this.#source = VersionVector.from(summary);
   }
 
   add({ records, receipts, isLast }: Page, now: number): void {
-    const { history, usage } = this.#copy;
+    const { versions, usage } = this.#copy;
     const held = this.#heldBack;
     const bytesBefore = held.bytes;
     for (const record of records) {
@@ -57,7 +57,7 @@ export class Merge {
     }
     usage.guard.onGrown(held.bytes - bytesBefore);
     const isTooLarge = held.bytes > HARMLESS_BYTES && usage.guard.isHeapShort;
-    if (isLast || !history.isComplete || isTooLarge) this.#takeHeldBack(now);
+    if (isLast || !versions.isComplete || isTooLarge) this.#takeHeldBack(now);
     if (isLast) this.#finish(clockAt(now));
   }
 
@@ -75,7 +75,7 @@ export class Merge {
   #takeHeldBack(now: number): void {
     const copy = this.#copy;
     const { records, receipts } = this.#heldBack;
-    const missedDelete = copy.history.latestDeleteMissedBy(this.#source);
+    const missedDelete = copy.versions.latestDeleteMissedBy(this.#source);
     this.#heldBack = nothingHeldBack();
     for (const each of records) {
       const record = asOf(each, clockAt(now));
@@ -89,17 +89,17 @@ export class Merge {
   }
 
   #isWanted(record: StoreRecord, missedDelete: number, clockMs: number): boolean {
-    const { records, history } = this.#copy;
+    const { records, versions } = this.#copy;
     const own = records.get(record.key, clockMs);
     if (own !== undefined) this.#sharedKeys.add(record.key);
     if (records.isCleared(record)) return false;
     if (own === undefined || records.isCleared(own))
-      return this.#survivesLack(record, history, missedDelete);
-    return prevails({ record, history: this.#source }, { record: own, history });
+      return this.#survivesLack(record, versions, missedDelete);
+    return prevails({ record, versions: this.#source }, { record: own, versions });
   }
 
-  /** Whether a record stays although the copy with that history lacks its key. */
-  #survivesLack(record: StoreRecord, lacking: History, missedDelete: number): boolean {
+  /** Whether a record stays although the copy with that version vector lacks its key. */
+  #survivesLack(record: StoreRecord, lacking: VersionVector, missedDelete: number): boolean {
     if (lacking.hasDropped(record)) return false;
     if (record.kind !== "value" || record.stamp > missedDelete) return true;
     this.doubtedKeys += 1;
@@ -108,7 +108,7 @@ export class Merge {
 
   #finish(clockMs: number): void {
     const copy = this.#copy;
-    const missedDelete = this.#source.latestDeleteMissedBy(copy.history);
+    const missedDelete = this.#source.latestDeleteMissedBy(copy.versions);
     for (const key of copy.records.keys()) {
       const isShared = this.#sharedKeys.has(key);
       if (isShared && !this.#hasNewClear) continue;
@@ -129,14 +129,14 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
 
 /** Of two versions of a key, exactly one prevails, whichever copy merges the other. */
 function prevails(a: Side, b: Side): boolean {
-  const hasReplaced = a.history.hasSeen(b.record);
-  if (hasReplaced !== b.history.hasSeen(a.record)) return hasReplaced;
+  const hasReplaced = a.versions.hasSeen(b.record);
+  if (hasReplaced !== b.versions.hasSeen(a.record)) return hasReplaced;
   if (refutesGuess(a, b) !== refutesGuess(b, a)) return refutesGuess(a, b);
   return compareVersions(a.record, b.record) > 0;
 }
 
 /** A copy that opened empty only guessed that a key was absent. A value from an older copy shows that it was not. */
-function refutesGuess({ record, history }: Side, { record: guess }: Side): boolean {
-  const isFromOlderCopy = (record.guessedSince || history.since) < guess.guessedSince;
+function refutesGuess({ record, versions }: Side, { record: guess }: Side): boolean {
+  const isFromOlderCopy = (record.guessedSince || versions.since) < guess.guessedSince;
   return record.kind === "value" && isFromOlderCopy;
 }

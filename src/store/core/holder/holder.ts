@@ -104,7 +104,7 @@ export class Holder {
     return this.#open.size;
   }
 
-  /** A tenure ends at once, so that no frame meets a shard that has closed. */
+  /** An epoch ends at once, so that no frame meets a shard that has closed. */
   onClaimChanged(shard: number, now: number): void {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
@@ -166,7 +166,7 @@ export class Holder {
   /** A member that a successor's confirmation may have skipped gives no lease. */
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
-    const isInformed = !isStalled(now) && !directory.setAside.has(mesh.membership.address);
+    const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
     const allowsCache = isInformed && this.readers.renew(channel, now);
     const allowsOwn = isInformed && !this.#succession.isReplaced(channel.address);
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
@@ -175,7 +175,7 @@ export class Holder {
   /** A lease has come, or a link has room again. */
   resumeAll(): void {
     for (const shard of this.#busy)
-      if (this.#open.get(shard)?.jobs.hasAside) this.#resumed.add(shard);
+      if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
   }
 
   onReplicaFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
@@ -259,7 +259,7 @@ export class Holder {
       local,
       jobs,
       isSilent: (address) =>
-        this.#silence.isSilent(address) || context.directory.setAside.has(address),
+        this.#silence.isSilent(address) || context.directory.excluded.has(address),
       onDue: () => this.#dirty.add(shard),
       onChanged: (changedAtMs) => {
         this.readers.revokeShard(shard, changedAtMs);

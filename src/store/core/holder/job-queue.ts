@@ -1,4 +1,4 @@
-// The calls to one shard that have not run yet. One that cannot run is put aside, so that it delays no other key.
+// The calls to one shard that have not run yet. One that cannot run is parked, so that it delays no other key.
 //
 // Invariant: the calls to a key that came over one link leave the queue in their order.
 
@@ -17,13 +17,13 @@ export interface Job {
 /** The waiting calls of one shard. */
 export class JobQueue {
   #ready = new LinkedQueue<Job>();
-  #aside: Job[] = [];
-  /** The hashes of keys, and the links, whose later calls are put aside too. */
+  #parked: Job[] = [];
+  /** The hashes of keys, and the links, whose later calls are parked too. */
   readonly #held = new Set<number | Channel>();
   #holdsKeys = false;
 
   get size(): number {
-    return this.#ready.size + this.#aside.length;
+    return this.#ready.size + this.#parked.length;
   }
 
   /** Whether a call waits for the readers of its key. */
@@ -31,8 +31,8 @@ export class JobQueue {
     return this.#holdsKeys;
   }
 
-  get hasAside(): boolean {
-    return this.#aside.length > 0;
+  get hasParked(): boolean {
+    return this.#parked.length > 0;
   }
 
   push(job: Job): void {
@@ -45,22 +45,22 @@ export class JobQueue {
       const job = this.#ready.shift();
       if (job === undefined || this.#held.size === 0) return job;
       if (!this.#held.has(job.channel) && !this.#held.has(job.call.operation.hash)) return job;
-      this.#aside.push(job);
+      this.#parked.push(job);
     }
   }
 
-  putAside(job: Job, holds: "key" | "link"): void {
-    this.#aside.push(job);
+  park(job: Job, holds: "key" | "link"): void {
+    this.#parked.push(job);
     this.#held.add(holds === "key" ? job.call.operation.hash : job.channel);
     this.#holdsKeys ||= holds === "key";
   }
 
-  /** Tries the calls again that were put aside, after these earlier ones. */
+  /** Tries the calls again that were parked, after these earlier ones. */
   resume(earlier: readonly Job[] = []): void {
-    if (earlier.length + this.#aside.length === 0) return;
+    if (earlier.length + this.#parked.length === 0) return;
     const all = [...earlier, ...this];
     this.#ready = new LinkedQueue();
-    this.#aside = [];
+    this.#parked = [];
     this.#held.clear();
     this.#holdsKeys = false;
     for (const job of all) this.#ready.push(job);
@@ -73,7 +73,7 @@ export class JobQueue {
   }
 
   *[Symbol.iterator](): Generator<Job> {
-    yield* this.#aside;
+    yield* this.#parked;
     yield* this.#ready;
   }
 }

@@ -29,7 +29,7 @@ export class Losses {
   beginEmpty(copy: Copy, now: number): void {
     const wasLost = this.#existing.has(copy.shard);
     copy.raiseStamp(stampAt(this.#context, now));
-    copy.history.beginEmpty(copy.highestStamp, wasLost);
+    copy.versions.beginEmpty(copy.highestStamp, wasLost);
     copy.logSummary();
     if (!wasLost) return;
     this.shards += 1;

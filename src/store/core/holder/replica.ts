@@ -30,9 +30,9 @@ export class Replica {
   mergedRound: number | undefined;
   /** Calls wait for such a copy. */
   mayHaveNewerWrites = false;
-  /** Its latest listing under another holder's tenure. */
+  /** Its latest listing under another holder's epoch. */
   formerListing: Listing | undefined;
-  #listedTenure: number | undefined;
+  #listedEpoch: number | undefined;
 
   constructor(address: string) {
     this.address = address;
@@ -43,10 +43,10 @@ export class Replica {
   }
 
   /** Returns true if the listing shows that another holder has adopted the copy since the last one. */
-  onListing(listing: Listing | undefined, ownTenure: number): boolean {
-    const hasChanged = listing?.tenure !== this.#listedTenure;
-    this.#listedTenure = listing?.tenure;
-    if (listing?.tenure === ownTenure) return false;
+  onListing(listing: Listing | undefined, ownEpoch: number): boolean {
+    const hasChanged = listing?.holderEpoch !== this.#listedEpoch;
+    this.#listedEpoch = listing?.holderEpoch;
+    if (listing?.holderEpoch === ownEpoch) return false;
     this.formerListing = listing;
     return hasChanged && listing !== undefined;
   }

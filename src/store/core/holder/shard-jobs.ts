@@ -64,7 +64,7 @@ export type Target = Channel | "alone" | undefined;
 export class ShardJobs implements ShardView, AckListener {
   term: number;
   /** Whether the backup has every committed value, so that a touch need not carry one. */
-  isBackupFilled = false;
+  isBackupInSync = false;
   readonly tokens: LoadTokens;
   readonly #parts: JobsParts;
   readonly #context: StoreContext;
@@ -92,15 +92,15 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   get since(): number {
-    return this.#copy.history.since;
+    return this.#copy.versions.since;
   }
 
   get backup(): Channel | undefined {
     return typeof this.#target === "object" ? this.#target : undefined;
   }
 
-  get hasAside(): boolean {
-    return this.#waiting.hasAside;
+  get hasParked(): boolean {
+    return this.#waiting.hasParked;
   }
 
   get hasPending(): boolean {
@@ -135,7 +135,7 @@ export class ShardJobs implements ShardView, AckListener {
     successor.#waiting.resume([...this.#waiting]);
   }
 
-  /** The calls that were put aside are tried again in the next {@link run}. */
+  /** The calls that were parked are tried again in the next {@link run}. */
   resume(): void {
     this.#waiting.resume();
   }
@@ -145,8 +145,8 @@ export class ShardJobs implements ShardView, AckListener {
       // The caller has given up, or repeats the call over another link.
       if (now >= job.endsAtMs || job.channel.isOver) this.#end(job);
       else if (this.#copy.receipts.hasEnded(job.caller, job.call.id)) this.#end(job);
-      else if (this.#holdsUpLink(job, now)) this.#waiting.putAside(job, "link");
-      else if (this.#awaitsReaders(job, now)) this.#waiting.putAside(job, "key");
+      else if (this.#holdsUpLink(job, now)) this.#waiting.park(job, "link");
+      else if (this.#awaitsReaders(job, now)) this.#waiting.park(job, "key");
       else if (isWrite(job.call.operation)) this.#write(job, now);
       else this.#read(job, now);
     }
@@ -172,7 +172,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
   setTarget(target: Target): void {
     this.#target = target;
-    this.isBackupFilled = false;
+    this.isBackupInSync = false;
     if (target === "alone" && this.hasPending) this.rollBack();
     for (const pending of this.#pending) this.#replicate(pending, pending.records);
   }
@@ -275,7 +275,7 @@ export class ShardJobs implements ShardView, AckListener {
       answer = { ...answer, outcome: "other-version", version: 1 };
     const mustWait = this.hasPending && (name === "keys" || this.#overlay.has(key));
     // New grants could keep a `clear` waiting for ever.
-    const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasAside;
+    const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasParked;
     if (mayGrant && this.#parts.readers.grant(channel, hash, now))
       answer = { ...answer, isGranted: true };
     if (!mustWait) return this.#answer(job, answer, undefined, now);
@@ -336,7 +336,7 @@ export class ShardJobs implements ShardView, AckListener {
   #enqueue(pending: PendingJob): void {
     const { name, key } = pending.job.call.operation;
     const isValueKnown =
-      name === "touch" && this.isBackupFilled && !pending.isRepeat && !this.#overlay.has(key);
+      name === "touch" && this.isBackupInSync && !pending.isRepeat && !this.#overlay.has(key);
     const isShort = isValueKnown && this.backup?.isOlderRelease === false;
     if (pending.records.length === 0)
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });

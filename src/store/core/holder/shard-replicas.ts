@@ -1,8 +1,8 @@
-// A holder's dealings with the other copies of one shard during one tenure, which lasts while the shard stays open
-// there. It adopts and merges every copy that the registry lists, fills the backup, and then releases the others.
+// A holder's dealings with the other copies of one shard during one epoch, which lasts while the shard stays open
+// there. It adopts and merges every copy that the registry lists, resyncs the backup, and then releases the others.
 //
 // Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
-// open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is filled.
+// open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is in sync.
 
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
 import type { Channel } from "../cluster/channel.js";
@@ -38,16 +38,16 @@ export interface ReplicasParts {
 /** What an adopted copy sends to its holder. */
 export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 
-/** One tenure of one shard. */
+/** One epoch of one shard. */
 export class ShardReplicas {
   /** Whether calls may run. */
   isServing = false;
   readonly #parts: ReplicasParts;
   readonly #shard: number;
-  readonly #tenure: number;
+  readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backup: ShardBackup;
-  /** By earlier tenure: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
+  /** By earlier epoch: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
   readonly #coveredRounds = new Map<number, number>();
   #latestRound: number;
   /** `passed`: the shard serves although journals are absent. */
@@ -59,18 +59,18 @@ export class ShardReplicas {
     const { context, copies, local, jobs, onDue } = parts;
     this.#parts = parts;
     this.#shard = local.copy.shard;
-    this.#tenure = newId(context);
-    this.#latestRound = this.#tenure;
+    this.#holderEpoch = newId(context);
+    this.#latestRound = this.#holderEpoch;
     this.#backup = new ShardBackup(local.copy, jobs, onDue);
     this.#noteCovered(local.listed);
-    copies.adopt(local, { tenure: this.#tenure, round: 0, channel: undefined }, now);
+    copies.adopt(local, { holderEpoch: this.#holderEpoch, round: 0, channel: undefined }, now);
   }
 
   /** Whether no listed copy lags behind the holder's. */
   get isSettled(): boolean {
-    const { target, isFilled } = this.#backup;
+    const { target, isInSync } = this.#backup;
     return [...this.#replicas.values()].every((replica) =>
-      replica === target ? isFilled : replica.stage.name === "released",
+      replica === target ? isInSync : replica.stage.name === "released",
     );
   }
 
@@ -118,9 +118,9 @@ export class ShardReplicas {
     if (!this.isServing) return;
     // A backup without room still gets the writes, and the other copies stay.
     const lacksRoom = backup && context.directory.lacksRoom(backup.address, this.#shard);
-    if (lacksRoom && !this.#backup.isFilled) this.#backup.refill();
-    else this.#backup.fillIfDue(now);
-    if ((backup !== undefined && !this.#backup.isFilled) || this.#unsyncedMerges > 0) return;
+    if (lacksRoom && !this.#backup.isInSync) this.#backup.restartResync();
+    else this.#backup.resyncIfDue(now);
+    if ((backup !== undefined && !this.#backup.isInSync) || this.#unsyncedMerges > 0) return;
     for (const replica of all) if (replica !== backup) this.#release(replica);
   }
 
@@ -168,13 +168,13 @@ export class ShardReplicas {
     return backup;
   }
 
-  /** A holder that is set aside comes last: it answers or fails soon, unless it has announced its block. */
+  /** A holder that is excluded comes last: it answers or fails soon, unless it has announced its block. */
   #possibleBackups(): readonly string[] {
     const { directory, mesh } = this.#parts.context;
     const own = mesh.membership.address;
     const ranked = directory.backupsOf(this.#shard, own);
     if (ranked.length > 0) return ranked;
-    return [...directory.setAside].filter(
+    return [...directory.excluded].filter(
       (address) => address !== own && directory.holders.has(address) && !mesh.blocked.has(address),
     );
   }
@@ -188,7 +188,7 @@ export class ShardReplicas {
     for (const address of needed) this.#add(address, now);
     for (const replica of this.#replicas.values()) {
       const { address, stage, channel } = replica;
-      const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#tenure);
+      const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#holderEpoch);
       const hasSameLink = channel === channelTo(address);
       const awaitsRelease = stage.name === "merged" && hasSameLink;
       if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
@@ -235,7 +235,7 @@ export class ShardReplicas {
       kind: "adopt",
       shard: this.#shard,
       round: replica.round,
-      tenure: this.#tenure,
+      holderEpoch: this.#holderEpoch,
       missing: this.#parts.context.missing.list(now),
     });
   }
@@ -263,7 +263,7 @@ export class ShardReplicas {
     // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
     const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
-    if (summary.isAllSeen && !copy.isDoubtful && copy.history.includes(summary))
+    if (summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary))
       return this.#onMerged(replica, digest);
     if (!copy.hasDigest(summary.digest)) return;
     copy.receipts.merge(receipts, now);
@@ -299,7 +299,7 @@ export class ShardReplicas {
     merge.add(page, now);
     if (merge.hasChanged) this.#parts.onChanged(now);
     if (!page.isLast) return;
-    if (merge.hasChanged) this.#backup.refill();
+    if (merge.hasChanged) this.#backup.restartResync();
     this.#onMerged(replica, page.summary.digest);
     this.#parts.onMerged(merge);
   }
@@ -343,11 +343,11 @@ export class ShardReplicas {
   #noteCovered(listing: Listing | undefined): void {
     if (listing?.state !== "current") return;
     const round = listing.round === 0 ? Infinity : listing.round;
-    this.#coveredRounds.set(listing.tenure, Math.max(round, this.#coveredRoundOf(listing)));
+    this.#coveredRounds.set(listing.holderEpoch, Math.max(round, this.#coveredRoundOf(listing)));
   }
 
-  #coveredRoundOf({ tenure }: Listing): number {
-    return this.#coveredRounds.get(tenure) ?? -1;
+  #coveredRoundOf({ holderEpoch }: Listing): number {
+    return this.#coveredRounds.get(holderEpoch) ?? -1;
   }
 
   /** A silent copy is not needed once we serve, or if we have one that is as recent. */
@@ -360,10 +360,10 @@ export class ShardReplicas {
 
   #beginServing(now: number): void {
     const { copies, local, losses } = this.#parts;
-    const { history, records } = local.copy;
-    if (!history.isComplete) losses.beginEmpty(local.copy, now);
+    const { versions, records } = local.copy;
+    if (!versions.isComplete) losses.beginEmpty(local.copy, now);
     local.copy.isRecovered = false;
-    history.fold(records.all("value"));
+    versions.fold(records.all("value"));
     local.isCurrent = true;
     copies.announce(local, now);
     // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.

@@ -9,7 +9,7 @@ export type CopyChange =
   /** `commit` also raises the mark of the record's term. */
   | { readonly type: "put" | "commit" | "remove" | "forget"; readonly record: StoreRecord }
   | { readonly type: "receipt"; readonly receipt: Receipt }
-  /** Replaces the history, and drops the receipts: those that stay follow it. */
+  /** Replaces the version vector, and drops the receipts: those that stay follow it. */
   | { readonly type: "summary"; readonly shard: number; readonly summary: Summary }
   | { readonly type: "release"; readonly shard: number };
 

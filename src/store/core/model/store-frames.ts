@@ -101,8 +101,8 @@ export interface TermMark {
   readonly forgotten: number;
 }
 
-/** What a copy has seen. `History` explains the fields. */
-export interface HistorySummary {
+/** What a copy has seen. `VersionVector` explains the fields. */
+export interface VectorSummary {
   readonly isComplete: boolean;
   readonly since: number;
   readonly floor: number;
@@ -113,11 +113,11 @@ export interface HistorySummary {
 }
 
 /** What a copy says about itself. */
-export interface Summary extends HistorySummary {
+export interface Summary extends VectorSummary {
   /** Equal for copies with the same records. 0 equals nothing. */
   readonly digest: number;
   readonly highestStamp: number;
-  /** In a fill: the holder's present term, and the stamp of its latest change, acknowledged or not. */
+  /** In a resync: the holder's present term, and the stamp of its latest change, acknowledged or not. */
   readonly openTerm: number;
   readonly openStamp: number;
   /** As in `Copy`. */
@@ -134,7 +134,7 @@ export interface MissingHolder {
 /** Names one adoption of one copy. */
 export interface Adoption {
   readonly shard: number;
-  /** Rises within a tenure. */
+  /** Rises within an epoch. */
   readonly round: number;
 }
 
@@ -154,7 +154,7 @@ export interface AnswersFrame {
 /** A holder takes a member's copy, which from then on refuses all other holders. */
 export interface AdoptFrame extends Adoption {
   readonly kind: "adopt";
-  readonly tenure: number;
+  readonly holderEpoch: number;
   readonly missing: readonly MissingHolder[];
 }
 
@@ -188,11 +188,11 @@ export interface Page {
 }
 
 /**
- * `page` answers a pull, and `fill` goes to the backup. `same` is a fill without records, for an equal copy. `keep` goes
+ * `page` answers a pull, and `resync` goes to the backup. `same` is a resync without records, for an equal copy. `keep` goes
  * to an heir.
  */
 export interface PageFrame extends Adoption, Page {
-  readonly kind: "page" | "fill" | "same" | "keep";
+  readonly kind: "page" | "resync" | "same" | "keep";
 }
 
 /** Changes, for the backup. */

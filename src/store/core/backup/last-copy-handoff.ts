@@ -19,7 +19,7 @@ interface Heir {
 }
 
 /** The last copies of one member, on their way. */
-export class Bequest {
+export class LastCopyHandoff {
   /** The number of members that have all copies. */
   heirCount = 0;
   readonly #context: StoreContext;

@@ -3,7 +3,7 @@
 //
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
-import type { HistorySummary, TermMark } from "../model/store-frames.js";
+import type { TermMark, VectorSummary } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { lastChangeOf, NO_TERM } from "../model/store-record.js";
 
@@ -13,8 +13,8 @@ const RECENT_TERMS = 128;
 
 type Mark = { -readonly [Field in keyof TermMark]: TermMark[Field] };
 
-/** The history of one copy. */
-export class History {
+/** The version vector of one copy. */
+export class VersionVector {
   /** Whether the copy was once whole. */
   isComplete = false;
   /** The stamp at which the copy, or the oldest one that it descends from, opened empty. */
@@ -28,13 +28,13 @@ export class History {
   /** The mark of `NO_TERM` is the floor that holders of release 0.3.0 have reached. */
   readonly #marks = new Map<number, Mark>();
 
-  static from(summary: HistorySummary): History {
-    const history = new History();
-    history.absorb(summary);
-    return history;
+  static from(summary: VectorSummary): VersionVector {
+    const versions = new VersionVector();
+    versions.absorb(summary);
+    return versions;
   }
 
-  get summary(): HistorySummary {
+  get summary(): VectorSummary {
     return {
       isComplete: this.isComplete,
       since: this.isComplete ? this.since : 0,
@@ -50,7 +50,7 @@ export class History {
   }
 
   /** Whether this copy has had every change that the other's marks cover. */
-  includes({ isComplete, since, marks }: HistorySummary): boolean {
+  includes({ isComplete, since, marks }: VectorSummary): boolean {
     if (!isComplete || since < this.since || marks === undefined) return false;
     return marks.every(({ term, seen }) => seen <= this.#seenOf(term));
   }
@@ -63,7 +63,7 @@ export class History {
   }
 
   /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */
-  latestDeleteMissedBy(other: History): number {
+  latestDeleteMissedBy(other: VersionVector): number {
     // A process that has run as a cluster of its own must not empty the cluster that it joins, nor the reverse.
     const younger = this.since > other.since ? this : other;
     if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
@@ -98,7 +98,7 @@ export class History {
   }
 
   /** To be called once this copy has merged all records of the other. */
-  absorb(other: HistorySummary): void {
+  absorb(other: VectorSummary): void {
     if (!other.isComplete) return;
     if (other.since < this.since) this.beginEmpty(other.since, other.wasLost);
     this.raiseFloor(other.floor);
