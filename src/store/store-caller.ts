@@ -7,7 +7,9 @@ import type { Waits } from "../base/waits.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
-import type { Answer, Operation } from "./core/model/store-frames.js";
+import type { Operation } from "./core/model/operation.js";
+import { OPERATIONS } from "./core/model/operation.js";
+import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
 import type { StoreCore } from "./core/store-core.js";
 import type { MemberContext } from "./stores-context.js";
@@ -137,7 +139,7 @@ export class StoreCaller {
     }
     if (name === "get" && answer.value === undefined) this.misses += 1;
     else if (name === "get") this.hits += 1;
-    else if (name !== "keys" && name !== "reserve") this.writes += 1;
+    else if (OPERATIONS[name].isWrite) this.writes += 1;
     return answer;
   }
 

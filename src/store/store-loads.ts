@@ -4,7 +4,8 @@ import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { pause, withTimeout } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
-import type { Answer, Operation } from "./core/model/store-frames.js";
+import type { Operation } from "./core/model/operation.js";
+import type { Answer } from "./core/model/store-frames.js";
 import type { CalledStore, StoreCaller } from "./store-caller.js";
 
 /** While another member loads, the holder is asked again after this share of the time so far. */

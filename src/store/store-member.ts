@@ -11,12 +11,12 @@ import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
 import type { LocalCopy } from "./core/backup/local-copies.js";
-import { SHORT_TIMEOUT_MS } from "./core/cache/readers.js";
-import { reviewBlocked } from "./core/cluster/exclusion.js";
+import { exclusionOf } from "./core/cluster/exclusion.js";
 import type { StoreHost, StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
-import { isOlderRelease } from "./core/model/older-release.js";
+import { dialectOf } from "./core/compat/dialect.js";
+import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
 import { StoreCore } from "./core/store-core.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import type { CalledStore } from "./store-caller.js";
@@ -279,8 +279,14 @@ export class StoreMember implements CalledStore {
   onHoldersChanged(): void {
     const { mesh, blockedMembers, hasMinMembersWithout } = this.#context;
     this.waits.lookSoon();
-    if (reviewBlocked(this.directory, mesh.context, blockedMembers.silent, hasMinMembersWithout))
-      this.onPlacementChanged();
+    const holders = [...this.directory.candidates.keys()];
+    const exclusion = exclusionOf(
+      holders,
+      mesh.context,
+      blockedMembers.silent,
+      hasMinMembersWithout,
+    );
+    if (this.directory.setExclusion(exclusion)) this.onPlacementChanged();
     this.#haveHoldersChanged = true;
   }
 
@@ -311,7 +317,8 @@ export class StoreMember implements CalledStore {
       .workers()
       .filter(
         (address) =>
-          address !== membership.address && !isOlderRelease(membership.capabilitiesOf(address)),
+          address !== membership.address &&
+          dialectOf(membership.capabilitiesOf(address)).canInherit,
       )
       .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
     // The youngest member outlasts a deploy, and the oldest a bad release.

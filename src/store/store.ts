@@ -15,7 +15,8 @@ import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
 import { WAIT_OPTIONS } from "../base/waits.js";
-import type { Answer, Operation } from "./core/model/store-frames.js";
+import type { Operation } from "./core/model/operation.js";
+import type { Answer } from "./core/model/store-frames.js";
 import { hashOf, shardOf } from "./core/model/store-frames.js";
 import type { StoreMember } from "./store-member.js";
 import { invalidOption, lifetimeOf } from "./store-options.js";

@@ -8,6 +8,7 @@ import type { FrameCodec } from "../../mesh/message-codec.js";
 import { MAX_MISSING } from "../core/cluster/missing-holders.js";
 import { MAX_TERMS } from "../core/copy/version-vector.js";
 import type { FrameBody, Notice, StoreFrame, Summary } from "../core/model/store-frames.js";
+import { readAll } from "./item-fields.js";
 import * as items from "./store-items.js";
 
 /** The tag of `Message.store`. */
@@ -128,9 +129,9 @@ function readNotice(kind: Notice["kind"], fields: NativeFields): Notice {
     case "pong":
       return { kind };
     case "uses":
-      return { kind, keys: items.readAll(fields, NOTICE.items, ({ key }) => key) };
+      return { kind, keys: readAll(fields, NOTICE.items, ({ key }) => key) };
     case "revoke":
-      return { kind, id, hashes: items.readAll(fields, NOTICE.items, (item) => item.id | 0) };
+      return { kind, id, hashes: readAll(fields, NOTICE.items, items.hashIn) };
     case "lease":
       return {
         kind,
@@ -175,28 +176,27 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
   const kind = KINDS[fields.number(FRAME.kind) - 1];
   if (kind === undefined) throw new Error("A message of a store has an unknown kind.");
   if (kind === "ack") return { kind };
-  if (kind === "answers")
-    return { kind, answers: items.readAll(fields, FRAME.answers, items.answerOf) };
+  if (kind === "answers") return { kind, answers: readAll(fields, FRAME.answers, items.answerOf) };
   if (kind === "calls") {
-    const [from] = items.readAll(fields, FRAME.from, items.callerOf);
+    const [from] = readAll(fields, FRAME.from, items.callerOf);
     if (from === undefined) throw new Error("A call to a store has no caller.");
     return {
       kind,
       from,
-      calls: items.readAll(fields, FRAME.calls, (item) => items.callOf(item, from)),
-      releases: items.readAll(fields, FRAME.receipts, items.receiptOf),
+      calls: readAll(fields, FRAME.calls, (item) => items.callOf(item, from)),
+      releases: readAll(fields, FRAME.receipts, items.receiptOf),
     };
   }
-  const receipts = items.readAll(fields, FRAME.receipts, items.receiptOf);
+  const receipts = readAll(fields, FRAME.receipts, items.receiptOf);
   if (kind === "writes")
-    return { kind, records: items.readAll(fields, FRAME.records, items.changeOf), receipts };
+    return { kind, records: readAll(fields, FRAME.records, items.changeOf), receipts };
   if (isNotice(kind)) return readNotice(kind, fields);
-  const records = items.readAll(fields, FRAME.records, items.recordOf);
+  const records = readAll(fields, FRAME.records, items.recordOf);
   const adoption = { shard: fields.uint32(FRAME.shard), round: fields.safeInteger(FRAME.round) };
   if (records.some(({ shard }) => shard !== adoption.shard))
     throw new Error("A page of a store has a record of another shard.");
   if (kind === "refusal" || kind === "pull" || kind === "release") return { kind, ...adoption };
-  const missing = items.readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
+  const missing = readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
   if (kind === "adopt")
     return { kind, ...adoption, holderEpoch: fields.safeInteger(FRAME.holderEpoch), missing };
   const summaryEnd = fields.begin(FRAME.summary);
@@ -227,7 +227,7 @@ export function summaryOf(fields: NativeFields): Summary {
     isRecovered: fields.flag(SUMMARY.isRecovered),
     isAllSeen: fields.flag(SUMMARY.isAllSeen),
     marks: fields.flag(SUMMARY_HAS_MARKS)
-      ? items.readAll(fields, SUMMARY_MARKS, (item) => items.markOf(item, highestStamp), MAX_TERMS)
+      ? readAll(fields, SUMMARY_MARKS, (item) => items.markOf(item, highestStamp), MAX_TERMS)
       : undefined,
   };
 }

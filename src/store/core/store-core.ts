@@ -16,10 +16,10 @@ import { RecoveryGate } from "./cluster/recovery-gate.js";
 import { OwnShortage } from "./cluster/shortage.js";
 import type { StoreContext, StoreHost } from "./cluster/store-context.js";
 import { newId, stampAt } from "./cluster/store-context.js";
+import { dialectOf, OWN_DIALECT } from "./compat/dialect.js";
 import type { Usage } from "./copy/copy.js";
 import { Holder } from "./holder/holder.js";
 import { Slabs } from "./memory/slabs.js";
-import { forOlderRelease, isOlderRelease } from "./model/older-release.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
 import { clockAt, hashOf, shardOf, shiftFrame } from "./model/store-frames.js";
 import { lastChangeOf } from "./model/store-record.js";
@@ -86,7 +86,7 @@ export class StoreCore {
     };
     this.#own = new Channel(membership.address, {
       isOwn: true,
-      isOlderRelease: false,
+      dialect: OWN_DIALECT,
       hasRoom: () => true,
       givesWay: () => false,
       send: (body, now) => this.#handle(this.#own, body, now),
@@ -293,12 +293,12 @@ export class StoreCore {
     const { name } = directory;
     const channel = new Channel(address, {
       isOwn: false,
-      isOlderRelease: isOlderRelease(capabilities),
+      dialect: dialectOf(capabilities),
       hasRoom: () => mesh.hasRoom(linkId),
       givesWay: () => this.shortage.evicts && this.#context.hasUrgentMove(),
       send: (body, now) => {
         const clockMs = clockAt(now);
-        const readable = isOlderRelease(capabilities) ? forOlderRelease(body, clockMs) : body;
+        const readable = channel.dialect.adapt(body, clockMs);
         mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
       },
       onDue: (due) => this.#onDue(due),

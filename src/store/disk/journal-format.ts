@@ -8,6 +8,7 @@ import { crc32 } from "../../base/crc32.js";
 import { ByteReader } from "../../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { NativeFields } from "../../base/protobuf/native-fields.js";
+import { readAll, readItem } from "../codec/item-fields.js";
 import { summaryOf, writeAll, writeSummary } from "../codec/store-codec.js";
 import * as items from "../codec/store-items.js";
 import type { CopyChange } from "../core/model/change-log.js";
@@ -35,7 +36,7 @@ export type JournalEntry =
   | { readonly type: "complete" }
   | ({ readonly type: "roster" } & Roster);
 
-/** By field number, from 1. Records and receipts are `Store.Item`. */
+/** By field number, from 1. Records and receipts are `Store.Record` and `Store.Receipt`. */
 const TYPES: readonly JournalEntry["type"][] = [
   "commit",
   "receipt",
@@ -126,9 +127,9 @@ export function entriesIn(content: Uint8Array): JournalEntry[] {
 }
 
 function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number): JournalEntry {
-  if (type === "receipt") return { type, receipt: items.receiptOf(items.readItem(reader, end)) };
+  if (type === "receipt") return { type, receipt: items.receiptOf(readItem(reader, end)) };
   if (type === "commit" || type === "put" || type === "remove" || type === "forget")
-    return { type, record: items.recordOf(items.readItem(reader, end)) };
+    return { type, record: items.recordOf(readItem(reader, end)) };
   const fields = new NativeFields(reader, end);
   const [first, second] = [fields.safeInteger(FIELD.first), fields.safeInteger(FIELD.second)];
   if (type === "clock") return { type, clockMs: first, wallMs: second };
@@ -141,7 +142,7 @@ function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number):
   }
   const ids: number[] = [];
   fields.each(FIELD.ids, () => ids.push(reader.number()) > 0);
-  return { type, ids, missing: items.readAll(fields, FIELD.missing, items.missingOf) };
+  return { type, ids, missing: readAll(fields, FIELD.missing, items.missingOf) };
 }
 
 /** Finds the blocks in the chunks of one segment. Whatever follows the last whole block is a torn tail. */

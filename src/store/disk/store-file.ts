@@ -10,9 +10,9 @@ import type { FileFormat } from "../../base/sealed-file.js";
 import { sealed, unsealed } from "../../base/sealed-file.js";
 import { readStoreFrame, STORE_TAG, writeStoreFrame } from "../codec/store-codec.js";
 import { pagesOf } from "../core/cluster/transfer.js";
+import { OLDEST_DIALECT } from "../core/compat/dialect.js";
 import type { Copy } from "../core/copy/copy.js";
 import { Merge } from "../core/copy/merge.js";
-import { forOlderRelease } from "../core/model/older-release.js";
 import type { Page } from "../core/model/store-frames.js";
 import { clockAt, FRAME_BYTES, shiftFrame } from "../core/model/store-frames.js";
 import type { LoadedCopies } from "./loaded-copies.js";
@@ -31,7 +31,7 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
       // The records are read anew for each page, but the receipts are the copy's own.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
-      const body = forOlderRelease({ ...page, receipts, kind: "page", round: 0 }, own.ms);
+      const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page", round: 0 }, own.ms);
       shiftFrame(body, clockMs - own.ms);
       const start = writer.open(STORE_TAG);
       writeStoreFrame(writer, {

@@ -4,12 +4,13 @@
 // Invariant: until a resync is whole, the copy forgets nothing and its version vector does not grow. From then on it has every
 // change of the holder's term, in their order.
 
+import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
 import { VersionVector } from "../copy/version-vector.js";
 import type { PageFrame, Receipt, Summary } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
-import { compareVersions, lastChangeOf, NO_TERM } from "../model/store-record.js";
+import { compareVersions, lastChangeOf } from "../model/store-record.js";
 
 /** A value expires at the backup later than at its holder, by the time that it took to arrive. */
 const EXPIRY_LAG_MS = 5_000;

@@ -9,7 +9,8 @@ import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import type { Listing } from "../cluster/store-directory.js";
 import { COPIES_TABLE, encodeListing } from "../cluster/store-directory.js";
-import { pagesOf, RECEIPT_FRAME_BYTES, sendCopy } from "../cluster/transfer.js";
+import { pagesOf, sendCopy } from "../cluster/transfer.js";
+import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
 import { Copy } from "../copy/copy.js";
 import { Merge } from "../copy/merge.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
@@ -183,7 +184,7 @@ export class LocalCopies {
     this.#context.registry.delete(COPIES_TABLE, this.#keyOf(local.copy), now);
   }
 
-  /** Holders heed a shortage long before this, unless they are faulty or run release 0.3.0. */
+  /** Holders heed a shortage long before this, unless they are faulty or know of none. */
   get #isOverrun(): boolean {
     const { guard, usage, rules } = this.#context;
     return guard.isExhausted && usage.recordBytes > 2 * rules.maxBytes + HARMLESS_BYTES;

@@ -88,7 +88,7 @@ export class Leases {
   }
 
   #ask(lease: Lease, now: number): boolean {
-    if (now < lease.mayAskAtMs || lease.channel.isOlderRelease) return false;
+    if (now < lease.mayAskAtMs || !lease.channel.dialect.hasLeases) return false;
     lease.mayAskAtMs = now + ASK_AGAIN_MS.unanswered;
     lease.channel.send({ kind: "renew", id: clockAt(now) });
     this.#context.wake();

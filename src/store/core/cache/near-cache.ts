@@ -5,7 +5,8 @@
 
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import type { Answer, Operation } from "../model/store-frames.js";
+import type { Operation } from "../model/operation.js";
+import type { Answer } from "../model/store-frames.js";
 import { clockAt, MAX_USES } from "../model/store-frames.js";
 import type { Lease, Leases } from "./leases.js";
 
@@ -75,7 +76,8 @@ export class NearCache {
   /** Decides whether a read that goes to its holder asks for a grant. */
   request({ hash, shard }: Operation, channel: Channel, now: number): GrantRequest | undefined {
     const { rules, directory, guard } = this.#context;
-    if (rules.nearCacheBytes === 0 || channel.isOlderRelease || guard.isHeapShort) return undefined;
+    if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
+      return undefined;
     this.#readHashes ??= new Int32Array(REMEMBERED_READS);
     const wasRead = this.#readHashes[hash & (REMEMBERED_READS - 1)] === hash;
     // Two keys that share a place would keep each other out for ever.

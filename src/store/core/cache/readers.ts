@@ -5,7 +5,7 @@
 
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import type { Call } from "../model/store-frames.js";
+import { UnannouncedTimeouts } from "../compat/short-timeouts.js";
 import { shardOf } from "../model/store-frames.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
@@ -15,9 +15,6 @@ const MAX_GRANTS = 4_096;
 const MAX_UNSENT = 1_024;
 /** A reader that has made a write wait gets no lease for this long. */
 const LATE_MS = 10_000;
-/** A call with a shorter timeout could fail while it waits for a lease to end. */
-export const SHORT_TIMEOUT_MS = 1_000;
-const REMEMBERED_TIMEOUT_MS = 3_600_000;
 
 interface Reader {
   readonly channel: Channel;
@@ -47,6 +44,7 @@ interface ShardGrants {
 
 /** The readers of one holder. */
 export class Readers {
+  readonly timeouts = new UnannouncedTimeouts();
   readonly #context: StoreContext;
   readonly #onRevoked: (shard: number) => void;
   readonly #readers = new WeakMap<Channel, Reader>();
@@ -57,7 +55,6 @@ export class Readers {
   readonly #due: Reader[] = [];
   /** The cached keys that were written since the last sweep, and in the period before. They get no grants. */
   #written = [new Set<number>(), new Set<number>()] as const;
-  #shortTimeoutUntilMs = Number.NEGATIVE_INFINITY;
   #lastId = 0;
   /** It may be earlier than the end of any revocation: an idle wake-up costs less than a timer for each write. */
   nextAtMs = Infinity;
@@ -79,11 +76,6 @@ export class Readers {
 
   isRevokingIn(shard: number): boolean {
     return (this.#shards[shard]?.revoking.size ?? 0) > 0;
-  }
-
-  /** Callers of release 0.3.0 do not announce a short timeout. */
-  onOlderCall({ timeoutMs }: Call, now: number): void {
-    if (timeoutMs < SHORT_TIMEOUT_MS) this.#shortTimeoutUntilMs = now + REMEMBERED_TIMEOUT_MS;
   }
 
   /** Returns false if the member may not use its cached entries now. */
@@ -159,7 +151,7 @@ export class Readers {
 
   #mayCache({ lateUntilMs }: Reader, now: number): boolean {
     const hasShortTimeout =
-      now < this.#shortTimeoutUntilMs || this.#context.directory.hasShortTimeout;
+      this.timeouts.hasShortOne(now) || this.#context.directory.hasShortTimeout;
     return now >= lateUntilMs && !hasShortTimeout;
   }
 

@@ -11,9 +11,11 @@ import type { GrantRequest, NearCache } from "../cache/near-cache.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
-import { answerOf, isWrite } from "../copy/operations.js";
-import { hasOlderRelease, isUnknownToOlderRelease } from "../model/older-release.js";
-import type { Answer, AnswersFrame, Call, Caller, Operation } from "../model/store-frames.js";
+import { commonDialect, OLDEST_DIALECT } from "../compat/dialect.js";
+import { answerOf } from "../copy/operations.js";
+import type { Operation } from "../model/operation.js";
+import { isCacheable, OPERATIONS } from "../model/operation.js";
+import type { Answer, AnswersFrame, Call, Caller } from "../model/store-frames.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 
 /** Each write releases the receipts before it. After a burst of this size, a frame of its own releases the last ones. */
@@ -131,7 +133,7 @@ export class Calls {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
     let answer: Answer | undefined;
     if (this.#routeOf(operation.shard)?.channel?.isOwn) answer = this.#readOwn(operation, now);
-    else if (operation.expiryLagMs !== 0) answer = this.#cache.read(operation, now);
+    else if (isCacheable(operation)) answer = this.#cache.read(operation, now);
     if (answer !== undefined && this.#reads.size > 0) this.#endEarlierReads(operation, answer, now);
     return answer;
   }
@@ -143,7 +145,7 @@ export class Calls {
     const pending = new Pending(this.#idsOf(operation).push(id), operation, endsAtMs, onResult);
     pending.reads = this.#readsOf(operation, id);
     // The holder sends no revocation to the writer.
-    if (isWrite(operation) && operation.name !== "touch") this.#cache.drop(operation.hash);
+    if (OPERATIONS[operation.name].changesValue) this.#cache.drop(operation.hash);
     this.#count(operation, 1);
     this.#context.guard.onGrown(CALL_BYTES + sizeOf(operation));
     this.#byId.set(id, this.#pending.push(pending));
@@ -220,11 +222,11 @@ export class Calls {
   }
 
   #count(operation: Operation, sign: 1 | -1): void {
-    const { name, hash, expiryLagMs } = operation;
+    const { name, hash } = operation;
     const index = hash & (WRITE_COUNTS - 1);
     this.#context.guard.callBytes += sign * (CALL_BYTES + sizeOf(operation));
     if (name === "clear") this.#clearCount += sign;
-    else if (name !== "get" || expiryLagMs === 0)
+    else if (!isCacheable(operation))
       this.#writeCounts[index] = (this.#writeCounts[index] ?? 0) + sign;
   }
 
@@ -245,7 +247,7 @@ export class Calls {
   }
 
   #readsOf({ name, key }: Operation, id: number): Reads | undefined {
-    if (name === "keys" || name === "clear" || name === "reserve") return undefined;
+    if (OPERATIONS[name].isScan || name === "reserve") return undefined;
     const earlier = this.#reads.size === 0 ? undefined : this.#reads.take(key);
     if (name === "get") {
       const reads = earlier ?? { lastId: id, ids: new LinkedQueue(), isBeforeWrite: false };
@@ -292,8 +294,7 @@ export class Calls {
   #send(pending: Pending, route: Route | undefined, now: number): void {
     this.#leaveRoute(pending);
     if (route === undefined) return;
-    if (isUnknownToOlderRelease(pending.operation) && this.#hasOlderHolder(route))
-      return this.#end(pending, "unsupported", now);
+    if (!this.#isSupported(pending.operation, route)) return this.#end(pending, "unsupported", now);
     pending.route = route;
     const { address, channel } = route;
     const { links, membership } = this.#context.mesh;
@@ -316,8 +317,7 @@ export class Calls {
   #post(pending: Pending, channel: Channel, now: number): number {
     const { operation } = pending;
     // A late answer to the first sending could bring a grant from before a change of the claims.
-    const isCachable = operation.name === "get" && operation.expiryLagMs !== 0 && !channel.isOwn;
-    if (isCachable && !pending.wasPosted)
+    if (isCacheable(operation) && !channel.isOwn && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);
     else pending.grantRequest = undefined;
     pending.wasPosted = true;
@@ -341,9 +341,10 @@ export class Calls {
   }
 
   /** Any holder may be the backup, which must keep the receipt. */
-  #hasOlderHolder({ address }: Route): boolean {
+  #isSupported({ name }: Operation, { address }: Route): boolean {
+    if (OLDEST_DIALECT.knows(name)) return true;
     const { directory, mesh } = this.#context;
-    return hasOlderRelease([address, ...directory.holders.keys()], mesh.membership);
+    return commonDialect([address, ...directory.holders.keys()], mesh.membership).knows(name);
   }
 
   #leaveRoute(pending: Pending): void {

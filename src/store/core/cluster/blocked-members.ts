@@ -9,7 +9,7 @@ import { thrownCode } from "../../../base/core/thrown.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
-import { isOlderRelease } from "../model/older-release.js";
+import { dialectOf } from "../compat/dialect.js";
 import type { StoreFrame } from "../model/store-frames.js";
 import { TICKS_UNTIL_SILENT } from "./silence.js";
 
@@ -82,7 +82,7 @@ export class BlockedMembers {
   watch(address: string, now: number): void {
     const { links, membership } = this.#context.mesh;
     const link = links.to(address);
-    if (link === undefined || isOlderRelease(link.capabilities)) return;
+    if (link === undefined || !dialectOf(link.capabilities).answersPings) return;
     if (this.#watches.has(address) || membership.statusOf(address) !== "live") return;
     this.#watches.set(address, { ticks: 0, doubtedTicks: 0 });
     links.want(address, now, "keeping");

@@ -5,6 +5,7 @@
 
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import { TransferWindow } from "../../../mesh/core/transfer-window.js";
+import type { Dialect } from "../compat/dialect.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
 import type {
   Answer,
@@ -54,7 +55,7 @@ export interface AckListener {
 /** What a channel needs. */
 export interface ChannelContext {
   readonly isOwn: boolean;
-  readonly isOlderRelease: boolean;
+  readonly dialect: Dialect;
   hasRoom(): boolean;
   givesWay(): boolean;
   send(body: FrameBody, now: number): void;
@@ -67,7 +68,7 @@ export interface ChannelContext {
 export class Channel {
   readonly address: string;
   readonly isOwn: boolean;
-  readonly isOlderRelease: boolean;
+  readonly dialect: Dialect;
   /** The pages of copies that are on their way. */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   /** The calls that wait for their answers. */
@@ -89,7 +90,7 @@ export class Channel {
   constructor(address: string, context: ChannelContext) {
     this.address = address;
     this.isOwn = context.isOwn;
-    this.isOlderRelease = context.isOlderRelease;
+    this.dialect = context.dialect;
     this.#context = context;
   }
 
@@ -124,7 +125,7 @@ export class Channel {
 
   /** Uses only refine the order of eviction, so a full link does without them. */
   sendUses(keys: readonly string[]): void {
-    if (!this.isOlderRelease && !this.isCongested)
+    if (this.dialect.takesUses && !this.isCongested)
       this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
   }
 

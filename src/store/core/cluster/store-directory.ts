@@ -8,6 +8,8 @@ import type { Placement } from "../../../shards/core/placement.js";
 import type { ShardDirectory } from "../../../shards/core/shard-directory.js";
 import type { Candidacy, Claim, GroupId } from "../../../shards/core/shard-entries.js";
 import { claimKey, shardHashOf } from "../../../shards/core/shard-entries.js";
+import type { Exclusion } from "./exclusion.js";
+import { NO_EXCLUSION } from "./exclusion.js";
 
 /** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
 export const HOLDERS_TABLE = "store-holders";
@@ -101,12 +103,7 @@ function decodeShortage(text: string): Shortage {
 
 /** One store, as any member sees it. */
 export class StoreDirectory implements Placement {
-  excluded: ReadonlySet<string> = new Set();
   readonly arriving = new Set<number>();
-  /** Whether the others could take this member's shards while it runs. */
-  isReplaceable = false;
-  /** Holders of release 0.3.0 know of no member that declines a shard, or is excluded. */
-  hasOlderHolder = false;
   /** By address. */
   shortages: ReadonlyMap<string, Shortage> = new Map();
   readonly name: string;
@@ -118,6 +115,7 @@ export class StoreDirectory implements Placement {
   #avoided: ReadonlySet<string> = new Set();
   /** The shard at which {@link hasAllCopies} last failed, and looks first. */
   #lackingShard = 0;
+  #exclusion = NO_EXCLUSION;
 
   constructor(name: string, sources: DirectorySources) {
     this.name = name;
@@ -143,6 +141,21 @@ export class StoreDirectory implements Placement {
   /** Whether some member would take a shard. */
   get hasTaker(): boolean {
     return [...this.candidates.values()].some((candidacy) => weightOf(candidacy) > 0);
+  }
+
+  get excluded(): ReadonlySet<string> {
+    return this.#exclusion.excluded;
+  }
+
+  get isReplaceable(): boolean {
+    return this.#exclusion.isReplaceable;
+  }
+
+  /** Returns true if that may move a shard. */
+  setExclusion(exclusion: Exclusion): boolean {
+    const { dialect, excluded } = this.#exclusion;
+    this.#exclusion = exclusion;
+    return dialect !== exclusion.dialect || [...excluded].join() !== [...exclusion.excluded].join();
   }
 
   get #probations(): Owners {
@@ -177,7 +190,9 @@ export class StoreDirectory implements Placement {
 
   declines(address: string, shard: number): boolean {
     const isOnlyBackup = this.#probations.has(address) && !this.hasProbationNotice("too-large");
-    return !this.hasOlderHolder && (isOnlyBackup || this.lacksRoom(address, shard));
+    return (
+      this.#exclusion.dialect.heedsPlacement && (isOnlyBackup || this.lacksRoom(address, shard))
+    );
   }
 
   claimsOf(shard: number): ReadonlyMap<string, Claim> {

@@ -3,6 +3,7 @@
 // Invariant: the keys are listed with the first page, and each page has its records as they are when it is sent.
 
 import { pageAt } from "../../../mesh/core/transfer-window.js";
+import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
 import type { Copy } from "../copy/copy.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
 import type { Page, PageFrame, Summary } from "../model/store-frames.js";
@@ -11,8 +12,6 @@ import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
-/** Release 0.3.0 reads only the receipts of the last page, so a frame takes as many as fit beside a large one. */
-export const RECEIPT_FRAME_BYTES = 1_000_000;
 /** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
 const RECORD_WINDOW_BYTES = 1_400;
 

@@ -3,12 +3,13 @@
 // Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen. Each change
 // goes through this class, which tells the journal.
 
+import { FloorRule, NO_TERM } from "../compat/floor.js";
 import type { MemoryGuard } from "../memory/memory-guard.js";
 import { type RecordMemory, RecordTable } from "../memory/record-table.js";
 import type { ChangeLog } from "../model/change-log.js";
 import type { Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
-import { forgotten, lastChangeOf, NO_TERM } from "../model/store-record.js";
+import { forgotten, lastChangeOf } from "../model/store-record.js";
 import { Receipts } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 
@@ -40,8 +41,7 @@ export class Copy {
   /** Whether its marks are known to cover all its records, so that a holder with later marks need not pull it. */
   #isAllSeen = false;
   #isHeld = false;
-  /** The latest change that has come without a term. */
-  #latestWithoutTerm = 0;
+  readonly #floorRule = new FloorRule();
 
   constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
     this.log = log;
@@ -109,8 +109,7 @@ export class Copy {
     const { kind, key, stamp, term } = record;
     this.records.remove(key);
     if (kind === "deleted") this.versions.onDeleteForgotten(term, stamp);
-    // Release 0.3.0 forgets expired keys much later, so they must not raise the floor above its unseen records.
-    this.versions.raiseFloor(kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp);
+    this.versions.raiseFloor(this.#floorRule.floorAfter(record));
     this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
   }
 
@@ -153,9 +152,8 @@ export class Copy {
   }
 
   #store(record: StoreRecord): void {
-    const stamp = lastChangeOf(record);
-    this.raiseStamp(stamp);
-    if (record.term === NO_TERM) this.#latestWithoutTerm = Math.max(this.#latestWithoutTerm, stamp);
+    this.raiseStamp(lastChangeOf(record));
+    this.#floorRule.onStored(record);
     this.#isAllSeen = false;
     this.records.put(record);
   }

@@ -4,7 +4,9 @@
 
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 import { ENCODINGS } from "../../../base/core/payload.js";
-import type { Answer, Call, Operation } from "../model/store-frames.js";
+import type { Operation, OperationName } from "../model/operation.js";
+import { OPERATIONS } from "../model/operation.js";
+import type { Answer, Call } from "../model/store-frames.js";
 import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { keyOfPrefix, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
@@ -30,13 +32,10 @@ export interface Effect {
   readonly records: readonly StoreRecord[];
 }
 
-export function isWrite({ name }: Operation): boolean {
-  return name !== "get" && name !== "keys" && name !== "reserve";
-}
-
 /** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime a little. */
 export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
-  if (operation.name !== "touch" || operation.ifVersion === undefined) return isWrite(operation);
+  if (operation.name !== "touch" || operation.ifVersion === undefined)
+    return OPERATIONS[operation.name].isWrite;
   const old = view.read(operation.key, clockAt(now));
   if (old?.kind !== "value") return false;
   const gainMs = expiryOf(operation, now) - old.expiresAtMs;
@@ -45,10 +44,9 @@ export function outdatesReads(operation: Operation, view: ShardView, now: number
 
 /** The present records of the keys that a write concerns. */
 export function recordsOf({ name, key }: Operation, view: ShardView, now: number): StoreRecord[] {
-  const keys =
-    name === "clear"
-      ? [...view.keys().filter((each) => each.startsWith(key)), keyOfPrefix(key)]
-      : [key];
+  const keys = OPERATIONS[name].isScan
+    ? [...view.keys().filter((each) => each.startsWith(key)), keyOfPrefix(key)]
+    : [key];
   return keys.flatMap((each) => view.read(each, clockAt(now)) ?? []);
 }
 
@@ -57,42 +55,82 @@ export function read(id: number, key: string, view: ShardView, now: number): Ans
   return record?.kind === "value" ? answerOf(id, "done", record) : answerOf(id, "absent");
 }
 
+type Executor = (call: Call, view: ShardView, now: number) => Effect;
+/** Writes one key, whose present record is `found`. */
+type KeyWrite = (
+  call: Call,
+  found: StoreRecord | undefined,
+  view: ShardView,
+  now: number,
+) => Effect;
+
+const EXECUTORS: Record<OperationName, Executor> = {
+  get,
+  reserve: get,
+  keys: (call, view, now) => unchanged(listKeys(call, view, now)),
+  set: ifVersionMatches(put),
+  increment: ifVersionMatches(put),
+  touch: ifVersionMatches(touch),
+  delete: ifVersionMatches(remove),
+  deleteIf: ifVersionMatches(removeIfPresent),
+  take: ifVersionMatches(take),
+  fill,
+  clear,
+};
+
 export function execute(call: Call, view: ShardView, now: number): Effect {
-  const { id, operation } = call;
-  const { name, key, ifVersion } = operation;
-  if (name === "get" || name === "reserve") return unchanged(read(id, key, view, now));
-  if (name === "keys") return unchanged(listKeys(call, view, now));
-  if (name === "clear") return clear(call, view, now);
-  const found = view.read(key, clockAt(now));
-  const old = found?.kind === "value" ? found : undefined;
-  if (name === "fill")
-    return old || operation.value === undefined
-      ? unchanged(answerOf(id, "absent"))
-      : put(call, found, view, now);
-  if (ifVersion !== undefined && ifVersion !== (old?.stamp ?? 0))
-    return unchanged({
-      ...answerOf(id, old ? "other-version" : "absent"),
-      version: old?.stamp ?? 0,
-    });
-  if (name === "set" || name === "increment") return put(call, found, view, now);
-  return touchOrDelete(call, old, view, now);
+  return EXECUTORS[call.operation.name](call, view, now);
 }
 
-function touchOrDelete(
-  { id, operation }: Call,
-  old: StoreRecord | undefined,
+function ifVersionMatches(write: KeyWrite): Executor {
+  return (call, view, now) => {
+    const { key, ifVersion } = call.operation;
+    const found = view.read(key, clockAt(now));
+    const version = found?.kind === "value" ? found.stamp : 0;
+    if (ifVersion === undefined || ifVersion === version) return write(call, found, view, now);
+    return unchanged({ ...answerOf(call.id, version === 0 ? "absent" : "other-version"), version });
+  };
+}
+
+function get({ id, operation }: Call, view: ShardView, now: number): Effect {
+  return unchanged(read(id, operation.key, view, now));
+}
+
+/** Without a value, the load has failed. */
+function fill(call: Call, view: ShardView, now: number): Effect {
+  const { key, value } = call.operation;
+  const found = view.read(key, clockAt(now));
+  if (found?.kind === "value" || value === undefined) return unchanged(answerOf(call.id, "absent"));
+  return put(call, found, view, now);
+}
+
+function touch(call: Call, found: StoreRecord | undefined, view: ShardView, now: number): Effect {
+  if (found?.kind !== "value") return unchanged(answerOf(call.id, "absent"));
+  const expiresAtMs = expiryOf(call.operation, now);
+  const touched = { ...found, touched: view.nextStamp(now), term: view.term, expiresAtMs };
+  return { answer: answerOf(call.id, "done"), records: [touched] };
+}
+
+/** It also leaves a tombstone for an absent key, which another copy may have. */
+function remove(call: Call, found: StoreRecord | undefined, view: ShardView, now: number): Effect {
+  const { shard, key } = call.operation;
+  const answer = answerOf(call.id, found?.kind === "value" ? "done" : "absent");
+  return { answer, records: [tombstoneOf(shard, key, view, now)] };
+}
+
+function removeIfPresent(
+  call: Call,
+  found: StoreRecord | undefined,
   view: ShardView,
   now: number,
 ): Effect {
-  const { name, shard, key } = operation;
-  const answer = answerOf(id, old ? "done" : "absent", name === "take" ? old : undefined);
-  // A plain delete also leaves a tombstone for an absent key, which another copy may have.
-  if (old === undefined && name !== "delete") return unchanged(answer);
-  if (old === undefined || name !== "touch")
-    return { answer, records: [tombstoneOf(shard, key, view, now)] };
-  const expiresAtMs = expiryOf(operation, now);
-  const touched = { ...old, touched: view.nextStamp(now), term: view.term, expiresAtMs };
-  return { answer, records: [touched] };
+  if (found?.kind !== "value") return unchanged(answerOf(call.id, "absent"));
+  return remove(call, found, view, now);
+}
+
+function take(call: Call, found: StoreRecord | undefined, view: ShardView, now: number): Effect {
+  if (found?.kind !== "value") return unchanged(answerOf(call.id, "absent"));
+  return { ...remove(call, found, view, now), answer: answerOf(call.id, "done", found) };
 }
 
 export function answerOf(id: number, outcome: Answer["outcome"], record?: StoreRecord): Answer {

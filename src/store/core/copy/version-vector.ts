@@ -3,9 +3,10 @@
 //
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
+import { isBelowFloor, NO_TERM } from "../compat/floor.js";
 import type { TermMark, VectorSummary } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
-import { lastChangeOf, NO_TERM } from "../model/store-record.js";
+import { lastChangeOf } from "../model/store-record.js";
 
 export const MAX_TERMS = 1_024;
 /** This many terms stay even if no record has them any more, for the sake of old copies. */
@@ -21,11 +22,11 @@ export class VersionVector {
   since = Infinity;
   /** Whether it was known then that other copies had existed. */
   wasLost = false;
-  /** Release 0.3.0 has no terms, and takes a lacking record between `since` and this stamp as deleted. */
+  /** The highest stamp that the copy has dropped. It judges the records that have no term. */
   #floor = 0;
   /** Terms that ended until this stamp may have been dropped from the table. */
   #foldedUntil = 0;
-  /** The mark of `NO_TERM` is the floor that holders of release 0.3.0 have reached. */
+  /** By term. */
   readonly #marks = new Map<number, Mark>();
 
   static from(summary: VectorSummary): VersionVector {
@@ -59,7 +60,7 @@ export class VersionVector {
   hasDropped(record: StoreRecord): boolean {
     if (this.hasSeen(record)) return true;
     const floor = record.term === NO_TERM ? this.#floor : this.#seenOf(NO_TERM);
-    return record.stamp > this.since && lastChangeOf(record) <= floor;
+    return isBelowFloor(record, this.since, floor);
   }
 
   /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */

@@ -14,10 +14,11 @@ import { Probation } from "../cluster/probation.js";
 import { Silence, TICKS_UNTIL_SILENT } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
-import { isWrite } from "../copy/operations.js";
 import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
-import type { Answer, Call, CallsFrame, Operation } from "../model/store-frames.js";
+import type { Operation } from "../model/operation.js";
+import { OPERATIONS } from "../model/operation.js";
+import type { Answer, Call, CallsFrame } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
 import { sizeOf } from "../model/store-record.js";
 import { CallAdmission } from "./call-admission.js";
@@ -142,7 +143,7 @@ export class Holder {
     const { caller } = from;
     for (const release of releases) this.#open.get(release.shard)?.jobs.releaseReceipts(release);
     for (const call of calls) {
-      if (channel.isOlderRelease) this.readers.onOlderCall(call, now);
+      this.readers.timeouts.onCall(call, channel.dialect, now);
       this.#admission.add({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
     }
   }
@@ -157,9 +158,10 @@ export class Holder {
   /** Returns false if the shard is not open here. */
   onUsed({ name, shard, key }: Pick<Operation, "name" | "shard" | "key">, now: number): boolean {
     const held = this.#open.get(shard);
-    if (held === undefined || name === "keys" || name === "clear") return false;
-    if (name === "get" || name === "reserve") this.eviction.onRead(held, key, now);
-    else this.eviction.onWritten(held, key, now);
+    const { isScan, isWrite } = OPERATIONS[name];
+    if (held === undefined || isScan) return false;
+    if (isWrite) this.eviction.onWritten(held, key, now);
+    else this.eviction.onRead(held, key, now);
     return true;
   }
 
@@ -354,5 +356,5 @@ export class Holder {
 
 /** A caller's oldest call to a shard releases its earlier receipts there. */
 function needsRoomForReceipt({ operation, id, oldestId }: Call): boolean {
-  return isWrite(operation) && id > oldestId;
+  return OPERATIONS[operation.name].isWrite && id > oldestId;
 }

@@ -3,7 +3,8 @@
 // Invariant: a key has at most one token. Each write voids it, so a slow load cannot undo an invalidation.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
-import type { Operation } from "../model/store-frames.js";
+import type { Operation } from "../model/operation.js";
+import { OPERATIONS } from "../model/operation.js";
 
 /** Further loads wait. */
 const MAX_TOKENS = 4_096;
@@ -38,8 +39,8 @@ export class LoadTokens {
   /** Voids the tokens that a write concerns. Returns false for a `fill` without its token. */
   onWrite({ name, key, ifVersion }: Operation): boolean {
     if (name === "fill") return this.#tokens.get(key)?.id === ifVersion && this.#tokens.delete(key);
-    if (this.#tokens.size === 0 || name === "touch") return true;
-    if (name === "clear") this.clear(key);
+    if (this.#tokens.size === 0 || !OPERATIONS[name].changesValue) return true;
+    if (OPERATIONS[name].isScan) this.clear(key);
     else this.#tokens.delete(key);
     return true;
   }

@@ -18,14 +18,15 @@ import type { Effect, ShardView } from "../copy/operations.js";
 import {
   answerOf,
   execute,
-  isWrite,
   NO_RECORDS,
   outdatesReads,
   read,
   recordsOf,
   unchanged,
 } from "../copy/operations.js";
-import type { Answer, Operation, Receipt, Summary } from "../model/store-frames.js";
+import type { Operation } from "../model/operation.js";
+import { OPERATIONS } from "../model/operation.js";
+import type { Answer, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { asOf, forgotten, sizeOf } from "../model/store-record.js";
 import { type Job, JobQueue } from "./job-queue.js";
@@ -147,7 +148,7 @@ export class ShardJobs implements ShardView, AckListener {
       else if (this.#copy.receipts.hasEnded(job.caller, job.call.id)) this.#end(job);
       else if (this.#holdsUpLink(job, now)) this.#waiting.park(job, "link");
       else if (this.#awaitsReaders(job, now)) this.#waiting.park(job, "key");
-      else if (isWrite(job.call.operation)) this.#write(job, now);
+      else if (OPERATIONS[job.call.operation.name].isWrite) this.#write(job, now);
       else this.#read(job, now);
     }
   }
@@ -242,10 +243,10 @@ export class ShardJobs implements ShardView, AckListener {
     const { readers, leases } = this.#parts;
     const { operation, timeoutMs } = call;
     const { name, shard } = operation;
-    if (name === "clear") readers.revokeShard(shard, now);
-    const isScan = name === "clear" || name === "keys";
+    const { isScan, isWrite } = OPERATIONS[name];
+    if (isScan && isWrite) readers.revokeShard(shard, now);
     if (isScan && (this.#waiting.holdsKeys || readers.isRevokingIn(shard))) return true;
-    if (isWrite(operation)) return false;
+    if (isWrite) return false;
     if (channel.isCongested) return true;
     // A member that no other holder answers for so long is cut off. The wait must not make its reads fail.
     const { silenceMs } = this.#context;
@@ -260,7 +261,7 @@ export class ShardJobs implements ShardView, AckListener {
     const { name, shard, hash } = operation;
     if (!readers.hasAny(shard)) return false;
     if (outdatesReads(operation, this, now))
-      readers.revoke(hash, now, name === "touch" ? undefined : channel);
+      readers.revoke(hash, now, OPERATIONS[name].changesValue ? channel : undefined);
     return readers.isRevoking(hash);
   }
 
@@ -272,8 +273,8 @@ export class ShardJobs implements ShardView, AckListener {
     let answer = earlier ? { ...earlier.answer, id } : execute(call, this, now).answer;
     const needsToken = name === "reserve" && answer.outcome === "absent";
     if (needsToken && !this.tokens.reserve(operation, channel.address, now))
-      answer = { ...answer, outcome: "other-version", version: 1 };
-    const mustWait = this.hasPending && (name === "keys" || this.#overlay.has(key));
+      answer = answerOf(id, "loading-elsewhere");
+    const mustWait = this.hasPending && (OPERATIONS[name].isScan || this.#overlay.has(key));
     // New grants could keep a `clear` waiting for ever.
     const mayGrant = call.wantsGrant && !mustWait && !earlier && !this.hasParked;
     if (mayGrant && this.#parts.readers.grant(channel, hash, now))
@@ -337,7 +338,7 @@ export class ShardJobs implements ShardView, AckListener {
     const { name, key } = pending.job.call.operation;
     const isValueKnown =
       name === "touch" && this.isBackupInSync && !pending.isRepeat && !this.#overlay.has(key);
-    const isShort = isValueKnown && this.backup?.isOlderRelease === false;
+    const isShort = isValueKnown && this.backup?.dialect.takesBareTouches === true;
     if (pending.records.length === 0)
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
     for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });

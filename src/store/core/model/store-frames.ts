@@ -2,6 +2,7 @@
 // receiver gets remaining lifetimes.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
+import type { Operation } from "./operation.js";
 import type { StoreRecord } from "./store-record.js";
 
 export const MAX_VALUE_BYTES = 1_048_576;
@@ -9,41 +10,10 @@ export const MAX_VALUE_BYTES = 1_048_576;
 export const MAX_TTL_MS = 100 * 365 * 86_400_000;
 /** A frame takes no more items once it has this size. */
 export const FRAME_BYTES = 60_000;
+/** A call with a shorter timeout could fail while it waits for a lease to end. */
+export const SHORT_TIMEOUT_MS = 1_000;
 /** The keys of one `uses`. */
 export const MAX_USES = 512;
-
-export const OPERATIONS = [
-  "get",
-  "set",
-  "increment",
-  "touch",
-  "delete",
-  "clear",
-  "keys",
-  "take",
-  "deleteIf",
-  // A `get` that also takes the token to load an absent key, and the write that gives it back.
-  "reserve",
-  "fill",
-] as const;
-
-/** What a caller asks for. */
-export interface Operation {
-  readonly name: (typeof OPERATIONS)[number];
-  readonly shard: number;
-  /** For `clear` and `keys`, a prefix. */
-  readonly key: string;
-  /** The {@link hashOf} the key. */
-  readonly hash: number;
-  /** For `increment`, the amount as text. For `keys`, the last key of the page before, as JSON. */
-  readonly value: string | undefined;
-  /** 0 for none. */
-  readonly ttlMs: number;
-  /** For `reserve` and `fill`, the token. */
-  readonly ifVersion: number | undefined;
-  /** The age up to which a cached answer will do. A conditional touch may have lengthened its lifetime since. */
-  expiryLagMs?: number;
-}
 
 /** An operation on its way to a holder. */
 export interface Call {
@@ -69,7 +39,14 @@ export interface Call {
 /** The result of a call. */
 export interface Answer {
   readonly id: number;
-  readonly outcome: "done" | "absent" | "other-version" | "more-keys" | "full" | "no-number";
+  readonly outcome:
+    | "done"
+    | "absent"
+    | "other-version"
+    | "loading-elsewhere"
+    | "more-keys"
+    | "full"
+    | "no-number";
   /** For `keys`, a page as JSON. */
   readonly value: string | undefined;
   readonly version: number;
@@ -108,7 +85,7 @@ export interface VectorSummary {
   readonly floor: number;
   readonly wasLost: boolean;
   readonly foldedUntil: number;
-  /** Undefined from release 0.3.0, and between the first and the last page. */
+  /** Undefined from a release without terms, and between the first and the last page. */
   readonly marks: readonly TermMark[] | undefined;
 }
 

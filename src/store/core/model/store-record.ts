@@ -4,8 +4,6 @@
 export const ITEM_BYTES = 100;
 /** How long the tombstone of a delete stays while no copy is missing. */
 export const TOMBSTONE_MS = 600_000;
-/** The term of a record that has come from release 0.3.0. */
-export const NO_TERM = 0;
 /** Begins the key of the tombstone that `clear` leaves for its prefix. A valid key has no lone surrogate. */
 const PREFIX_MARK = "\udc00";
 

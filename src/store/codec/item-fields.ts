@@ -1,0 +1,70 @@
+// Reads the fields of one item. In each kind of item, field 3 is text, field 4 is bytes and the others are numbers,
+// so one loop reads them all.
+
+import { MAX_KEY_BYTES } from "../../base/core/payload.js";
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { NativeFields } from "../../base/protobuf/native-fields.js";
+import { MAX_VALUE_BYTES } from "../core/model/store-frames.js";
+
+const TEXT_TAG = 0x1a;
+const BYTES_TAG = 0x22;
+const NUMBER_TAGS = { first: 0x08, last: 0x78 };
+const MAX_ITEMS = 32_768;
+
+/** `NativeFields` would allocate two arrays for each item. */
+export class ItemFields {
+  key = "";
+  value: string | undefined;
+  readonly #numbers = new Float64Array(16);
+
+  number(tag: number): number {
+    const value = this.#numbers[tag >>> 3] ?? 0;
+    if (value > Number.MAX_SAFE_INTEGER) throw new Error("A number of a store is above 2^53.");
+    // As a float, a small number would be boxed in every object that takes it.
+    return value < 2 ** 30 ? value | 0 : value;
+  }
+
+  read(reader: ByteReader, end: number): void {
+    const numbers = this.#numbers;
+    this.key = "";
+    this.value = undefined;
+    for (let field = 0; field < numbers.length; field += 1) numbers[field] = 0;
+    while (reader.position < end) {
+      const tag = reader.number();
+      if (tag === TEXT_TAG) this.key = reader.text(sizeUpTo(reader, MAX_KEY_BYTES));
+      // The first byte names the encoding.
+      else if (tag === BYTES_TAG) this.value = reader.latin1(sizeUpTo(reader, 1 + MAX_VALUE_BYTES));
+      else if (tag > NUMBER_TAGS.last || tag < NUMBER_TAGS.first || (tag & 7) !== 0)
+        reader.skip(tag);
+      else numbers[tag >>> 3] = reader.number();
+    }
+    reader.expectEnd(end);
+  }
+}
+
+const LATEST = new ItemFields();
+
+/** The result is valid until the next call. */
+export function readItem(reader: ByteReader, end: number): ItemFields {
+  LATEST.read(reader, end);
+  return LATEST;
+}
+
+export function readAll<Part>(
+  fields: NativeFields,
+  tag: number,
+  partOf: (item: ItemFields) => Part,
+  most = MAX_ITEMS,
+): Part[] {
+  const parts: Part[] = [];
+  if (fields.begin(tag) === undefined) return parts;
+  fields.each(tag, (reader, end) => parts.push(partOf(readItem(reader, end))) <= most);
+  if (parts.length > most) throw new Error("A message of a store has too many items.");
+  return parts;
+}
+
+function sizeUpTo(reader: ByteReader, most: number): number {
+  const size = reader.size();
+  if (size < 1 || size > most) throw new Error("A key or value of a store is empty or too long.");
+  return size;
+}

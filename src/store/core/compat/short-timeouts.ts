@@ -1,0 +1,21 @@
+// Callers of release 0.3.0 do not announce a short timeout, so a holder learns it from their calls.
+
+import type { Call } from "../model/store-frames.js";
+import { SHORT_TIMEOUT_MS } from "../model/store-frames.js";
+import type { Dialect } from "./dialect.js";
+
+const REMEMBERED_MS = 3_600_000;
+
+/** The short timeouts that one holder has seen. */
+export class UnannouncedTimeouts {
+  #untilMs = Number.NEGATIVE_INFINITY;
+
+  onCall({ timeoutMs }: Call, dialect: Dialect, now: number): void {
+    if (!dialect.announcesShortTimeout && timeoutMs < SHORT_TIMEOUT_MS)
+      this.#untilMs = now + REMEMBERED_MS;
+  }
+
+  hasShortOne(now: number): boolean {
+    return now < this.#untilMs;
+  }
+}
