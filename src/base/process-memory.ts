@@ -3,12 +3,12 @@
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
-import type { Memory, MemoryPage, MemoryUse } from "./core/memory.js";
+import type { HeapUse, Memory, MemoryPage, MemoryUse } from "./core/memory.js";
 
 /** ES2024, which Node.js 20 has. */
 type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
 
-const NO_LIMIT: MemoryUse = { usedBytes: 0, limitBytes: Infinity };
+const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, limitBytes: Infinity };
 /** Without a flag, about this much of the heap's limit is for the old generation. */
 const OLD_SHARE = 0.9;
 /** Versions 2 and 1, as a container sees them. Cached files are left out, because the kernel drops them in time. */
@@ -64,15 +64,21 @@ export const PROCESS_MEMORY: Memory = {
   resident: () => unlessDenied(residentUse) ?? NO_LIMIT,
 };
 
-function heapUse(): MemoryUse {
+function heapUse(): HeapUse {
   // Bun's heap has no limit of its own.
   if ("bun" in process.versions) return NO_LIMIT;
-  const old = getHeapSpaceStatistics().filter((space) => !space.space_name.startsWith("new_"));
+  let usedBytes = 0;
+  let youngBytes = 0;
+  for (const space of getHeapSpaceStatistics()) {
+    if (space.space_name.startsWith("new_")) youngBytes += space.space_used_size;
+    else usedBytes += space.space_used_size;
+  }
   const flags = [process.env["NODE_OPTIONS"], ...process.execArgv].join(" ");
   const megabytes = [...flags.matchAll(/--max[-_]old[-_]space[-_]size[= ]([1-9]\d*)/g)].at(-1)?.[1];
   const wholeBytes = getHeapStatistics().heap_size_limit;
   return {
-    usedBytes: old.reduce((sum, space) => sum + space.space_used_size, 0),
+    usedBytes,
+    youngBytes,
     limitBytes: Math.min(wholeBytes, Number(megabytes) * 2 ** 20 || OLD_SHARE * wholeBytes),
   };
 }

@@ -38,8 +38,8 @@ export class StoreCaller {
   readonly #store: CalledStore;
   /** The reads of this turn of the event loop that were answered at once. */
   #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
-  /** One for all refused calls, whose stack traces would fill the heap too. */
-  #outOfMemory: GossipError | undefined;
+  /** One for all refused calls, whose promises and stack traces would fill the heap too. */
+  #refusal: Promise<never> | undefined;
 
   constructor(context: MemberContext, store: CalledStore) {
     this.#context = context;
@@ -74,11 +74,15 @@ export class StoreCaller {
         return this.#inTurn(read(this.#checked(operation, answer), now), now);
     }
     if (!this.#context.guard.refusesCalls) return kept(this.#send(operation, read));
-    this.#outOfMemory ??= new GossipError(
+    this.#refusal ??= kept(Promise.reject(this.#outOfMemory()));
+    return this.#refusal;
+  }
+
+  #outOfMemory(): GossipError {
+    return new GossipError(
       "STORE_FULL",
       `${this.#store.subject} takes no more calls until earlier ones have ended, because this process is nearly out of memory: await them, or give it more memory`,
     );
-    throw this.#outOfMemory;
   }
 
   #inTurn<Result>(result: Result, now: number): Promise<Result> {

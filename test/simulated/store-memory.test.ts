@@ -72,17 +72,32 @@ describe("near the container's limit", () => {
 test("near the heap's limit, calls are refused only while many others wait", async () => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;
-  memory.heap = () => ({ usedBytes: 90, limitBytes: 100 });
+  memory.heap = () => ({ usedBytes: 90, youngBytes: 0, limitBytes: 100 });
   const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
   const results = await run(Promise.all(range(50).map(write)));
   expect([results[0], results.at(-1), await run(write(0))]).toEqual([true, "STORE_FULL", true]);
+});
+
+test.each([
+  ["is accepted if the heap has room to end it", 0, true],
+  ["is refused if the young generation may need that room", 4 * MIB, "STORE_FULL"],
+])("a burst %s", async (_, youngBytes, last) => {
+  const { sim, store, run } = await cluster(2);
+  const { memory } = sim.peer(0).peer.runtime.setup.environment;
+  memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
+  const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
+  expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
 });
 
 test("a small store meets no limit in a large process that is nearly full", async () => {
   const { sim, store, run } = await cluster(2);
   const { peer } = sim.peer(0);
   limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;
-  peer.runtime.setup.environment.memory.heap = () => ({ usedBytes: 9e8, limitBytes: 1e9 });
+  peer.runtime.setup.environment.memory.heap = () => ({
+    usedBytes: 9e8,
+    youngBytes: 0,
+    limitBytes: 1e9,
+  });
   await run(Promise.all(range(80).map((index) => store.set(`k${index}`, PAGE))));
   expect(shareOf({ peer }).isShortOfMemory).toBe(false);
 });

@@ -6,6 +6,12 @@ export interface MemoryUse {
   readonly limitBytes: number;
 }
 
+/** The old generation of the JavaScript heap. */
+export interface HeapUse extends MemoryUse {
+  /** The young generation, whose survivors will need room in the old one. */
+  readonly youngBytes: number;
+}
+
 /** Bytes outside the JavaScript heap. */
 export interface MemoryPage {
   readonly bytes: Uint8Array;
@@ -20,8 +26,7 @@ export interface Memory {
   /** The size in which pages are best allocated. */
   readonly pageBytes: number;
   allocate(bytes: number): MemoryPage;
-  /** The old generation of the JavaScript heap. */
-  heap(): MemoryUse;
+  heap(): HeapUse;
   /** The container, or without one this process on its machine. */
   resident(): MemoryUse;
 }

@@ -3,7 +3,7 @@
 //
 // Invariant: it acts only near a limit. Evicting stores shrink first, then writes are refused, and then transfers.
 
-import type { Memory } from "../../../base/core/memory.js";
+import type { HeapUse, Memory } from "../../../base/core/memory.js";
 
 const MIB = 1_024 * 1_024;
 /** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
@@ -12,6 +12,8 @@ const STEP = { ofLimit: 0.05, ofStores: 0.25, leastBytes: 8 * MIB, mostBytes: 64
 const HEADROOM = { announce: 5, evict: 3, refuseWrites: 2, refuseCopies: 1.5, refuseAll: 1 };
 /** Beyond this share of its limit, V8 gives up after a few collections that free little. */
 const SHORT_HEAP_SHARE = 0.8;
+/** Pending calls are already in the heap. To end, they need at most this share of their size on top. */
+const CALL_RESERVE_SHARE = 0.25;
 /** Less than this does not endanger a process, so to refuse it would only add a fault. */
 export const HARMLESS_BYTES = 2 * MIB;
 const LOOK = { everyBytes: MIB, everyMs: 250 };
@@ -100,8 +102,7 @@ export class MemoryGuard {
     this.#unseenBytes = 0;
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
-    const leftBytes = Math.min(freeBytes, heap.limitBytes - heap.usedBytes);
-    this.#maxCallBytes = Math.max(HARMLESS_BYTES, leftBytes / 2);
+    this.#maxCallBytes = maxCallBytesOf(heap, freeBytes);
     this.#isWatching = this.isHeapShort || (limitBytes < Infinity && storeBytes > 0);
     for (const store of stores) {
       const { bytes, evicts } = store;
@@ -114,6 +115,14 @@ export class MemoryGuard {
       };
     }
   }
+}
+
+/** How much the pending calls may take. In the container they need room twice more, for their frames and their records. */
+function maxCallBytesOf(heap: HeapUse, freeResidentBytes: number): number {
+  const freeBytes = heap.limitBytes - heap.usedBytes;
+  // The young generation may be all calls or all garbage. Half of the free heap is safe in either case.
+  const inHeap = Math.max(freeBytes / 2, (freeBytes - heap.youngBytes) / CALL_RESERVE_SHARE);
+  return Math.max(HARMLESS_BYTES, Math.min(inHeap, freeResidentBytes / 2));
 }
 
 /** The bound on each size with which their sum changes by `room`. So the largest cache shrinks first. */
