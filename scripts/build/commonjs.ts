@@ -1,7 +1,7 @@
 // CommonJS copies of the built modules, for loaders that cannot require an ES module: Jest, and Node before 20.19.
 // Where `require` can, the conditions `module-sync` and `module` give it the ES module, so each class exists once.
 
-import { dirname, resolve } from "node:path";
+import { basename, dirname, resolve } from "node:path";
 import { transform } from "esbuild";
 import { type BuiltFile, MANIFEST } from "./dist.js";
 
@@ -29,9 +29,18 @@ export async function commonJsCopies(modules: readonly BuiltFile[]): Promise<Bui
       paths.add(resolve(dirname(path), `${name}.js`));
       return `require("${name}.cjs")`;
     });
-    copies.push({ path: path.replace(/js$/, "cjs"), contents });
+    const hint = isEntry(path) ? tracerHint(path) : "";
+    copies.push({ path: path.replace(/js$/, "cjs"), contents: contents + hint });
   }
   return copies;
+}
+
+/**
+ * A file tracer that does not know `module-sync` picks the copy, but Node then loads the ES module. This function, which
+ * is never called, makes the tracer deploy both.
+ */
+function tracerHint(path: string): string {
+  return `function __forFileTracers(){return require("./${basename(path)}")}\n`;
 }
 
 async function toCommonJs(source: string): Promise<string> {

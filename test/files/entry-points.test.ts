@@ -3,8 +3,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { build } from "esbuild";
 import { expect, test } from "vitest";
-import { ENTRIES, ROOT } from "./packages.js";
+import { ENTRIES, GOSSIP, ROOT } from "./packages.js";
 
 test.each(["await import", "require"])("every entry point loads by %s", (load) => {
   const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
@@ -19,6 +20,27 @@ test.runIf("require_module" in process.features)("require and import give the sa
     'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
   const argv = ["--input-type=commonjs", "--eval", program];
   expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
+});
+
+test("a file tracer that ignores module-sync finds the ES modules that require loads", async () => {
+  const trace = async (conditions: string[]) => {
+    const { metafile } = await build({
+      stdin: { contents: ENTRIES.map((name) => `require("${name}");`).join(""), resolveDir: ROOT },
+      external: Object.keys({ ...GOSSIP.dependencies, ...GOSSIP.peerDependencies }),
+      conditions,
+      // Without the `paths` that lead to the source.
+      tsconfigRaw: {},
+      platform: "node",
+      format: "esm",
+      bundle: true,
+      write: false,
+      metafile: true,
+    });
+    return Object.keys(metafile.inputs);
+  };
+  const [traced, loaded] = await Promise.all([trace([]), trace(["module-sync"])]);
+  expect(loaded).toContain("dist/index.js");
+  expect(loaded.filter((file) => !traced.includes(file))).toEqual([]);
 });
 
 test("importing gossip loads no package, and nothing of the agent or the simulator", () => {
