@@ -1,5 +1,7 @@
 // Finds the classes of the application's own copy of express-session, which applications may have extended.
 
+import { builtinModule } from "../../base/builtin-module.js";
+
 export interface SessionClasses {
   readonly Session: new (request: object, data: object) => unknown;
   readonly cookiePrototype: object;
@@ -10,7 +12,7 @@ export function sessionClasses(
   generate: (request: object) => void,
   request: object,
 ): SessionClasses {
-  const { cache = {} } = process.getBuiltinModule("node:module").createRequire(process.execPath);
+  const { cache = {} } = builtinModule("node:module").createRequire(process.execPath);
   const [host, ...otherCopies] = Object.keys(cache)
     .filter((path) => /express-session[\\/]index\.js$/.test(path))
     .map((path) => cache[path]?.exports);
