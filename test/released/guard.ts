@@ -8,16 +8,11 @@ import { parseArgs } from "node:util";
 import { buildRevision } from "../../scripts/revision.js";
 import { entriesOf, packCheckout } from "./build.js";
 import { keepDefaults } from "./defaults.js";
+import { applicationTestsOf, runOwnTests, STORE_AND_ADAPTER_TESTS } from "./own-tests.js";
 import { shareOwnership } from "./ownership.js";
-import {
-  applicationTestsOf,
-  compileTypeUses,
-  runApplications,
-  runPrograms,
-  typeUsesOf,
-} from "./programs.js";
+import { compileTypeUses, runPrograms, typeUsesOf } from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
-import { reopenStore, rollStore } from "./store.js";
+import { importExport, recoverJournals, reopenStore, rollStore } from "./store.js";
 import { openStored, resumeCursor } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
@@ -42,7 +37,9 @@ else {
 process.exit();
 
 async function checkReleases(): Promise<void> {
-  const [build, ...releases] = await Promise.all([packCheckout(), ...COMMITS.map(buildRevision)]);
+  const named = COMMITS.filter((commit) => only.startsWith(commit));
+  const commits = named.length > 0 ? named : COMMITS;
+  const [build, ...releases] = await Promise.all([packCheckout(), ...commits.map(buildRevision)]);
   let names: Set<string> | undefined;
   let count = 0;
   for (const release of releases) {
@@ -59,7 +56,12 @@ async function checkReleases(): Promise<void> {
       }),
       ...(!SUPERSEDED.includes(release.name) && { defaults: () => keepDefaults(release, build) }),
       ...(applicationTestsOf(release).length > 0 && {
-        applications: () => runApplications(release, build),
+        applications: () =>
+          runOwnTests(release, build, { include: applicationTestsOf(release), maxWorkers: 1 }),
+      }),
+      ...(release.name in STORE_AND_ADAPTER_TESTS && {
+        "own tests of the store and the adapters": () =>
+          runOwnTests(release, build, STORE_AND_ADAPTER_TESTS[release.name]),
       }),
       ...(release.name !== "0f4be30" && {
         "cursors, both ways": () =>
@@ -74,6 +76,11 @@ async function checkReleases(): Promise<void> {
         "store under writes, with crashes": () => rollStore(release, build, "crash"),
         "store files of one holder, both ways": () => reopenStore(release, build, 1),
         "store files of three holders, both ways": () => reopenStore(release, build, 3),
+      }),
+      ...(existsSync(join(release.source, "src/store/disk/journal-format.ts")) && {
+        "journals after a crash of all holders": () => recoverJournals(release, build),
+        "store exports, both ways": () =>
+          importExport(release, build).then(() => importExport(build, release)),
       }),
       ...(entriesOf(release).has("gossip/socket.io") && {
         "socket.io servers of both": () => mixSocketServers(release, build),

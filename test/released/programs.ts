@@ -1,6 +1,6 @@
-// Runs the README programs, the examples and the test applications of a release against another build.
+// Runs the README programs and the examples of a release against another build.
 
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
@@ -90,48 +90,6 @@ function linesOf(output: string): string[] {
   const steady = VARYING.reduce((text, pattern) => text.replace(pattern, ""), output);
   // A printed object may gain fields.
   return steady.split("\n").map((line) => line.replace(/,$/, ""));
-}
-
-/**
- * The release's application tests that `test:long` does not already run. While the checkout has their folder unchanged,
- * those are the tests of the examples.
- */
-export function applicationTestsOf({ source }: BuiltRevision): string[] {
-  const folder = "test/applications";
-  if (!existsSync(join(source, folder))) return [];
-  const files = readdirSync(join(source, folder)).map((name) => join(folder, name));
-  const textOf = (root: string, file: string): string =>
-    existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "";
-  const hasChanged = files.some((file) => textOf(source, file) !== textOf(ROOT, file));
-  return files
-    .filter((file) => file.endsWith(".test.ts"))
-    .filter((file) => hasChanged || textOf(source, file).includes("examples/"));
-}
-
-/** Runs the release's own `test/applications`, where `gossip` is the other build. */
-export async function runApplications(release: BuiltRevision, build: BuiltRevision): Promise<void> {
-  for (const path of ["test/applications", "test/support", "examples"]) {
-    cpSync(join(release.source, path), join(build.source, path), { recursive: true });
-  }
-  // The applications' loader reads this file. The release's own maps `gossip` to its source.
-  writeFileSync(
-    join(build.source, "tsconfig.base.json"),
-    '{"compilerOptions":{"target":"es2022"}}',
-  );
-  const test = {
-    include: applicationTestsOf(release),
-    maxWorkers: 1,
-    testTimeout: 120_000,
-    expect: { poll: { timeout: 20_000 } },
-  };
-  writeFileSync(
-    join(build.source, "vitest.config.js"),
-    `export default ${JSON.stringify({ test })}`,
-  );
-  const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
-  const { code, stdout, stderr } = await startNode([vitest, "run"], { cwd: build.source }).ended;
-  rmSync(join(build.source, "test"), { recursive: true });
-  if (code !== 0) throw new Error(stdout + stderr);
 }
 
 /** The uses of a release's types in types/, if it has any. */

@@ -25,6 +25,10 @@ serve({
     for await (const key of store.keys()) keys.push(key);
     return keys;
   },
+  async startAdmin(adminUrl: string) {
+    const { startAdmin } = await import(adminUrl);
+    return (await startAdmin(peer, { address: "127.0.0.1:0", hasStoreAccess: true })).address;
+  },
   stats: () => peer.storeStats()[0],
   errors: () => errors,
   leave: () => peer.leave(),

@@ -10,7 +10,7 @@ import type { BuiltRevision } from "../../scripts/revision.js";
 import { atExit } from "../support/at-exit.js";
 import { type Child, fork } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
-import { bundled, entriesOf, settle } from "./build.js";
+import { bundled, entriesOf, gossip, outputOf, settle } from "./build.js";
 import { StoreLedger } from "./store-ledger.js";
 
 const SIZE = 3;
@@ -54,13 +54,49 @@ export async function reopenStore(release: BuiltRevision, build: BuiltRevision, 
       await writeDuring(ledger, holders.all, Promise.resolve());
       await holders.check(ledger);
       const ending = boot < 2 ? "leave" : "stop";
-      await Promise.all(holders.all.map((_, index) => holders.end(index, ending)));
+      await holders.endAll(ending);
       ok(
         holders.files.some((file) => /store-\w+\.bin$/.test(file)),
         "no store file was written",
       );
     });
   }
+}
+
+/** The build starts on the release's journals alone, and continues them. A rollback needs a planned stop. */
+export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
+  await using holders = new Holders();
+  const ledger = new StoreLedger();
+  for (const [boot, next] of [release, build, build, release].entries()) {
+    await explained(`boot ${boot}, of ${next.name}`, async () => {
+      await holders.startAll(next, SIZE);
+      await holders.check(ledger);
+      await writeDuring(ledger, holders.all, Promise.resolve());
+      await holders.endAll(boot === 2 ? "leave" : "crash");
+    });
+  }
+}
+
+/** What the command of `writer` exports, that of `reader` imports into an empty store. */
+export async function importExport(writer: BuiltRevision, reader: BuiltRevision) {
+  await using source = new Holders();
+  await using target = new Holders();
+  const ledger = new StoreLedger();
+  await Promise.all([source.startAll(writer, 1), target.startAll(reader, 1)]);
+  await writeDuring(ledger, source.all, Promise.resolve());
+  const exported = await runStoreCommand(writer, source.all[0], "export");
+  await runStoreCommand(reader, target.all[0], "import", exported);
+  await target.check(ledger);
+  await writeDuring(ledger, target.all, Promise.resolve());
+}
+
+async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string, input = "") {
+  const admin = await holder.call<string>("startAdmin", entriesOf(build).get("gossip/admin")?.url);
+  const command = gossip(build, ["store", verb, "sessions", "--admin", admin], {
+    GOSSIP_TIMEOUT: "20s",
+  });
+  command.process.stdin?.end(input);
+  return await outputOf(command);
 }
 
 /** Writes through the members in turn until the change has ended, and for at least `ROUNDS`. */
@@ -124,6 +160,10 @@ class Holders implements AsyncDisposable {
     const child = this.all[index] as Child;
     if (ending !== "crash") await child.call(ending);
     await child.stop();
+  }
+
+  async endAll(ending: Ending): Promise<void> {
+    await Promise.all(this.all.map((_, index) => this.end(index, ending)));
   }
 
   /** Waits until every running holder has shards, and each shard a backup, so that one may crash. */

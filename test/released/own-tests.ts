@@ -1,0 +1,87 @@
+// Runs a release's own tests, where `gossip` is another build.
+
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
+import { startNode } from "../support/child.js";
+
+/** What the tests read. From `src` they take only tools, such as generated clients. */
+const COPIED = ["test", "examples", "bench", "proto", "src", "docs", "packages/agent/package.json"];
+
+/** Options of Vitest. */
+interface Selection {
+  readonly include: readonly string[];
+  readonly maxWorkers: number;
+  readonly testNamePattern?: string;
+}
+
+const SKIPPED_OF_0_4 = [
+  // It replaces an internal.
+  "a journal stays while the process lacks file descriptors",
+  // It expects a loss of data, which 0.3.0 did not have.
+  "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
+];
+
+/** By release: those that use only the public API. The simulated ones open their stores through an internal. */
+export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
+  a8614dc: {
+    include: [
+      "test/sockets/adapters/!(lease-records).test.ts",
+      "test/sockets/store-*.test.ts",
+      "test/sockets/admin/stores.test.ts",
+      "test/processes/cli/store*.test.ts",
+    ],
+    maxWorkers: 3,
+    testNamePattern: `^(?!.*(${SKIPPED_OF_0_4.join("|")}))`,
+  },
+};
+
+/**
+ * The release's application tests that `test:long` does not already run. While the checkout has their folder unchanged,
+ * those are the tests of the examples.
+ */
+export function applicationTestsOf({ source }: BuiltRevision): string[] {
+  const folder = "test/applications";
+  if (!existsSync(join(source, folder))) return [];
+  const files = readdirSync(join(source, folder)).map((name) => join(folder, name));
+  const textOf = (root: string, file: string): string =>
+    existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "";
+  const hasChanged = files.some((file) => textOf(source, file) !== textOf(ROOT, file));
+  return files
+    .filter((file) => file.endsWith(".test.ts"))
+    .filter((file) => hasChanged || textOf(source, file).includes("examples/"));
+}
+
+export async function runOwnTests(
+  release: BuiltRevision,
+  build: BuiltRevision,
+  selection: Selection,
+): Promise<void> {
+  const cwd = join(build.source, `tests-${release.name}`);
+  for (const path of COPIED.filter((each) => existsSync(join(release.source, each)))) {
+    cpSync(join(release.source, path), join(cwd, path), { recursive: true });
+  }
+  symlinkSync(join(build.source, "node_modules/gossip/dist"), join(cwd, "dist"), "junction");
+  const manifest = JSON.parse(readFileSync(join(release.source, "package.json"), "utf8"));
+  const test = { ...selection, testTimeout: 120_000, expect: { poll: { timeout: 20_000 } } };
+  // With the release's own versions of these files, `gossip` would be the release.
+  const files = {
+    "package.json": JSON.stringify({ ...manifest, name: "tests" }),
+    "tsconfig.base.json": '{"compilerOptions":{"target":"es2022"}}',
+    "tsconfig.json": '{"extends":"./tsconfig.base.json"}',
+    "vitest.config.js": `export default ${JSON.stringify({ test })}`,
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  const vitest = join(ROOT, "node_modules/vitest/vitest.mjs");
+  const { code, stdout, stderr } = await startNode([vitest, "run"], { cwd }).ended;
+  rmSync(cwd, { recursive: true });
+  if (code !== 0) throw new Error(stdout + stderr);
+}
