@@ -105,8 +105,9 @@ export class ShardReplicas {
     const { context, local } = this.#parts;
     const backup = this.#chooseBackup(now);
     const all = [...this.#replicas.values()];
-    for (const replica of all) this.#adopt(replica, now);
     for (const replica of all) this.#mergeIfEqual(replica, now);
+    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+    for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
     // Shards move with each member that returns, so journals are pulled only once the gate is open.
     const isGateOpen = needed.every(isUnpulledJournal) && this.#passesGate(now);
@@ -161,7 +162,6 @@ export class ShardReplicas {
     // The silent candidates before it stay, so that we notice when they answer again.
     this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
     const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
-    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
     // A replaced backup must stop listing its copy as current.
     const { target } = this.#backup;
     if (typeof target === "object" && target !== backup) this.#restart(target);
