@@ -56,6 +56,7 @@ export default defineConfig({
   },
   test: {
     globalSetup: "./scripts/test-codecs.ts",
+    setupFiles: "./test/support/setup.ts",
     pool: "forks",
     // Most tests wait for sockets and timers rather than for a core. Projects inherit this value, so
     // it would override the flag.

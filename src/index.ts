@@ -162,7 +162,7 @@ export type {
   StoreOptions,
   StoreSetOptions,
 } from "./store/store.js";
-export type { StoreShare } from "./store/store-member.js";
+export type { StoreShare } from "./store/store-share.js";
 export type { GapReason } from "./topics/core/subscriber-queue.js";
 export type { Retention } from "./topics/core/topic-frames.js";
 export type { PatternOptions } from "./topics/peer-topics.js";

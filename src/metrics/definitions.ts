@@ -5,7 +5,7 @@ import type { PeerStats } from "../peer/engine/stats.js";
 import type { Peer } from "../peer/peer.js";
 import { stoppedShards } from "../shards/shard-stats.js";
 import type { StoreStats } from "../store/peer-stores.js";
-import type { StoreShare } from "../store/store-member.js";
+import type { StoreShare } from "../store/store-share.js";
 import type { TopicStats } from "../topics/topic-stats.js";
 import { OTHER_NAMES } from "./name-labels.js";
 

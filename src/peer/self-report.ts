@@ -107,9 +107,9 @@ function workWarnings({ features: { maps, shards, stores } }: Reporter): string[
     const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
     if (percent >= 80) all.push(`the map "${name}" is ${percent}% full: raise limits.maxMapBytes`);
   }
-  for (const { name, share } of stores.members.values()) {
+  for (const { name, core } of stores.members.values()) {
     const problem = `the store "${name}" has refused writes for lack of room`;
-    if (share.refusedWrites > 0) all.push(`${problem}: raise maxBytes, or add holders`);
+    if (core.holder?.budget.refusals) all.push(`${problem}: raise maxBytes, or add holders`);
   }
   return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));
 }

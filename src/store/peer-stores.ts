@@ -26,9 +26,10 @@ import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
-import type { StoreShare } from "./store-member.js";
 import { StoreMember, silenceMsOf } from "./store-member.js";
 import { invalidOption, rulesIn, settingsOf } from "./store-options.js";
+import type { StoreShare } from "./store-share.js";
+import { shareOf } from "./store-share.js";
 import { StoreValues } from "./store-values.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
 
@@ -157,7 +158,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     if (options.journal === true && hold && this.#context.storeFolder === undefined)
       warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);
     const member = earlier ?? this.#add(name, shardCount);
-    member.onError = onError ?? member.onError;
+    if (onError !== undefined) member.faults.setListener(onError);
     member.open(settings, hold);
     return new Store(member, values, options);
   }
@@ -190,7 +191,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         shards: count,
         closedShards: states.filter((state) => state === "closed").length,
         shardsWithoutBackup: states.filter((state) => state !== "backed").length,
-        own: member && hasShare(member) ? member.share : undefined,
+        own: member && hasShare(member) ? shareOf(member) : undefined,
       };
     });
   }
@@ -279,7 +280,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   #observe(): void {
     this.#context.requests.handlers.add(STORES_QUESTION, {}, () =>
-      Array.from(this.members.values(), ({ name, share }) => ({ name, ...share })),
+      Array.from(this.members.values(), (member) => ({ name: member.name, ...shareOf(member) })),
     );
     const { core: registry } = this.#context.registry;
     const memberOf = (group = ""): StoreMember | undefined =>

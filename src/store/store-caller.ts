@@ -3,31 +3,17 @@
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { isTraced, traced } from "../base/traces.js";
-import type { Waits } from "../base/waits.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";
-import type { StoreRules } from "./core/cluster/store-context.js";
-import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { Operation } from "./core/model/operation.js";
 import { OPERATIONS } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
-import type { StoreCore } from "./core/store-core.js";
+import { whyNoHolder } from "./store-readiness.js";
+import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
 const AT_ONCE = { reads: 4_096, ms: 5 };
-
-/** A store, as its calls see it. */
-export interface CalledStore {
-  readonly subject: string;
-  readonly core: StoreCore;
-  readonly directory: StoreDirectory;
-  readonly rules: StoreRules;
-  readonly waits: Waits;
-  /** `flushing` is the last step of a leave. */
-  readonly stage: "running" | "flushing" | "stopped";
-  readonly awaitedJournals: number;
-}
 
 /** The calls of this peer to one store. */
 export class StoreCaller {
@@ -35,13 +21,13 @@ export class StoreCaller {
   misses = 0;
   writes = 0;
   readonly #context: MemberContext;
-  readonly #store: CalledStore;
+  readonly #store: StoreState;
   /** The reads of this turn of the event loop that were answered at once. */
   #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
   /** One for all refused calls, whose promises and stack traces would fill the heap too. */
   #refusal: Promise<never> | undefined;
 
-  constructor(context: MemberContext, store: CalledStore) {
+  constructor(context: MemberContext, store: StoreState) {
     this.#context = context;
     this.#store = store;
   }
@@ -153,7 +139,7 @@ export class StoreCaller {
     if (holder === undefined)
       return new GossipError(
         "NOT_OWNER",
-        `${start}: ${this.whyNoHolder() ?? "the shard is moving, or too few members answer"}`,
+        `${start}: ${whyNoHolder(this.#store.directory, this.#context.join) ?? "the shard is moving, or too few members answer"}`,
       );
     if (this.#store.awaitedJournals > 0) {
       const message = `${start}: it waits for members to return with their journals. Start them, or lower recoveryMs`;
@@ -165,16 +151,5 @@ export class StoreCaller {
     }
     const message = `${start}: the holder ${holder} or its backup is silent, or it has fewer than minMembers`;
     return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
-  }
-
-  whyNoHolder(): string | undefined {
-    const { join } = this.#context;
-    if (!join.hasJoined())
-      return `this peer has not joined its cluster: it waits for ${join.waitsFor}`;
-    if (this.#store.directory.holders.size === 0)
-      return "no member holds it. Open it without hold: false at one member or more";
-    return this.#store.directory.hasTaker
-      ? undefined
-      : "every holder is cordoned, not ready or not serving";
   }
 }

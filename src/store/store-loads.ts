@@ -6,7 +6,8 @@ import { pause, withTimeout } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
-import type { CalledStore, StoreCaller } from "./store-caller.js";
+import type { StoreCaller } from "./store-caller.js";
+import type { StoreState } from "./store-state.js";
 
 /** While another member loads, the holder is asked again after this share of the time so far. */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
@@ -33,7 +34,7 @@ interface Waiter extends Load {
 /** A value, and the number of waiters that began before it was known to be current. */
 type Result = readonly [text: string, waiterCount: number];
 
-type LoadingStore = CalledStore & { readonly caller: StoreCaller };
+type LoadingStore = StoreState & { readonly caller: StoreCaller };
 
 /** The loads of one store in this process. */
 export class StoreLoads {

@@ -1,79 +1,39 @@
-// This peer's part in one store: drives its core, makes it a candidate for the shards, and takes it through a leave.
+// This peer's part in one store: connects its core to the peer, and makes it a candidate for the shards.
 
-import type { GossipErrorCode } from "../base/core/errors.js";
 import { GossipError } from "../base/core/errors.js";
-import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
 import type { WaitOptions } from "../base/waits.js";
 import { Waits } from "../base/waits.js";
-import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
-import type { LocalCopy } from "./core/backup/local-copies.js";
 import { exclusionOf } from "./core/cluster/exclusion.js";
 import type { StoreHost, StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
-import { dialectOf } from "./core/compat/dialect.js";
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
 import { StoreCore } from "./core/store-core.js";
+import { Journal } from "./disk/journal.js";
 import { StoreDisk } from "./disk/store-disk.js";
-import type { CalledStore } from "./store-caller.js";
 import { StoreCaller } from "./store-caller.js";
+import { StoreFaults } from "./store-faults.js";
+import { giveCopiesAway, reportLastCopies } from "./store-leave.js";
 import { StoreLoads } from "./store-loads.js";
-import { rulesIn, settingsOf, textOfRules } from "./store-options.js";
+import { isEvictionAgreed, optionsConflict, settingsOf, textOfRules } from "./store-options.js";
+import { whenReady } from "./store-readiness.js";
+import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A backup that owes an answer for this long is replaced, unless probes are allowed longer. */
 const SILENCE_MS = 500;
-/** A leaving member offers its last copies to this many others at most. */
-const MAX_HEIR_CANDIDATES = 6;
-/** A cache that the guard bounds stays a little below that bound. */
-const NEARLY_FULL = 0.9;
 
 export function silenceMsOf({ stallMs }: Pick<MemberContext, "stallMs">): number {
   return Math.max(SILENCE_MS, stallMs);
 }
 
-/** What one member has of a store, and has done with it. */
-export interface StoreShare {
-  /** The keys of the shards that it holds. Expired ones count for a few more seconds. */
-  readonly keys: number;
-  /** The size of its copies, backups and tombstones included. */
-  readonly bytes: number;
-  /** Its `maxBytes`. */
-  readonly maxBytes: number;
-  /** From 0 to 1. At 1 it refuses writes or evicts, for its share of `maxBytes` or for its process's memory. */
-  readonly fullness?: number;
-  /** Whether its process is so near its limit of memory that this store shrinks, or refuses calls or copies. */
-  readonly isShortOfMemory?: boolean;
-  /** The shards that it holds. */
-  readonly heldShards: number;
-  /** Its reads that found a value. */
-  readonly hits: number;
-  /** Its reads that found none. */
-  readonly misses: number;
-  /** Its writes and deletes. */
-  readonly writes?: number;
-  /** Whether it makes room by evicting keys, which needs `"evict"` at all holders. */
-  readonly isEvicting?: boolean;
-  /** The keys that it has evicted. */
-  readonly evictions: number;
-  /** The writes that it has refused for lack of room. */
-  readonly refusedWrites: number;
-  /** The shards that opened empty at this member, because all their copies were gone. */
-  readonly lostShards: number;
-  /** `stale` while its disk fails or is too slow. */
-  readonly journal?: "off" | "working" | "stale";
-  /** The size of its journal's files. */
-  readonly journalBytes?: number;
-  /** The number of members with a journal for which closed shards wait. */
-  readonly awaitedJournals?: number;
-}
-
 /** One store at this peer. */
-export class StoreMember implements CalledStore {
+export class StoreMember implements StoreState {
   readonly name: string;
   readonly subject: string;
   readonly rules: StoreRules = settingsOf({}, undefined);
@@ -84,10 +44,10 @@ export class StoreMember implements CalledStore {
   readonly caller: StoreCaller;
   readonly loads: StoreLoads;
   readonly waits: Waits;
+  readonly faults: StoreFaults;
   /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
   role: "heir" | "caller" | "holder" = "heir";
-  stage: CalledStore["stage"] = "running";
-  onError: ((error: GossipError) => void) | undefined;
+  stage: StoreState["stage"] = "running";
   readonly #context: MemberContext;
   readonly #disk: StoreDisk | undefined;
   #loading: Promise<void> | undefined;
@@ -105,6 +65,7 @@ export class StoreMember implements CalledStore {
     this.directory = directory;
     this.#context = context;
     this.waits = new Waits(environment);
+    this.faults = new StoreFaults(context, this.subject);
     const host: StoreHost = {
       mesh: mesh.context,
       directory,
@@ -127,7 +88,7 @@ export class StoreMember implements CalledStore {
       mayInherit: () => this.role === "heir" && this.stage === "running",
       hasUrgentMove: context.hasUrgentMove,
       afterInput: (call) => afterInput(environment, () => mesh.run(call, context.service)),
-      report: (code, message) => this.#reportLater(code, message),
+      report: (code, message) => this.faults.reportLater(code, message),
     };
     this.core = new StoreCore(host);
     this.caller = new StoreCaller(context, this);
@@ -154,7 +115,7 @@ export class StoreMember implements CalledStore {
 
   /** Problems that need an operator. */
   get warnings(): string[] {
-    const journalFault = this.#disk?.journal?.fault;
+    const journalFault = this.journal?.fault;
     const awaited = this.awaitedJournals;
     return [
       this.#optionsFault,
@@ -164,29 +125,12 @@ export class StoreMember implements CalledStore {
     ].flatMap((fault) => (fault ? `${this.subject}: ${fault}` : []));
   }
 
-  get share(): StoreShare {
-    const { holder, usage, shortage } = this.core;
-    const { fullness, refusesCopies } = shortage.allowance;
-    const journal = this.#disk?.journal;
-    const journalState = journal?.fault === undefined ? "working" : "stale";
-    return {
-      keys: holder?.keyCount ?? 0,
-      bytes: usage.recordBytes + usage.receiptBytes,
-      maxBytes: this.rules.maxBytes,
-      fullness: Math.max(fullness, holder?.budget.fullness ?? 0),
-      isShortOfMemory: fullness > NEARLY_FULL || refusesCopies || usage.guard.refusesCalls,
-      heldShards: holder?.shardCount ?? 0,
-      hits: this.caller.hits,
-      misses: this.caller.misses,
-      writes: this.caller.writes,
-      isEvicting: shortage.evicts,
-      evictions: holder?.eviction.count ?? 0,
-      refusedWrites: holder?.budget.refusals ?? 0,
-      lostShards: holder?.losses.shards ?? 0,
-      journal: journal === undefined ? "off" : journalState,
-      journalBytes: journal?.bytes ?? 0,
-      awaitedJournals: this.awaitedJournals,
-    };
+  get journal(): Journal | undefined {
+    return this.#disk?.journal;
+  }
+
+  get isLoading(): boolean {
+    return this.role === "holder" && this.#host === undefined;
   }
 
   /** The application opens the store. It becomes a holder once the copies of an earlier boot are loaded. */
@@ -215,35 +159,8 @@ export class StoreMember implements CalledStore {
     this.#context.mesh.run(call);
   }
 
-  async ready(options: WaitOptions): Promise<void> {
-    const { join, registry } = this.#context;
-    let isConfirmed = false;
-    const over = new AbortController();
-    join.fitInto(options.timeoutMs, options.signal !== undefined);
-    // Only then does this peer know all holders.
-    const onConfirmed = (): void => {
-      isConfirmed = true;
-      this.waits.look();
-    };
-    const confirming = { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED };
-    registry.confirmed({ signal: over.signal }, confirming).then(onConfirmed, () => {});
-    let hasWaitedAtGate = false;
-    const isReady = (): boolean => {
-      if (!isConfirmed || (this.role === "holder" && this.#host === undefined)) return false;
-      hasWaitedAtGate ||= this.awaitedJournals > 0;
-      return this.directory.hasAllCopies(this.shardCount);
-    };
-    const whyNot = (): string =>
-      this.caller.whyNoHolder() ?? "some shards are opening, or have no backup yet";
-    try {
-      await this.waits.until(isReady, options, whyNot);
-    } catch (error) {
-      // At its default, the recovery gate makes nothing fail: the calls wait in its place.
-      const isTimeout = thrownCode(error) === "NOT_READY" || Object(error).name === "TimeoutError";
-      if (!(isTimeout && hasWaitedAtGate && this.rules.recoveryMs === undefined)) throw error;
-    } finally {
-      over.abort();
-    }
+  ready(options: WaitOptions): Promise<void> {
+    return whenReady(this, this.#context, options);
   }
 
   onClaimChanged(shard: number, now: number): void {
@@ -304,59 +221,10 @@ export class StoreMember implements CalledStore {
     await this.#host.retire();
   }
 
-  /** The last step of a leave: gives its copies to the new holders, or else to members that have not opened the store. */
-  async flush(): Promise<void> {
+  /** The last step of a leave. */
+  flush(): Promise<void> {
     this.stage = "flushing";
-    await this.#whileDraining();
-    const hasKeys = [...this.core.copies.all.values()].some(
-      ({ copy }) => copy.records.valueCount > 0,
-    );
-    if (!hasKeys || this.directory.hasTaker) return;
-    const { membership } = this.#context.mesh.context;
-    const candidates = this.#context
-      .workers()
-      .filter(
-        (address) =>
-          address !== membership.address &&
-          dialectOf(membership.capabilitiesOf(address)).canInherit,
-      )
-      .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
-    // The youngest member outlasts a deploy, and the oldest a bad release.
-    candidates.unshift(...candidates.splice(-1));
-    candidates.splice(MAX_HEIR_CANDIDATES);
-    if (candidates.length === 0) return;
-    await new Promise<void>((resolve) =>
-      this.run(() => this.core.handOffLastCopies(candidates, resolve)),
-    );
-    // A candidate may have opened the store meanwhile.
-    await this.#whileDraining();
-  }
-
-  /** Waits for its own calls, and for as long as the new holders take over copies. */
-  async #whileDraining(): Promise<void> {
-    const { calls, copies } = this.core;
-    const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
-    const left = (): number => calls.size + (this.directory.hasTaker ? listed() : 0);
-    const wait = { timeoutMs: this.#context.leaveTimeoutMs };
-    const filled = new Set(this.#currentCopies());
-    for (let before = left(); before > 0; before = left()) {
-      try {
-        await this.waits.until(() => left() < before, wait, String);
-      } catch {
-        // Its copies may wait behind those of other shards. Otherwise the stop reports what is left.
-        const { size } = filled;
-        for (const copy of this.#currentCopies()) filled.add(copy);
-        if (filled.size === size) return;
-      }
-    }
-  }
-
-  /** Names them by shard and member, so that a copy that is filled again and again cannot prolong a leave. */
-  *#currentCopies(): Generator<string> {
-    for (let shard = 0; shard < this.shardCount; shard += 1) {
-      for (const [address, { state }] of this.directory.copiesOf(shard))
-        if (state === "current") yield `${shard} ${address}`;
-    }
+    return giveCopiesAway(this, this.#context);
   }
 
   stop(): void {
@@ -366,19 +234,7 @@ export class StoreMember implements CalledStore {
     this.loads.stop();
     this.core.calls.onTimeout(this.#context.environment.now(), Infinity);
     this.#disk?.close();
-    const isKept = this.#disk?.isLoaded === true || (this.core.handoff?.heirCount ?? 0) > 0;
-    if (wasLeaving && !isKept) this.#reportLastCopies();
-  }
-
-  report(code: GossipErrorCode, message: string): void {
-    this.#context.shards.report(new GossipError(code, `${this.subject}: ${message}`), this.onError);
-  }
-
-  /** Nothing is lost yet, so it counts as no loss. It stands among the warnings while it lasts. */
-  onJournalFailed(fault: string): void {
-    const { mesh, shards } = this.#context;
-    const error = new GossipError("STATE_LOST", `${this.subject}: its journal ${fault}`);
-    this.run(() => mesh.context.later(() => shards.report(error, this.onError, false)));
+    if (wasLeaving && this.#disk?.isLoaded !== true) reportLastCopies(this, this.logger);
   }
 
   /** It visits every holder, so the changes of one step share it. */
@@ -386,23 +242,14 @@ export class StoreMember implements CalledStore {
     const { holder, shortage } = this.core;
     this.#haveHoldersChanged = false;
     const own = textOfRules(this.rules);
-    const texts = new Set([...this.directory.holders.values(), ...(holder ? [own] : [])]);
-    shortage.evicts =
-      texts.size > 0 && [...texts].every((text) => rulesIn(text).whenFull === "evict");
+    const { holders } = this.directory;
+    shortage.setEvicting(isEvictionAgreed([...holders.values(), ...(holder ? [own] : [])]));
     if (holder === undefined) return;
     if (this.directory.onHoldersChanged() || this.directory.excluded.size > 0)
       holder.onMemberChanged();
-    const [address, other] = [...this.directory.holders].find(([, text]) => text !== own) ?? [];
-    const fault =
-      other &&
-      `it has ${own} here, and ${textOfRules(rulesIn(other))} at ${address}. Give all holders the same options`;
-    if (fault && this.#optionsFault === undefined) this.#reportLater("INVALID_OPTION", fault);
+    const fault = optionsConflict(own, holders);
+    if (fault && this.#optionsFault === undefined) this.faults.reportLater("INVALID_OPTION", fault);
     this.#optionsFault = fault;
-  }
-
-  /** The application must not be called during a step of the core. */
-  #reportLater(code: GossipErrorCode, message: string): void {
-    this.run(() => this.#context.mesh.context.later(() => this.report(code, message)));
   }
 
   async #holdOnceLoaded(disk: StoreDisk): Promise<void> {
@@ -423,7 +270,7 @@ export class StoreMember implements CalledStore {
     this.#announce(() =>
       registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );
-    const onError = (error: GossipError): void => shards.report(error, this.onError);
+    const onError = (error: GossipError): void => this.faults.onError(error);
     this.#host = shards.host(
       this.directory.group,
       this.shardCount,
@@ -432,22 +279,11 @@ export class StoreMember implements CalledStore {
     );
   }
 
-  #reportLastCopies(): void {
-    const isLast = ({ copy }: LocalCopy): boolean =>
-      copy.records.valueCount > 0 && this.directory.copiesOf(copy.shard).size === 1;
-    const count = [...this.core.copies.all.values()].filter(isLast).length;
-    const message = `the keys of ${count} shards are lost, because this member has left with their last copies. Give it a dataDir`;
-    // The last member of a cluster is expected to take its memory along.
-    const isLastMember = this.directory.holders.size === 0 && this.core.handoff === undefined;
-    if (count > 0 && !isLastMember) this.report("STATE_LOST", message);
-    else if (count > 0) this.logger.warn({ code: "STATE_LOST" }, `${this.subject}: ${message}`);
-  }
-
   #announce(write: () => void): void {
     try {
       write();
     } catch (error) {
-      this.#reportLater("REGISTRY_FULL", thrownText(error));
+      this.faults.reportLater("REGISTRY_FULL", thrownText(error));
     }
   }
 }

@@ -84,6 +84,25 @@ export function rulesIn(text: string): SharedRules {
   };
 }
 
+/** Whether all these announcements allow eviction. A holder that refuses may have sessions to keep. */
+export function isEvictionAgreed(texts: readonly string[]): boolean {
+  return (
+    texts.length > 0 && [...new Set(texts)].every((text) => rulesIn(text).whenFull === "evict")
+  );
+}
+
+/** Describes the first holder whose announcement differs from this member's. */
+export function optionsConflict(
+  own: string,
+  holders: ReadonlyMap<string, string>,
+): string | undefined {
+  const [address, other] = [...holders].find(([, text]) => text !== own) ?? [];
+  return (
+    other &&
+    `it has ${own} here, and ${textOfRules(rulesIn(other))} at ${address}. Give all holders the same options`
+  );
+}
+
 export function invalidOption(message: string): GossipError {
   return new GossipError("INVALID_OPTION", message);
 }

@@ -211,7 +211,7 @@ export class StoreNet {
     this.members.push(member);
     member.load(file);
     if (hold) member.core.hold();
-    member.core.shortage.evicts = this.rules.whenFull === "evict";
+    member.core.shortage.setEvicting(this.rules.whenFull === "evict");
     this.#rewire();
     return member;
   }

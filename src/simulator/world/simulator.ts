@@ -1,6 +1,7 @@
 // A cluster in virtual time: the same peers, core and wire code as in a real process, on a simulated
 // network. The same seed gives the same run, to the last step.
 
+import { enableAssertions } from "../../base/core/assert.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
 import { NativeCodec } from "../../membership/codec/native-dialect.js";
 import { linkMessageBytes } from "../../membership/core/replication/frame-batches.js";
@@ -48,6 +49,7 @@ export class Simulator {
   readonly #processes: Processes;
 
   constructor(options: SimulatorOptions) {
+    enableAssertions();
     checkSimulatorOptions(options);
     this.seed = options.seed;
     this.limits = withDeprecatedLimits(resolveLimits(options.options?.limits ?? {}));

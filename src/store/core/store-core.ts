@@ -145,7 +145,7 @@ export class StoreCore {
   }
 
   onClockStepped(): void {
-    for (const { copy } of this.copies.all.values()) copy.isDoubtful = true;
+    for (const { copy } of this.copies.all.values()) copy.onClockStepped();
     this.copies.log?.onClockStepped();
   }
 

@@ -1,7 +1,6 @@
 // Rebuilds a member's copies from its journal, up to the first hole.
 
 import { thrownText } from "../../base/core/thrown.js";
-import { VersionVector } from "../core/copy/version-vector.js";
 import type { CopyChange } from "../core/model/change-log.js";
 import { clockAt, shift } from "../core/model/store-frames.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
@@ -43,8 +42,7 @@ export class JournalReplay {
       }
     }
     // What such a copy lacks proves nothing.
-    if (!this.isComplete)
-      for (const copy of this.#copies.all.values()) copy.versions = new VersionVector();
+    if (!this.isComplete) for (const copy of this.#copies.all.values()) copy.resetVersions();
   }
 
   async #read(name: string, id: number): Promise<void> {

@@ -5,6 +5,7 @@
 // that they lack is acknowledged, and the store goes on in memory.
 
 import type { Clock } from "../../base/clock.js";
+import { assert } from "../../base/core/assert.js";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import type { Copy, Usage } from "../core/copy/copy.js";
 import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
@@ -121,6 +122,7 @@ export class Journal implements ChangeLog {
       segments.discard();
     }
     this.#hasChanges = false;
+    assert(this.#block.bytes === 0, "a flush leaves no change behind");
   }
 
   whenSynced(call: () => void): void {
@@ -222,6 +224,7 @@ export class Journal implements ChangeLog {
     this.#bytesSincePage = 0;
     if (this.#compaction !== records) return;
     if (!isDone) return this.#after("page", 0, () => this.#writePage(records));
+    assert(this.#parts.segments.isOpen, "a journal that has failed is not complete");
     this.#compaction = "written";
     this.#isComplete = true;
     this.#failure = undefined;

@@ -9,8 +9,7 @@ import type { ChangeLog } from "../core/model/change-log.js";
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
-  /** The files have been read. */
-  isWhole = false;
+  #isRead = false;
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
 
@@ -22,7 +21,7 @@ export class LoadedCopies {
   /** Throws, in words that follow a file's name, for a shard that the store does not have, or without memory. */
   of(shard: number): Copy {
     const { guard, recordBytes } = this.#usage;
-    if (guard.isExhausted && recordBytes > HARMLESS_BYTES && !this.isWhole)
+    if (guard.isExhausted && recordBytes > HARMLESS_BYTES && !this.#isRead)
       throw new Error("does not fit into this process's memory");
     const known = this.all.get(shard);
     if (known !== undefined) return known;
@@ -32,6 +31,11 @@ export class LoadedCopies {
     return copy;
   }
 
+  /** The files have been read, so a lack of memory refuses no further copy. */
+  onRead(): void {
+    this.#isRead = true;
+  }
+
   discard(shard: number): void {
     this.all.get(shard)?.discard();
     this.all.delete(shard);
@@ -39,6 +43,6 @@ export class LoadedCopies {
 
   logTo(log: ChangeLog): void {
     this.#log = log;
-    for (const copy of this.all.values()) copy.log = log;
+    for (const copy of this.all.values()) copy.logTo(log);
   }
 }

@@ -24,11 +24,13 @@ export interface SavedStore {
   readonly subject: string;
   readonly logger: KindLogger;
   readonly core: StoreCore;
+  readonly faults: {
+    report(code: "STATE_LOST", message: string): void;
+    onJournalFailed(fault: string): void;
+  };
   readonly shardCount: number;
   /** Calls into the core. */
   run(call: (now: number) => void): void;
-  report(code: "STATE_LOST", message: string): void;
-  onJournalFailed(fault: string): void;
 }
 
 /** The files of one store. No method rejects. */
@@ -60,7 +62,7 @@ export class StoreDisk {
       if (files.saved !== undefined) await this.#loadSaved(files.saved);
     } catch (error) {
       const message = `its files cannot be read (${thrownText(error)}), so it runs without them. Repair the data directory, and restart this member`;
-      this.#store.report("STATE_LOST", message);
+      this.#store.faults.report("STATE_LOST", message);
       return this.#store.run((now) => core.gate.begin(0, now));
     }
     await this.#handToCore();
@@ -114,7 +116,7 @@ export class StoreDisk {
       copies: () => [...this.#loaded.all.values(), ...this.#localCopies()],
       roster: () => ({ ids: gate.roster, missing: missing.list(folder.clock.now()) }),
       run: (call: () => void) => store.run(call),
-      onFailed: (fault: string) => store.onJournalFailed(fault),
+      onFailed: (fault: string) => store.faults.onJournalFailed(fault),
       onSlow: (fault: string) => store.logger.warn({}, `${store.subject}: its journal ${fault}`),
     };
     this.journal = new Journal(parts, isSound && replay.isComplete);
@@ -128,11 +130,11 @@ export class StoreDisk {
       const message = `its journal is not loaded whole (${replay.fault}), and is kept as ${places.join(", ")}. Other members may have its keys`;
       // The other release has loaded the file of the last stop, or has gone on without these keys.
       if (replay.isOutdated) this.#store.logger.warn({}, `${this.#store.subject}: ${message}`);
-      else this.#store.report("STATE_LOST", message);
+      else this.#store.faults.report("STATE_LOST", message);
     } else if (names.length > 0 && !replay.isComplete) {
       const message =
         "its journal was stale when this member last ran, because the disk had failed. Other members may have its keys";
-      this.#store.report("STATE_LOST", message);
+      this.#store.faults.report("STATE_LOST", message);
     }
   }
 
@@ -144,7 +146,7 @@ export class StoreDisk {
       if (this.#isClosed) return;
       const place = await this.#folder.keepAside(name);
       const message = `its file is not loaded whole (${disk.pathOf(name)} ${thrownText(error)}), and is kept as ${place}. Other members may have its keys`;
-      return this.#store.report("STATE_LOST", message);
+      return this.#store.faults.report("STATE_LOST", message);
     }
     const { journal } = this;
     if (journal === undefined) return;
@@ -157,14 +159,14 @@ export class StoreDisk {
   async #handToCore(): Promise<void> {
     const { copies } = this.#store.core;
     const loaded = this.#loaded;
-    loaded.isWhole = true;
+    loaded.onRead();
     for (const copy of loaded.all.values()) {
       copy.onLoaded();
       await this.#folder.clock.nextTurn?.();
     }
     if (this.#isClosed) return;
     this.#store.run((now) => {
-      copies.log = this.journal;
+      copies.logTo(this.journal);
       this.journal?.onRosterChanged();
       for (const shard of new Set([...loaded.all.keys(), ...copies.all.keys()])) {
         copies.restore(loaded.of(shard), now);
@@ -193,7 +195,7 @@ export class StoreDisk {
       const hasJournal = this.journal !== undefined && this.journal.fault === undefined;
       const loser = hasJournal ? "a rollback to release 0.3.0" : "a stop of all members";
       const message = `${disk.pathOf(file)} cannot be written (${thrownText(error)}), so ${loser} loses keys`;
-      this.#store.report("STATE_LOST", message);
+      this.#store.faults.report("STATE_LOST", message);
     }
   }
 

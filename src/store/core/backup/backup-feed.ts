@@ -4,6 +4,7 @@
 // Invariant: until a resync is whole, the copy forgets nothing and its version vector does not grow. From then on it has every
 // change of the holder's term, in their order.
 
+import { assert } from "../../../base/core/assert.js";
 import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
 import { VersionVector } from "../copy/version-vector.js";
@@ -41,6 +42,7 @@ export class BackupFeed {
 
   onWrite(record: StoreRecord, now: number): void {
     const copy = this.#copy;
+    assert(!copy.isHeld, "an open shard takes no write of another holder");
     if (record.kind === "forgotten") return this.#forget(record, now);
     const stamp = lastChangeOf(record);
     // After a change of the link, the holder sends its unacknowledged writes again.
@@ -60,6 +62,7 @@ export class BackupFeed {
   /** Returns true if the page has made the copy whole. */
   onPage(page: PageFrame, now: number): boolean {
     const copy = this.#copy;
+    assert(!copy.isHeld, "an open shard takes no resync");
     if (page.isFirst) this.#state = this.#begin(page);
     const resync = this.#state;
     if (typeof resync === "string") return false;
@@ -72,7 +75,7 @@ export class BackupFeed {
     }
     for (const receipt of page.receipts) copy.receipts.add(receipt, now);
     if (!page.isLast) return false;
-    if (page.kind === "resync") copy.isDoubtful = false;
+    if (page.kind === "resync") copy.onExpiriesChecked();
     this.#finish(resync, page.summary, now);
     return true;
   }

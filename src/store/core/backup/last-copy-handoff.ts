@@ -3,6 +3,7 @@
 //
 // Invariant: an heir counts only once it has acknowledged the last page of every copy, and has refused none.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { sendCopy } from "../cluster/transfer.js";
@@ -75,6 +76,7 @@ export class LastCopyHandoff {
     const isWanted = (): boolean => this.#heirs.get(channel.address)?.channel === channel;
     const onArrived = (): void => {
       heir.unconfirmedCopies -= 1;
+      assert(heir.unconfirmedCopies >= 0, "an heir confirms each copy once");
     };
     for (const copy of this.#copies) {
       const transfer = { round: 0, copy, summary: () => copy.summary, isWanted, onArrived };

@@ -55,6 +55,11 @@ export class LocalCopies {
     return this.all.get(shard) ?? this.#add(new Copy(shard, this.#context.usage, this.log));
   }
 
+  /** The copies that are made from now on report their changes there. */
+  logTo(log: ChangeLog | undefined): void {
+    this.log = log;
+  }
+
   /** Lists a copy from the disk. One that this member has inherited is merged into it. */
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
@@ -97,6 +102,13 @@ export class LocalCopies {
   ): void {
     Object.assign(local, to, { isCurrent: false, feed: new BackupFeed(local.copy) });
     local.handoffs.clear();
+    this.announce(local, now);
+  }
+
+  /** This member has merged the other copies as their holder. */
+  onServing(local: LocalCopy, now: number): void {
+    local.copy.onServing();
+    local.isCurrent = true;
     this.announce(local, now);
   }
 

@@ -3,6 +3,7 @@
 // Invariant: an entry is used only under a lease from the link that granted it, and only while its shard has had one
 // unchanged claim since it was asked for. Each revocation arrives before the lease that follows it.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Operation } from "../model/operation.js";
@@ -117,6 +118,7 @@ export class NearCache {
     if (entry === undefined) return void this.#older.delete(hash);
     this.#recent.delete(hash);
     this.#recentBytes -= bytesOf(entry);
+    assert(!this.#older.has(hash), "a dropped key has no second entry");
   }
 
   onClaimChanged(shard: number): void {

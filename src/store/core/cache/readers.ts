@@ -3,6 +3,7 @@
 // Invariant: a key counts as being revoked until each of its readers has dropped it, or that reader's lease has ended.
 // A broken link ends no lease. A reader is sent its revocations before its next lease.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { UnannouncedTimeouts } from "../compat/short-timeouts.js";
@@ -83,6 +84,7 @@ export class Readers {
     const reader = this.#readerOf(channel);
     this.#send(reader);
     if (!this.#mayCache(reader, now)) return false;
+    assert(reader.open === undefined, "a reader is sent its revocations before its next lease");
     reader.leaseEndsAtMs = now + LEASE_WAIT_MS;
     return true;
   }
@@ -184,6 +186,7 @@ export class Readers {
       if (reader.unsent.push(hash) >= MAX_UNSENT) this.#send(reader);
     }
     grants.readers.delete(hash);
+    assert(grants.count >= grants.readers.size, "each grant is counted");
   }
 
   #begin(reader: Reader, now: number): Revocation {
@@ -208,6 +211,7 @@ export class Readers {
     for (const hash of hashes) {
       const { revoking } = this.#grantsOf(hash) as ShardGrants;
       const left = (revoking.get(hash) ?? 0) - 1;
+      assert(left >= 0, "each revocation ends once");
       if (left > 0) revoking.set(hash, left);
       else revoking.delete(hash);
       this.#onRevoked(shardOf(hash, this.#context.shardCount));

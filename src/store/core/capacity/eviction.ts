@@ -2,6 +2,7 @@
 //
 // Invariant: a use costs the same for any pattern of keys. A backup hears of enough reads to have about the same order.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Readers } from "../cache/readers.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { stampAt } from "../cluster/store-context.js";
@@ -87,6 +88,7 @@ export class Eviction {
 
   /** Evicts the value that these shards have used least recently, unless it is in use. False if they have none. */
   evictOne(shards: readonly OpenShard[], now: number): boolean {
+    assert(this.#context.shortage.evicts, "a store that refuses drops no value");
     let [shard, oldestUse] = [shards[0], Infinity];
     for (const each of shards) {
       const use = each.copy.records.oldestUse;

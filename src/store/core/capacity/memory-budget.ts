@@ -3,10 +3,13 @@
 // Invariant: expired keys yield first, then older deletes, and then, if every holder evicts, the values that were
 // used least recently. A store that refuses never drops a value.
 
+import { assert } from "../../../base/core/assert.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Shortage } from "../cluster/store-directory.js";
 import { NO_SHORTAGE } from "../cluster/store-directory.js";
 import { clockAt } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { sizeOf } from "../model/store-record.js";
 import type { Eviction } from "./eviction.js";
 import type { OpenShard } from "./tombstones.js";
 import { Tombstones } from "./tombstones.js";
@@ -75,6 +78,16 @@ export class MemoryBudget {
     const usual = (2 * shardCount) / Math.max(1, count - 1);
     // A member's number of copies is about Poisson distributed, and the margin is two standard deviations.
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
+  }
+
+  /** Counts the records of a write until its backup has them. */
+  reserve(records: readonly StoreRecord[]): void {
+    for (const record of records) this.pendingBytes += sizeOf(record);
+  }
+
+  release(records: readonly StoreRecord[]): void {
+    for (const record of records) this.pendingBytes -= sizeOf(record);
+    assert(this.pendingBytes >= 0, "only reserved records are released");
   }
 
   admits(shard: OpenShard, bytes: number, growth: number, now: number): boolean {

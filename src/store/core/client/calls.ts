@@ -4,6 +4,7 @@
 // Invariant: each route gets a shard's unanswered calls in the order of their ids, and only its answers count. A read
 // is answered at once only if no write of this member to its key is under way.
 
+import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/busy-map.js";
 import type { QueueNode } from "../../../base/core/linked-queue.js";
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
@@ -43,6 +44,7 @@ interface Route {
   readonly address: string;
   readonly claimId: number;
   readonly channel: Channel | undefined;
+  lastPostedId: number;
 }
 
 /** A class, because V8 would allocate a literal in the old generation after one slow burst. */
@@ -285,7 +287,7 @@ export class Calls {
       const [claimId, channel] = [directory.claimOf(shard, address)?.id ?? 0, channelTo(address)];
       const isSame =
         before?.address === address && before.claimId === claimId && before.channel === channel;
-      route = isSame ? before : { address, claimId, channel };
+      route = isSame ? before : { address, claimId, channel, lastPostedId: 0 };
     }
     this.#routes.set(shard, route);
     return route;
@@ -300,7 +302,7 @@ export class Calls {
     const { links, membership } = this.#context.mesh;
     if (address !== membership.address) links.want(address, now);
     if (channel === undefined) return;
-    if (channel.calls.tryTake(sizeOf(pending.operation))) this.#post(pending, channel, now);
+    if (channel.calls.tryTake(sizeOf(pending.operation))) this.#post(pending, route, channel, now);
     else this.#awaitWindow(pending.id, route, channel, now);
   }
 
@@ -308,14 +310,16 @@ export class Calls {
   #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
     channel.calls.begin((now) => {
       const pending = this.#byId.get(id)?.value;
-      return pending?.route === route ? this.#post(pending, channel, now) : 0;
+      return pending?.route === route ? this.#post(pending, route, channel, now) : 0;
     });
     channel.calls.startWaiting(now);
   }
 
   /** Returns what the call takes of the window. */
-  #post(pending: Pending, channel: Channel, now: number): number {
-    const { operation } = pending;
+  #post(pending: Pending, route: Route, channel: Channel, now: number): number {
+    const { id, operation } = pending;
+    assert(id > route.lastPostedId, "a route gets its calls once, and in their order");
+    route.lastPostedId = id;
     // A late answer to the first sending could bring a grant from before a change of the claims.
     if (isCacheable(operation) && !channel.isOwn && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);

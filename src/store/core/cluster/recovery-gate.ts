@@ -4,6 +4,7 @@
 // Invariant: the roster has every journal that this member has seen since each shard last had its copies. A journal that
 // has a later write than ours is in our roster, or in that of a journal in it.
 
+import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Copy } from "../copy/copy.js";
 import type { Gate, StoreHost, Verdict } from "./store-context.js";
@@ -139,6 +140,10 @@ export class RecoveryGate implements Gate {
     const all = [...own, ...others.flatMap(({ awaited }) => awaited)];
     this.#awaited = new Set(all.filter((id) => !present.has(id) && !this.#givenUp.has(id)));
     this.#hasLostTwo = this.#failed.size > 1 || others.some(({ hasLostTwo }) => hasLostTwo);
+    assert(
+      others.every(({ id }) => id === 0 || id === this.#ownId || this.#roster.has(id)),
+      "the roster has every journal that is present",
+    );
     this.#announce(own, now);
     if (this.#inputsOfVerdict !== before.inputs) this.#onChanged();
     return [...this.#roster].join() !== before.roster;

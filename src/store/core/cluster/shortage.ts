@@ -52,6 +52,10 @@ export class OwnShortage implements GuardedStore {
     return this.allowance !== this.#seen;
   }
 
+  setEvicting(evicts: boolean): void {
+    this.evicts = evicts;
+  }
+
   update(copyCount: number, now: number): void {
     if (!this.hasNews) return;
     const { maxBytes, refusesWrites, refusesCopies } = this.allowance;

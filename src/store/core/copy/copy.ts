@@ -3,6 +3,7 @@
 // Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen. Each change
 // goes through this class, which tells the journal.
 
+import { assert, isAsserting } from "../../../base/core/assert.js";
 import { FloorRule, NO_TERM } from "../compat/floor.js";
 import type { MemoryGuard } from "../memory/memory-guard.js";
 import { type RecordMemory, RecordTable } from "../memory/record-table.js";
@@ -68,6 +69,10 @@ export class Copy {
     };
   }
 
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
   hasDigest(digest: number): boolean {
     return digest !== 0 && digest === this.digest;
   }
@@ -85,6 +90,30 @@ export class Copy {
     const { records, versions } = this;
     this.isRecovered = true;
     this.#isAllSeen = records.everyVersion((version) => versions.hasSeen(version));
+  }
+
+  onServing(): void {
+    assert(this.versions.isComplete, "only a whole copy serves");
+    this.isRecovered = false;
+    this.versions.fold(this.records.all("value"));
+  }
+
+  onClockStepped(): void {
+    this.isDoubtful = true;
+  }
+
+  /** Each record has been compared with that of another copy. */
+  onExpiriesChecked(): void {
+    this.isDoubtful = false;
+  }
+
+  logTo(log: ChangeLog): void {
+    this.log = log;
+  }
+
+  /** From now on, its lack of a record proves nothing. */
+  resetVersions(): void {
+    this.versions = new VersionVector();
   }
 
   put(record: StoreRecord): void {
@@ -127,12 +156,13 @@ export class Copy {
     this.raiseStamp(summary.highestStamp);
     this.versions.absorb(summary);
     if (summary.openTerm !== NO_TERM) this.versions.see(summary.openTerm, summary.openStamp);
+    if (isAsserting()) assert(this.#coversMarks, "no mark is above the highest stamp");
     this.logSummary();
   }
 
   /** The same for a copy that has become equal to the other. */
   takeOver(summary: Summary): void {
-    this.versions = new VersionVector();
+    this.resetVersions();
     this.absorb(summary);
   }
 
@@ -144,18 +174,26 @@ export class Copy {
 
   /** Gives its bytes back. The copy must not be used afterwards. */
   discard(): void {
+    assert(!this.#isHeld, "the copy of an open shard stays");
     this.isDiscarded = true;
     this.records.discard();
     this.receipts.dropIdle(Infinity);
+    assert(this.bytes + this.receipts.bytes === 0, "a discarded copy gives all its bytes back");
     this.log?.add({ type: "release", shard: this.shard });
     this.log = undefined;
   }
 
   #store(record: StoreRecord): void {
+    assert(!this.isDiscarded, "a discarded copy takes no record");
     this.raiseStamp(lastChangeOf(record));
     this.#floorRule.onStored(record);
     this.#isAllSeen = false;
     this.records.put(record);
+  }
+
+  get #coversMarks(): boolean {
+    const { marks = [] } = this.versions.summary;
+    return marks.every(({ seen }) => seen <= this.highestStamp);
   }
 
   #grow(bytes: number): void {

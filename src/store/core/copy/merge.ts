@@ -119,7 +119,7 @@ export class Merge {
       this.hasChanged = true;
     }
     copy.absorb(this.#summary);
-    copy.isDoubtful = false;
+    copy.onExpiriesChecked();
   }
 }
 

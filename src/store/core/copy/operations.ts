@@ -2,6 +2,7 @@
 //
 // Invariant: each record that an operation writes has a new stamp of the present term, in rising order.
 
+import { assert, isAsserting } from "../../../base/core/assert.js";
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 import { ENCODINGS } from "../../../base/core/payload.js";
 import type { Operation, OperationName } from "../model/operation.js";
@@ -9,7 +10,7 @@ import { OPERATIONS } from "../model/operation.js";
 import type { Answer, Call } from "../model/store-frames.js";
 import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
-import { keyOfPrefix, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
+import { keyOfPrefix, lastChangeOf, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
 
 /** The first byte of a value in JSON. */
 export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
@@ -79,7 +80,23 @@ const EXECUTORS: Record<OperationName, Executor> = {
 };
 
 export function execute(call: Call, view: ShardView, now: number): Effect {
-  return EXECUTORS[call.operation.name](call, view, now);
+  const effect = EXECUTORS[call.operation.name](call, view, now);
+  if (isAsserting()) assertNewChanges(call.operation, effect.records, view.term);
+  return effect;
+}
+
+function assertNewChanges(
+  { name }: Operation,
+  records: readonly StoreRecord[],
+  term: number,
+): void {
+  let lastStamp = 0;
+  for (const record of records) {
+    assert(OPERATIONS[name].isWrite, "a read writes nothing");
+    assert(record.term === term, "a write has the present term");
+    assert(lastChangeOf(record) > lastStamp, "the stamps of a write rise");
+    lastStamp = lastChangeOf(record);
+  }
 }
 
 function ifVersionMatches(write: KeyWrite): Executor {

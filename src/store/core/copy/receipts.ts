@@ -2,6 +2,7 @@
 //
 // Invariant: a receipt stays until its caller no longer waits for that call. A holder without room makes callers wait.
 
+import { assert } from "../../../base/core/assert.js";
 import { setLatest } from "../../../base/core/latest-entries.js";
 import type { Caller, Receipt } from "../model/store-frames.js";
 import { ITEM_BYTES } from "../model/store-record.js";
@@ -103,9 +104,10 @@ export class Receipts {
 
   /** Drops the receipts of the callers whose calls have all timed out by now. */
   dropIdle(now: number): void {
-    for (const [caller, { usedAtMs, nextId }] of this.#accounts) {
+    for (const [caller, { usedAtMs, nextId, byId }] of this.#accounts) {
       if (now - usedAtMs < MAX_TIMEOUT_MS) continue;
       this.release({ caller, oldestId: Infinity });
+      assert(byId.size === 0, "an idle caller leaves no receipt");
       this.#accounts.delete(caller);
       setLatest(this.#idle, caller, nextId, MAX_IDLE_CALLERS);
     }
@@ -114,5 +116,6 @@ export class Receipts {
   #grow(bytes: number): void {
     this.bytes += bytes;
     this.#usage.receiptBytes += bytes;
+    assert(this.bytes >= 0, "each receipt is dropped once");
   }
 }

@@ -3,6 +3,7 @@
 //
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
+import { assert } from "../../../base/core/assert.js";
 import { isBelowFloor, NO_TERM } from "../compat/floor.js";
 import type { TermMark, VectorSummary } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
@@ -129,6 +130,7 @@ export class VersionVector {
       for (const old of this.#oldMarks().slice(0, RECENT_TERMS)) this.#drop(old);
     const mark = { term, seen: 0, forgotten: 0 };
     this.#marks.set(term, mark);
+    assert(this.#marks.size <= MAX_TERMS, "the marks fit into a summary");
     return mark;
   }
 

@@ -6,10 +6,11 @@
 //
 // Invariant: a merged copy refuses all other holders, and has no acknowledged write that the holder lacks.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
 import type { Listing } from "../cluster/store-directory.js";
 import type { Merge } from "../copy/merge.js";
-import type { SummaryFrame } from "../model/store-frames.js";
+import type { AdoptFrame, SummaryFrame } from "../model/store-frames.js";
 
 type Stage =
   /** `refused` becomes `unadopted` at the next tick. */
@@ -49,6 +50,52 @@ export class Replica {
     if (listing?.holderEpoch === ownEpoch) return false;
     this.formerListing = listing;
     return hasChanged && listing !== undefined;
+  }
+
+  restart(channel: Channel | undefined): void {
+    this.channel = channel;
+    this.stage = { name: "unadopted" };
+  }
+
+  expectNewerWrites(): void {
+    this.mayHaveNewerWrites = true;
+  }
+
+  /** What it had under its former holder need not be merged. */
+  skipFormerWrites(): void {
+    this.mergedRound = this.formerListing?.round || undefined;
+  }
+
+  onRefused(): void {
+    this.stage = { name: "refused" };
+  }
+
+  adopt(frame: AdoptFrame): void {
+    assert(frame.round > this.round, "rounds rise");
+    this.round = frame.round;
+    this.stage = { name: "adopting" };
+    this.channel?.send(frame);
+  }
+
+  onDiffering(answer: SummaryFrame): void {
+    assert(answer.round === this.round, "a summary answers the latest adoption");
+    this.stage = { name: "differing", answer };
+  }
+
+  pull(shard: number, merge: Merge): void {
+    assert(this.stage.name === "differing", "only an adopted copy is pulled");
+    this.stage = { name: "pulling", merge };
+    this.channel?.send({ kind: "pull", shard, round: this.round });
+  }
+
+  release(shard: number): void {
+    assert(
+      this.stage.name === "merged" && !this.mayHaveNewerWrites,
+      "only a merged copy is released",
+    );
+    this.stage = { name: "released" };
+    this.mergedRound = undefined;
+    this.channel?.send({ kind: "release", shard, round: this.round });
   }
 
   onMerged(digest: number): void {

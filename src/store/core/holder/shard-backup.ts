@@ -3,6 +3,7 @@
 // Invariant: writes go only to a merged replica, under a later adoption than that of every earlier backup. So of two
 // current copies, the one with the higher round has all acknowledged writes. A backup in sync has all of the holder's.
 
+import { assert } from "../../../base/core/assert.js";
 import type { Transfer } from "../cluster/transfer.js";
 import { sendCopy } from "../cluster/transfer.js";
 import type { Copy } from "../copy/copy.js";
@@ -46,7 +47,10 @@ export class ShardBackup {
     if (target === this.target) return;
     this.target = target;
     this.#resync = "first";
-    if (typeof target === "object") this.#latestRound = target.round;
+    if (typeof target === "object") {
+      assert(target.round > this.#latestRound, "a backup is adopted after all earlier ones");
+      this.#latestRound = target.round;
+    }
     this.#jobs.setTarget(typeof target === "object" ? target.channel : target);
   }
 
@@ -58,7 +62,7 @@ export class ShardBackup {
 
   /** The holder's copy has changed in a merge, or the backup has no room to go on with its resync. */
   restartResync(): void {
-    this.#jobs.isBackupInSync = false;
+    this.#jobs.setBackupInSync(false);
     this.#resync = "again";
   }
 
@@ -76,7 +80,7 @@ export class ShardBackup {
       isWanted: () => this.#resync === transfer,
       onArrived: () => {
         this.#resync = "done";
-        this.#jobs.isBackupInSync = true;
+        this.#jobs.setBackupInSync(true);
         this.#onInSync();
       },
     };

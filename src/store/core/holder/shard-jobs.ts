@@ -4,6 +4,7 @@
 // stands in an overlay, which later calls see. The calls to one key are answered in their order. A write runs
 // only once no other member may answer reads of its key from a near cache.
 
+import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/busy-map.js";
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import type { Leases } from "../cache/leases.js";
@@ -65,7 +66,7 @@ export type Target = Channel | "alone" | undefined;
 export class ShardJobs implements ShardView, AckListener {
   term: number;
   /** Whether the backup has every committed value, so that a touch need not carry one. */
-  isBackupInSync = false;
+  #isBackupInSync = false;
   readonly tokens: LoadTokens;
   readonly #parts: JobsParts;
   readonly #context: StoreContext;
@@ -173,21 +174,22 @@ export class ShardJobs implements ShardView, AckListener {
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
   setTarget(target: Target): void {
     this.#target = target;
-    this.isBackupInSync = false;
+    this.#isBackupInSync = false;
     if (target === "alone" && this.hasPending) this.rollBack();
     for (const pending of this.#pending) this.#replicate(pending, pending.records);
   }
 
   /**
    * Undoes the unacknowledged writes, whose calls wait again. A former backup may have them, so the term ends: its mark
-   * must never cover them. There must be no backup meanwhile.
+   * must never cover them.
    */
   rollBack(): void {
+    assert(this.backup === undefined, "a shard has no backup during a rollback");
     this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
     for (const { isRepeat, records, receipt, readReceipt } of this.#pending) {
       if (isRepeat) continue;
       for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
-      for (const record of records) this.#budget.pendingBytes -= sizeOf(record);
+      this.#budget.release(records);
     }
     this.#pending = new LinkedQueue();
     this.#overlay = new BusyMap();
@@ -195,8 +197,13 @@ export class ShardJobs implements ShardView, AckListener {
     this.#lastStamp = 0;
   }
 
+  setBackupInSync(isInSync: boolean): void {
+    this.#isBackupInSync = isInSync;
+  }
+
   /** Drops a record here and at the backup. Returns false if a pending call needs it. */
   forget(record: StoreRecord): boolean {
+    assert(this.#copy.isHeld, "only an open shard forgets records");
     if (this.#overlay.has(record.key)) return false;
     this.#copy.forget(record);
     this.backup?.addWrite(forgotten(record));
@@ -306,12 +313,16 @@ export class ShardJobs implements ShardView, AckListener {
       : this.#execute(job, now);
     const receipt = earlier ?? this.#addReceipt(job, answer, now);
     const pending = { job, answer, records, isRepeat, receipt, readReceipt, batch: undefined };
-    if (!isRepeat) for (const record of records) this.#budget.pendingBytes += sizeOf(record);
+    if (!isRepeat) this.#budget.reserve(records);
     if (this.#needsBackup(pending)) this.#enqueue(pending);
     else this.#commit(pending, now);
   }
 
   #execute({ call }: Job, now: number): Effect {
+    assert(
+      this.#copy.isHeld && this.#copy.versions.isComplete,
+      "a write runs on a whole, open copy",
+    );
     const mayRun = this.tokens.onWrite(call.operation);
     return mayRun ? execute(call, this, now) : unchanged(answerOf(call.id, "absent"));
   }
@@ -337,7 +348,7 @@ export class ShardJobs implements ShardView, AckListener {
   #enqueue(pending: PendingJob): void {
     const { name, key } = pending.job.call.operation;
     const isValueKnown =
-      name === "touch" && this.isBackupInSync && !pending.isRepeat && !this.#overlay.has(key);
+      name === "touch" && this.#isBackupInSync && !pending.isRepeat && !this.#overlay.has(key);
     const isShort = isValueKnown && this.backup?.dialect.takesBareTouches === true;
     if (pending.records.length === 0)
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
@@ -360,13 +371,16 @@ export class ShardJobs implements ShardView, AckListener {
 
   #commit(pending: PendingJob, now: number): void {
     const { job, answer, records, isRepeat, batch, receipt, readReceipt } = pending;
+    const isSafe = this.#target === "alone" || batch?.isAcknowledged === true;
+    assert(isSafe || records.length === 0, "a write is committed only once the backup has it");
     if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
     for (const record of records) {
       this.#leaveOverlay(record.key, pending);
       if (isRepeat) continue;
+      assert(record.term === this.term, "no write outlives a rollback");
       this.#copy.commit(record);
-      this.#budget.pendingBytes -= sizeOf(record);
     }
+    if (!isRepeat) this.#budget.release(records);
     if (readReceipt !== undefined) this.#copy.commitReceipt(readReceipt);
     if (receipt !== undefined) this.#copy.commitReceipt(receipt);
     this.#answer(job, answer, batch, now);

@@ -4,6 +4,7 @@
 // Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
 // open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is in sync.
 
+import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
 import type { Channel } from "../cluster/channel.js";
 import { TICKS_UNTIL_SILENT } from "../cluster/silence.js";
@@ -96,7 +97,7 @@ export class ShardReplicas {
   /** Returns true if {@link update} has something to try again. */
   onTick(now: number): boolean {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
-    for (const replica of refused) replica.stage = { name: "unadopted" };
+    for (const replica of refused) replica.restart(replica.channel);
     if (this.#gate === "closed" && this.#isOverdue(now)) return true;
     return refused.length > 0 || this.#backup.target === undefined;
   }
@@ -210,14 +211,13 @@ export class ShardReplicas {
 
   #restart(replica: Replica): void {
     if (replica === this.#backup.target) this.#backup.setTarget(undefined);
-    replica.channel = this.#parts.context.channelTo(replica.address);
-    replica.stage = { name: "unadopted" };
+    replica.restart(this.#parts.context.channelTo(replica.address));
   }
 
   /** Writes that have no backup were made without that copy, and must not be sent on. */
   #expectNewerWrites(replica: Replica): void {
     const { target } = this.#backup;
-    replica.mayHaveNewerWrites = true;
+    replica.expectNewerWrites();
     this.isServing = false;
     if (target === undefined || target === replica) this.#rollBackPending();
   }
@@ -229,12 +229,10 @@ export class ShardReplicas {
   #adopt(replica: Replica, now: number): void {
     if (replica.stage.name !== "unadopted" || replica.channel === undefined) return;
     this.#latestRound += 1;
-    replica.round = this.#latestRound;
-    replica.stage = { name: "adopting" };
-    replica.channel.send({
+    replica.adopt({
       kind: "adopt",
       shard: this.#shard,
-      round: replica.round,
+      round: this.#latestRound,
       holderEpoch: this.#holderEpoch,
       missing: this.#parts.context.missing.list(now),
     });
@@ -243,7 +241,7 @@ export class ShardReplicas {
   #onRefusal(replica: Replica): void {
     this.#expectNewerWrites(replica);
     this.#restart(replica);
-    replica.stage = { name: "refused" };
+    replica.onRefused();
   }
 
   #onSummary(replica: Replica, answer: SummaryFrame): void {
@@ -252,7 +250,7 @@ export class ShardReplicas {
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
     if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary.digest);
-    replica.stage = { name: "differing", answer };
+    replica.onDiffering(answer);
     this.#expectNewerWrites(replica);
   }
 
@@ -285,8 +283,7 @@ export class ShardReplicas {
       answering.find(isFormerHolder) ??
       all.find(({ stage }) => stage.name === "differing");
     if (next?.stage.name !== "differing" || this.#lacksRoom) return;
-    next.stage = { name: "pulling", merge: new Merge(local.copy, next.stage.answer.summary) };
-    next.channel?.send({ kind: "pull", shard: this.#shard, round: next.round });
+    next.pull(this.#shard, new Merge(local.copy, next.stage.answer.summary));
     this.#pullNext(all);
   }
 
@@ -360,25 +357,21 @@ export class ShardReplicas {
 
   #beginServing(now: number): void {
     const { copies, local, losses } = this.#parts;
-    const { versions, records } = local.copy;
-    if (!versions.isComplete) losses.beginEmpty(local.copy, now);
-    local.copy.isRecovered = false;
-    versions.fold(records.all("value"));
-    local.isCurrent = true;
-    copies.announce(local, now);
+    if (!local.copy.versions.isComplete) losses.beginEmpty(local.copy, now);
+    copies.onServing(local, now);
     // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.
     for (const replica of this.#replicas.values()) {
       const listing = replica.mayHaveNewerWrites ? replica.formerListing : undefined;
       if (listing?.state === "current" && this.#coveredRoundOf(listing) === Infinity)
-        replica.mergedRound = listing.round || undefined;
+        replica.skipFormerWrites();
     }
   }
 
   #release(replica: Replica): void {
     if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
-    replica.stage = { name: "released" };
-    replica.mergedRound = undefined;
-    replica.channel?.send({ kind: "release", shard: this.#shard, round: replica.round });
+    assert(this.#parts.local.isCurrent, "only a holder that serves releases a copy");
+    assert(replica !== this.#backup.target, "the backup is not released");
+    replica.release(this.#shard);
   }
 }
 

@@ -2,6 +2,7 @@
 //
 // Invariant: a key has at most one record, and the digest and the byte counts are sums over all records.
 
+import { assert, isAsserting } from "../../../base/core/assert.js";
 import { keyHashOf } from "../../../routing/core/owner-set.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { asOf, keyOfPrefix, prefixIn } from "../model/store-record.js";
@@ -124,6 +125,7 @@ export class RecordTable {
     const cell = this.#cellFor(record);
     cells.writeVersion(this.#slabs, cell, record);
     this.#count(cell, 1).push(cell);
+    if (isAsserting()) assert(this.#listedCount === this.size, "each key has one record");
     if (kind === "value") this.#noteExpiry(expiresAtMs);
     else if (prefixIn(key) !== undefined) this.#prefixLengths.add(key.length - 1);
   }
@@ -178,6 +180,10 @@ export class RecordTable {
     this.#lists = this.#lists.map(() => new CellList(this.#slabs));
     this.#index.clear();
     this.#slabs.removeOwner(this.#owner);
+  }
+
+  get #listedCount(): number {
+    return this.#lists.reduce((sum, { size }) => sum + size, 0);
   }
 
   get #values(): CellList {

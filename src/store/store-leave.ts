@@ -1,0 +1,79 @@
+// The last step of a leave: a member gives its copies to the new holders, or else to members that have not opened the
+// store.
+
+import type { Logger } from "../base/logger.js";
+import { dialectOf } from "./core/compat/dialect.js";
+import type { StoreState } from "./store-state.js";
+import type { StoresContext } from "./stores-context.js";
+
+/** A leaving member offers its last copies to this many others at most. */
+const MAX_HEIR_CANDIDATES = 6;
+
+type Context = Pick<StoresContext, "mesh" | "workers" | "leaveTimeoutMs">;
+
+export async function giveCopiesAway(store: StoreState, context: Context): Promise<void> {
+  await drain(store, context.leaveTimeoutMs);
+  if (shardsWithKeys(store).length === 0 || store.directory.hasTaker) return;
+  const candidates = heirCandidates(context);
+  if (candidates.length === 0) return;
+  await new Promise<void>((resolve) =>
+    context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
+  );
+  // A candidate may have opened the store meanwhile.
+  await drain(store, context.leaveTimeoutMs);
+}
+
+/** For a member without a disk that has left. */
+export function reportLastCopies(store: StoreState, logger: Logger): void {
+  const { directory, core, faults, subject } = store;
+  const lost = shardsWithKeys(store).filter((shard) => directory.copiesOf(shard).size === 1);
+  if (lost.length === 0 || (core.handoff?.heirCount ?? 0) > 0) return;
+  const message = `the keys of ${lost.length} shards are lost, because this member has left with their last copies. Give it a dataDir`;
+  // The last member of a cluster is expected to take its memory along.
+  const isLastMember = directory.holders.size === 0 && core.handoff === undefined;
+  if (isLastMember) logger.warn({ code: "STATE_LOST" }, `${subject}: ${message}`);
+  else faults.report("STATE_LOST", message);
+}
+
+function shardsWithKeys({ core }: StoreState): number[] {
+  const locals = [...core.copies.all.values()];
+  return locals.filter(({ copy }) => copy.records.valueCount > 0).map(({ copy }) => copy.shard);
+}
+
+/** The oldest member outlasts a bad release, and the youngest a deploy. So those two come first. */
+function heirCandidates(context: Context): string[] {
+  const { membership } = context.mesh.context;
+  const youngestFirst = context
+    .workers()
+    .filter((address) => address !== membership.address)
+    .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
+    .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));
+  const oldest = youngestFirst.splice(-1);
+  return [...oldest, ...youngestFirst].slice(0, MAX_HEIR_CANDIDATES);
+}
+
+/** Waits for the member's own calls, and for as long as the new holders take over copies. */
+async function drain(store: StoreState, timeoutMs: number): Promise<void> {
+  const { calls, copies } = store.core;
+  const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
+  const left = (): number => calls.size + (store.directory.hasTaker ? listed() : 0);
+  const seen = new Set(currentCopies(store));
+  for (let before = left(); before > 0; before = left()) {
+    try {
+      await store.waits.until(() => left() < before, { timeoutMs }, String);
+    } catch {
+      // Its copies may wait behind those of other shards. Otherwise the stop reports what is left.
+      const { size } = seen;
+      for (const copy of currentCopies(store)) seen.add(copy);
+      if (seen.size === size) return;
+    }
+  }
+}
+
+/** Names them by shard and member, so that a copy that is resynced again and again cannot prolong a leave. */
+function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {
+  for (let shard = 0; shard < shardCount; shard += 1) {
+    for (const [address, { state }] of directory.copiesOf(shard))
+      if (state === "current") yield `${shard} ${address}`;
+  }
+}

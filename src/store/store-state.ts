@@ -1,0 +1,23 @@
+// One store at this peer, as its calls, its waits and its leave see it.
+
+import { Waits } from "../base/waits.js";
+import type { StoreRules } from "./core/cluster/store-context.js";
+import { StoreDirectory } from "./core/cluster/store-directory.js";
+import { StoreCore } from "./core/store-core.js";
+import { StoreFaults } from "./store-faults.js";
+
+export interface StoreState {
+  /** The store as messages name it. */
+  readonly subject: string;
+  readonly shardCount: number;
+  readonly core: StoreCore;
+  readonly directory: StoreDirectory;
+  readonly rules: StoreRules;
+  readonly waits: Waits;
+  readonly faults: StoreFaults;
+  /** `flushing` is the last step of a leave. */
+  readonly stage: "running" | "flushing" | "stopped";
+  /** It will hold shards once it has read its disk. */
+  readonly isLoading: boolean;
+  readonly awaitedJournals: number;
+}
