@@ -157,6 +157,11 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     if (onError !== undefined) checkFunction("onError", onError);
     if (options.journal === true && hold && this.#context.storeFolder === undefined)
       warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);
+    if (earlier?.role === "caller" && hold)
+      warnOnce(
+        logger,
+        `${subject} was opened with hold: false, and now without it, so this member becomes a holder: pass hold: false wherever this process opens the store`,
+      );
     const member = earlier ?? this.#add(name, shardCount);
     if (onError !== undefined) member.faults.setListener(onError);
     member.open(settings, hold);
@@ -198,8 +203,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   update(now: number, hadOnlyOwnInput: boolean): void {
     for (const member of this.members.values()) {
-      const { hasInput, shortage } = member.core;
-      if (!hadOnlyOwnInput || hasInput || shortage.hasNews) member.update(now);
+      if (!hadOnlyOwnInput || member.needsUpdate) member.update(now);
     }
     this.#context.blockedMembers.update(now);
   }

@@ -3,13 +3,14 @@
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { isTraced, traced } from "../base/traces.js";
+import { CallFigures } from "./call-figures.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";
 import type { Operation } from "./core/model/operation.js";
-import { OPERATIONS } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
-import { whyNoHolder } from "./store-readiness.js";
+import type { WaitReason } from "./core/model/wait-reason.js";
 import type { StoreState } from "./store-state.js";
+import { timeoutError, waitReasonOf } from "./store-timeouts.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
@@ -17,9 +18,7 @@ const AT_ONCE = { reads: 4_096, ms: 5 };
 
 /** The calls of this peer to one store. */
 export class StoreCaller {
-  hits = 0;
-  misses = 0;
-  writes = 0;
+  readonly figures = new CallFigures();
   readonly #context: MemberContext;
   readonly #store: StoreState;
   /** The reads of this turn of the event loop that were answered at once. */
@@ -56,10 +55,14 @@ export class StoreCaller {
     if (operation.name === "get") {
       const now = this.#context.environment.now();
       const answer = this.#store.core.calls.readAtOnce(operation, now);
-      if (answer !== undefined)
-        return this.#inTurn(read(this.#checked(operation, answer), now), now);
+      if (answer !== undefined) {
+        this.figures.durations.add(0);
+        this.figures.onAnswered(operation, answer);
+        return this.#inTurn(read(answer, now), now);
+      }
     }
     if (!this.#context.guard.refusesCalls) return kept(this.#send(operation, read));
+    this.figures.onFailed("out-of-memory");
     this.#refusal ??= kept(Promise.reject(this.#outOfMemory()));
     return this.#refusal;
   }
@@ -91,9 +94,10 @@ export class StoreCaller {
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {
-      const onResult: OnResult = (result, now) => {
+      const onResult: OnResult = (result, now, durationMs) => {
+        this.figures.durations.add(durationMs);
         try {
-          resolve(read(this.#checked(operation, result), now));
+          resolve(read(this.#checked(operation, result, now), now));
         } catch (error) {
           reject(error);
         }
@@ -101,8 +105,7 @@ export class StoreCaller {
       };
       const { mesh, service } = this.#context;
       const { core } = this.#store;
-      core.hasInput = true;
-      mesh.run((now) => core.calls.add(operation, onResult, now), service);
+      mesh.run((now) => core.call(operation, onResult, now), service);
     });
   }
 
@@ -112,44 +115,42 @@ export class StoreCaller {
     return Math.round(this.#context.environment.wallClockMs()) + expiresAtMs - clockAt(now);
   }
 
-  #checked({ name, shard }: Operation, answer: CallResult): Answer {
-    if (answer === "timed-out")
-      throw this.#store.stage === "stopped" ? stopped() : this.#timedOut(shard);
-    if (answer === "unsupported") {
-      const message = `${this.#store.subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
-      throw new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
+  #checked(operation: Operation, result: CallResult, now: number): Answer {
+    switch (result.outcome) {
+      case "stopped":
+        throw stopped();
+      case "timed-out":
+        throw this.#timedOut(operation, result.waitedFor, now);
+      case "unsupported":
+        throw this.#unsupported(operation);
+      case "full":
+        throw this.#full();
+      default:
+        this.figures.onAnswered(operation, result);
+        return result;
     }
-    if (answer.outcome === "full") {
-      const isShort = [...this.#store.directory.shortages.values()].some(
-        (each) => each.refusesWrites,
-      );
-      const remedy = isShort ? "give its holders more memory" : "raise maxBytes";
-      const message = `${this.#store.subject} is full: ${remedy}, give keys a lifetime, or set whenFull to "evict"`;
-      throw new GossipError("STORE_FULL", message);
-    }
-    if (name === "get" && answer.value === undefined) this.misses += 1;
-    else if (name === "get") this.hits += 1;
-    else if (OPERATIONS[name].isWrite) this.writes += 1;
-    return answer;
   }
 
-  #timedOut(shard: number): GossipError {
-    const holder = this.#store.directory.holderOf(shard);
-    const start = `${this.#store.subject} did not answer within ${this.#store.rules.timeoutMs} ms`;
-    if (holder === undefined)
-      return new GossipError(
-        "NOT_OWNER",
-        `${start}: ${whyNoHolder(this.#store.directory, this.#context.join) ?? "the shard is moving, or too few members answer"}`,
-      );
-    if (this.#store.awaitedJournals > 0) {
-      const message = `${start}: it waits for members to return with their journals. Start them, or lower recoveryMs`;
-      return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
-    }
-    if (this.#store.directory.lacksRoom(holder, shard)) {
-      const message = `${start}: no holder has the memory for the key's shard. Give them more, or add members`;
-      return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
-    }
-    const message = `${start}: the holder ${holder} or its backup is silent, or it has fewer than minMembers`;
-    return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
+  #timedOut(operation: Operation, progress: WaitReason, now: number): GossipError {
+    const call = { store: this.#store, context: this.#context, operation };
+    const reason = waitReasonOf(call, progress, now);
+    this.figures.onFailed(`timeout-${reason}`);
+    return timeoutError(call, reason);
+  }
+
+  #unsupported({ name }: Operation): GossipError {
+    // `getOrSet` does without its two operations.
+    if (name !== "reserve" && name !== "fill") this.figures.onFailed("unsupported");
+    const message = `${this.#store.subject} has a holder of release 0.3.0, which does not know ${name}: upgrade all holders first`;
+    return new GossipError("REQUEST_FAILED", message, { reason: "unsupported" });
+  }
+
+  #full(): GossipError {
+    const { subject, directory } = this.#store;
+    const isShort = [...directory.shortages.values()].some(({ refusesWrites }) => refusesWrites);
+    const remedy = isShort ? "give its holders more memory" : "raise maxBytes";
+    const message = `${subject} is full: ${remedy}, give keys a lifetime, or set whenFull to "evict"`;
+    this.figures.onFailed("full");
+    return new GossipError("STORE_FULL", message);
   }
 }

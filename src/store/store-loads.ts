@@ -146,6 +146,7 @@ export class StoreLoads {
   }
 
   #timedOut(cause: string): GossipError {
+    this.#store.caller.figures.onFailed("timeout-load");
     const message = `${this.#store.subject}: getOrSet failed, because ${cause}. Check what the loader waits for, or raise loadTimeoutMs`;
     return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
   }

@@ -129,6 +129,10 @@ export class StoreMember implements StoreState {
     return this.#disk?.journal;
   }
 
+  get needsUpdate(): boolean {
+    return this.#haveHoldersChanged || this.core.needsUpdate;
+  }
+
   get isLoading(): boolean {
     return this.role === "holder" && this.#host === undefined;
   }
@@ -232,7 +236,7 @@ export class StoreMember implements StoreState {
     this.stage = "stopped";
     this.waits.stop();
     this.loads.stop();
-    this.core.calls.onTimeout(this.#context.environment.now(), Infinity);
+    this.core.calls.stop(this.#context.environment.now());
     this.#disk?.close();
     if (wasLeaving && this.#disk?.isLoaded !== true) reportLastCopies(this, this.logger);
   }

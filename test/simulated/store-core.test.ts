@@ -79,7 +79,7 @@ describe("a write", () => {
     net.crash(backup);
     const calls = [caller.call("touch", "absent"), caller.call("set", "k", { value: 2 })];
     net.runFor(2_000);
-    expect(calls.map(({ result }) => result.outcome ?? result)).toEqual(["absent", "timed-out"]);
+    expect(calls.map(({ result }) => result.outcome)).toEqual(["absent", "timed-out"]);
     net.start();
     expect(caller.run("get", "k")).toBe("1");
   });
@@ -326,7 +326,7 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
   net.start({ capabilities: 1 });
   const calls = [caller.call("take", "k"), caller.call("deleteIf", "k", { ifVersion: 1 })];
   expect(caller.run("get", "k")).toBe("1");
-  expect(calls.map(({ result }) => result)).toEqual(["unsupported", "unsupported"]);
+  expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
 });
 
 test("a holder that has given its copy to an heir does not take it back", () => {
@@ -348,4 +348,16 @@ test("an heir that has refused a page does not take its copy for whole", () => {
   }
   net.settle();
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
+});
+
+test("an heir frees the keys that expire, and keeps the others", () => {
+  const { net, caller: heir, holder } = store(1);
+  heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
+  holder.core.handOffLastCopies([heir.address], () => {});
+  net.settle();
+  net.skip(2 * MINUTE_MS);
+  expect(heir.copy.records.get("brief").kind).toBe("expired");
+  net.skip(10 * MINUTE_MS);
+  expect(heir.copy.records.keys()).toEqual(["k"]);
+  expect(heir.core.usage.receiptBytes).toBe(0);
 });

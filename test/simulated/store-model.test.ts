@@ -2,7 +2,7 @@
 
 import { ifError } from "node:assert";
 import fc from "fast-check";
-import { test } from "vitest";
+import { expect, test } from "vitest";
 import {
   brokenInvariant,
   brokenInvariantAtRest,
@@ -232,3 +232,14 @@ test.each([
   },
   1_000 * RUNS,
 );
+
+test("a copy that is merged late is adopted anew before it replaces a backup", () => {
+  const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
+  const steps = [
+    ["move", 70],
+    ["stall", 382],
+    ["takeOver", 0],
+    ["cache", 0],
+  ];
+  expect(() => history.play(steps)).not.toThrow();
+});

@@ -4,6 +4,7 @@ import * as v from "valibot";
 import { describe, expect, test } from "vitest";
 import { sessionStore } from "../../src/adapters/express-session.js";
 import { expressRateLimitStore } from "../../src/adapters/rate-limit.js";
+import { SILENT_LOGGER } from "../../src/base/logger.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
 import { cluster, range, SHARDS } from "./support/stores.js";
@@ -194,6 +195,16 @@ test("a member with hold: false calls, and keeps no copy", async () => {
   expect(sim.peer(1).peer.storeStats()).toMatchObject([
     { holders: [sim.peer(0).address], shardsWithoutBackup: SHARDS, own: { bytes: 0 } },
   ]);
+});
+
+test("a later open that undoes hold: false warns once", () => {
+  const warnings = [];
+  const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
+  const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
+  for (const hold of [false, false]) peer.store("s", { hold });
+  expect(warnings).toEqual([]);
+  for (const hold of [undefined, true]) peer.store("s", { hold });
+  expect(warnings).toEqual([expect.stringContaining("so this member becomes a holder")]);
 });
 
 test.each([

@@ -103,7 +103,7 @@ class Member {
     const onResult = (result) => Object.assign(call, { result });
     const answer = name === "get" && this.core.calls.readAtOnce(call, this.net.now);
     if (answer) onResult(answer);
-    else this.core.calls.add(call, onResult, this.net.now);
+    else this.core.call(call, onResult, this.net.now);
     this.net.update();
     return call;
   }

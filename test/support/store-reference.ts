@@ -48,11 +48,7 @@ export class StoreReference {
     const expected = this.#apply(call, at);
     const short = (value) => value?.slice(0, 40);
     const what = `${name} ${key} at ${at}`;
-    strictEqual(
-      result.outcome === "done",
-      expected.isDone,
-      `${what} was ${result.outcome ?? result}`,
-    );
+    strictEqual(result.outcome === "done", expected.isDone, `${what} was ${result.outcome}`);
     strictEqual(short(result.value), short(expected.value), `${what} gave ${short(result.value)}`);
     if (name === "get" && expected.isDone) this.versions.set(result.version, found.writtenAt);
   }

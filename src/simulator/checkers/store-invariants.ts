@@ -39,12 +39,12 @@ export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | und
       others.length > 1 ||
       others.some((other) => other.holderEpoch !== holderEpoch)
     )
-      return `shard ${copy.shard} has a copy that is neither its holder's nor a filled backup`;
+      return `shard ${copy.shard} has a copy that is neither its holder's nor a backup in sync`;
     if (others.some((other) => !isPartOf(copy, other.copy)))
       return `the backup of shard ${copy.shard} differs from its holder`;
   }
   const isBusy = ({ holder }: StoreCore): boolean =>
-    holder !== undefined && (holder.budget.queuedBytes !== 0 || holder.budget.pendingBytes !== 0);
+    holder !== undefined && (holder.backlog.bytes !== 0 || holder.budget.pendingBytes !== 0);
   return cores.some(isBusy) ? "a holder counts bytes of calls that have ended" : undefined;
 }
 

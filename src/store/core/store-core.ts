@@ -3,26 +3,30 @@
 //
 // Invariant: a link's frames are handled in their order, and each page and each `writes` is acknowledged.
 
-import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { LastCopyHandoff } from "./backup/last-copy-handoff.js";
 import { LocalCopies } from "./backup/local-copies.js";
 import { Leases } from "./cache/leases.js";
 import { NearCache } from "./cache/near-cache.js";
+import type { OnResult } from "./client/calls.js";
 import { Calls } from "./client/calls.js";
 import { Channel } from "./cluster/channel.js";
+import { Channels } from "./cluster/channels.js";
 import { MissingHolders } from "./cluster/missing-holders.js";
 import { RecoveryGate } from "./cluster/recovery-gate.js";
 import { OwnShortage } from "./cluster/shortage.js";
+import { Silence } from "./cluster/silence.js";
 import type { StoreContext, StoreHost } from "./cluster/store-context.js";
 import { newId, stampAt } from "./cluster/store-context.js";
-import { dialectOf, OWN_DIALECT } from "./compat/dialect.js";
 import type { Usage } from "./copy/copy.js";
 import { Holder } from "./holder/holder.js";
 import { Slabs } from "./memory/slabs.js";
+import type { Operation } from "./model/operation.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
 import { clockAt, hashOf, shardOf, shiftFrame } from "./model/store-frames.js";
 import { lastChangeOf } from "./model/store-record.js";
+import { Timers } from "./model/timers.js";
+import { Sweep } from "./sweep.js";
 
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
 const STAMP_HEADROOM = 2 ** 50;
@@ -40,27 +44,17 @@ export class StoreCore {
   /** Undefined at a member that only calls. */
   holder: Holder | undefined;
   readonly shortage: OwnShortage;
-  /** Whether it has had an input since its deadline was last read. Idle stores are spared the steps of a busy one. */
-  hasInput = true;
-  #nextAtMs = Infinity;
+  readonly cache: NearCache;
+  readonly channels: Channels;
+  /** Whether it has had an input since its deadline was last read. */
+  #hasInput = true;
+  readonly #timers = new Timers();
   readonly #leases: Leases;
-  readonly #cache: NearCache;
-  #compactAtMs = Infinity;
+  readonly #sweep: Sweep;
   readonly #context: StoreContext;
-  readonly #own: Channel;
-  /** By link id. */
-  readonly #channels = new Map<number, Channel>();
-  readonly #due = new LinkedQueue<Channel>();
-  readonly #restsUntilMs = new Map<Channel, number>();
-  /** It may be earlier than any of those: an idle wake-up costs less than a timer for each frame. */
-  #restAtMs = Infinity;
 
   constructor(host: StoreHost) {
-    const { links, membership } = host.mesh;
-    const channelTo = (address: string): Channel | undefined => {
-      const link = links.to(address);
-      return address === membership.address ? this.#own : link && this.#channelOf(link);
-    };
+    const timers = this.#timers;
     this.usage = {
       recordBytes: 0,
       heldBytes: 0,
@@ -71,34 +65,45 @@ export class StoreCore {
     };
     this.shortage = new OwnShortage(host, this.usage);
     this.missing = new MissingHolders(host.directory);
-    this.gate = new RecoveryGate(host, () => this.holder?.onMemberChanged());
+    this.gate = new RecoveryGate({ ...host, timers }, () => this.holder?.onMemberChanged());
     this.#context = {
       ...host,
+      timers,
+      silence: new Silence(host.mesh.links, timers, host.silenceMs),
       gate: this.gate,
       usage: this.usage,
       shortage: this.shortage,
       missing: this.missing,
-      channelTo,
+      channelTo: (address) => this.channels.to(address),
       wake: () => {
-        this.hasInput = true;
+        this.#hasInput = true;
         host.wake();
       },
     };
-    this.#own = new Channel(membership.address, {
-      isOwn: true,
-      dialect: OWN_DIALECT,
-      hasRoom: () => true,
-      givesWay: () => false,
-      send: (body, now) => this.#handle(this.#own, body, now),
-      onDue: (channel) => this.#onDue(channel),
-      afterInput: (call) => call(),
+    this.channels = new Channels({
+      ...this.#context,
+      givesWay: () => this.shortage.evicts && host.hasUrgentMove(),
+      onOwnFrame: (body, now) => this.#handle(this.channels.own, body, now),
     });
     this.#leases = new Leases(this.#context);
-    this.#cache = new NearCache(this.#context, this.#leases);
-    this.calls = new Calls(this.#context, this.#cache, (operation, now) =>
+    this.cache = new NearCache(this.#context, this.#leases);
+    this.calls = new Calls(this.#context, this.cache, (operation, now) =>
       this.holder?.readAtOnce(operation, now),
     );
     this.copies = new LocalCopies(this.#context);
+    this.#sweep = new Sweep(this.#context, this.copies);
+    timers.on("sweep", (now) => this.#sweep.run(this.holder, now));
+    timers.on("compaction", () => this.usage.slabs.compact());
+  }
+
+  /** Idle stores are spared the steps of a busy one. */
+  get needsUpdate(): boolean {
+    return this.#hasInput || this.channels.hasDue || this.shortage.hasNews;
+  }
+
+  call(operation: Operation, onResult: OnResult, now: number): void {
+    this.#hasInput = true;
+    this.calls.add(operation, onResult, now);
   }
 
   /** From now on this member keeps copies, and serves the shards that it claims. */
@@ -115,18 +120,18 @@ export class StoreCore {
 
   onFrame(link: ReadyLink, frame: StoreFrame, now: number): void {
     const { mesh } = this.#context;
-    const channel = this.#channelOf(link);
+    const channel = this.channels.over(link);
     if (this.#isForged(frame, now)) return mesh.reject("sequence-out-of-range", link.address);
-    channel.isOver ||= channel.backlog > MAX_BACKLOG;
+    if (channel.backlog > MAX_BACKLOG) channel.end();
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     channel.endBurst();
-    this.holder?.onHeard(link.address);
+    this.#context.silence.onHeard(link.address);
     shiftFrame(frame, clockAt(now) - frame.clockMs);
     this.#handle(channel, frame, now);
   }
 
   onClaimChanged(shard: number, now: number): void {
-    this.#cache.onClaimChanged(shard);
+    this.cache.onClaimChanged(shard);
     this.calls.onRoutesChanged();
     this.holder?.onClaimChanged(shard, now);
     this.gate.onShardsChanged();
@@ -134,12 +139,11 @@ export class StoreCore {
 
   /** A link has become ready, has room again, or is over. */
   onLinkChanged({ linkId, address }: ReadyLink): void {
-    const channel = this.#channels.get(linkId);
+    const channel = this.channels.find(linkId);
     if (channel?.isCongested === false) this.holder?.resumeAll();
     if (channel !== undefined && this.#context.mesh.links.get(linkId) !== undefined)
       return channel.endBurst();
-    if (channel !== undefined) channel.isOver = true;
-    this.#channels.delete(linkId);
+    this.channels.end(linkId);
     this.calls.onRoutesChanged();
     this.holder?.onMemberChanged(address);
   }
@@ -150,63 +154,34 @@ export class StoreCore {
   }
 
   update(now: number): void {
-    this.hasInput = true;
+    this.#hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
+    if (this.shortage.hasNews) this.cache.onMemoryChecked();
     this.shortage.update(this.copies.all.size, now);
     this.handoff?.update(now);
     this.calls.update(now);
-    // Or it would adopt the copies of its heirs, and release them.
+    // A leaving holder must not update: it would take back the copies that it is handing off.
     if (this.handoff === undefined) this.holder?.update(now);
-    this.#own.flush(now);
+    this.channels.own.flush(now);
     this.holder?.budget.update(now);
     this.holder?.readers.flush();
-    if (this.usage.slabs.needsCompaction) this.#compactAtMs = Math.min(this.#compactAtMs, now);
-    for (let channel = this.#due.shift(); channel !== undefined; channel = this.#due.shift()) {
-      channel.isDue = false;
-      if (channel.isOver) continue;
-      channel.flush(now);
-      if (channel.lingerMs === Infinity) this.#restsUntilMs.delete(channel);
-      else if (!this.#restsUntilMs.has(channel))
-        this.#restsUntilMs.set(channel, now + channel.lingerMs);
-      this.#restAtMs = Math.min(this.#restAtMs, now + channel.lingerMs);
-    }
+    if (this.usage.slabs.needsCompaction) this.#timers.setIfEarlier("compaction", now);
+    if (this.holder !== undefined || this.copies.all.size > 0) this.#sweep.schedule(now);
+    this.channels.flush(now);
     // The mesh sends the frames only after this update.
     this.copies.log?.flush();
   }
 
+  /** The mesh asks once its steps have ended. */
   nextAtMs(): number {
-    if (!this.hasInput) return this.#nextAtMs;
-    this.hasInput = false;
-    this.#nextAtMs = Math.min(
-      this.#restAtMs,
-      this.#compactAtMs,
-      this.#cache.nextAtMs,
-      this.calls.nextAtMs(),
-      this.gate.nextAtMs(),
-      this.handoff?.nextAtMs() ?? Infinity,
-      this.holder?.nextAtMs() ?? Infinity,
-    );
-    return this.#nextAtMs;
+    this.#hasInput = false;
+    return this.#timers.nextAtMs;
   }
 
   onTimeout(now: number): void {
-    this.hasInput = true;
-    this.#restAtMs = Infinity;
-    for (const [channel, atMs] of this.#restsUntilMs) {
-      if (atMs > now) this.#restAtMs = Math.min(this.#restAtMs, atMs);
-      else if (this.#restsUntilMs.delete(channel)) channel.onLingerTimeout();
-    }
-    if (now >= this.#compactAtMs) this.usage.slabs.compact();
-    this.#compactAtMs = this.usage.slabs.needsCompaction ? now + 1 : Infinity;
-    this.#cache.onTimeout(now);
-    this.calls.onTimeout(now);
-    this.holder?.onTimeout(now);
-  }
-
-  #onDue(channel: Channel): void {
-    if (!channel.isDue) this.#due.push(channel);
-    channel.isDue = true;
-    this.hasInput = true;
+    if (now < this.#timers.nextAtMs) return;
+    this.#hasInput = true;
+    this.#timers.fire(now);
   }
 
   #isForged(frame: FrameBody, now: number): boolean {
@@ -225,7 +200,6 @@ export class StoreCore {
       case "calls":
         return holder?.onCalls(channel, frame, now);
       case "ack":
-        this.handoff?.onAck(channel.address, now);
         return channel.onAck(now);
       case "adopt":
         return this.#onAdopt(channel, frame, now);
@@ -275,7 +249,7 @@ export class StoreCore {
       this.#leases.onLease(channel, notice, now);
       this.holder?.resumeAll();
     } else if (notice.kind === "revoke") {
-      for (const hash of notice.hashes) this.#cache.drop(hash);
+      for (const hash of notice.hashes) this.cache.drop(hash);
       if (notice.id !== 0) channel.send({ kind: "revoked", id: notice.id });
     }
   }
@@ -284,27 +258,5 @@ export class StoreCore {
     const shard = shardOf(hashOf(key), this.#context.shardCount);
     if (this.holder?.onUsed({ name: "get", shard, key }, now) === true) return;
     this.copies.all.get(shard)?.copy.records.use(key, stampAt(this.#context, now));
-  }
-
-  #channelOf({ linkId, address, capabilities }: ReadyLink): Channel {
-    const known = this.#channels.get(linkId);
-    if (known !== undefined) return known;
-    const { mesh, directory } = this.#context;
-    const { name } = directory;
-    const channel = new Channel(address, {
-      isOwn: false,
-      dialect: dialectOf(capabilities),
-      hasRoom: () => mesh.hasRoom(linkId),
-      givesWay: () => this.shortage.evicts && this.#context.hasUrgentMove(),
-      send: (body, now) => {
-        const clockMs = clockAt(now);
-        const readable = channel.dialect.adapt(body, clockMs);
-        mesh.send(linkId, Object.assign(readable, { type: "store", name, clockMs }));
-      },
-      onDue: (due) => this.#onDue(due),
-      afterInput: this.#context.afterInput,
-    });
-    this.#channels.set(linkId, channel);
-    return channel;
   }
 }

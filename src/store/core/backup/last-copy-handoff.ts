@@ -5,67 +5,65 @@
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
+import type { Waiter } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { sendCopy } from "../cluster/transfer.js";
 import type { Copy } from "../copy/copy.js";
 
 const HEIRS = 2;
-/** After this many silence periods without an acknowledgement, the next candidate is tried. */
-const PATIENCE = 4;
+/** After this many silence periods without an answer, the next candidate is tried. */
+const SILENT_PERIODS = 4;
 
 interface Heir {
   channel: Channel | undefined;
   unconfirmedCopies: number;
-  givesUpAtMs: number;
 }
 
+type Context = Pick<StoreContext, "mesh" | "silence" | "channelTo">;
+
 /** The last copies of one member, on their way. */
-export class LastCopyHandoff {
+export class LastCopyHandoff implements Waiter {
   /** The number of members that have all copies. */
   heirCount = 0;
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #copies: readonly Copy[];
   readonly #candidates: string[];
   readonly #heirs = new Map<string, Heir>();
   #onEnd: (() => void) | undefined;
 
-  constructor(context: StoreContext, copies: Copy[], candidates: string[], onEnd: () => void) {
+  constructor(context: Context, copies: Copy[], candidates: string[], onEnd: () => void) {
     this.#context = context;
     this.#copies = copies;
     this.#candidates = candidates;
     this.#onEnd = onEnd;
+    context.silence.add(this);
   }
 
-  onAck(address: string, now: number): void {
-    const heir = this.#heirs.get(address);
-    if (heir !== undefined) heir.givesUpAtMs = this.#deadline(now);
+  onTick(): Iterable<string> {
+    return this.#heirs.keys();
   }
 
   onRefusal(address: string): void {
     this.#drop(address);
   }
 
-  nextAtMs(): number {
-    return Math.min(...Array.from(this.#heirs.values(), ({ givesUpAtMs }) => givesUpAtMs));
-  }
-
   update(now: number): void {
-    const { mesh, channelTo } = this.#context;
-    for (const [address, { unconfirmedCopies, givesUpAtMs }] of this.#heirs) {
+    const { mesh, silence, channelTo } = this.#context;
+    for (const [address, { unconfirmedCopies }] of this.#heirs) {
       if (unconfirmedCopies === 0) this.heirCount += 1;
-      const isGone = now >= givesUpAtMs || mesh.membership.statusOf(address) !== "live";
+      const isGone =
+        silence.isSilent(address, SILENT_PERIODS) || mesh.membership.statusOf(address) !== "live";
       if (unconfirmedCopies === 0 || isGone) this.#drop(address);
     }
     for (const address of this.#candidates.splice(0, HEIRS - this.heirCount - this.#heirs.size)) {
-      const givesUpAtMs = this.#deadline(now);
       mesh.links.want(address, now);
-      this.#heirs.set(address, { channel: undefined, unconfirmedCopies: Infinity, givesUpAtMs });
+      this.#heirs.set(address, { channel: undefined, unconfirmedCopies: Infinity });
     }
     for (const [address, heir] of this.#heirs) {
       const channel = channelTo(address);
       if (channel !== undefined && channel !== heir.channel) this.#send(heir, channel, now);
     }
-    if (this.#heirs.size > 0) return;
+    if (this.#heirs.size > 0) return silence.watch(now);
     this.#onEnd?.();
     this.#onEnd = undefined;
   }
@@ -82,10 +80,6 @@ export class LastCopyHandoff {
       const transfer = { round: 0, copy, summary: () => copy.summary, isWanted, onArrived };
       sendCopy(channel, { kind: "keep", ...transfer }, now);
     }
-  }
-
-  #deadline(now: number): number {
-    return now + PATIENCE * this.#context.silenceMs;
   }
 
   #drop(address: string): void {

@@ -41,13 +41,27 @@ export interface LocalCopy {
   readonly handoffs: Map<Channel, Merge>;
 }
 
+type Context = Pick<
+  StoreContext,
+  | "mesh"
+  | "registry"
+  | "directory"
+  | "shardCount"
+  | "rules"
+  | "guard"
+  | "mayInherit"
+  | "usage"
+  | "shortage"
+  | "missing"
+>;
+
 /** The copies of one store at this member. */
 export class LocalCopies {
   readonly all = new Map<number, LocalCopy>();
   log: ChangeLog | undefined;
-  readonly #context: StoreContext;
+  readonly #context: Context;
 
-  constructor(context: StoreContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

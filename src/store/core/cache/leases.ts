@@ -28,9 +28,11 @@ export interface Lease {
   mayAskAtMs: number;
 }
 
+type Context = Pick<StoreContext, "mesh" | "directory" | "wallClockMs" | "wake" | "channelTo">;
+
 /** The leases of one store. */
 export class Leases {
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #leases = new WeakMap<Channel, Lease>();
   #ownSinceMs = Number.NEGATIVE_INFINITY;
   #mayAskForOwnAtMs = Number.NEGATIVE_INFINITY;
@@ -38,7 +40,7 @@ export class Leases {
   #clockOffsetMs = Infinity;
   #wokeAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: StoreContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

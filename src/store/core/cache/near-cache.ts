@@ -38,11 +38,16 @@ export interface GrantRequest {
   readonly askedAtMs: number;
 }
 
+type Context = Pick<
+  StoreContext,
+  "mesh" | "directory" | "shardCount" | "rules" | "guard" | "wake" | "timers" | "shortage"
+>;
+
 /** The near cache of one store. */
 export class NearCache {
-  /** When the holders must hear of the latest hits. */
-  nextAtMs = Infinity;
-  readonly #context: StoreContext;
+  /** The reads that it has answered. */
+  hitCount = 0;
+  readonly #context: Context;
   readonly #leases: Leases;
   /** By hash. When the recent entries fill half of the cache, they replace the older ones. */
   #recent = new Map<number, Entry>();
@@ -53,10 +58,11 @@ export class NearCache {
   #readHashes: Int32Array | undefined;
   #hits: Entry[] = [];
 
-  constructor(context: StoreContext, leases: Leases) {
+  constructor(context: Context, leases: Leases) {
     this.#context = context;
     this.#leases = leases;
     this.#claimVersions = Array.from({ length: context.shardCount }, () => 0);
+    context.timers.on("hit-report", () => this.#reportHits());
   }
 
   read({ key, hash, shard, expiryLagMs = Infinity }: Operation, now: number): Answer | undefined {
@@ -71,6 +77,7 @@ export class NearCache {
     if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
     if (!this.#leases.use(entry.lease, now)) return undefined;
     if (!entry.hasUnreportedHit && this.#context.shortage.evicts) this.#noteHit(entry, now);
+    this.hitCount += 1;
     return entry.answer;
   }
 
@@ -125,8 +132,8 @@ export class NearCache {
     this.#claimVersions[shard] = (this.#claimVersions[shard] ?? 0) + 1;
   }
 
-  onTimeout(now: number): void {
-    if (now >= this.nextAtMs) this.#reportHits();
+  /** The guard has looked at the memory. */
+  onMemoryChecked(): void {
     if (this.#context.guard.isHeapShort) this.#age();
   }
 
@@ -160,7 +167,7 @@ export class NearCache {
   #noteHit(entry: Entry, now: number): void {
     entry.hasUnreportedHit = true;
     if (this.#hits.push(entry) > 1) return;
-    this.nextAtMs = now + REPORT_HITS_MS;
+    this.#context.timers.set("hit-report", now + REPORT_HITS_MS);
     this.#context.wake();
   }
 
@@ -177,7 +184,6 @@ export class NearCache {
     for (const [channel, keys] of byChannel)
       while (keys.length > 0) channel.sendUses(keys.splice(0, MAX_USES));
     this.#hits = [];
-    this.nextAtMs = Infinity;
   }
 }
 

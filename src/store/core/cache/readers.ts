@@ -43,10 +43,12 @@ interface ShardGrants {
   readonly revoking: Map<number, number>;
 }
 
+type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers">;
+
 /** The readers of one holder. */
 export class Readers {
   readonly timeouts = new UnannouncedTimeouts();
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #onRevoked: (shard: number) => void;
   readonly #readers = new WeakMap<Channel, Reader>();
   readonly #shards: (ShardGrants | undefined)[] = [];
@@ -57,12 +59,11 @@ export class Readers {
   /** The cached keys that were written since the last sweep, and in the period before. They get no grants. */
   #written = [new Set<number>(), new Set<number>()] as const;
   #lastId = 0;
-  /** It may be earlier than the end of any revocation: an idle wake-up costs less than a timer for each write. */
-  nextAtMs = Infinity;
 
-  constructor(context: StoreContext, onRevoked: (shard: number) => void) {
+  constructor(context: Context, onRevoked: (shard: number) => void) {
     this.#context = context;
     this.#onRevoked = onRevoked;
+    context.timers.on("revocation", (now) => this.#onTimeout(now));
   }
 
   /** Whether any key of the shard is cached, or is being revoked. */
@@ -138,13 +139,11 @@ export class Readers {
       this.#written = [new Set(), this.#written[0]];
   }
 
-  onTimeout(now: number): void {
-    if (now < this.nextAtMs) return;
+  #onTimeout(now: number): void {
     this.flush();
-    this.nextAtMs = Infinity;
     for (const revocation of this.#revocations.values()) {
       const { reader, endsAtMs } = revocation;
-      if (now < endsAtMs) this.nextAtMs = Math.min(this.nextAtMs, endsAtMs);
+      if (now < endsAtMs) this.#context.timers.setIfEarlier("revocation", endsAtMs);
       else this.#end(revocation);
       if (now >= endsAtMs && now - revocation.madeAtMs > LEASE_WAIT_MS / 3)
         reader.lateUntilMs = now + LATE_MS;
@@ -195,7 +194,7 @@ export class Readers {
     const revocation = { id: this.#lastId, reader, hashes: [], madeAtMs: now, endsAtMs };
     this.#revocations.set(revocation.id, revocation);
     this.#due.push(reader);
-    this.nextAtMs = Math.min(this.nextAtMs, endsAtMs);
+    this.#context.timers.setIfEarlier("revocation", endsAtMs);
     return revocation;
   }
 

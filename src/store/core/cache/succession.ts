@@ -7,18 +7,21 @@
 import type { StoreContext } from "../cluster/store-context.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
+type Context = Pick<StoreContext, "directory" | "shardCount" | "confirm" | "timers">;
+
 /** The shards of one store that are open twice. */
 export class Succession {
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #onEnded: (shard: number) => void;
   /** By shard: the members at which it is open although another is its holder. */
   readonly #replaced = new Map<number, string[]>();
   /** By shard that this member has taken. */
   readonly #waits = new Map<number, { endsAtMs: number; cancel(): void }>();
 
-  constructor(context: StoreContext, onEnded: (shard: number) => void) {
+  constructor(context: Context, onEnded: (shard: number) => void) {
     this.#context = context;
     this.#onEnded = onEnded;
+    context.timers.on("succession", (now) => this.#onTimeout(now));
     for (let shard = 0; shard < context.shardCount; shard += 1) this.onClaimChanged(shard);
   }
 
@@ -43,18 +46,17 @@ export class Succession {
     if (!this.#replaced.has(shard)) return;
     const onConfirmed = (confirmedAtMs: number): void => {
       wait.endsAtMs = confirmedAtMs + LEASE_WAIT_MS;
+      this.#context.timers.setIfEarlier("succession", wait.endsAtMs);
     };
     const wait = { endsAtMs: Infinity, cancel: this.#context.confirm(onConfirmed, now) };
     this.#waits.set(shard, wait);
   }
 
-  nextAtMs(): number {
-    if (this.#waits.size === 0) return Infinity;
-    return Math.min(...Array.from(this.#waits.values(), ({ endsAtMs }) => endsAtMs));
-  }
-
-  onTimeout(now: number): void {
-    for (const [shard, { endsAtMs }] of this.#waits) if (now >= endsAtMs) this.#end(shard);
+  #onTimeout(now: number): void {
+    for (const [shard, { endsAtMs }] of this.#waits) {
+      if (now >= endsAtMs) this.#end(shard);
+      else this.#context.timers.setIfEarlier("succession", endsAtMs);
+    }
   }
 
   #end(shard: number): void {

@@ -1,16 +1,24 @@
 import { expect, test, vi } from "vitest";
+import { Timers } from "../model/timers.js";
 import { Eviction } from "./eviction.js";
 
 test("sorts small shards together, and pauses after a large one", () => {
-  const context = { rules: { whenFull: "evict" }, mesh: { membership: { wallMs: () => 0 } } };
-  const eviction = new Eviction(context as never, undefined as never);
+  const timers = new Timers();
+  const context = {
+    timers,
+    rules: { whenFull: "evict" },
+    mesh: { membership: { wallMs: () => 0 } },
+  };
+  const eviction = new Eviction(context, undefined);
   const sortByUse = vi.fn();
   for (const valueCount of [10, 10, 20_000, 20_000])
-    eviction.onKeysAdded({ copy: { records: { valueCount, sortByUse } } } as never);
+    eviction.onKeysAdded({ copy: { records: { valueCount, sortByUse } } });
   eviction.update(0);
   eviction.update(1);
   expect(sortByUse).toHaveBeenCalledTimes(3);
-  eviction.update(eviction.nextAtMs);
+  const { nextAtMs } = timers;
+  timers.fire(nextAtMs);
+  eviction.update(nextAtMs);
   expect(sortByUse).toHaveBeenCalledTimes(4);
-  expect(eviction.nextAtMs).toBe(Infinity);
+  expect(timers.nextAtMs).toBe(Infinity);
 });

@@ -20,10 +20,12 @@ const STAMPS_IN_MS = 1_000;
 /** After a take-over of large shards, this many values are sorted between pauses. */
 const SORTED = { values: 10_000, everyMs: 50 };
 
+type Context = Pick<StoreContext, "mesh" | "rules" | "timers" | "shortage">;
+
 /** The uses and evictions at one holder. */
 export class Eviction {
   count = 0;
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #readers: Readers;
   /** The keys whose reads each shard's backup has not heard of. */
   readonly #unreported = new Map<OpenShard, string[]>();
@@ -31,7 +33,7 @@ export class Eviction {
   #sortAtMs = 0;
   #lastUse = 0;
 
-  constructor(context: StoreContext, readers: Readers) {
+  constructor(context: Context, readers: Readers) {
     this.#context = context;
     this.#readers = readers;
   }
@@ -63,14 +65,10 @@ export class Eviction {
     if (this.#isOn) this.#unsorted.add(shard);
   }
 
-  get nextAtMs(): number {
-    return this.#unsorted.size > 0 ? this.#sortAtMs : Infinity;
-  }
-
   update(now: number): void {
     let sorted = 0;
-    while (now >= this.nextAtMs) {
-      const shard = this.#unsorted.values().next().value as OpenShard;
+    for (const shard of this.#unsorted) {
+      if (now < this.#sortAtMs) return this.#context.timers.setIfEarlier("sorting", this.#sortAtMs);
       this.#unsorted.delete(shard);
       shard.copy.records.sortByUse(this.#nextUse(now));
       sorted += shard.copy.records.valueCount;

@@ -21,17 +21,26 @@ const STEP = { evictions: 2_048, expiries: 20_000 };
 /** For this long after a holder has gone, the store keeps the room that it had. */
 const KEPT_ROOM_MS = 3_600_000;
 
+type Context = Pick<
+  StoreContext,
+  | "mesh"
+  | "directory"
+  | "shardCount"
+  | "rules"
+  | "isPaused"
+  | "timers"
+  | "usage"
+  | "shortage"
+  | "missing"
+>;
+
 /** The room of one holder. */
 export class MemoryBudget {
-  /** The calls that wait at this holder. */
-  queuedBytes = 0;
   /** The writes that wait for their backups. */
   pendingBytes = 0;
   /** The writes that were refused for lack of room. */
   refusals = 0;
-  /** When {@link update} has more to evict. */
-  nextAtMs = Infinity;
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #open: ReadonlyMap<number, OpenShard>;
   readonly #eviction: Eviction;
   readonly #tombstones: Tombstones;
@@ -44,7 +53,7 @@ export class MemoryBudget {
   #mostCopies: number;
   #evictionsLeft = 0;
 
-  constructor(context: StoreContext, open: ReadonlyMap<number, OpenShard>, eviction: Eviction) {
+  constructor(context: Context, open: ReadonlyMap<number, OpenShard>, eviction: Eviction) {
     this.#context = context;
     this.#open = open;
     this.#eviction = eviction;
@@ -112,7 +121,7 @@ export class MemoryBudget {
     if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
     if (this.#context.directory.shortages.size > 0)
       for (const shard of this.#open.values()) this.#shrinkShard(shard, now);
-    this.nextAtMs = this.#evictionsLeft === 0 ? now + 1 : Infinity;
+    if (this.#evictionsLeft === 0) this.#context.timers.setIfEarlier("eviction", now + 1);
   }
 
   #makeRoom(shard: OpenShard, growth: number, now: number): boolean {

@@ -22,11 +22,13 @@ export interface OpenShard {
   readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
 }
 
+type Context = Pick<StoreContext, "shardCount" | "isPaused" | "missing">;
+
 /** The tombstones of one holder. Each method that forgets returns how many it has forgotten. */
 export class Tombstones {
-  readonly #context: StoreContext;
+  readonly #context: Context;
 
-  constructor(context: StoreContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -18,6 +18,7 @@ import type { Operation } from "../model/operation.js";
 import { isCacheable, OPERATIONS } from "../model/operation.js";
 import type { Answer, AnswersFrame, Call, Caller } from "../model/store-frames.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+import type { WaitReason } from "../model/wait-reason.js";
 
 /** Each write releases the receipts before it. After a burst of this size, a frame of its own releases the last ones. */
 const RELEASED_BYTES = 32 * 1_024;
@@ -29,8 +30,12 @@ const CALL_BYTES = 800;
 const WRITE_COUNTS = 1_024;
 
 /** An answer with times on this member's clock, or why there is none. */
-export type CallResult = Answer | "timed-out" | "unsupported";
-export type OnResult = (result: CallResult, now: number) => void;
+export type CallResult =
+  | Answer
+  | { readonly outcome: "timed-out"; readonly waitedFor: WaitReason }
+  | { readonly outcome: "unsupported" }
+  | { readonly outcome: "stopped" };
+export type OnResult = (result: CallResult, now: number, durationMs: number) => void;
 
 /** Unanswered reads of one key, with no write between them. */
 interface Reads {
@@ -80,9 +85,14 @@ class Pending {
 /** Reads a key of a shard that this member holds, if it need not wait. */
 export type ReadOwn = (operation: Operation, now: number) => Answer | undefined;
 
+type Context = Pick<
+  StoreContext,
+  "mesh" | "directory" | "shardCount" | "rules" | "guard" | "wake" | "timers" | "channelTo"
+>;
+
 /** The calls that have not ended. */
 export class Calls {
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #cache: NearCache;
   readonly #readOwn: ReadOwn;
   /** By hash: the pending calls that a later read must not overtake. */
@@ -96,20 +106,19 @@ export class Calls {
   readonly #reads = new BusyMap<string, Reads>();
   /** The size of the receipts that each holder has made since the last release. */
   readonly #receiptBytes = new Map<Channel, number>();
-  #releaseAtMs = Infinity;
   readonly #routes = new Map<number, Route | undefined>();
   readonly #caller: number;
   #areRoutesStale = false;
   #lastId = 0;
-  /** It may be earlier than the first deadline: an idle wake-up costs less than a timer for each call. */
-  #dueAtMs = Infinity;
 
-  constructor(context: StoreContext, cache: NearCache, readOwn: ReadOwn) {
+  constructor(context: Context, cache: NearCache, readOwn: ReadOwn) {
     this.#cache = cache;
     this.#readOwn = readOwn;
     this.#context = context;
     this.#caller = newId(context);
     this.#idsByShard = Array.from({ length: context.shardCount }, () => new LinkedQueue());
+    context.timers.on("call-timeout", (now) => this.#onTimeout(now));
+    context.timers.on("receipt-release", () => this.#releaseReceipts());
   }
 
   get size(): number {
@@ -149,9 +158,8 @@ export class Calls {
     // The holder sends no revocation to the writer.
     if (OPERATIONS[operation.name].changesValue) this.#cache.drop(operation.hash);
     this.#count(operation, 1);
-    this.#context.guard.onGrown(CALL_BYTES + sizeOf(operation));
     this.#byId.set(id, this.#pending.push(pending));
-    this.#dueAtMs = Math.min(this.#dueAtMs, endsAtMs);
+    this.#context.timers.setIfEarlier("call-timeout", endsAtMs);
     if (!this.#areRoutesStale) this.#send(pending, this.#routeOf(operation.shard), now);
   }
 
@@ -175,7 +183,7 @@ export class Calls {
     if (receiptBytes > 0) {
       const bytes = (this.#receiptBytes.get(channel) ?? 0) + receiptBytes;
       this.#receiptBytes.set(channel, bytes);
-      this.#releaseAtMs = Math.min(this.#releaseAtMs, now + RELEASE_MS);
+      this.#context.timers.setIfEarlier("receipt-release", now + RELEASE_MS);
       if (bytes >= RELEASED_AT_ONCE_BYTES) this.#releaseReceipts();
     }
     channel.onAnswers();
@@ -195,24 +203,22 @@ export class Calls {
     for (const route of before.values()) route?.channel?.calls.startWaiting(now);
   }
 
-  nextAtMs(): number {
-    return Math.min(this.#dueAtMs, this.#releaseAtMs);
+  stop(now: number): void {
+    for (const pending of [...this.#pending]) this.#end(pending, { outcome: "stopped" }, now);
   }
 
-  /** Ends the calls whose time is over at `untilMs`. */
-  onTimeout(now: number, untilMs = now): void {
+  #onTimeout(now: number): void {
     const channels = new Set<Channel | undefined>();
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
-      if (first.endsAtMs > untilMs) break;
+      if (first.endsAtMs > now) break;
       channels.add(first.route?.channel);
-      this.#end(first, "timed-out", now);
+      this.#end(first, { outcome: "timed-out", waitedFor: waitReasonOf(first) }, now);
     }
     for (const channel of channels) {
       channel?.dropCallsBefore(this.#from.oldestId);
       channel?.calls.startWaiting(now);
     }
-    this.#dueAtMs = this.#pending.first?.endsAtMs ?? Infinity;
-    if (now >= this.#releaseAtMs) this.#releaseReceipts();
+    this.#context.timers.set("call-timeout", this.#pending.first?.endsAtMs ?? Infinity);
   }
 
   get #from(): Caller {
@@ -226,7 +232,7 @@ export class Calls {
   #count(operation: Operation, sign: 1 | -1): void {
     const { name, hash } = operation;
     const index = hash & (WRITE_COUNTS - 1);
-    this.#context.guard.callBytes += sign * (CALL_BYTES + sizeOf(operation));
+    this.#context.guard.countCall(sign * (CALL_BYTES + sizeOf(operation)));
     if (name === "clear") this.#clearCount += sign;
     else if (!isCacheable(operation))
       this.#writeCounts[index] = (this.#writeCounts[index] ?? 0) + sign;
@@ -274,7 +280,7 @@ export class Calls {
       channel.send({ kind: "calls", from: this.#from, calls: [], releases });
     }
     this.#receiptBytes.clear();
-    this.#releaseAtMs = Infinity;
+    this.#context.timers.set("receipt-release", Infinity);
   }
 
   #routeOf(shard: number, before?: Route): Route | undefined {
@@ -296,7 +302,8 @@ export class Calls {
   #send(pending: Pending, route: Route | undefined, now: number): void {
     this.#leaveRoute(pending);
     if (route === undefined) return;
-    if (!this.#isSupported(pending.operation, route)) return this.#end(pending, "unsupported", now);
+    if (!this.#isSupported(pending.operation, route))
+      return this.#end(pending, { outcome: "unsupported" }, now);
     pending.route = route;
     const { address, channel } = route;
     const { links, membership } = this.#context.mesh;
@@ -368,6 +375,13 @@ export class Calls {
     this.#count(operation, -1);
     if (reads?.ids.first === id) reads.ids.shift();
     if (reads?.lastId === id && !reads.isBeforeWrite) this.#reads.take(operation.key);
-    pending.onResult(result, now);
+    const madeAtMs = pending.endsAtMs - this.#context.rules.timeoutMs;
+    pending.onResult(result, now, Math.max(0, now - madeAtMs));
   }
+}
+
+/** How far the call has come. */
+function waitReasonOf({ route, sentBytes }: Pending): WaitReason {
+  if (route === undefined) return "holder";
+  return sentBytes > 0 || route.channel?.isOwn ? "answer" : "link";
 }

@@ -58,8 +58,8 @@ export interface ChannelContext {
   readonly dialect: Dialect;
   hasRoom(): boolean;
   givesWay(): boolean;
-  send(body: FrameBody, now: number): void;
-  /** The channel has something for {@link Channel.flush}. */
+  send(body: FrameBody, now: number, bytes: number): void;
+  /** The channel has something to send. It says so once, until {@link Channel.flushDue}. */
   onDue(channel: Channel): void;
   afterInput(call: () => void): void;
 }
@@ -74,8 +74,8 @@ export class Channel {
   /** The calls that wait for their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   isOver = false;
-  /** Whether it is queued for {@link flush}. */
-  isDue = false;
+  /** Whether it is queued for {@link flushDue}. */
+  #isDue = false;
   readonly #context: ChannelContext;
   readonly #unsent = new LinkedQueue<Batch>();
   readonly #unacknowledged = new LinkedQueue<Batch>();
@@ -153,7 +153,7 @@ export class Channel {
   /** `acknowledged` has carried the call's write. Any other answer goes at once. */
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
     if (this.#replicating.length > 0) this.#onReplicated(acknowledged);
-    this.#context.onDue(this);
+    this.#onDue();
     this.#closeIfFull("answers");
     this.#open.answers ??= this.#begin<AnswersFrame>({ kind: "answers", answers: [] });
     this.#open.answers.body.answers.push(answer);
@@ -187,7 +187,7 @@ export class Channel {
 
   endBurst(): void {
     this.#burstBytes = 0;
-    this.#context.onDue(this);
+    this.#onDue();
   }
 
   onLingerTimeout(): void {
@@ -195,6 +195,15 @@ export class Channel {
     this.#awaitsAck = false;
     this.#replicating.length = 0;
     this.endBurst();
+  }
+
+  end(): void {
+    this.isOver = true;
+  }
+
+  flushDue(now: number): void {
+    this.#isDue = false;
+    if (!this.isOver) this.flush(now);
   }
 
   flush(now: number): void {
@@ -206,8 +215,13 @@ export class Channel {
       const batch = this.#takeUnsent();
       if (batch.listeners !== undefined) this.#unacknowledged.push(batch);
       this.#burstBytes += batch.bytes;
-      this.#context.send(batch.body, now);
+      this.#context.send(batch.body, now, batch.bytes);
     }
+  }
+
+  #onDue(): void {
+    if (!this.#isDue) this.#context.onDue(this);
+    this.#isDue = true;
   }
 
   #onReplicated(batch: Batch | undefined): void {
@@ -222,7 +236,7 @@ export class Channel {
 
   #begin<Body extends FrameBody>(body: Body): Batch<Body> {
     const listeners = body.kind === "writes" ? new Set<AckListener>() : undefined;
-    this.#context.onDue(this);
+    this.#onDue();
     return { body, bytes: 0, listeners, isAcknowledged: false };
   }
 
@@ -238,7 +252,7 @@ export class Channel {
   #queue(batch: Batch): void {
     this.#unsent.push(batch);
     this.#unsentBytes += batch.bytes;
-    this.#context.onDue(this);
+    this.#onDue();
   }
 
   #takeUnsent(): Batch {

@@ -11,14 +11,19 @@ const SAME_START_MS = 10_000;
 /** Backups are spread unevenly, so each older holder is given only this share of its `maxBytes`. */
 const USABLE_SHARE = 0.8;
 
+type Context = Pick<
+  StoreContext,
+  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "usage"
+>;
+
 /** This member's probation as a holder of one store. */
 export class Probation {
-  readonly #context: StoreContext;
+  readonly #context: Context;
   /** The number of the oldest holders that have room for all shards. It only rises, so that backups stay put. */
   #leastTrusted = 1;
   #notice: ProbationNotice | undefined;
 
-  constructor(context: StoreContext) {
+  constructor(context: Context) {
     this.#context = context;
   }
 

@@ -7,7 +7,7 @@
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Copy } from "../copy/copy.js";
-import type { Gate, StoreHost, Verdict } from "./store-context.js";
+import type { Gate, StoreContext, Verdict } from "./store-context.js";
 import { stampAt } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
@@ -32,12 +32,17 @@ interface Wait {
   hasSeenStart: boolean;
 }
 
+type Context = Pick<
+  StoreContext,
+  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers"
+>;
+
 /** The gate of one store at one member. */
 export class RecoveryGate implements Gate {
   readonly #roster = new Set<number>();
   /** The roster of the last run, until this member has listed its copies. */
   #restored: readonly number[] = [];
-  readonly #context: StoreHost;
+  readonly #context: Context;
   readonly #onChanged: () => void;
   /** By address: the other members' announcements. */
   readonly #others = new Map<string, Announcement>();
@@ -53,7 +58,7 @@ export class RecoveryGate implements Gate {
   #announced = "";
   #isDue = false;
 
-  constructor(context: StoreHost, onChanged: () => void) {
+  constructor(context: Context, onChanged: () => void) {
     this.#context = context;
     this.#onChanged = onChanged;
     for (const address of context.directory.journals.keys()) this.onAnnouncement(address, 0);
@@ -123,13 +128,9 @@ export class RecoveryGate implements Gate {
     this.#isDue ||= this.#wait !== undefined || this.#givenUp.size > 0;
   }
 
-  nextAtMs(): number {
-    return this.#wait?.endsAtMs ?? Infinity;
-  }
-
   /** Returns true if the roster has changed. */
   update(now: number): boolean {
-    if (!this.#isDue && now < this.nextAtMs()) return false;
+    if (!this.#isDue && now < this.#waitEndsAtMs) return false;
     this.#isDue = false;
     const before = { roster: [...this.#roster].join(), inputs: this.#inputsOfVerdict };
     const others = [...this.#others.values()];
@@ -144,9 +145,14 @@ export class RecoveryGate implements Gate {
       others.every(({ id }) => id === 0 || id === this.#ownId || this.#roster.has(id)),
       "the roster has every journal that is present",
     );
+    this.#context.timers.set("recovery", this.#waitEndsAtMs);
     this.#announce(own, now);
     if (this.#inputsOfVerdict !== before.inputs) this.#onChanged();
     return [...this.#roster].join() !== before.roster;
+  }
+
+  get #waitEndsAtMs(): number {
+    return this.#wait?.endsAtMs ?? Infinity;
   }
 
   get #recoveryMs(): number {

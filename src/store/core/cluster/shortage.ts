@@ -4,7 +4,7 @@
 import type { Usage } from "../copy/copy.js";
 import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
 import { FULL_ALLOWANCE } from "../memory/memory-guard.js";
-import type { StoreHost } from "./store-context.js";
+import type { StoreContext } from "./store-context.js";
 import type { Shortage } from "./store-directory.js";
 import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.js";
 
@@ -16,12 +16,14 @@ const RELIEF_MS = 500;
 const NO_COPIES_MS = 15_000;
 const REPORT_EVERY_MS = 600_000;
 
+type Context = Pick<StoreContext, "registry" | "directory" | "guard" | "report">;
+
 /** One store under the guard. */
 export class OwnShortage implements GuardedStore {
   allowance = FULL_ALLOWANCE;
   /** Whether all holders evict. One that has been told to refuse may have sessions to keep. */
   evicts = false;
-  readonly #host: StoreHost;
+  readonly #host: Context;
   readonly #usage: Usage;
   #seen: Allowance = FULL_ALLOWANCE;
   #announced = NO_SHORTAGE;
@@ -29,7 +31,7 @@ export class OwnShortage implements GuardedStore {
   #refusedCopiesAtMs = Number.NEGATIVE_INFINITY;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(host: StoreHost, usage: Usage) {
+  constructor(host: Context, usage: Usage) {
     this.#host = host;
     this.#usage = usage;
     host.guard.stores.add(this);

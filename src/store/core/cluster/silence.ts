@@ -2,25 +2,50 @@
 // process makes nobody silent.
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
+import { Timers } from "../model/timers.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /** From then on the mesh watches the link, and looks for another way. */
 const TICKS_UNTIL_WATCHED = 2;
 
-/** The members that one holder waits for. */
+/** A part of the store that waits for other members. */
+export interface Waiter {
+  /** Returns the members that owe it an answer. */
+  onTick(now: number): Iterable<string>;
+  /** A silent member stays so while a waiter has a use for it, although its work has gone to others. */
+  hasUseFor?(address: string): boolean;
+  /** The member has fallen silent, or is no longer so. */
+  onMemberChanged?(address: string): void;
+}
+
+/** The members that one store waits for. */
 export class Silence {
+  readonly tickMs: number;
   readonly #links: ReadyLinks;
+  readonly #timers: Timers;
+  readonly #waiters: Waiter[] = [];
   /** By address: the ticks since the member was last heard. */
   readonly #ticks = new Map<string, number>();
-  readonly #onChange: (address: string) => void;
 
-  constructor(links: ReadyLinks, onChange: (address: string) => void) {
+  constructor(links: ReadyLinks, timers: Timers, silenceMs: number) {
+    this.tickMs = silenceMs / TICKS_UNTIL_SILENT;
     this.#links = links;
-    this.#onChange = onChange;
+    this.#timers = timers;
+    timers.on("tick", (now) => this.#tick(now));
   }
 
-  isSilent(address: string): boolean {
-    return (this.#ticks.get(address) ?? 0) >= TICKS_UNTIL_SILENT;
+  add(waiter: Waiter): void {
+    this.#waiters.push(waiter);
+  }
+
+  /** Asks for one more tick. */
+  watch(now: number): void {
+    this.#timers.setIfEarlier("tick", now + this.tickMs);
+  }
+
+  /** Whether the member has owed an answer for that many periods of `silenceMs`. */
+  isSilent(address: string, periods = 1): boolean {
+    return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }
 
   onHeard(address: string): void {
@@ -31,8 +56,14 @@ export class Silence {
     if (ticks >= TICKS_UNTIL_SILENT) this.#onChange(address);
   }
 
-  /** A silent member stays so while it is `isUsed`, although its work has gone to others. */
-  onTick(awaited: ReadonlySet<string>, isUsed: (address: string) => boolean, now: number): void {
+  #onChange(address: string): void {
+    for (const waiter of this.#waiters) waiter.onMemberChanged?.(address);
+  }
+
+  #tick(now: number): void {
+    const awaited = new Set(this.#waiters.flatMap((waiter) => [...waiter.onTick(now)]));
+    const isUsed = (address: string): boolean =>
+      this.#waiters.some((waiter) => waiter.hasUseFor?.(address));
     for (const address of this.#ticks.keys()) {
       if (!awaited.has(address) && !(this.isSilent(address) && isUsed(address)))
         this.onHeard(address);

@@ -5,8 +5,10 @@ import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
 import type { Copy, Usage } from "../copy/copy.js";
 import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
+import { Timers } from "../model/timers.js";
 import type { Channel } from "./channel.js";
 import type { MissingHolders } from "./missing-holders.js";
+import { Silence } from "./silence.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 /** The options of a store at this member. An heir has the defaults, until its application opens the store. */
@@ -64,8 +66,10 @@ export interface Gate {
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict;
 }
 
-/** The host, and what the store's core adds to it. */
+/** The host, and what the store's core adds to it. Each part picks what it needs. */
 export interface StoreContext extends StoreHost {
+  readonly timers: Timers;
+  readonly silence: Silence;
   readonly usage: Usage;
   readonly shortage: GuardedStore;
   readonly gate: Gate;
@@ -75,11 +79,11 @@ export interface StoreContext extends StoreHost {
 }
 
 /** A number that no other member draws. */
-export function newId({ mesh }: StoreHost): number {
+export function newId({ mesh }: Pick<StoreHost, "mesh">): number {
   return 1 + Math.floor(mesh.random() * 2 ** 48);
 }
 
 /** The time of day as a stamp. */
-export function stampAt({ mesh }: StoreHost, now: number): number {
+export function stampAt({ mesh }: Pick<StoreHost, "mesh">, now: number): number {
   return Math.max(0, Math.floor(mesh.membership.wallMs(now)) * 1_000);
 }

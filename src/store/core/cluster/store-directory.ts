@@ -158,6 +158,11 @@ export class StoreDirectory implements Placement {
     return dialect !== exclusion.dialect || [...excluded].join() !== [...exclusion.excluded].join();
   }
 
+  setArriving(shard: number, isArriving: boolean): void {
+    if (isArriving) this.arriving.add(shard);
+    else this.arriving.delete(shard);
+  }
+
   get #probations(): Owners {
     return this.#sources.registry.ownersOf(PROBATION_TABLE, this.name);
   }

@@ -11,30 +11,20 @@ import { Eviction } from "../capacity/eviction.js";
 import { MemoryBudget } from "../capacity/memory-budget.js";
 import type { Channel } from "../cluster/channel.js";
 import { Probation } from "../cluster/probation.js";
-import { Silence, TICKS_UNTIL_SILENT } from "../cluster/silence.js";
+import type { Waiter } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
-import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
-import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
-import type { Answer, Call, CallsFrame } from "../model/store-frames.js";
-import { clockAt } from "../model/store-frames.js";
-import { sizeOf } from "../model/store-record.js";
-import { CallAdmission } from "./call-admission.js";
+import type { Answer, CallsFrame } from "../model/store-frames.js";
+import type { WaitReason } from "../model/wait-reason.js";
+import { Backlog } from "./backlog.js";
 import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
 import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
 import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
 import { ShardReplicas } from "./shard-replicas.js";
-
-/** With this many frames waiting for a link, its calls wait too. */
-const MAX_BACKLOG = 1_024;
-const MAX_QUEUED_BYTES = 128 * 1_024 * 1_024;
-const SWEEP_PERIOD_MS = 1_000;
-/** One sweep looks at about this many records. If more are due, the next follows sooner. */
-const SWEPT_RECORDS = 20_000;
 
 /** A shard, from its first open to the end of its claim. */
 interface HeldShard {
@@ -46,17 +36,18 @@ interface HeldShard {
 }
 
 /** This member as a holder of one store. */
-export class Holder {
+export class Holder implements Waiter {
+  /** The shards that it has taken over from another member, or from its disk. */
+  takeovers = 0;
+  readonly backlog: Backlog;
   readonly budget: MemoryBudget;
   readonly eviction: Eviction;
   readonly readers: Readers;
   readonly losses: Losses;
   readonly #succession: Succession;
   readonly #jobsParts: JobsParts;
-  readonly #admission: CallAdmission;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
-  readonly #silence: Silence;
   readonly #probation: Probation;
   /** The holders have changed, or a sweep has passed. */
   #isReviewDue = true;
@@ -67,9 +58,6 @@ export class Holder {
   readonly #resumed = new Set<number>();
   /** The shards that the next tick looks at. */
   readonly #busy = new Set<number>();
-  #tickAtMs = Infinity;
-  #sweepAtMs = 0;
-  #sweptShard = 0;
 
   constructor(context: StoreContext, copies: LocalCopies, leases: Leases) {
     this.#context = context;
@@ -78,8 +66,10 @@ export class Holder {
     this.#succession = new Succession(context, (shard) => this.#resumed.add(shard));
     this.eviction = new Eviction(context, this.readers);
     this.budget = new MemoryBudget(context, this.#open, this.eviction);
+    this.backlog = new Backlog(context.guard);
     this.#jobsParts = {
       context,
+      backlog: this.backlog,
       budget: this.budget,
       readers: this.readers,
       leases,
@@ -87,14 +77,9 @@ export class Holder {
         this.budget.admits(this.#open.get(shard) as HeldShard, bytes, growth, now),
       onUsed: (operation, now) => this.onUsed(operation, now),
     };
-    this.#silence = new Silence(context.mesh.links, (address) => this.onMemberChanged(address));
     this.#probation = new Probation(context);
     this.losses = new Losses(context);
-    this.#admission = new CallAdmission({
-      hasRoom: (job) => this.#hasRoomFor(job),
-      admit: (job, now) => this.#admit(job, now),
-      onOverflow: ({ channel }) => context.mesh.reject("store-overloaded", channel.address),
-    });
+    context.silence.add(this);
   }
 
   get keyCount(): number {
@@ -135,24 +120,34 @@ export class Holder {
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
 
-  onHeard(address: string): void {
-    this.#silence.onHeard(address);
+  hasUseFor(address: string): boolean {
+    return [...this.#open.values()].some(({ replicas }) => replicas?.has(address));
   }
 
   onCalls(channel: Channel, { calls, from, releases }: CallsFrame, now: number): void {
     const { caller } = from;
     for (const release of releases) this.#open.get(release.shard)?.jobs.releaseReceipts(release);
+    if (releases.length > 0) this.resumeAll();
     for (const call of calls) {
       this.readers.timeouts.onCall(call, channel.dialect, now);
-      this.#admission.add({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
+      this.#admit({ call, caller, channel, endsAtMs: now + call.timeoutMs }, now);
     }
   }
 
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     const { shard } = operation;
     const held = this.#open.get(shard);
-    const mayRead = held !== undefined && !this.#dirty.has(shard) && this.#mayServe(held, now);
-    return mayRead ? held.jobs.readAtOnce(operation, now) : undefined;
+    if (held === undefined || this.#dirty.has(shard)) return undefined;
+    return this.#waitReason(held, now) === undefined
+      ? held.jobs.readAtOnce(operation, now)
+      : undefined;
+  }
+
+  /** What an unanswered call that has come over that channel waits for. */
+  waitReasonOf({ shard, hash }: Operation, channel: Channel, now: number): WaitReason {
+    const held = this.#held.get(shard);
+    if (held === undefined) return "holder";
+    return this.#waitReason(held, now) ?? held.jobs.waitReasonOf(hash, channel);
   }
 
   /** Returns false if the shard is not open here. */
@@ -174,7 +169,7 @@ export class Holder {
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
-  /** A lease has come, or a link has room again. */
+  /** A lease has come, or a link or the receipts have room again. */
   resumeAll(): void {
     for (const shard of this.#busy)
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
@@ -194,7 +189,8 @@ export class Holder {
       const held = this.#open.get(shard);
       held?.replicas?.update(now);
       this.#dirty.delete(shard);
-      if (held?.replicas?.isArriving !== true) this.#context.directory.arriving.delete(shard);
+      if (held?.replicas?.waitReason !== "transfer")
+        this.#context.directory.setArriving(shard, false);
       if (held === undefined) continue;
       this.#serve(shard, held, now);
       this.#watch(shard, now);
@@ -205,45 +201,50 @@ export class Holder {
       held?.jobs.resume();
       if (held !== undefined) this.#serve(shard, held, now);
     }
-    this.#admission.update(now);
     this.eviction.update(now);
   }
 
-  nextAtMs(): number {
-    return Math.min(
-      this.#tickAtMs,
-      this.#sweepAtMs,
-      this.budget.nextAtMs,
-      this.eviction.nextAtMs,
-      this.readers.nextAtMs,
-      this.#succession.nextAtMs(),
-    );
+  onTick(now: number): string[] {
+    const awaited: string[] = [];
+    const shards = [...this.#busy];
+    this.#busy.clear();
+    for (const shard of shards) {
+      const held = this.#held.get(shard);
+      if (held === undefined) continue;
+      const owing = held.replicas?.awaited() ?? [];
+      awaited.push(...owing);
+      if (held.replicas?.onTick(now) === true) this.#dirty.add(shard);
+      if (owing.length > 0) this.#watch(shard, now);
+      held.jobs.dropTimedOut(now);
+      if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
+    }
+    return awaited;
   }
 
-  onTimeout(now: number): void {
-    this.readers.onTimeout(now);
-    this.#succession.onTimeout(now);
-    if (now >= this.#tickAtMs) this.#tick(now);
-    if (now >= this.#sweepAtMs) this.#sweep(now);
+  /** Does what needs no exact time. */
+  onSweep(now: number): void {
+    this.#context.missing.prune(now);
+    this.readers.sweep();
+    this.losses.report();
+    this.#isReviewDue = true;
   }
 
-  #hasRoomFor({ channel, call }: Job): boolean {
-    const { usage, guard } = this.#context;
-    const maxQueuedBytes = guard.isHeapShort ? HARMLESS_BYTES : MAX_QUEUED_BYTES;
-    const maxReceiptBytes = guard.isHeapShort ? HARMLESS_BYTES : MAX_RECEIPT_BYTES;
-    return (
-      channel.backlog <= MAX_BACKLOG &&
-      this.budget.queuedBytes <= maxQueuedBytes &&
-      (usage.receiptBytes <= maxReceiptBytes || !needsRoomForReceipt(call))
-    );
+  /** Returns the number of records that it has forgotten. */
+  sweepShard(shard: number, now: number): number {
+    const held = this.#open.get(shard);
+    if (held === undefined || this.#dirty.has(shard)) return 0;
+    held.jobs.tokens.sweep(now);
+    this.eviction.report(held);
+    return this.budget.sweep(held, now);
   }
 
   #admit(job: Job, now: number): void {
     const { shard } = job.call.operation;
     const held = this.#held.get(shard);
     if (held?.claimId !== job.call.claimId) return;
+    if (!this.backlog.hasRoomFor(job.channel))
+      return this.#context.mesh.reject("store-overloaded", job.channel.address);
     held.jobs.add(job);
-    this.#context.guard.onGrown(sizeOf(job.call.operation));
     if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
   }
 
@@ -261,7 +262,7 @@ export class Holder {
       local,
       jobs,
       isSilent: (address) =>
-        this.#silence.isSilent(address) || context.directory.excluded.has(address),
+        context.silence.isSilent(address) || context.directory.excluded.has(address),
       onDue: () => this.#dirty.add(shard),
       onChanged: (changedAtMs) => {
         this.readers.revokeShard(shard, changedAtMs);
@@ -271,13 +272,16 @@ export class Holder {
         this.eviction.onKeysAdded(held);
         this.losses.onKeysDoubted(doubtedKeys);
       },
+      onTakenOver: () => {
+        this.takeovers += 1;
+      },
       losses: this.losses,
     };
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
     this.eviction.onKeysAdded(held);
     this.#succession.onOpened(shard, now);
-    context.directory.arriving.add(shard);
+    context.directory.setArriving(shard, true);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
     this.#dirty.add(shard);
@@ -285,7 +289,7 @@ export class Holder {
 
   #close(shard: number, held: HeldShard, now: number): void {
     if (!this.#open.delete(shard)) return;
-    this.#context.directory.arriving.delete(shard);
+    this.#context.directory.setArriving(shard, false);
     this.eviction.report(held);
     held.jobs.tokens.clear();
     held.replicas?.end(now);
@@ -293,68 +297,23 @@ export class Holder {
     held.copy.setHeld(false);
   }
 
-  #mayServe({ copy: { shard }, replicas }: HeldShard, now: number): boolean {
-    const isOpen = replicas?.isServing === true && !this.#succession.isWaiting(shard);
-    return isOpen && !this.#context.isPaused(shard, now);
+  /** Why all calls to the shard wait, if they do. */
+  #waitReason({ copy: { shard }, replicas }: HeldShard, now: number): WaitReason | undefined {
+    if (replicas === undefined) return "holder";
+    if (!replicas.isServing) return replicas.waitReason;
+    const mayHaveRival = this.#succession.isWaiting(shard) || this.#context.isPaused(shard, now);
+    return mayHaveRival ? "lease" : undefined;
   }
 
   #serve(shard: number, held: HeldShard, now: number): void {
     const { jobs } = held;
     if (jobs.isIdle) return;
-    if (this.#mayServe(held, now)) jobs.run(now);
+    if (this.#waitReason(held, now) === undefined) jobs.run(now);
     if (!jobs.isIdle) this.#watch(shard, now);
   }
 
   #watch(shard: number, now: number): void {
     this.#busy.add(shard);
-    if (this.#tickAtMs === Infinity)
-      this.#tickAtMs = now + this.#context.silenceMs / TICKS_UNTIL_SILENT;
+    this.#context.silence.watch(now);
   }
-
-  #tick(now: number): void {
-    const awaited = new Set<string>();
-    const shards = [...this.#busy];
-    this.#busy.clear();
-    this.#tickAtMs = Infinity;
-    for (const shard of shards) {
-      const held = this.#held.get(shard);
-      if (held === undefined) continue;
-      const owing = held.replicas?.awaited() ?? [];
-      for (const address of owing) awaited.add(address);
-      if (held.replicas?.onTick(now) === true) this.#dirty.add(shard);
-      if (owing.length > 0) this.#watch(shard, now);
-      held.jobs.dropTimedOut(now);
-      if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
-    }
-    const isUsed = (address: string): boolean =>
-      [...this.#open.values()].some(({ replicas }) => replicas?.has(address));
-    this.#silence.onTick(awaited, isUsed, now);
-  }
-
-  #sweep(now: number): void {
-    const clockMs = clockAt(now);
-    const { shardCount, missing } = this.#context;
-    missing.prune(now);
-    this.readers.sweep();
-    this.#isReviewDue = true;
-    let swept = 0;
-    for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
-      this.#sweptShard = (this.#sweptShard + 1) % shardCount;
-      const copy = this.#copies.all.get(this.#sweptShard)?.copy;
-      const held = this.#open.get(this.#sweptShard);
-      copy?.receipts.dropIdle(now);
-      swept += copy?.records.expire(clockMs) ?? 0;
-      if (held === undefined || this.#dirty.has(this.#sweptShard)) continue;
-      held.jobs.tokens.sweep(now);
-      this.eviction.report(held);
-      swept += this.budget.sweep(held, now);
-    }
-    this.#sweepAtMs = now + SWEEP_PERIOD_MS / (swept < SWEPT_RECORDS ? 1 : 10);
-    this.losses.report();
-  }
-}
-
-/** A caller's oldest call to a shard releases its earlier receipts there. */
-function needsRoomForReceipt({ operation, id, oldestId }: Call): boolean {
-  return OPERATIONS[operation.name].isWrite && id > oldestId;
 }

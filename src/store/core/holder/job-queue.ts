@@ -4,7 +4,9 @@
 
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import type { Channel } from "../cluster/channel.js";
+import { OPERATIONS } from "../model/operation.js";
 import type { Call } from "../model/store-frames.js";
+import type { WaitReason } from "../model/wait-reason.js";
 
 /** A call at its holder. */
 export interface Job {
@@ -19,7 +21,7 @@ export class JobQueue {
   #ready = new LinkedQueue<Job>();
   #parked: Job[] = [];
   /** The hashes of keys, and the links, whose later calls are parked too. */
-  readonly #held = new Set<number | Channel>();
+  readonly #held = new Map<number | Channel, WaitReason>();
   #holdsKeys = false;
 
   get size(): number {
@@ -35,6 +37,11 @@ export class JobQueue {
     return this.#parked.length > 0;
   }
 
+  /** Why a call to that key over that link is parked, if it is. */
+  waitReasonOf(hash: number, channel: Channel): WaitReason | undefined {
+    return this.#held.get(hash) ?? this.#held.get(channel);
+  }
+
   push(job: Job): void {
     this.#ready.push(job);
   }
@@ -44,15 +51,18 @@ export class JobQueue {
     for (;;) {
       const job = this.#ready.shift();
       if (job === undefined || this.#held.size === 0) return job;
-      if (!this.#held.has(job.channel) && !this.#held.has(job.call.operation.hash)) return job;
+      if (this.waitReasonOf(job.call.operation.hash, job.channel) === undefined) return job;
       this.#parked.push(job);
     }
   }
 
-  park(job: Job, holds: "key" | "link"): void {
+  /** A wait for the readers of one key holds up that key. Any other holds up the call's link. */
+  park(job: Job, reason: WaitReason): void {
+    const { name, hash } = job.call.operation;
+    const holdsKey = reason === "readers" && !OPERATIONS[name].isScan;
     this.#parked.push(job);
-    this.#held.add(holds === "key" ? job.call.operation.hash : job.channel);
-    this.#holdsKeys ||= holds === "key";
+    this.#held.set(holdsKey ? hash : job.channel, reason);
+    this.#holdsKeys ||= holdsKey;
   }
 
   /** Tries the calls again that were parked, after these earlier ones. */

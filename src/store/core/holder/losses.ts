@@ -6,16 +6,18 @@ import type { StoreContext } from "../cluster/store-context.js";
 import { stampAt } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
 
+type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "report" | "missing">;
+
 /** The losses at one holder. */
 export class Losses {
   /** The shards that opened empty here although they had had a whole copy. */
   shards = 0;
-  readonly #context: StoreContext;
+  readonly #context: Context;
   /** The shards of which this member has seen a whole copy. */
   readonly #existing = new Set<number>();
   #unreported = { shards: 0, keys: 0, unsure: 0 };
 
-  constructor(context: StoreContext) {
+  constructor(context: Context) {
     this.#context = context;
     for (let shard = 0; shard < context.shardCount; shard += 1) this.onCopiesChanged(shard);
   }

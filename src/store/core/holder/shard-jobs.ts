@@ -1,47 +1,37 @@
 // The calls to one shard at its holder.
 //
 // Invariant: a write enters the copy, and is answered, only once the backup has it and its receipt. Until then it
-// stands in an overlay, which later calls see. The calls to one key are answered in their order. A write runs
-// only once no other member may answer reads of its key from a near cache.
+// stands in an overlay, which later calls see. The calls to one key are answered in their order.
 
 import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/busy-map.js";
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
-import type { Leases } from "../cache/leases.js";
-import type { Readers } from "../cache/readers.js";
 import type { MemoryBudget } from "../capacity/memory-budget.js";
 import type { AckListener, Batch, Channel } from "../cluster/channel.js";
-import { TICKS_UNTIL_SILENT } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId, stampAt } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { Effect, ShardView } from "../copy/operations.js";
-import {
-  answerOf,
-  execute,
-  NO_RECORDS,
-  outdatesReads,
-  read,
-  recordsOf,
-  unchanged,
-} from "../copy/operations.js";
+import { answerOf, execute, NO_RECORDS, read, recordsOf, unchanged } from "../copy/operations.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Answer, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
-import { asOf, forgotten, sizeOf } from "../model/store-record.js";
+import { asOf, forgotten } from "../model/store-record.js";
+import type { WaitReason } from "../model/wait-reason.js";
+import { Backlog } from "./backlog.js";
+import type { WaitParts } from "./call-waits.js";
+import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";
 import { LoadTokens } from "./load-tokens.js";
 
-/** About as long as it takes to declare the other holders failed. */
-const CUT_OFF_SILENCES = 6;
+type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs">;
 
 /** What the calls to a shard need from its holder. */
-export interface JobsParts {
-  readonly context: StoreContext;
+export interface JobsParts extends WaitParts {
+  readonly context: Context;
   readonly budget: MemoryBudget;
-  readonly readers: Readers;
-  readonly leases: Leases;
+  readonly backlog: Backlog;
   admits(shard: number, bytes: number, growth: number, now: number): boolean;
   onUsed(operation: Operation, now: number): void;
 }
@@ -69,7 +59,7 @@ export class ShardJobs implements ShardView, AckListener {
   #isBackupInSync = false;
   readonly tokens: LoadTokens;
   readonly #parts: JobsParts;
-  readonly #context: StoreContext;
+  readonly #context: Context;
   readonly #copy: Copy;
   readonly #budget: MemoryBudget;
   /** Differs between holders, so that the two sides of a split do not give equal stamps. */
@@ -77,6 +67,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** The latest stamp of the term, or 0. */
   #lastStamp = 0;
   readonly #waiting = new JobQueue();
+  readonly #waits: CallWaits;
   #pending = new LinkedQueue<PendingJob>();
   /** By key: its latest pending call, and its latest pending record. */
   #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
@@ -90,6 +81,7 @@ export class ShardJobs implements ShardView, AckListener {
     this.#context = context;
     this.#copy = copy;
     this.#budget = budget;
+    this.#waits = new CallWaits(parts, copy, this, this.#waiting);
     this.#stampOffset = this.term % 500;
   }
 
@@ -127,8 +119,13 @@ export class ShardJobs implements ShardView, AckListener {
     return false;
   }
 
+  /** What an unanswered call waits for. One that is not parked stands behind a write. */
+  waitReasonOf(hash: number, channel: Channel): WaitReason {
+    return this.#waiting.waitReasonOf(hash, channel) ?? "backup";
+  }
+
   add(job: Job): void {
-    this.#budget.queuedBytes += sizeOf(job.call.operation);
+    this.#parts.backlog.add(job);
     this.#waiting.push(job);
   }
 
@@ -144,13 +141,8 @@ export class ShardJobs implements ShardView, AckListener {
 
   run(now: number): void {
     for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
-      // The caller has given up, or repeats the call over another link.
-      if (now >= job.endsAtMs || job.channel.isOver) this.#end(job);
-      else if (this.#copy.receipts.hasEnded(job.caller, job.call.id)) this.#end(job);
-      else if (this.#holdsUpLink(job, now)) this.#waiting.park(job, "link");
-      else if (this.#awaitsReaders(job, now)) this.#waiting.park(job, "key");
-      else if (OPERATIONS[job.call.operation.name].isWrite) this.#write(job, now);
-      else this.#read(job, now);
+      if (this.#isAbandoned(job, now)) this.#parts.backlog.remove(job);
+      else this.#runOrPark(job, now);
     }
   }
 
@@ -168,7 +160,7 @@ export class ShardJobs implements ShardView, AckListener {
     const oldest = this.#pending.first?.job;
     if (this.#target === undefined && oldest && oldest.endsAtMs <= now) this.rollBack();
     for (let job = this.#waiting.shiftTimedOut(now); job; job = this.#waiting.shiftTimedOut(now))
-      this.#end(job);
+      this.#parts.backlog.remove(job);
   }
 
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
@@ -245,31 +237,16 @@ export class ShardJobs implements ShardView, AckListener {
     return this.#parts.admits(this.#copy.shard, bytes, growth, now);
   }
 
-  /** Whether the call must wait, and the later calls of its member with it. */
-  #holdsUpLink({ call, channel, endsAtMs }: Job, now: number): boolean {
-    const { readers, leases } = this.#parts;
-    const { operation, timeoutMs } = call;
-    const { name, shard } = operation;
-    const { isScan, isWrite } = OPERATIONS[name];
-    if (isScan && isWrite) readers.revokeShard(shard, now);
-    if (isScan && (this.#waiting.holdsKeys || readers.isRevokingIn(shard))) return true;
-    if (isWrite) return false;
-    if (channel.isCongested) return true;
-    // A member that no other holder answers for so long is cut off. The wait must not make its reads fail.
-    const { silenceMs } = this.#context;
-    const waitMs = Math.min(CUT_OFF_SILENCES * silenceMs, timeoutMs / 2);
-    const hasTime = now + silenceMs / TICKS_UNTIL_SILENT < endsAtMs - timeoutMs + waitMs;
-    return channel.isOwn && !leases.useOwn(endsAtMs - timeoutMs, now) && hasTime;
+  /** Whether the caller has given up, or repeats the call over another link. */
+  #isAbandoned({ call, caller, channel, endsAtMs }: Job, now: number): boolean {
+    return now >= endsAtMs || channel.isOver || this.#copy.receipts.hasEnded(caller, call.id);
   }
 
-  /** Reads wait too, because an eviction or a merge may have changed the key already. */
-  #awaitsReaders({ call: { operation }, channel }: Job, now: number): boolean {
-    const { readers } = this.#parts;
-    const { name, shard, hash } = operation;
-    if (!readers.hasAny(shard)) return false;
-    if (outdatesReads(operation, this, now))
-      readers.revoke(hash, now, OPERATIONS[name].changesValue ? channel : undefined);
-    return readers.isRevoking(hash);
+  #runOrPark(job: Job, now: number): void {
+    const reason = this.#waits.waitReason(job, now);
+    if (reason !== undefined) this.#waiting.park(job, reason);
+    else if (OPERATIONS[job.call.operation.name].isWrite) this.#write(job, now);
+    else this.#read(job, now);
   }
 
   #read(job: Job, now: number): void {
@@ -393,11 +370,7 @@ export class ShardJobs implements ShardView, AckListener {
   #answer(job: Job, answer: Answer, batch: Batch | undefined, now: number): void {
     if (answer.outcome === "done") this.#parts.onUsed(job.call.operation, now);
     job.channel.addAnswer(answer, batch);
-    this.#end(job);
-  }
-
-  #end({ call }: Job): void {
-    this.#budget.queuedBytes -= sizeOf(call.operation);
+    this.#parts.backlog.remove(job);
   }
 }
 

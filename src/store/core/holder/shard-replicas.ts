@@ -7,12 +7,12 @@
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
 import type { Channel } from "../cluster/channel.js";
-import { TICKS_UNTIL_SILENT } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import type { Listing } from "../cluster/store-directory.js";
 import { Merge } from "../copy/merge.js";
 import type { PageFrame, RefusalFrame, SummaryFrame } from "../model/store-frames.js";
+import type { WaitReason } from "../model/wait-reason.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackup } from "./shard-backup.js";
@@ -21,9 +21,14 @@ import type { ShardJobs } from "./shard-jobs.js";
 /** Covers the rounding of the start of a process, and of the age of a call. */
 const START_SLACK_MS = 100;
 
+type Context = Pick<
+  StoreContext,
+  "mesh" | "directory" | "rules" | "mayWriteAlone" | "silence" | "gate" | "missing" | "channelTo"
+>;
+
 /** What the replicas of a shard work with. */
 export interface ReplicasParts {
-  readonly context: StoreContext;
+  readonly context: Context;
   readonly copies: LocalCopies;
   readonly local: LocalCopy;
   readonly jobs: ShardJobs;
@@ -34,6 +39,8 @@ export interface ReplicasParts {
   /** A merge has changed records, perhaps before its last page. */
   onChanged(now: number): void;
   onMerged(merge: Merge): void;
+  /** It begins to serve a shard that has existed before. */
+  onTakenOver(): void;
 }
 
 /** What an adopted copy sends to its holder. */
@@ -75,9 +82,11 @@ export class ShardReplicas {
     );
   }
 
-  /** Whether it waits for the data of another copy, and for nothing else. */
-  get isArriving(): boolean {
-    return !this.isServing && this.#gate !== "closed" && !this.#lacksRoom;
+  /** Why it does not serve. */
+  get waitReason(): WaitReason | undefined {
+    if (this.isServing) return undefined;
+    if (this.#gate === "closed") return "journals";
+    return this.#lacksRoom ? "memory" : "transfer";
   }
 
   /** The members that owe an answer. */
@@ -330,7 +339,7 @@ export class ShardReplicas {
   /** At its default, the gate makes no call fail. A call from before this process started has waited for the outage. */
   #isOverdue(now: number): boolean {
     const { context, jobs } = this.#parts;
-    const nextTickAtMs = now + context.silenceMs / TICKS_UNTIL_SILENT;
+    const nextTickAtMs = now + context.silence.tickMs;
     const { membership } = context.mesh;
     const startedAtMs =
       now - Math.max(0, membership.wallMs(now) - membership.generation()) - START_SLACK_MS;
@@ -357,7 +366,8 @@ export class ShardReplicas {
 
   #beginServing(now: number): void {
     const { copies, local, losses } = this.#parts;
-    if (!local.copy.versions.isComplete) losses.beginEmpty(local.copy, now);
+    if (local.copy.versions.isComplete) this.#parts.onTakenOver();
+    else losses.beginEmpty(local.copy, now);
     copies.onServing(local, now);
     // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.
     for (const replica of this.#replicas.values()) {

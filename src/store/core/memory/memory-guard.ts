@@ -49,7 +49,7 @@ export class MemoryGuard {
   readonly memory: Memory;
   readonly stores = new Set<GuardedStore>();
   /** The calls of this peer that have not ended. */
-  callBytes = 0;
+  #callBytes = 0;
   /** Queues and caches, which are in the heap, must not grow. */
   isHeapShort = false;
   /** The container is about to end the process. */
@@ -65,7 +65,13 @@ export class MemoryGuard {
   }
 
   get refusesCalls(): boolean {
-    return this.isHeapShort && this.callBytes > this.#maxCallBytes;
+    return this.isHeapShort && this.#callBytes > this.#maxCallBytes;
+  }
+
+  /** A call has begun, or with a negative size has ended. */
+  countCall(bytes: number): void {
+    this.#callBytes += bytes;
+    if (bytes > 0) this.onGrown(bytes);
   }
 
   /** A burst within one turn can exhaust the memory, so the guard does not only look by the clock. */

@@ -1,0 +1,44 @@
+// Counts the calls of this peer to one store.
+
+import { Histogram } from "../base/core/histogram.js";
+import type { Operation } from "./core/model/operation.js";
+import { OPERATIONS } from "./core/model/operation.js";
+import type { Answer } from "./core/model/store-frames.js";
+import type { WaitReason } from "./core/model/wait-reason.js";
+import { WAIT_REASONS } from "./core/model/wait-reason.js";
+
+/** Why a call has failed. Bad input and a loader's own error are the application's faults, and do not count. */
+export type FailureReason =
+  | `timeout-${WaitReason | "load"}`
+  | "full"
+  | "out-of-memory"
+  | "unsupported";
+
+const FAILURE_REASONS: readonly FailureReason[] = [
+  ...WAIT_REASONS.map((reason) => `timeout-${reason}` as const),
+  "timeout-load",
+  "full",
+  "out-of-memory",
+  "unsupported",
+];
+
+/** The counts since the store was opened. */
+export class CallFigures {
+  hits = 0;
+  misses = 0;
+  writes = 0;
+  /** Of answered and timed-out calls. A read from this member's memory counts as 0. */
+  readonly durations = new Histogram();
+  /** Each reason is there from the start, so that an alert sees its first rise. */
+  readonly failures = new Map(FAILURE_REASONS.map((reason) => [reason, 0]));
+
+  onAnswered({ name }: Operation, { value }: Answer): void {
+    if (name === "get" && value === undefined) this.misses += 1;
+    else if (name === "get") this.hits += 1;
+    else if (OPERATIONS[name].isWrite) this.writes += 1;
+  }
+
+  onFailed(reason: FailureReason): void {
+    this.failures.set(reason, (this.failures.get(reason) ?? 0) + 1);
+  }
+}

@@ -1,0 +1,109 @@
+// The channels of one store: one for each link, and one to this member itself.
+
+import { LinkedQueue } from "../../../base/core/linked-queue.js";
+import type { ReadyLink } from "../../../membership/core/links/link-details.js";
+import { dialectOf, OWN_DIALECT } from "../compat/dialect.js";
+import type { FrameBody } from "../model/store-frames.js";
+import { clockAt } from "../model/store-frames.js";
+import { Channel } from "./channel.js";
+import type { StoreContext } from "./store-context.js";
+
+/** What the channels need. */
+export interface ChannelsContext
+  extends Pick<StoreContext, "mesh" | "directory" | "timers" | "afterInput"> {
+  /** Whether this store's transfers leave the links to those of another. */
+  givesWay(): boolean;
+  onOwnFrame(body: FrameBody, now: number): void;
+}
+
+/** Makes the channels, and sends what they have gathered. */
+export class Channels {
+  readonly own: Channel;
+  /** The size of the pages of copies that they have sent. */
+  pageBytes = 0;
+  readonly #context: ChannelsContext;
+  readonly #byLinkId = new Map<number, Channel>();
+  readonly #due = new LinkedQueue<Channel>();
+  readonly #lingersUntilMs = new Map<Channel, number>();
+
+  constructor(context: ChannelsContext) {
+    this.#context = context;
+    this.own = new Channel(context.mesh.membership.address, {
+      isOwn: true,
+      dialect: OWN_DIALECT,
+      hasRoom: () => true,
+      givesWay: () => false,
+      send: context.onOwnFrame,
+      onDue: (channel) => this.#due.push(channel),
+      afterInput: (call) => call(),
+    });
+    context.timers.on("linger", (now) => this.#onLingerTimeout(now));
+  }
+
+  get hasDue(): boolean {
+    return this.#due.size > 0;
+  }
+
+  /** The channel over the present link to a member, if there is one. */
+  to(address: string): Channel | undefined {
+    if (address === this.own.address) return this.own;
+    const link = this.#context.mesh.links.to(address);
+    return link && this.over(link);
+  }
+
+  over(link: ReadyLink): Channel {
+    return this.#byLinkId.get(link.linkId) ?? this.#add(link);
+  }
+
+  find(linkId: number): Channel | undefined {
+    return this.#byLinkId.get(linkId);
+  }
+
+  end(linkId: number): void {
+    this.#byLinkId.get(linkId)?.end();
+    this.#byLinkId.delete(linkId);
+  }
+
+  flush(now: number): void {
+    for (let channel = this.#due.shift(); channel !== undefined; channel = this.#due.shift()) {
+      channel.flushDue(now);
+      const untilMs = channel.isOver ? Infinity : now + channel.lingerMs;
+      if (untilMs === Infinity) this.#lingersUntilMs.delete(channel);
+      else if (!this.#lingersUntilMs.has(channel)) {
+        this.#lingersUntilMs.set(channel, untilMs);
+        this.#context.timers.setIfEarlier("linger", untilMs);
+      }
+    }
+  }
+
+  #onLingerTimeout(now: number): void {
+    for (const [channel, untilMs] of this.#lingersUntilMs) {
+      if (untilMs > now) this.#context.timers.setIfEarlier("linger", untilMs);
+      else if (this.#lingersUntilMs.delete(channel)) channel.onLingerTimeout();
+    }
+  }
+
+  #add({ linkId, address, capabilities }: ReadyLink): Channel {
+    const { mesh, directory, givesWay, afterInput } = this.#context;
+    const { name } = directory;
+    const dialect = dialectOf(capabilities);
+    const channel = new Channel(address, {
+      isOwn: false,
+      dialect,
+      hasRoom: () => mesh.hasRoom(linkId),
+      givesWay,
+      send: (body, now, bytes) => {
+        const clockMs = clockAt(now);
+        if ("isLast" in body) this.pageBytes += bytes;
+        mesh.send(
+          linkId,
+          Object.assign(dialect.adapt(body, clockMs), { type: "store", name, clockMs }),
+        );
+      },
+      onDue: (due) => this.#due.push(due),
+      afterInput,
+    });
+    this.#byLinkId.set(linkId, channel);
+    return channel;
+  }
+}

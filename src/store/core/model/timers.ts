@@ -1,0 +1,64 @@
+// All deadlines of one store, in one table. A part sets its timer when it has work, so an idle part costs nothing.
+
+/** Timers that are due together fire in this order. */
+const TIMER_NAMES = [
+  // A frame has waited long enough for further items.
+  "linger",
+  "compaction",
+  // The holders must hear of the near cache's hits.
+  "hit-report",
+  "call-timeout",
+  "receipt-release",
+  // A lease ends: that of a reader which has not answered a revocation, and that of a replaced holder.
+  "revocation",
+  "succession",
+  // The wait for absent journals ends.
+  "recovery",
+  // Counts the silence of members, and tries waiting calls again.
+  "tick",
+  "sweep",
+  // These two go on with work that is too much for one step.
+  "sorting",
+  "eviction",
+] as const;
+
+export type TimerName = (typeof TIMER_NAMES)[number];
+
+/** The timers of one store. Each fires once for each time that it is set. */
+export class Timers {
+  #nextAtMs = Infinity;
+  readonly #deadlines = new Map<TimerName, number>();
+  readonly #handlers = new Map<TimerName, (now: number) => void>();
+
+  get nextAtMs(): number {
+    return this.#nextAtMs;
+  }
+
+  /** A timer without a handler only causes an update of the store. */
+  on(name: TimerName, handler: (now: number) => void): void {
+    this.#handlers.set(name, handler);
+  }
+
+  /** Infinity stops it. */
+  set(name: TimerName, atMs: number): void {
+    this.#deadlines.set(name, atMs);
+    this.#nextAtMs = Math.min(...this.#deadlines.values());
+  }
+
+  /** For a timer that stands for many deadlines: an idle wake-up costs less than moving it with each of them. */
+  setIfEarlier(name: TimerName, atMs: number): void {
+    if (atMs < this.#deadlineOf(name)) this.set(name, atMs);
+  }
+
+  fire(now: number): void {
+    for (const name of TIMER_NAMES) {
+      if (now < this.#deadlineOf(name)) continue;
+      this.set(name, Infinity);
+      this.#handlers.get(name)?.(now);
+    }
+  }
+
+  #deadlineOf(name: TimerName): number {
+    return this.#deadlines.get(name) ?? Infinity;
+  }
+}

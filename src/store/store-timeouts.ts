@@ -1,0 +1,81 @@
+// Says what a call has waited for, as far as its caller can know.
+
+import { GossipError } from "../base/core/errors.js";
+import type { Operation } from "./core/model/operation.js";
+import { OPERATIONS } from "./core/model/operation.js";
+import type { WaitReason } from "./core/model/wait-reason.js";
+import { whyNoHolder } from "./store-readiness.js";
+import type { StoreState } from "./store-state.js";
+import type { StoresContext } from "./stores-context.js";
+
+type Context = Pick<StoresContext, "join" | "standing">;
+
+/** A call that has timed out. */
+export interface TimedOutCall {
+  readonly store: StoreState;
+  readonly context: Context;
+  readonly operation: Operation;
+}
+
+/** `progress` says how far the call has come. Only its holder knows more, and the registry shows some of that. */
+export function waitReasonOf(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
+  const { store, context, operation } = call;
+  const { directory, core } = store;
+  const { shard } = operation;
+  const holder = directory.holderOf(shard);
+  if (holder === undefined) return "holder";
+  if (holder === core.channels.own.address) {
+    const reason = core.holder?.waitReasonOf(operation, core.channels.own, now) ?? progress;
+    return reason === "backup" && !context.standing().mayTakeOver ? "members" : reason;
+  }
+  if (core.channels.to(holder) === undefined) return "link";
+  if (directory.stateOf(shard) !== "closed" || directory.excluded.has(holder)) return progress;
+  if (core.gate.awaitedCount > 0) return "journals";
+  return directory.lacksRoom(holder, shard) ? "memory" : "transfer";
+}
+
+export function timeoutError(call: TimedOutCall, reason: WaitReason): GossipError {
+  const { subject, rules, directory } = call.store;
+  const holder = directory.holderOf(call.operation.shard);
+  const message = `${subject} did not answer within ${rules.timeoutMs} ms: ${causeOf(call, reason, holder)}`;
+  if (holder === undefined) return new GossipError("NOT_OWNER", message);
+  return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
+}
+
+function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefined): string {
+  const { store, context, operation } = call;
+  const copies = [...store.directory.copiesOf(operation.shard).keys()];
+  const others = copies.filter((address) => address !== holder).join(" and ") || "another member";
+  switch (reason) {
+    case "holder":
+      return whyNoHolder(store.directory, context.join) ?? whyNoClaim(context);
+    case "link":
+      return `the call waited for the link to its holder ${holder}, which is down or full. Check that member and the network, or make fewer calls at once`;
+    case "transfer":
+      return `the holder ${holder} waited for the shard's copy from ${others}. Check those members, or raise timeoutMs`;
+    case "journals":
+      return "it waits for members to return with their journals. Start them, or lower recoveryMs";
+    case "memory":
+      return "no holder has the memory for the key's shard. Give them more, or add members";
+    case "lease":
+      return "this member waited for the others to confirm that it alone holds the shard, after a pause or a take-over. Look for a blocked event loop with gossip doctor";
+    case "readers":
+      return "the call waited for other members to drop the key from their near caches. Raise timeoutMs";
+    case "receipts":
+      return "the results of earlier writes take all their room. Make fewer writes at once, or give this process more memory";
+    case "backup":
+      return `the call waited for the backup at ${others} to acknowledge a write. Check that member`;
+    case "members":
+      return "a write had no backup, and fewer than minMembers are reachable. Start members, or repair the network";
+    case "answer":
+      return OPERATIONS[operation.name].isWrite
+        ? `the write waited for its holder ${holder}, which answers once the backup at ${others} has it. Check those members`
+        : `the read waited for its holder ${holder}. Check that member`;
+  }
+}
+
+function whyNoClaim(context: Context): string {
+  return context.standing().mayTakeOver
+    ? "the key's shard is moving, and its next holder waits for the other members to confirm that. Look for a silent member with gossip doctor"
+    : "the key's shard has no holder, and fewer than minMembers are reachable. Start members, or repair the network";
+}
