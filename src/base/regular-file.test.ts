@@ -14,6 +14,7 @@ import type * as promises from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { leaveSocket, makePipe, testFolder } from "../../test/support/folder.js";
+import { IS_WINDOWS, needsLinux, pretendPlatform } from "../../test/support/platform.js";
 import { readRegularFile, replaceRegularFile } from "./regular-file.js";
 
 const MAX_BYTES = 100_000;
@@ -25,6 +26,7 @@ const system = vi.hoisted(() => ({
   /** Runs between the stat and the open. */
   onLooked: (): void => {},
   flushError: undefined as string | undefined,
+  refusedRenames: 0,
 }));
 vi.mock("node:fs/promises", async (importOriginal) => {
   const original = await importOriginal<typeof promises>();
@@ -39,6 +41,10 @@ vi.mock("node:fs/promises", async (importOriginal) => {
     ...original,
     stat: looking(original.stat),
     lstat: looking(original.lstat),
+    rename: async (from: string, to: string) => {
+      if (system.refusedRenames-- > 0) throw Object.assign(new Error("EPERM"), { code: "EPERM" });
+      await original.rename(from, to);
+    },
     open: async (...given: Parameters<typeof original.open>) => {
       const file = await original.open(...given);
       const code = system.flushError;
@@ -52,6 +58,7 @@ vi.mock("node:fs/promises", async (importOriginal) => {
 afterEach(() => {
   system.onLooked = () => {};
   system.flushError = undefined;
+  system.refusedRenames = 0;
 });
 
 /** A folder with one of each kind of non-regular file. */
@@ -84,6 +91,7 @@ describe("reading", () => {
   });
 
   test("counts the bytes read instead of trusting the reported size", async () => {
+    needsLinux("/proc");
     expect(statSync("/proc/self/maps").size).toBe(0);
     const reading = await readRegularFile("/proc/self/maps", { ...FOLLOWING, maxBytes: 1_000 });
     expect(reading).toEqual({ type: "unfit", fault: "is larger than 1000 bytes" });
@@ -144,7 +152,7 @@ describe("replacing", () => {
     const { ino } = statSync(path);
     expect(await replaceRegularFile(path, "two", 0o600)).toBe(true);
     expect(readFileSync(path, "utf8")).toBe("two");
-    expect(statSync(path).mode & 0o777).toBe(0o600);
+    if (!IS_WINDOWS) expect(statSync(path).mode & 0o777).toBe(0o600);
     expect(statSync(path).ino).not.toBe(ino);
     expect(readdirSync(folder)).toEqual(["file"]);
   });
@@ -171,6 +179,16 @@ describe("replacing", () => {
     expect(lstatSync(at("new")).isFile()).toBe(true);
     expect(readFileSync(at("file"), "utf8")).toBe("text");
     expect(readlinkSync(at("link"))).toBe(at("file"));
+  });
+
+  test("waits on Windows while another program has the file open, but not for ever", async () => {
+    pretendPlatform("win32");
+    const path = join(testFolder(), "file");
+    system.refusedRenames = 2;
+    await replaceRegularFile(path, "one", 0o600);
+    system.refusedRenames = Infinity;
+    await expect(replaceRegularFile(path, "two", 0o600)).rejects.toThrow("EPERM");
+    expect(readFileSync(path, "utf8")).toBe("one");
   });
 
   test("leaves no temporary file behind if it fails", async () => {

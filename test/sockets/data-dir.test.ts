@@ -15,6 +15,7 @@ import {
   startCluster,
   startPeer,
 } from "../support/peers.js";
+import { IS_WINDOWS } from "../support/platform.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
 const MAX_BYTES = 1_048_576;
@@ -151,7 +152,7 @@ describe("a directory of two peers", () => {
 test("a peer that has stopped leaves the snapshot alone behind", async () => {
   const dataDir = testFolder();
   const peer = await startPeer({ dataDir });
-  expect(existsSync(join(dataDir, "lock"))).toBe(true);
+  expect(existsSync(join(dataDir, "lock"))).toBe(!IS_WINDOWS);
   await peer.leave();
   expect(readdirSync(dataDir)).toEqual(["snapshot.json"]);
 });

@@ -7,6 +7,7 @@ import { fork } from "../support/child.js";
 import { counters, fault, openAt } from "../support/counters.js";
 import { eventually } from "../support/eventually.js";
 import { errorOf, startCluster, startPeer } from "../support/peers.js";
+import { needsPosix } from "../support/platform.js";
 
 const never = () => new Promise<never>(() => {});
 
@@ -19,6 +20,7 @@ async function standBy(peer: Peer, options = {}) {
 }
 
 test("a holder that wakes after it was declared failed runs no handler, and yields", async () => {
+  needsPosix("SIGSTOP");
   const [successor] = await startCluster(2, { probeTimeoutMs: 500 });
   await using holder = fork(new URL("stalling-holder.js", import.meta.url), [successor.address]);
   await holder.lines.next((line) => line === "open");

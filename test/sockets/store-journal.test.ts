@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
 import { testFolder } from "../support/folder.js";
+import { IS_WINDOWS } from "../support/platform.js";
 
 const ID_FILE = "snapshot.json.directory-id";
 
@@ -39,7 +40,7 @@ test.each([
   ["has a torn tail", (bytes) => bytes.subarray(0, -3), undefined],
 ])("a journal that %s opens quietly, and can be continued", async (_, change, last) => {
   const { dataDir, file } = await crashed();
-  expect(statSync(file).mode & 0o777).toBe(0o600);
+  if (!IS_WINDOWS) expect(statSync(file).mode & 0o777).toBe(0o600);
   writeFileSync(file, change(readFileSync(file)));
   const first = await open(dataDir);
   await first.store.delete("a");

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../support/folder.js";
 import { freePorts } from "../support/hosts.js";
 import { startPeer } from "../support/peers.js";
+import { needsPosix, pretendPlatform } from "../support/platform.js";
 
 async function workerOptions() {
   vi.stubEnv("pm_id", "0");
@@ -28,6 +29,19 @@ test.each(["main", "worker"])("a reload keeps the data (detector %s)", async (de
   const config = (await startPeer(options)).map("config");
   await config.ready();
   expect(config.get("release")?.[0]).toBe(3);
+});
+
+test("without /proc, a worker at the first port finds a sibling that has moved", async () => {
+  needsPosix("sockets in a directory");
+  pretendPlatform("darwin");
+  const options = await workerOptions();
+  const first = await startPeer(options);
+  expect(first.seeds()).toEqual([]);
+  await (await startPeer(options)).ready();
+  await first.leave();
+  const next = await startPeer(options);
+  await next.ready();
+  expect(next.members().size).toBe(2);
 });
 
 test.each([{ cluster: "" }, { listenRetryMs: 0 }, { advertiseAddress: "127.0.0.1:1" }])(

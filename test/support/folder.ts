@@ -6,6 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
+import { needsPosix } from "./platform.js";
 
 /** Makes an empty folder. */
 export function testFolder(): string {
@@ -16,11 +17,13 @@ export function testFolder(): string {
 
 /** Makes a named pipe, which nobody has opened. */
 export function makePipe(path: string): void {
+  needsPosix("mkfifo");
   execFileSync("mkfifo", [path]);
 }
 
 /** Leaves a socket at a path that nobody listens on, as kill -9 does. */
 export async function leaveSocket(path: string): Promise<void> {
+  needsPosix("sockets in a directory");
   // Bound, and then moved, so that its end does not remove it.
   const server = createServer().listen(`${path}-made`);
   await new Promise((resolve) => server.once("listening", resolve));

@@ -7,6 +7,7 @@ import { networkInterfaces } from "node:os";
 import { expect, onTestFinished } from "vitest";
 import { startNode } from "./child.js";
 import { eventually } from "./eventually.js";
+import { needsLinux } from "./platform.js";
 
 /** Listens, and accepts nobody until it is told to: two are let in by the system, and then nobody. */
 const FULL_HOST = `
@@ -47,6 +48,7 @@ export async function startFullHost(): Promise<string> {
 
 /** A host that lets nobody in until it is told to. */
 export async function startSlowHost(): Promise<{ readonly address: string; open(): void }> {
+  needsLinux("a full backlog that drops connection attempts");
   const child = startNode(["-e", FULL_HOST], { stdio: ["pipe", "ignore", "inherit", "ipc"] });
   onTestFinished(() => child.stop());
   const port = await child.messages.next();
@@ -89,6 +91,9 @@ export function hasIpv6Loopback(): boolean {
     addresses?.some(({ address }) => address === "::1"),
   );
 }
+
+/** A loopback address other than 127.0.0.1. macOS has only ::1. */
+export const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 
 /** The port of `host:port`. */
 export function portOf(address: string): number {

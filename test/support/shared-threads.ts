@@ -1,10 +1,9 @@
 // The threads that Node has for files and look-ups, and that the whole process shares: taken, as by an application
 // that asks for names which no server knows.
 
-import { spawnSync } from "node:child_process";
 import { closeSync, constants, open, openSync } from "node:fs";
 import { join } from "node:path";
-import { testFolder } from "./folder.js";
+import { makePipe, testFolder } from "./folder.js";
 
 /** As many as Node has unless told otherwise, and some more. */
 const THREADS = 8;
@@ -12,7 +11,7 @@ const THREADS = 8;
 /** Takes all of them; the returned function lets them go, and rejects where one was free before. */
 export function takeSharedThreads(): () => Promise<void> {
   const pipe = join(testFolder(), "pipe");
-  if (spawnSync("mkfifo", [pipe]).status !== 0) throw new Error("mkfifo failed");
+  makePipe(pipe);
   let opened = 0;
   const opening = Array.from({ length: THREADS }, () => {
     return new Promise<void>((resolve, reject) => {

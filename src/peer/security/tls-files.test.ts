@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { TestAuthority } from "../../../test/support/certificates.js";
 import { testFolder } from "../../../test/support/folder.js";
 import { errorOf } from "../../../test/support/peers.js";
+import { needsPosix } from "../../../test/support/platform.js";
 import { readTls } from "./tls-files.js";
 
 const MAX_PEM_BYTES = 1_048_576;
@@ -33,6 +34,7 @@ describe("a PEM file", () => {
   });
 
   test("that is an endless device is refused without being read", async () => {
+    needsPosix("/dev/zero");
     const material = await (await TestAuthority.make()).issue();
     const error = await errorOf(readTls({ ...material, key: "/dev/zero" }));
     expect(error.message).toMatch(/^tls\.key \/dev\/zero is a device, not a regular file/);

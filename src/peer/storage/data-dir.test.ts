@@ -10,13 +10,14 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { createServer } from "node:net";
+import { createServer, Server } from "node:net";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { useFakeTimers } from "../../../test/sockets/transport/fake-timers.js";
 import { leaveSocket, makePipe, testFolder } from "../../../test/support/folder.js";
 import { errorCodeOf } from "../../../test/support/peers.js";
+import { needsLinux, needsPosix, pretendPlatform } from "../../../test/support/platform.js";
 import { DataDir, MAX_KEPT_ASIDE } from "./data-dir.js";
 
 const MAX_BYTES = 1_000;
@@ -38,6 +39,7 @@ describe("the snapshot", () => {
   });
 
   test("and its directory are accessible only to this user", async () => {
+    needsPosix("file modes");
     const path = join(testFolder(), "data");
     const dir = await openDir(path);
     await dir.write("text");
@@ -65,6 +67,7 @@ describe("a snapshot path that is not a regular file", () => {
   test.each(Object.entries(MAKERS))(
     "is neither read nor written, and is set aside unchanged: %s",
     async (kind, make) => {
+      needsPosix("symbolic links");
       const folder = testFolder();
       const other = join(testFolder(), "other");
       writeFileSync(other, "of another");
@@ -108,7 +111,8 @@ describe("opening", () => {
       writeFileSync(join(folder, name), "");
     }
     await openDir(folder);
-    expect(readdirSync(folder).sort()).toEqual(["lock", "notes", "snapshot.json.aside-1"]);
+    const left = readdirSync(folder).filter((name) => name !== "lock");
+    expect(left.sort()).toEqual(["notes", "snapshot.json.aside-1"]);
   });
 
   test("is refused to a second owner until the first has closed", async () => {
@@ -117,6 +121,22 @@ describe("opening", () => {
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
     await first.close();
     await openDir(folder);
+  });
+
+  test("locks by a named pipe on Windows, under any path of the directory", async () => {
+    needsLinux("abstract sockets, which stand in for the pipes");
+    const [folder, link] = [testFolder(), join(testFolder(), "link")];
+    symlinkSync(folder, link);
+    pretendPlatform("win32");
+    const { listen } = Server.prototype;
+    const spy = vi.spyOn(Server.prototype, "listen").mockImplementation(function ({ path }, done) {
+      expect(path).toContain("\\\\.\\pipe\\");
+      return listen.call(this, `\0${path}`, done);
+    });
+    onTestFinished(() => spy.mockRestore());
+    await openDir(folder);
+    await openDir(testFolder());
+    expect(await errorCodeOf(openDir(link))).toBe("DATA_DIR_IN_USE");
   });
 
   test("succeeds for exactly one of many concurrent callers", async () => {
@@ -173,6 +193,7 @@ describe("opening", () => {
   });
 
   test("leaves another file at the lock's path alone, and says what to do", async () => {
+    needsPosix("symbolic links");
     const folder = testFolder();
     const elsewhere = testFolder();
     await openDir(elsewhere);

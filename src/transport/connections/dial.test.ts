@@ -2,7 +2,7 @@ import { createServer, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { eventually } from "../../../test/support/eventually.js";
 import {
-  hasIpv6Loopback,
+  ANOTHER_LOOPBACK,
   portOf,
   startFullHost,
   startSilentHost,
@@ -14,7 +14,6 @@ import { parseAddress } from "../../base/core/address.js";
 import { AddressFilter, NOT_ALLOWED } from "./address-filter.js";
 import { connectSocket, Dial, type DialEnd, type DialSetup } from "./dial.js";
 
-const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 const MAX_ATTEMPTS = 16;
 
 /** Dials, and records the result. */
@@ -22,9 +21,9 @@ class TestDial {
   readonly ends: DialEnd<Socket>[] = [];
   readonly #dial: Dial<Socket>;
 
-  constructor(address: string, setup: DialSetup) {
+  constructor(address: string, setup: DialSetup, connect = connectSocket) {
     const parts = parseAddress(address) ?? expect.fail(address);
-    this.#dial = new Dial(parts, setup, connectSocket, (end) => this.ends.push(end));
+    this.#dial = new Dial(parts, setup, connect, (end) => this.ends.push(end));
     expect(this.ends).toEqual([]);
     onTestFinished(() => {
       this.cancel();
@@ -91,22 +90,22 @@ describe("a dial", () => {
     expect(sockets.size).toBe(1);
   });
 
-  test("keeps waiting for a slow address while the others refuse", async () => {
+  test("keeps waiting for a slow address while another refuses", async () => {
     const slow = await startSlowHost();
-    const names = new TestNames({ peer: ["127.0.0.1", "127.0.0.2", "127.0.0.3"] });
+    const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${portOf(slow.address)}`, { names: names.resolver });
-    // The kernel retries a second after the first attempt, and by then the other addresses have refused.
+    // The kernel retries a second after the first attempt, and by then the other address has refused.
     slow.open();
     expect(await dial.connectedTo()).toBe("127.0.0.1");
   });
 
   test("fails when all addresses have failed, with each error", async () => {
     const port = portOf(await unusedAddress());
-    const names = new TestNames({ peer: ["127.0.0.1", "127.0.0.2"] });
+    const names = new TestNames({ peer: ["127.0.0.1", ANOTHER_LOOPBACK] });
     const dial = new TestDial(`peer:${port}`, { names: names.resolver });
     expect(await dial.messages()).toEqual([
       `connect ECONNREFUSED 127.0.0.1:${port}`,
-      `connect ECONNREFUSED 127.0.0.2:${port}`,
+      `connect ECONNREFUSED ${ANOTHER_LOOPBACK}:${port}`,
     ]);
   });
 
@@ -133,7 +132,13 @@ describe("a dial", () => {
       (_, index) => `127.0.1.${index + 1}`,
     );
     const names = new TestNames({ peer: addresses });
-    const dial = new TestDial(`peer:${portOf(await unusedAddress())}`, { names: names.resolver });
+    // Not every system has these addresses.
+    const connect = (to, connecting) => connectSocket({ ...to, host: "127.0.0.1" }, connecting);
+    const dial = new TestDial(
+      `peer:${portOf(await unusedAddress())}`,
+      { names: names.resolver },
+      connect,
+    );
     expect(await dial.messages()).toHaveLength(MAX_ATTEMPTS);
   });
 

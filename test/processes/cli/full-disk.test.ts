@@ -4,10 +4,12 @@ import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { needsLinux } from "../../support/platform.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
 test("a failure whose words do not fit on the disk has its exit code all the same", () => {
+  needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status } = spawnSync(process.execPath, [MAIN, "bogus"], {
     stdio: ["ignore", "ignore", full],
@@ -21,6 +23,7 @@ test.each([
   ["what it found", ["simulate", "--seed", "3"]],
   ["a script", ["completion", "bash"]],
 ])("%s that does not fit on the disk is told of in a line", (_what, argv) => {
+  needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {
     stdio: ["ignore", full, "pipe"],

@@ -5,10 +5,11 @@ import { writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { startAgent, type TestAgent } from "../../support/agent.js";
 import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
+import { needsLinux } from "../../support/platform.js";
 
 /** More than an agent needs, and few enough to take away. */
 const DESCRIPTORS = 250;
@@ -16,6 +17,8 @@ const PATHS = ["/", "/assets/none.js", "/metrics", "/v1/members", "/v1/stats", "
 
 const sockets: Socket[] = [];
 const client = new Agent({ keepAlive: true, maxSockets: 1 });
+
+beforeEach(() => needsLinux("ulimit, and a backlog of 500 connections"));
 
 afterEach(() => {
   for (const socket of sockets.splice(0)) socket.destroy();

@@ -10,6 +10,7 @@ import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { read } from "../../support/markdown.js";
 import { startPeer } from "../../support/peers.js";
+import { needsPosix } from "../../support/platform.js";
 
 const SAMPLE = read("test/released/store-export-1.jsonl");
 
@@ -77,6 +78,7 @@ test.each([
 );
 
 test("an agent keeps its store through a crash, and owns no keys for it", async () => {
+  needsPosix("signals");
   const flags = ["--store", "sessions", "--admin-stores", "--data-dir", testFolder()];
   {
     await using killed = await startAgent(flags);
@@ -117,6 +119,7 @@ test("an import warns if the store has evicted keys for it", async () => {
 });
 
 test("an export ends when its agent stops answering", async () => {
+  needsPosix("signals");
   await using agent = await startAgent(["--admin-stores"]);
   const store = (await startPeer({ seeds: [agent.address] })).store("sample");
   await store.ready();

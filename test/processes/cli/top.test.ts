@@ -7,6 +7,7 @@ import { describe, expect, test } from "vitest";
 import { EventType, MemberStatus } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { type Child, startNode } from "../../support/child.js";
 import { eventually } from "../../support/eventually.js";
+import { needsPosix } from "../../support/platform.js";
 import { type ScriptedAdmin, serveAdmin } from "../../support/scripted-admin.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
@@ -35,7 +36,8 @@ describe("gossip top on a terminal", () => {
     ["q", (child) => child.write("q")],
     ["Ctrl-C", (child) => child.write("\u0003")],
     ["SIGTERM", (child) => child.kill("SIGTERM")],
-  ])("draws what changes until %s, and restores the terminal", async (_key, end) => {
+  ])("draws what changes until %s, and restores the terminal", async (key, end) => {
+    if (key === "SIGTERM") needsPosix("signals");
     let status = MemberStatus.LIVE;
     const member = { address: "127.0.0.1:7947", info: { name: "b" } };
     await using admin = await serveAdmin({

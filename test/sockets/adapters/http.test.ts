@@ -8,6 +8,7 @@ import { healthHandler, readinessOf, shutDown } from "gossip/http";
 import { expect, onTestFinished, test } from "vitest";
 import { startNode } from "../../support/child.js";
 import { startCluster, startPeer } from "../../support/peers.js";
+import { needsPosix } from "../../support/platform.js";
 
 const PACKAGE = fileURLToPath(new URL("../../..", import.meta.url));
 
@@ -72,6 +73,7 @@ const HANGING = `
 `;
 
 test("a second signal ends the process at once, whatever the first one waits for", async () => {
+  needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
   await using child = startNode(argv, { cwd: PACKAGE });
   for (const line of ["started", "hangs"]) {
@@ -89,6 +91,7 @@ test.each([
   ["a second repeat ends the process", "repeat(); repeat()", ""],
   ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
 ])("beside a framework's listener, %s", async (_, listener, stdout) => {
+  needsPosix("signals");
   const program = `
     import { execSync } from "node:child_process";
     import { setTimeout as pause } from "node:timers/promises";
@@ -133,6 +136,7 @@ const TWO_PEERS = `
 `;
 
 test("of two peers in one process each has its time to end", async () => {
+  needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
   await using child = startNode(argv, { cwd: PACKAGE });
   expect((await child.ended).stdout).toBe("1\n300\n");
@@ -142,6 +146,7 @@ test.each([
   ["nobody", "", "down\n"],
   ["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""],
 ])("SIGINT during ready() ends the process quietly when %s listens", async (_, own, stdout) => {
+  needsPosix("signals");
   const program = `
     import { Peer } from "gossip";
     import { shutDownOnSignal } from "gossip/http";
@@ -177,6 +182,7 @@ test.each([
   ["ordinary", { code: null, signal: "SIGTERM" }],
   ["first", { code: 143, signal: null }],
 ])("the %s process ends beside another listener and an idle WebSocket", async (kind, end) => {
+  needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
   await using child = startNode(argv, { cwd: PACKAGE });
   const port = await child.lines.next();
@@ -208,6 +214,7 @@ const SERVER = `
 `;
 
 test("on SIGTERM a process takes no more work, finishes what it has, leaves, and ends by the signal", async () => {
+  needsPosix("signals");
   const other = await startPeer();
   const argv = ["--no-warnings", "--input-type=module", "--eval", SERVER, other.address];
   await using child = startNode(argv, { cwd: PACKAGE });

@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { ServerHttp2Stream } from "node:http2";
-import { join } from "node:path";
+import { join, resolve as resolvePath } from "node:path";
 import { afterEach, expect, vi } from "vitest";
 import { ActionGuard } from "../../../src/agent/admin/action-guard.js";
 import { resolveAdminOptions } from "../../../src/agent/admin/options.js";
@@ -39,6 +39,7 @@ import { forged, GENERATION, LoneNode } from "../../support/lone-node.js";
 import { addressOf, nativeRecord } from "../../support/native-records.js";
 import { olderHello } from "../../support/older-hello.js";
 import { startPeer } from "../../support/peers.js";
+import { needsPosix } from "../../support/platform.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 import { UNREACHABLE_TRANSPORT } from "../../support/unreachable-transport.js";
 import { Http2Caller } from "../transport/http2-caller.js";
@@ -273,7 +274,9 @@ function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
 const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   "Bytes of the absolute path of dataDir": [
     fixed(90, (bytes) =>
-      isTaken(() => resolveOptions({ address: ADDRESS, dataDir: `/${"d".repeat(bytes - 1)}` })),
+      isTaken(() =>
+        resolveOptions({ address: ADDRESS, dataDir: resolvePath("/").padEnd(bytes, "d") }),
+      ),
     ),
   ],
   "Bytes of the name of a cluster in UTF-8": [
@@ -365,6 +368,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of what a check command writes": [
     fixed(1_024, async (length) => {
+      needsPosix("/bin/sh");
       const command = `printf a; head -c ${length - 1} /dev/zero | tr '\\0' x; exit 1`;
       const result = await commandCheck(command)(new AbortController().signal);
       return result.type === "failing" && result.reason.includes(`a${"x".repeat(length - 1)}`);

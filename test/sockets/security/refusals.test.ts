@@ -82,14 +82,13 @@ test("a peer whose certificate ends says so, and is joined no longer", async () 
 });
 
 test("a certificate for another host than that dialled is refused", async () => {
-  const called = await startTlsPeer(sound, {
-    address: "0.0.0.0:0",
-    advertiseAddress: "127.0.0.1:0",
+  const called = await startTlsPeer(await authority.issue({ hosts: ["other.test"] }), {
+    advertiseAddress: "other.test:0",
   });
   const caller = await startTlsPeer(sound);
-  const error = await errorOf(caller.peer.addSeed(`127.0.0.2:${portOf(called.peer.address)}`));
+  const error = await errorOf(caller.peer.addSeed(`127.0.0.1:${portOf(called.peer.address)}`));
   await expectRefusal(caller, "wrong-name", called);
-  expect(error.message).toContain("it names 127.0.0.1");
+  expect(error.message).toContain("it names other.test");
 });
 
 describe("a peer without TLS", () => {

@@ -18,6 +18,7 @@ import {
   startCluster,
   startPeer,
 } from "../../support/peers.js";
+import { needsPosix } from "../../support/platform.js";
 import { RecordingLogger } from "../../support/recording-logger.js";
 
 const newKey = () => randomBytes(32).toString("base64");
@@ -179,6 +180,7 @@ test("a rotation under load fails no member and loses no message", async () => {
 });
 
 test("a keys file is reread, and a bad one changes nothing", async () => {
+  needsPosix("file modes");
   const keysFile = join(testFolder(), "gossip.keys");
   writeFileSync(keysFile, `\ufeff# current\r\n${OLD}\r\n\r\n`, { mode: 0o600 });
   const peer = await startPeer({ keysFile });

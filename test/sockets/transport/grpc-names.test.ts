@@ -6,7 +6,7 @@ import { beforeEach, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import { GrpcTransport } from "../../../src/transport/grpc/grpc-transport.js";
 import { eventually } from "../../support/eventually.js";
-import { hasIpv6Loopback, portOf } from "../../support/hosts.js";
+import { ANOTHER_LOOPBACK, portOf } from "../../support/hosts.js";
 import { TestNames } from "../../support/test-names.js";
 import { callBy, closedAtEnd, echo, errorOf, listenWith, message, textsOf } from "./calling.js";
 import { answering, TestHttp2Server, TestTcpServer } from "./http2-server.js";
@@ -16,8 +16,6 @@ let names: TestNames;
 beforeEach(() => {
   names = new TestNames();
 });
-
-const ANOTHER_LOOPBACK = hasIpv6Loopback() ? "::1" : "127.0.0.2";
 
 function newTransport(): GrpcTransport {
   return closedAtEnd(new GrpcTransport(DEFAULT_LIMITS, {}, names.resolver));

@@ -40,7 +40,7 @@ describe("the check of an agent", () => {
 
   test("takes back what it told when there is nothing to check any more", async () => {
     const peer = newPeer();
-    const check = new AgentCheck(peer, { ...TIMES, checkCommand: "false" }, SILENT_LOGGER);
+    const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 1" }, SILENT_LOGGER);
     await eventually(() => expect(peer.info.metadata).toMatchObject({ health: "failing" }));
     await check.change(TIMES);
     expect(peer.info).toEqual({ name: "", metadata: {} });
@@ -49,7 +49,7 @@ describe("the check of an agent", () => {
 
   test("does not mind that the peer has stopped", async () => {
     const peer = newPeer();
-    const check = new AgentCheck(peer, { ...TIMES, checkCommand: "true" }, SILENT_LOGGER);
+    const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 0" }, SILENT_LOGGER);
     peer.updateInfo = () => {
       throw new GossipError("STOPPED", "the peer has stopped");
     };

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../test/support/eventually.js";
+import { needsPosix } from "../../../../test/support/platform.js";
 import { commandCheck } from "./command-check.js";
 
 const NEVER = new AbortController().signal;
@@ -19,7 +20,7 @@ function isRunning(pid: number): boolean {
 
 describe("a check by a command", () => {
   test("passes when the command ends with 0", async () => {
-    expect(await commandCheck("test 1 = 1")(NEVER)).toEqual({ type: "passing" });
+    expect(await commandCheck("exit 0")(NEVER)).toEqual({ type: "passing" });
   });
 
   test.each([
@@ -28,16 +29,19 @@ describe("a check by a command", () => {
     ["kill -TERM $$", "ended by SIGTERM"],
     ["gossip-no-such-command 2>/dev/null", "exit code 127"],
   ])("fails with the end of the command and its last words: %s", async (command, reason) => {
+    needsPosix("/bin/sh");
     expect(await commandCheck(command)(NEVER)).toEqual({ type: "failing", reason });
   });
 
   test("keeps only the end of what the command says", async () => {
+    needsPosix("/bin/sh");
     const command = "i=0; while [ $i -lt 20000 ]; do echo 0123456789; i=$((i+1)); done; exit 1";
     const result = await commandCheck(command)(NEVER);
     expect(result).toEqual({ type: "failing", reason: "exit code 1: 0123456789" });
   });
 
   test("ends the command, and what that has started, when it is told to", async () => {
+    needsPosix("/bin/sh");
     const folder = mkdtempSync(join(tmpdir(), "gossip-check-"));
     const file = join(folder, "pids");
     const ender = new AbortController();
@@ -54,6 +58,7 @@ describe("a check by a command", () => {
   });
 
   test("ends when the command has, also while what that has started still runs", async () => {
+    needsPosix("/bin/sh");
     // Were it waited for, the time of the test would end first.
     expect(await commandCheck("sleep 600 & true")(NEVER)).toEqual({ type: "passing" });
   });

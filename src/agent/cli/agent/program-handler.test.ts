@@ -6,6 +6,7 @@ import { collapsed, Peer, REPEATS_WRITTEN } from "gossip/internal/peer.js";
 import { describe, expect, test } from "vitest";
 import { eventually } from "../../../../test/support/eventually.js";
 import { testFolder } from "../../../../test/support/folder.js";
+import { needsPosix } from "../../../../test/support/platform.js";
 import { RecordingLogger } from "../../../../test/support/recording-logger.js";
 import { PROGRAM_CONCURRENCY, programHandler, runForEach } from "./program-handler.js";
 
@@ -15,6 +16,7 @@ const MIB = 1_048_576;
 
 /** A shell script as a program. */
 function script(text: string): string {
+  needsPosix("/bin/sh");
   const path = join(testFolder(), "program.sh");
   writeFileSync(path, `#!/bin/sh\n${text}\n`);
   chmodSync(path, 0o755);

@@ -1,0 +1,14 @@
+import { randomBytes } from "node:crypto";
+import { crc32 as nativeCrc32 } from "node:zlib";
+import { expect, test, vi } from "vitest";
+import { crc32 } from "./crc32.js";
+
+vi.mock("node:zlib", async (importOriginal) => {
+  const original = await importOriginal<object>();
+  return { ...original, default: { ...original, crc32: undefined } };
+});
+
+test.each([0, 1, 200_000])("without zlib's crc32, %i bytes have the same checksum", (length) => {
+  const bytes = randomBytes(length + 3).subarray(3);
+  expect(crc32(bytes)).toBe(nativeCrc32(bytes));
+});
