@@ -102,6 +102,8 @@ export function fileWriter(descriptor: number): WriteLine {
 
 function isFile(): boolean {
   if (process.stdout.isTTY) return false;
+  // On Windows a write to a pipe blocks too, and `fstat` fails for some inherited handles.
+  if (process.platform === "win32") return true;
   const stats = fstatSync(STANDARD_OUTPUT);
   return !stats.isFIFO() && !stats.isSocket();
 }
