@@ -120,7 +120,13 @@ function bearsLatePieces(count: number): boolean {
       isCut = true;
     },
   };
-  const acts = { destroyed: false, respond: NOTHING, resume: NOTHING, end: NOTHING };
+  const acts = {
+    destroyed: false,
+    respond: NOTHING,
+    pause: NOTHING,
+    resume: NOTHING,
+    end: NOTHING,
+  };
   const stream = Object.assign(new EventEmitter(), acts);
   const unfinished = new CallerShares(MIB, NOTHING);
   const reading = { maxBytes: 1, unfinished };
