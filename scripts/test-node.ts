@@ -1,7 +1,7 @@
 // `npm run test:node [-- VERSION...]`: runs the tests on other versions of Node, by default 22, 24
 // and the newest. A version is a number ("22", "24.1.0"), "newest", or "lowest": the lowest of each range
 // that `engines` in package.json names. With `--file PATH`, which can be given often, only the tests there
-// are run. `--simulations` runs the slow simulations instead.
+// are run. `--simulations` runs the slow simulations instead, and `--smoke` the smoke tests, which need no Vitest.
 //
 // The versions come from npm's node-<platform>-<arch> packages, which carry the program itself and
 // need no install script. They are kept in .cache/node.
@@ -13,6 +13,8 @@ import { parseArgs } from "node:util";
 import { minVersion } from "semver";
 import { findRelease, install } from "./other-node.js";
 
+const VITEST = [join("node_modules", "vitest", "vitest.mjs"), "run"];
+const SMOKE = ["--test-reporter=spec", "test/platforms/smoke.js"];
 const PROJECTS = ["tests", "isolated", "worker", "long"].map((name) => `--project=${name}`);
 const SIMULATIONS = ["--project=simulations", "--maxWorkers=2"];
 
@@ -28,8 +30,7 @@ function versionsOf(asked: string): string[] {
 /** Runs the tests; programs that they start as "node" are this Node too. */
 function runTests(program: string, args: readonly string[]): boolean {
   const path = [dirname(program), process.env["PATH"] ?? ""].join(delimiter);
-  const vitest = join("node_modules", "vitest", "vitest.mjs");
-  const run = spawnSync(program, [vitest, "run", ...args], {
+  const run = spawnSync(program, args, {
     stdio: "inherit",
     env: { ...process.env, PATH: path },
   });
@@ -40,9 +41,11 @@ const { values, positionals: asked } = parseArgs({
   options: {
     file: { type: "string", multiple: true, default: [] },
     simulations: { type: "boolean" },
+    smoke: { type: "boolean" },
   },
   allowPositionals: true,
 });
+const projects = values.simulations ? SIMULATIONS : PROJECTS;
 const failed: string[] = [];
 try {
   const wanted = asked.length > 0 ? asked : ["22", "24", "newest"];
@@ -50,7 +53,7 @@ try {
     const release = await findRelease(version);
     const program = await install(release);
     console.log(`\nThe tests on Node ${release}:`);
-    if (!runTests(program, [...(values.simulations ? SIMULATIONS : PROJECTS), ...values.file])) {
+    if (!runTests(program, values.smoke ? SMOKE : [...VITEST, ...projects, ...values.file])) {
       failed.push(release);
     }
   }

@@ -1,0 +1,32 @@
+// `npm run test:wine`: runs the smoke tests with the Windows build of Node.js, under Wine. That Node.js comes from
+// conda-forge, and is kept in .cache. The package is built on Linux, because esbuild does not run under Wine 8.
+
+import { spawnSync } from "node:child_process";
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+
+const NODE_FOLDER = resolve(".cache/node-windows");
+const NODE = `${NODE_FOLDER}/node.exe`;
+const LOG = ".cache/wine.log";
+const env = { ...process.env, WINEPREFIX: resolve(".cache/wine"), WINEDEBUG: "-all" };
+
+/** Exits if the program fails. Its output passes through a file, because Node.js under Wine cannot open a pipe of Linux. */
+function run(program: string, ...args: readonly string[]): void {
+  console.log(program, ...args);
+  const log = openSync(LOG, "w");
+  const { error, status } = spawnSync(program, args, { env, stdio: ["ignore", log, log] });
+  closeSync(log);
+  process.stdout.write(readFileSync(LOG));
+  if (error !== undefined)
+    console.error(`${program} cannot be run (${error.message}): install it.`);
+  if (status !== 0) process.exit(1);
+}
+
+mkdirSync(".cache", { recursive: true });
+if (!existsSync(NODE)) {
+  const source = ["--platform=win-64", "--override-channels", "--channel=conda-forge"];
+  run("micromamba", "create", "--yes", "--quiet", "--prefix", NODE_FOLDER, ...source, "nodejs=22");
+}
+// Node.js refuses Windows 7, which is Wine's default.
+run("wine", "winecfg", "-v", "win10");
+run("wine", NODE, "--test-reporter=spec", "test/platforms/smoke.js");
