@@ -3,6 +3,7 @@
 
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
+import { backoffMs } from "../base/core/random.js";
 import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -126,7 +127,7 @@ export class MapWaits {
   async #fetch(id: MapId, task: Task): Promise<void> {
     const { mesh, maps, join } = this.#context;
     const isSupplied = (): boolean => mesh.run((now) => maps.isSupplied(now));
-    for (let waitMs = FIRST_ARRIVAL_MS; ; ) {
+    for (let attempt = 1; ; ) {
       const held = this.#holds(id);
       const hadJoined = join.hasJoined();
       const heads = await this.#askAll(task, id, []);
@@ -139,8 +140,9 @@ export class MapWaits {
         this.#supplied = undefined;
       });
       await this.#supplied;
+      const waitMs = backoffMs(attempt, { baseMs: FIRST_ARRIVAL_MS, maxMs: Infinity });
       if (await this.arrives(() => this.#hasReached(id, heads), waitMs)) return;
-      waitMs *= 2;
+      attempt += 1;
     }
   }
 

@@ -1,6 +1,7 @@
 // Asks the members that matter with a request, and again after a failure, until each has answered.
 
 import type { FailureReason } from "../base/core/errors.js";
+import { backoffMs } from "../base/core/random.js";
 import { noConfirmation, type WaitOptions, Waits } from "../base/waits.js";
 import type { Spares } from "../mesh/core/confirmation.js";
 import { ConfirmationTally } from "../mesh/core/confirmation.js";
@@ -8,8 +9,7 @@ import type { Feature, FeatureContext } from "../mesh/feature.js";
 import type { Reply } from "./core/question-target.js";
 import type { Requests } from "./requests.js";
 
-const FIRST_RETRY_MS = 20;
-const MAX_RETRY_MS = 1_000;
+const RETRY_BACKOFF = { baseMs: 20, maxMs: 1_000 };
 
 /** What to ask, and whom. */
 export interface MembersQuestion {
@@ -56,7 +56,7 @@ export class AskMembers implements Feature {
     /** The generations of the members that are asked, or that wait for a retry. */
     const asked = new Map<string, number | undefined>();
     const cancels: (() => void)[] = [];
-    let [answers, retryMs] = [0, FIRST_RETRY_MS];
+    let [answers, retries] = [0, 0];
     const askAgain = (address: string): void => {
       asked.delete(address);
       this.#waits.lookSoon();
@@ -64,8 +64,8 @@ export class AskMembers implements Feature {
     const onReply = (reply: Reply): void => {
       const { from } = reply;
       if (!isSettled(reply, question)) {
-        cancels.push(environment.setTimer(() => askAgain(from), retryMs));
-        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS);
+        retries += 1;
+        cancels.push(environment.setTimer(() => askAgain(from), backoffMs(retries, RETRY_BACKOFF)));
         return;
       }
       if (reply.type === "answered") answers += 1;

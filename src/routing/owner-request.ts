@@ -2,6 +2,7 @@
 
 import { onAbort } from "../base/abort-listeners.js";
 import { GossipError } from "../base/core/errors.js";
+import { backoffMs } from "../base/core/random.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { WaitOptions } from "../base/waits.js";
 import { checkTimeout, type RequestOptions } from "../requests/requests.js";
@@ -32,8 +33,7 @@ type Ask<Answer> = (
 ) => Promise<Answer>;
 
 /** After a refusal the two member lists differ, usually for milliseconds. The pause doubles with each retry. */
-const FIRST_PAUSE_MS = 25;
-const MAX_PAUSE_MS = 1_000;
+const RETRY_BACKOFF = { baseMs: 25, maxMs: 1_000 };
 
 /** Asks the owner until one answers or the timeout ends. */
 export async function askOwner<Answer>(
@@ -44,7 +44,7 @@ export async function askOwner<Answer>(
   const { signal, idempotent = false } = options;
   const endsAtMs = source.now() + checkTimeout(options.timeoutMs);
   let fault: GossipError | undefined;
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+  for (let attempt = 1; ; attempt += 1) {
     signal?.throwIfAborted();
     const leftMs = Math.ceil(endsAtMs - source.now());
     const owner = source.owner();
@@ -60,6 +60,7 @@ export async function askOwner<Answer>(
         fault = error;
       }
     }
+    const pauseMs = backoffMs(attempt, RETRY_BACKOFF);
     const timeoutMs = Math.max(0, Math.min(pauseMs, endsAtMs - source.now()));
     await source
       .waitFor(() => source.owner() !== owner, { signal, timeoutMs })

@@ -3,6 +3,7 @@
 import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
+import { backoffMs } from "../base/core/random.js";
 import { thrownText } from "../base/core/thrown.js";
 import { pause } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -15,8 +16,7 @@ import {
 } from "./shard-groups.js";
 import type { ShardHost } from "./shard-host.js";
 
-const FIRST_RESTART_MS = 100;
-const MAX_RESTART_MS = 30_000;
+const RESTART_BACKOFF = { baseMs: 100, maxMs: 30_000 };
 /** A run that has lasted this long ends the report of the fault before it. */
 const STEADY_MS = 5_000;
 
@@ -126,18 +126,14 @@ class Runner {
   async #runUntilEnd(): Promise<void> {
     const { environment } = this.#parts;
     const { signal } = this.#ending;
-    for (
-      let pauseMs = FIRST_RESTART_MS;
-      !signal.aborted;
-      pauseMs = Math.min(2 * pauseMs, MAX_RESTART_MS)
-    ) {
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
       const startedAtMs = environment.now();
       const tenure = this.#newTenure();
       if (tenure !== undefined) await tenure.acquire(signal);
       if (!signal.aborted) await this.#runOnce(tenure);
       await tenure?.release(this.#parts.stopped);
-      if (environment.now() - startedAtMs > MAX_RESTART_MS) pauseMs = FIRST_RESTART_MS;
-      await pause(environment, pauseMs, signal);
+      if (environment.now() - startedAtMs > RESTART_BACKOFF.maxMs) attempt = 1;
+      await pause(environment, backoffMs(attempt, RESTART_BACKOFF), signal);
     }
   }
 
@@ -177,7 +173,11 @@ class Runner {
       if (!signal.aborted) {
         faults.add("SHARD_FAILED", "the function failed, and starts again", 0, cause);
         this.#setFault(`the function failed: ${thrownText(cause)}`);
-        host.onRunFailed(cause, startedAtMs, environment.now() - startedAtMs > MAX_RESTART_MS);
+        host.onRunFailed(
+          cause,
+          startedAtMs,
+          environment.now() - startedAtMs > RESTART_BACKOFF.maxMs,
+        );
       } else if (!isAbort(cause, signal))
         faults.add("SHARD_FAILED", "the function failed as it ended", 0, cause);
     }

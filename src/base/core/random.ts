@@ -11,11 +11,11 @@ export function randomIndex(end: number, random: Random): number {
 }
 
 /**
- * The delay before attempt number `attempt` (from 1). It doubles up to the maximum and is jittered over its upper half,
- * so that peers that failed together do not retry together.
+ * The delay before attempt number `attempt` (from 1). It doubles up to the maximum. With `random` it is jittered over
+ * its upper half, so that peers that failed together do not retry together.
  */
-export function backoffMs(attempt: number, range: BackoffRange, random: Random): number {
+export function backoffMs(attempt: number, range: BackoffRange, random?: Random): number {
   const doublings = Math.min(attempt - 1, 30);
   const fullMs = Math.min(range.maxMs, range.baseMs * 2 ** doublings);
-  return fullMs / 2 + (random() * fullMs) / 2;
+  return random === undefined ? fullMs : fullMs / 2 + (random() * fullMs) / 2;
 }

@@ -2,6 +2,7 @@
 // each acknowledgement returns along the path on which the request first arrived.
 
 import { setLatest } from "../../base/core/latest-entries.js";
+import { backoffMs } from "../../base/core/random.js";
 import type { Spares } from "../../mesh/core/confirmation.js";
 import { ConfirmationTally } from "../../mesh/core/confirmation.js";
 import type { Batching } from "./batching.js";
@@ -9,10 +10,9 @@ import type { RegistryContext } from "./registry-context.js";
 import { type AcksFrame, type ConfirmFrame, type Head, headLists } from "./registry-frames.js";
 import type { RegistryLinks } from "./registry-links.js";
 
-const FIRST_RETRY_MS = 100;
+const RETRY_BACKOFF = { baseMs: 100, maxMs: 2_000 };
 /** While the registry is busy, acknowledgements wait for a batch at each hop. */
 const BUSY_RETRY_PAUSES = 25;
-const MAX_RETRY_MS = 2_000;
 
 /** Called when a confirmation is complete. */
 export type OnConfirmed = (now: number) => void;
@@ -71,7 +71,7 @@ export class Confirmations {
   #queued = new Set<Waiter>();
   #mayBegin = true;
   #seq = 0;
-  #retryMs = FIRST_RETRY_MS;
+  #attempts = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
   /** When we last asked, or got an acknowledgement that was missing. */
   #progressAtMs = 0;
@@ -176,7 +176,7 @@ export class Confirmations {
     });
     this.#queued = new Set();
     this.#seq = commit().seq;
-    this.#retryMs = FIRST_RETRY_MS;
+    this.#attempts = 0;
     this.#mayBegin = false;
     this.#isDue = true;
     this.#ask(!links.reachesAll, now);
@@ -244,7 +244,7 @@ export class Confirmations {
   #retry(now: number): void {
     const stalledAtMs = this.#progressAtMs + BUSY_RETRY_PAUSES * this.#parts.batching.pauseMs(now);
     if (now >= stalledAtMs || !this.#parts.batching.isBusy(now)) this.#ask(true, now);
-    else this.#retryAtMs = Math.min(stalledAtMs, now + FIRST_RETRY_MS);
+    else this.#retryAtMs = Math.min(stalledAtMs, now + RETRY_BACKOFF.baseMs);
   }
 
   #ask(isRelayed: boolean, now: number): void {
@@ -255,8 +255,8 @@ export class Confirmations {
     for (const linkId of links.used.keys()) {
       context.send(linkId, { type: "registry-confirm", head, round: this.#round, isRelayed });
     }
-    this.#retryAtMs = now + this.#retryMs;
-    this.#retryMs = Math.min(2 * this.#retryMs, MAX_RETRY_MS);
+    this.#attempts += 1;
+    this.#retryAtMs = now + backoffMs(this.#attempts, RETRY_BACKOFF);
   }
 
   #passOn(asker: string, now: number): void {

@@ -12,7 +12,7 @@ import { ShardConflicts } from "./shard-conflicts.js";
 import { CANDIDATES_TABLE, isHeld } from "./shard-entries.js";
 import type { ClaimRef, Parcel, Slot } from "./shard-slot.js";
 import type { ClaimsContext } from "./shard-slots.js";
-import { FIRST_RETRY_MS, ShardSlots } from "./shard-slots.js";
+import { ShardSlots } from "./shard-slots.js";
 
 /** Bounds the memory of a mass move. */
 const MAX_MOVING_BYTES = 64 * 1_024 * 1_024;
@@ -380,7 +380,7 @@ export class ShardClaims {
   #openWith(slot: Slot, state: Uint8Array | undefined, now: number): void {
     slot.source = undefined;
     slot.parcel = this.#slots.newParcel(state);
-    slot.retryMs = FIRST_RETRY_MS;
+    slot.retries = 0;
     this.#slots.open(slot, now);
   }
 

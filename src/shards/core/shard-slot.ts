@@ -37,7 +37,7 @@ export interface Slot {
   source?: (ClaimRef & { cancel(): void }) | undefined;
   /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
   taker?: ClaimRef;
-  retryMs: number;
+  retries: number;
   origin?: Origin | undefined;
   fault?: string | undefined;
   /** Why a singleton's function does not run although its shard is open. */

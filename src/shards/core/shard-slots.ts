@@ -1,12 +1,13 @@
 // The claims of one member in one group: their stages, and what the registry says of them.
 
+import { backoffMs } from "../../base/core/random.js";
 import type { CandidateContext } from "./shard-candidate.js";
 import { ShardCandidate } from "./shard-candidate.js";
 import type { Claim, ClaimState, Origin } from "./shard-entries.js";
 import { CLAIMS_TABLE, claimKey, encodeClaim } from "./shard-entries.js";
 import type { ClaimRef, CloseReason, Parcel, Slot } from "./shard-slot.js";
 
-export const FIRST_RETRY_MS = 25;
+const FIRST_RETRY_MS = 25;
 
 /** The work that the protocol asks for. No method may call back before it returns. */
 export interface ClaimsContext extends CandidateContext {
@@ -53,7 +54,7 @@ export class ShardSlots {
   claim(shard: number, now: number): void {
     this.#lastId += 1;
     const round = this.candidate.nextRound();
-    const slot: Slot = { shard, id: this.#lastId, stage: "wanted", round, retryMs: FIRST_RETRY_MS };
+    const slot: Slot = { shard, id: this.#lastId, stage: "wanted", round, retries: 0 };
     this.all.set(shard, slot);
     this.enter(slot, "wanted", now);
   }
@@ -96,8 +97,9 @@ export class ShardSlots {
   }
 
   retryLater(slot: Slot, maxMs: number, now: number): void {
-    this.retryAtMs.set(slot.shard, now + slot.retryMs);
-    slot.retryMs = Math.min(2 * slot.retryMs, maxMs);
+    slot.retries += 1;
+    const delayMs = backoffMs(slot.retries, { baseMs: FIRST_RETRY_MS, maxMs });
+    this.retryAtMs.set(slot.shard, now + delayMs);
   }
 
   newParcel(state: Uint8Array | undefined): Parcel {

@@ -1,5 +1,7 @@
 // Decides when a member whose application keeps failing lets other candidates take its work.
 
+import { backoffMs } from "../../base/core/random.js";
+
 /** Failures must last this long, so that a short fault moves nothing. */
 const FAILING_MS = 3_000;
 const FIRST_ASIDE_MS = 30_000;
@@ -9,7 +11,8 @@ const MAX_ASIDE_MS = 600_000;
 export class StepAside {
   /** Until when the member counts as broken. */
   untilMs = Number.NEGATIVE_INFINITY;
-  #asideMs = FIRST_ASIDE_MS;
+  #firstMs = FIRST_ASIDE_MS;
+  #attempts = 0;
   /** By shard: when the first of its consecutive failed attempts began. */
   readonly #failingSinceMs = new Map<number, number>();
 
@@ -28,8 +31,9 @@ export class StepAside {
   begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;
     const isRelapse = now < this.untilMs + MAX_ASIDE_MS;
-    this.#asideMs = isRelapse ? Math.min(2 * this.#asideMs, MAX_ASIDE_MS) : firstMs;
-    this.untilMs = now + this.#asideMs;
+    if (!isRelapse) this.#firstMs = firstMs;
+    this.#attempts = isRelapse ? this.#attempts + 1 : 1;
+    this.untilMs = now + backoffMs(this.#attempts, { baseMs: this.#firstMs, maxMs: MAX_ASIDE_MS });
     this.#failingSinceMs.clear();
   }
 }

@@ -1,5 +1,6 @@
 // Repairs holes in logs: decides which neighbour to ask, and when to give up. Each repair covers a whole range.
 
+import { backoffMs } from "../../base/core/random.js";
 import type { HeldLog } from "./log-table.js";
 import { inFrames, type LogId, type TopicRequest } from "./topic-frames.js";
 import type { LogProgress, TopicLink } from "./topic-links.js";
@@ -176,7 +177,7 @@ export class TopicRepair {
     // On a slow link the answer waits behind earlier messages, and each request makes the sender start again.
     const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
     const timeoutMs = Math.max(
-      ANSWER_TIMEOUT_MS * 2 ** doublings,
+      backoffMs(1 + doublings, { baseMs: ANSWER_TIMEOUT_MS, maxMs: Infinity }),
       now < this.#busyUntilMs ? BUSY_ANSWER_TIMEOUT_MS : 0,
     );
     if (now < heardAtMs + timeoutMs) {

@@ -4,6 +4,7 @@
 import type { HostAndPort } from "../../base/core/address.js";
 import { callerAt } from "../../base/core/caller-accounts.js";
 import { setLatest } from "../../base/core/latest-entries.js";
+import { backoffMs } from "../../base/core/random.js";
 import { RateLimit } from "../../base/core/rate-limit.js";
 
 type Endpoint = Pick<HostAndPort, "host" | "port">;
@@ -116,5 +117,5 @@ export class DialBudget {
 /** A port's backoff after this number of consecutive attempts. */
 function restMs(attempts: number, free: number): number {
   if (attempts < free) return 0;
-  return Math.min(LONGEST_REST_MS, FIRST_REST_MS * 2 ** (attempts - free));
+  return backoffMs(attempts - free + 1, { baseMs: FIRST_REST_MS, maxMs: LONGEST_REST_MS });
 }

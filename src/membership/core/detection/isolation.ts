@@ -3,7 +3,7 @@
 
 import type { NativeTiming } from "../../../base/core/native-timing.js";
 import { ISOLATION_PAUSE_MS } from "../../../base/core/native-timing.js";
-import { type Random, randomIndex } from "../../../base/core/random.js";
+import { backoffMs, type Random, randomIndex } from "../../../base/core/random.js";
 import type { LinkTable } from "../links/link-table.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
@@ -35,11 +35,10 @@ export class Isolation {
   #portProbedAtMs = Number.NEGATIVE_INFINITY;
   #heardAtMs = Number.NEGATIVE_INFINITY;
   #askAtMs = Number.NEGATIVE_INFINITY;
-  #pauseMs: number;
+  #attempts = 0;
 
   constructor(context: IsolationContext) {
     this.#context = context;
-    this.#pauseMs = context.timing.probeTimeoutMs;
   }
 
   /** A request that we sent at `sentAtMs` was answered in time. */
@@ -90,10 +89,11 @@ export class Isolation {
   /** Probes a few members, linked ones first, at growing intervals. */
   askOthers(now: number): void {
     const { table, random, probe, timing } = this.#context;
-    if (this.isProven(now)) this.#pauseMs = timing.probeTimeoutMs;
+    if (this.isProven(now)) this.#attempts = 0;
     if (now < this.#askAtMs) return;
-    this.#askAtMs = now + this.#pauseMs;
-    this.#pauseMs = Math.min(2 * this.#pauseMs, ISOLATION_PAUSE_MS);
+    const range = { baseMs: timing.probeTimeoutMs, maxMs: ISOLATION_PAUSE_MS };
+    this.#attempts += 1;
+    this.#askAtMs = now + backoffMs(this.#attempts, range);
     const candidates = this.answering();
     const others = Array.from(table.entries())
       .filter(({ address, record }) => record.status === "live" && address !== table.own.address)

@@ -9,6 +9,7 @@ import {
   REJOIN_BACKOFF_BASE_MS,
   REJOIN_BACKOFF_MEMORY_MS,
 } from "../../../base/core/native-timing.js";
+import { backoffMs } from "../../../base/core/random.js";
 
 /** One bad round cancels the progress of this many good ones. */
 const UNSOUND_COST = 2;
@@ -37,11 +38,8 @@ export class RejoinBackoff {
     this.#isConfirmed = false;
     this.#failures = this.#failures.filter((atMs) => now - atMs < REJOIN_BACKOFF_MEMORY_MS);
     const repeated = this.#failures.length;
-    if (repeated === 0) this.#durationMs = 0;
-    else {
-      const durationMs = REJOIN_BACKOFF_BASE_MS * 2 ** (repeated - 1);
-      this.#durationMs = Math.min(MAX_REJOIN_BACKOFF_MS, durationMs);
-    }
+    const range = { baseMs: REJOIN_BACKOFF_BASE_MS, maxMs: MAX_REJOIN_BACKOFF_MS };
+    this.#durationMs = repeated === 0 ? 0 : backoffMs(repeated, range);
     this.#soundSinceMs = undefined;
   }
 
