@@ -159,6 +159,13 @@ groups:
         annotations:
           summary: "The store {{ $labels.store }} refuses writes at {{ $labels.instance }}"
           action: Raise maxBytes, add holders, or give keys a lifetime.
+      - alert: GossipStoreCallsFail
+        expr: sum by (job, namespace, cluster, store, reason) (increase(gossip_store_failed_calls_total[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Calls to the store {{ $labels.store }} fail: {{ $labels.reason }}"
+          action: Read the application's errors, which name the member that was awaited, and run gossip doctor.
       - alert: GossipStoreJournalStale
         expr: gossip_store_journal_stale > 0
         for: 1m

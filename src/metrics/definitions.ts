@@ -1,6 +1,6 @@
 // Which metrics there are, and of which of a peer's figures each is made.
 
-import type { HistogramFigures } from "../base/core/histogram.js";
+import { addedUp, Histogram, type HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";
 import type { Peer } from "../peer/peer.js";
 import { stoppedShards } from "../shards/shard-stats.js";
@@ -10,7 +10,10 @@ import type { TopicStats } from "../topics/topic-stats.js";
 import { OTHER_NAMES } from "./name-labels.js";
 
 /** A value with what tells it from the others of its metric. */
-type Sample = readonly [labels: Readonly<Record<string, string>>, value: number];
+export type Sample<Value = number> = readonly [
+  labels: Readonly<Record<string, string>>,
+  value: Value,
+];
 
 /** What metrics are read from. */
 export type MeasuredPeer = Pick<
@@ -130,6 +133,16 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   byShare("hits_total", "Reads by this peer that found a value", "hits"),
   byShare("misses_total", "Reads by this peer that found none", "misses"),
+  byShare("near_cache_hits_total", "Reads that this peer's near cache answered", "nearCacheHits"),
+  metric(
+    "counter",
+    "store_failed_calls_total",
+    "Calls by this peer that timed out or were refused",
+    ["store", "reason"],
+    readFailedCalls,
+  ),
+  byShare("moved_shards_total", "Shards that this peer took over", "movedShards"),
+  byShare("moved_bytes_total", "Size of the copies that this peer sent to others", "movedBytes"),
   byShare("writes_total", "Writes and deletes by this peer", "writes"),
   highestShare(
     "evicting",
@@ -261,17 +274,22 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
 export const HISTOGRAM_DEFINITIONS: readonly {
   readonly name: string;
   readonly help: string;
-  read(stats: PeerStats): HistogramFigures;
+  read(peer: MeasuredPeer): readonly Sample<HistogramFigures>[];
 }[] = [
   {
     name: "gossip_round_trip_seconds",
     help: "Round-trip time of probes on open links, and of legacy calls",
-    read: (stats) => stats.roundTrips,
+    read: (peer) => [[{}, peer.stats().roundTrips]],
   },
   {
     name: "gossip_arrival_seconds",
     help: "Age of updates on arrival",
-    read: (stats) => stats.arrivals,
+    read: (peer) => [[{}, peer.stats().arrivals]],
+  },
+  {
+    name: "gossip_store_call_seconds",
+    help: "Duration of this peer's calls to the store",
+    read: readCallDurations,
   },
 ];
 
@@ -402,6 +420,25 @@ function samplesBy(
 function readSnapshotAge(peer: MeasuredPeer): Sample[] {
   const { snapshotAgeMs } = peer.stats();
   return snapshotAgeMs === undefined ? [] : [[{}, snapshotAgeMs / 1_000]];
+}
+
+/** Stores that share a label give several samples, which the counter adds up. */
+function readFailedCalls(peer: MeasuredPeer): Sample[] {
+  const samples: Sample[] = [[{ store: OTHER_NAMES, reason: "full" }, 0]];
+  for (const { name: store, calls } of peer.storeStats()) {
+    for (const [reason, count] of Object.entries(calls?.failures ?? {}))
+      samples.push([{ store, reason }, count]);
+  }
+  return samples;
+}
+
+function readCallDurations(peer: MeasuredPeer): Sample<HistogramFigures>[] {
+  const sums = new Map([[OTHER_NAMES, new Histogram().figures]]);
+  for (const { name, calls } of peer.storeStats()) {
+    const sum = sums.get(name);
+    if (calls !== undefined) sums.set(name, sum ? addedUp(sum, calls.durations) : calls.durations);
+  }
+  return Array.from(sums, ([store, figures]) => [{ store }, figures]);
 }
 
 function readUnavailable(peer: MeasuredPeer): Sample[] {

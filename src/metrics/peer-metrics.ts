@@ -12,6 +12,7 @@ import {
   METRIC_DEFINITIONS,
   type MeasuredPeer,
   type MetricDefinition,
+  type Sample,
 } from "./definitions.js";
 import { withDeprecatedMetrics } from "./deprecated.js";
 import { NameLabels } from "./name-labels.js";
@@ -35,7 +36,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
     register(registry, definition, measured);
   }
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
-    registry.registerMetric(new ReadHistogram(name, help, () => read(measured.stats())));
+    registry.registerMetric(new ReadHistogram(name, help, () => read(measured)));
   }
   const { eventLoopDelayMs } = knownOptions(
     "peerMetrics",
@@ -103,9 +104,9 @@ function register(registry: Registry, definition: MetricDefinition, peer: Measur
 class ReadHistogram extends Histogram {
   readonly #name: string;
   readonly #help: string;
-  readonly #read: () => HistogramFigures;
+  readonly #read: () => readonly Sample<HistogramFigures>[];
 
-  constructor(name: string, help: string, read: () => HistogramFigures) {
+  constructor(name: string, help: string, read: () => readonly Sample<HistogramFigures>[]) {
     super({ name, help, registers: [] });
     this.#name = name;
     this.#help = help;
@@ -114,23 +115,31 @@ class ReadHistogram extends Histogram {
 
   /** What a registry asks for, whatever it makes of it; get() of the library is built on it. */
   async getForPromString() {
-    const { boundsMs, counts, sumMs, count } = this.#read();
+    const values = this.#read().flatMap((sample) => this.#seriesOf(sample));
+    return { name: this.#name, help: this.#help, type: "histogram", values, aggregator: "sum" };
+  }
+
+  #seriesOf([labels, { boundsMs, counts, sumMs, count }]: Sample<HistogramFigures>): object[] {
+    const series = (
+      suffix: string,
+      value: number,
+      bound: { le?: number | string } = {},
+    ): object => ({
+      metricName: `${this.#name}_${suffix}`,
+      labels: { ...labels, ...bound },
+      sharedLabels: {},
+      value,
+    });
     let below = 0;
     const buckets = boundsMs.map((boundMs, index) => {
       below += counts[index] ?? 0;
-      const labels = { le: boundMs / MS_PER_SECOND };
-      return { metricName: `${this.#name}_bucket`, labels, sharedLabels: {}, value: below };
+      return series("bucket", below, { le: boundMs / MS_PER_SECOND });
     });
-    const part = (suffix: string, labels: { le?: string }, value: number) => {
-      return { metricName: `${this.#name}_${suffix}`, labels, sharedLabels: {}, value };
-    };
-    const last = part("bucket", { le: "+Inf" }, count);
-    const values = [
+    return [
       ...buckets,
-      last,
-      part("sum", {}, sumMs / MS_PER_SECOND),
-      part("count", {}, count),
+      series("bucket", count, { le: "+Inf" }),
+      series("sum", sumMs / MS_PER_SECOND),
+      series("count", count),
     ];
-    return { name: this.#name, help: this.#help, type: "histogram", values, aggregator: "sum" };
   }
 }

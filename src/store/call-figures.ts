@@ -1,5 +1,6 @@
 // Counts the calls of this peer to one store.
 
+import type { HistogramFigures } from "../base/core/histogram.js";
 import { Histogram } from "../base/core/histogram.js";
 import type { Operation } from "./core/model/operation.js";
 import { OPERATIONS } from "./core/model/operation.js";
@@ -30,7 +31,11 @@ export class CallFigures {
   /** Of answered and timed-out calls. A read from this member's memory counts as 0. */
   readonly durations = new Histogram();
   /** Each reason is there from the start, so that an alert sees its first rise. */
-  readonly failures = new Map(FAILURE_REASONS.map((reason) => [reason, 0]));
+  readonly #failures = new Map(FAILURE_REASONS.map((reason) => [reason, 0]));
+
+  get summary(): { failures: Record<string, number>; durations: HistogramFigures } {
+    return { failures: Object.fromEntries(this.#failures), durations: this.durations.figures };
+  }
 
   onAnswered({ name }: Operation, { value }: Answer): void {
     if (name === "get" && value === undefined) this.misses += 1;
@@ -39,6 +44,6 @@ export class CallFigures {
   }
 
   onFailed(reason: FailureReason): void {
-    this.failures.set(reason, (this.failures.get(reason) ?? 0) + 1);
+    this.#failures.set(reason, (this.#failures.get(reason) ?? 0) + 1);
   }
 }

@@ -1,6 +1,7 @@
 // The stores of one peer: hands frames and changes of the registry to each, and reports their figures.
 
 import { knownOptions } from "../base/call-options.js";
+import type { HistogramFigures } from "../base/core/histogram.js";
 import { warnOnce } from "../base/logger.js";
 import { UNLIMITED_MEMORY } from "../base/process-memory.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -14,6 +15,8 @@ import { groupText } from "../shards/shard-faults.js";
 import { checkFunction } from "../shards/shard-groups.js";
 import { storeCodec } from "./codec/store-codec.js";
 import { BlockedMembers, SILENT_TABLE } from "./core/cluster/blocked-members.js";
+import type { Exclusion } from "./core/cluster/exclusion.js";
+import { exclusionOf } from "./core/cluster/exclusion.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -21,9 +24,11 @@ import {
   PROBATION_TABLE,
   SHORTAGES_TABLE,
   StoreDirectory,
+  storeNameIn,
 } from "./core/cluster/store-directory.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
+import { MoveReports } from "./move-reports.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
 import { StoreMember, silenceMsOf } from "./store-member.js";
@@ -32,11 +37,10 @@ import type { StoreShare } from "./store-share.js";
 import { shareOf } from "./store-share.js";
 import { StoreValues } from "./store-values.js";
 import type { MemberContext, StoresContext } from "./stores-context.js";
+import { MAX_UNOPENED_STORES } from "./stores-context.js";
 
 /** Each shard costs claims and frames in every move, so more would slow failovers and deploys. */
 const SHARD_COUNT = 64;
-/** Bounds what other members can make this one keep, or look for on its disk. */
-const MAX_UNOPENED_STORES = 256;
 const OPTIONS = [
   "schema",
   "codec",
@@ -65,12 +69,20 @@ export interface StoreStats {
   readonly shardsWithoutBackup: number;
   /** This member's part; undefined if it has not opened the store, and keeps no copies for others. */
   readonly own: StoreShare | undefined;
+  /** This member's calls; absent if it has not opened the store. */
+  readonly calls?: {
+    /** The number of failed calls, by reason. */
+    readonly failures: Readonly<Record<string, number>>;
+    /** How long the calls took. */
+    readonly durations: HistogramFigures;
+  };
 }
 
 /** The stores that this peer has opened, or of which it keeps copies for others. */
 export class PeerStores implements Feature, Service<StoreFrame> {
   readonly timesOutAlone = true;
   readonly members = new Map<string, StoreMember>();
+  readonly moves: MoveReports;
   readonly #context: MemberContext;
   /** The stores whose journals this peer has looked for. */
   readonly #sought = new Set<string>();
@@ -127,7 +139,27 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     });
     const hasUrgentMove = (): boolean =>
       [...this.members.values()].some((member) => member.hasUrgentMove);
-    this.#context = { ...context, service: this, guard, blockedMembers, hasUrgentMove };
+    const exclusionIn = ({ candidates }: StoreDirectory): Exclusion =>
+      exclusionOf(
+        [...candidates.keys()],
+        context.mesh.context,
+        blockedMembers.silent,
+        context.hasMinMembersWithout,
+      );
+    this.#context = {
+      ...context,
+      service: this,
+      guard,
+      blockedMembers,
+      hasUrgentMove,
+      exclusionIn,
+    };
+    this.moves = new MoveReports({
+      ...context,
+      hasOpened: (name) => this.members.has(name),
+      directoryOf: (name) => this.#viewOf(name),
+      shardCountOf: (directory) => this.#shardCountOf(directory),
+    });
     context.mesh.add(this, storeCodec);
     context.registry.core.observe(JOURNALS_TABLE, (name, owner, _value, now) => {
       this.members.get(name)?.core.gate.onAnnouncement(owner, now);
@@ -182,13 +214,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   }
 
   stats(): StoreStats[] {
-    const { registry, shards } = this.#context;
+    const { registry } = this.#context;
     const own = [...this.members.values()].filter(hasShare).map(({ name }) => name);
     const names = new Set([...registry.core.keys(HOLDERS_TABLE), ...own]);
     return [...names].sort().map((name) => {
       const member = this.members.get(name);
-      const directory = member?.directory ?? this.#directoryOf(name);
-      const count = shards.directory.countOf(directory.group) ?? SHARD_COUNT;
+      const directory = this.#viewOf(name);
+      const count = this.#shardCountOf(directory);
       const states = Array.from({ length: count }, (_, shard) => directory.stateOf(shard));
       return {
         name,
@@ -197,6 +229,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
         closedShards: states.filter((state) => state === "closed").length,
         shardsWithoutBackup: states.filter((state) => state !== "backed").length,
         own: member && hasShare(member) ? shareOf(member) : undefined,
+        ...(member && member.role !== "heir" && { calls: member.caller.figures.summary }),
       };
     });
   }
@@ -224,6 +257,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     this.#isClosed = true;
     for (const member of this.members.values()) member.stop();
     this.members.clear();
+    this.moves.stop();
     this.#context.guard.stores.clear();
   }
 
@@ -247,9 +281,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   #add(name: string, shardCount?: number): StoreMember {
     const directory = this.#directoryOf(name);
-    const count =
-      shardCount ?? this.#context.shards.directory.countOf(directory.group) ?? SHARD_COUNT;
-    const member = new StoreMember(this.#context, directory, Math.min(count, SHARD_COUNT));
+    const count = shardCount ?? this.#shardCountOf(directory);
+    const member = new StoreMember(this.#context, directory, count);
     if (this.members.size === 0) this.#observe();
     this.members.set(name, member);
     member.run(() => member.onHoldersChanged());
@@ -273,6 +306,19 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     if (member?.role === "heir") await member.load();
   }
 
+  #shardCountOf({ group }: StoreDirectory): number {
+    return Math.min(this.#context.shards.directory.countOf(group) ?? SHARD_COUNT, SHARD_COUNT);
+  }
+
+  /** A store as it is now, whether or not this peer has opened it. */
+  #viewOf(name: string): StoreDirectory {
+    const member = this.members.get(name);
+    if (member !== undefined) return member.directory;
+    const directory = this.#directoryOf(name);
+    directory.setExclusion(this.#context.exclusionIn(directory));
+    return directory;
+  }
+
   #directoryOf(name: string): StoreDirectory {
     const { registry, shards, metadataOf } = this.#context;
     return new StoreDirectory(name, {
@@ -287,8 +333,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       Array.from(this.members.values(), (member) => ({ name: member.name, ...shareOf(member) })),
     );
     const { core: registry } = this.#context.registry;
-    const memberOf = (group = ""): StoreMember | undefined =>
-      group.startsWith("store/") ? this.members.get(group.slice("store/".length)) : undefined;
+    const memberOf = (group?: string): StoreMember | undefined =>
+      this.members.get(storeNameIn(group));
     registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
       if (value === undefined) this.members.get(name)?.onUnlisted(owner, now);
       this.members.get(name)?.onHoldersChanged();

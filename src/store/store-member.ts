@@ -8,7 +8,6 @@ import { Waits } from "../base/waits.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { ShardHost } from "../shards/shard-host.js";
 import { afterInput } from "../transport/host/environment.js";
-import { exclusionOf } from "./core/cluster/exclusion.js";
 import type { StoreHost, StoreRules } from "./core/cluster/store-context.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
@@ -198,16 +197,9 @@ export class StoreMember implements StoreState {
 
   /** A holder, a candidacy or the blocked members have changed. */
   onHoldersChanged(): void {
-    const { mesh, blockedMembers, hasMinMembersWithout } = this.#context;
     this.waits.lookSoon();
-    const holders = [...this.directory.candidates.keys()];
-    const exclusion = exclusionOf(
-      holders,
-      mesh.context,
-      blockedMembers.silent,
-      hasMinMembersWithout,
-    );
-    if (this.directory.setExclusion(exclusion)) this.onPlacementChanged();
+    if (this.directory.setExclusion(this.#context.exclusionIn(this.directory)))
+      this.onPlacementChanged();
     this.#haveHoldersChanged = true;
   }
 

@@ -23,6 +23,8 @@ export interface StoreShare {
   readonly hits: number;
   /** Its reads that found none. */
   readonly misses: number;
+  /** Its reads that its near cache answered. */
+  readonly nearCacheHits?: number;
   /** Its writes and deletes. */
   readonly writes?: number;
   /** Whether it makes room by evicting keys, which needs `"evict"` at all holders. */
@@ -33,6 +35,10 @@ export interface StoreShare {
   readonly refusedWrites: number;
   /** The shards that opened empty at this member, because all their copies were gone. */
   readonly lostShards: number;
+  /** The shards that it has taken over from another member, or from a disk. */
+  readonly movedShards?: number;
+  /** The size of the copies that it has sent to new holders and backups. */
+  readonly movedBytes?: number;
   /** `stale` while its disk fails or is too slow. */
   readonly journal?: "off" | "working" | "stale";
   /** The size of its journal's files. */
@@ -60,11 +66,14 @@ export function shareOf({
     heldShards: holder?.shardCount ?? 0,
     hits: caller.figures.hits,
     misses: caller.figures.misses,
+    nearCacheHits: core.cache.hitCount,
     writes: caller.figures.writes,
     isEvicting: shortage.evicts,
     evictions: holder?.eviction.count ?? 0,
     refusedWrites: holder?.budget.refusals ?? 0,
     lostShards: holder?.losses.shards ?? 0,
+    movedShards: holder?.takeovers ?? 0,
+    movedBytes: core.channels.pageBytes,
     journal: journal === undefined ? "off" : journalState,
     journalBytes: journal?.bytes ?? 0,
     awaitedJournals,

@@ -7,8 +7,13 @@ import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { BlockedMembers } from "./core/cluster/blocked-members.js";
+import type { Exclusion } from "./core/cluster/exclusion.js";
+import { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFolder } from "./disk/store-folder.js";
+
+/** Bounds what other members can make this one keep, watch, or look for on its disk. */
+export const MAX_UNOPENED_STORES = 256;
 
 export interface StoresContext extends FeatureContext {
   readonly registry: PeerRegistry;
@@ -31,4 +36,5 @@ export interface MemberContext extends StoresContext {
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;
   hasUrgentMove(): boolean;
+  exclusionIn(directory: StoreDirectory): Exclusion;
 }

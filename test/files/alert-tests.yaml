@@ -55,6 +55,8 @@ tests:
       - { series: 'gossip_store_shards_without_backup{job="well"}', values: 0x32 9 9 0x6 }
       - { series: 'gossip_store_refused_writes_total{job="sick"}', values: 0+1x40 }
       - { series: 'gossip_store_refused_writes_total{job="well"}', values: 3x40 }
+      - { series: 'gossip_store_failed_calls_total{job="sick"}', values: 0+1x40 }
+      - { series: 'gossip_store_failed_calls_total{job="well"}', values: 3x40 }
       - { series: 'gossip_store_fill_ratio{job="sick"}', values: 0.9x40 }
       - { series: 'gossip_store_evicting{job="sick"}', values: 0x40 }
       - { series: 'gossip_store_fill_ratio{job="well",store="sessions"}', values: 0.7x40 }
@@ -95,6 +97,7 @@ tests:
           - { labels: '{alertname="GossipStoreNearlyFull",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreShortOfMemory",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreFull",job="sick"}', value: 1 }
+          - { labels: '{alertname="GossipStoreCallsFail",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreJournalStale",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStoreWaitsForMembers",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipStateLost",job="sick"}', value: 1 }

@@ -5,8 +5,9 @@ import { hashOf, shardOf } from "../../src/store/core/model/store-frames.js";
 import { cluster, range, SHARDS } from "./support/stores.js";
 
 const memberOf = ({ peer }) => peer.runtime.features.stores.members.get("s");
+const callsAt = ({ peer }) => peer.storeStats()[0].calls;
 const failuresAt = (peer) =>
-  Object.fromEntries([...memberOf(peer).caller.figures.failures].filter(([, count]) => count > 0));
+  Object.fromEntries(Object.entries(callsAt(peer).failures).filter(([, count]) => count > 0));
 
 /** Two holders. The calls of the first end before it declares the second failed. */
 async function pair(options = {}) {
@@ -25,7 +26,7 @@ test("a timeout names the silent holder", async () => {
   sim.pause(other);
   await expect(run(store.get(otherKey))).rejects.toThrow(`waited for its holder ${other.address}`);
   expect(failuresAt(own)).toEqual({ "timeout-answer": 1 });
-  expect(memberOf(own).caller.figures.durations.figures.sumMs).toBeCloseTo(300, -1);
+  expect(callsAt(own).durations.sumMs).toBeCloseTo(300, -1);
 });
 
 test("a timeout names the silent backup", async () => {

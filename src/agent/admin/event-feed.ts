@@ -1,7 +1,6 @@
 // The event stream for watchers. Recent events are kept, so that a watcher can start with them or resume from a cursor.
 
 import { create } from "@bufbuild/protobuf";
-import type { PeerEvent } from "gossip/internal/peer.js";
 import {
   type Event,
   EventSchema,
@@ -17,12 +16,13 @@ import type { WatchBuffer } from "./watch-buffer.js";
 /** Yields events until the watcher disconnects. */
 export async function* watchEvents(
   log: WatchBuffer<LoggedEvent>,
-  { cursor, latest, pastOnly }: WatchEventsRequest,
+  { cursor, latest, pastOnly, withStores }: WatchEventsRequest,
   signal: AbortSignal,
 ): AsyncGenerator<WatchEventsResponse> {
+  const isWanted = ({ event }: LoggedEvent): boolean => withStores || event.type !== "store-moved";
   const known = log.positionOf(cursor);
   if (known === undefined && cursor !== "") yield gap(log, log.begin, 0);
-  const first = cursor === "" ? Math.max(log.begin, log.end - latest) : log.begin;
+  const first = cursor === "" ? startOfLatest(log, latest, isWanted) : log.begin;
   let position = known ?? first;
   const end = pastOnly ? log.end : Number.POSITIVE_INFINITY;
   while (!signal.aborted && position < end) {
@@ -37,9 +37,22 @@ export async function* watchEvents(
     if (event !== undefined) {
       position += 1;
       const cursor = log.cursorOf(position);
-      yield create(WatchEventsResponseSchema, { event: messageOf(event), cursor });
+      if (isWanted(event))
+        yield create(WatchEventsResponseSchema, { event: messageOf(event), cursor });
     } else if (log.isClosed && log.end <= position) return;
   }
+}
+
+/** The position from which the log has `count` wanted events, or all that it keeps. */
+function startOfLatest(
+  log: WatchBuffer<LoggedEvent>,
+  count: number,
+  isWanted: (event: LoggedEvent) => boolean,
+): number {
+  const positions = log
+    .since(log.begin)
+    .flatMap((event, index) => (isWanted(event) ? log.begin + index : []));
+  return positions[Math.max(0, positions.length - count)] ?? log.end;
 }
 
 /** The marker that replaces events that are no longer kept. */
@@ -59,14 +72,14 @@ function gap(
   });
 }
 
-type EventFields = Pick<Event, "type"> & Partial<Pick<Event, "reason" | "dropped">>;
+type EventFields = Pick<Event, "type"> & Partial<Pick<Event, "reason" | "dropped" | "state">>;
 
 function messageOf({ at, member, event, change }: LoggedEvent): Event {
   const told = member === undefined ? {} : { member: memberMessage(member) };
   return create(EventSchema, { at: timestampOf(at), ...told, ...fieldsOf(event), ...change });
 }
 
-function fieldsOf(event: PeerEvent): EventFields {
+function fieldsOf(event: LoggedEvent["event"]): EventFields {
   switch (event.type) {
     case "member-joined":
       return { type: EventType.JOINED };
@@ -84,6 +97,8 @@ function fieldsOf(event: PeerEvent): EventFields {
       return { type: EventType.REFUTED };
     case "peer-warned":
       return { type: EventType.WARNED, reason: event.message };
+    case "store-moved":
+      return { type: EventType.STORE_MOVED, state: event.kind, reason: event.message };
     case "events-dropped":
       return { type: EventType.DROPPED, dropped: event.count };
     default:

@@ -11,9 +11,16 @@ import {
 } from "gossip/internal/peer.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
+/** A failover, a hand-over or a recovery of a store has ended. */
+interface StoreEvent {
+  readonly type: "store-moved";
+  readonly kind: string;
+  readonly message: string;
+}
+
 /** An event, with the state of its member at that time. */
 export interface LoggedEvent {
-  readonly event: PeerEvent;
+  readonly event: PeerEvent | StoreEvent;
   readonly at: number;
   readonly member: MemberDetail | undefined;
   /** The member's new state, if the event changes whether or why it takes no work. */
@@ -71,6 +78,10 @@ export class EventLog {
   }
 
   async #follow(peer: Peer, logger: Logger): Promise<void> {
+    const stopListening = peer.runtime.features.stores.moves.listen(({ kind, message }) => {
+      const event = { type: "store-moved", kind, message } as const;
+      this.changes.append({ event, at: Date.now(), member: undefined });
+    });
     for await (const event of this.#source) {
       try {
         const member = "member" in event ? peer.detail(event.member.address) : undefined;
@@ -87,6 +98,7 @@ export class EventLog {
         logger.error({ type: event.type, reason }, `an event cannot be sent: ${reason}`);
       }
     }
+    stopListening();
     this.changes.close();
   }
 }

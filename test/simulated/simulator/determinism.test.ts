@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "0aba3788d8681b52 after 13173 steps, suspicion: seed 1",
+        "0aba3788d8681b52 after 13203 steps, suspicion: seed 1",
         "eaead51c38d8767f after 4049 steps, suspicion: seed 2",
         "da0b31134a721e0c after 10751 steps, suspicion: seed 3",
         "83ee76ed8ee7836d after 108972 steps, suspicion: seed 17",
-        "0fd025f40101539c after 32589 steps, suspicion: seed 119",
+        "0fd025f40101539c after 32674 steps, suspicion: seed 119",
         "3f612371354cf67b after 13673 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",

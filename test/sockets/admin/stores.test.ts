@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
 import { startCluster, startPeer } from "../../support/peers.js";
@@ -108,4 +109,19 @@ test("an agent that is still joining waits, and tells an unknown store from an a
   await client.getHealth({});
   (await startPeer({ address, seeds: [agent.address] })).store("carts");
   expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
+});
+
+test("only a watcher that asks gets the moves of stores, also at a member that holds none", async () => {
+  const { holders, client } = await startHolders(2);
+  const latestEvents = async (request) => {
+    const events = [];
+    for await (const { event } of client.watchEvents({ pastOnly: true, ...request }))
+      events.push(event);
+    return events;
+  };
+  await holders[1].leave();
+  const move = expect.objectContaining({ type: EventType.STORE_MOVED, state: "hand-over" });
+  await expect.poll(() => latestEvents({ latest: 100, withStores: true })).toContainEqual(move);
+  expect(await latestEvents({ latest: 100 })).not.toContainEqual(move);
+  expect(await latestEvents({ latest: 1 })).toHaveLength(1);
 });

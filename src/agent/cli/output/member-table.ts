@@ -38,6 +38,7 @@ const EVENT_WORDS: Readonly<Record<EventType, string>> = {
   [EventType.LEFT]: "left",
   [EventType.DROPPED]: "dropped",
   [EventType.WARNED]: "warned",
+  [EventType.STORE_MOVED]: "moved",
 };
 
 /** The statuses that `--status` takes. */

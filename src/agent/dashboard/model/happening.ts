@@ -38,6 +38,7 @@ export const HAPPENING_NAMES = {
   left: "Left",
   dropped: "Missed",
   warned: "Warned",
+  moved: "Store moved",
   lost: "Lost state",
 };
 
@@ -54,6 +55,14 @@ const TYPES: ReadonlyMap<EventType, HappeningType> = new Map([
   [EventType.LEFT, "left"],
   [EventType.DROPPED, "dropped"],
   [EventType.WARNED, "warned"],
+  [EventType.STORE_MOVED, "moved"],
+]);
+
+const STATE_NAMES: ReadonlyMap<string, string> = new Map([
+  ["cordoned", PHASE_NAMES.cordoned],
+  ["failover", "Failover"],
+  ["hand-over", "Hand-over"],
+  ["recovery", "Recovery"],
 ]);
 
 /** The latest events, newest first. */
@@ -74,16 +83,17 @@ function happeningFrom(answer: WatchEventsResponse, nowMs: number): Happening | 
     type === "dropped"
       ? `${event.dropped} events are missing: the page was too slow`
       : event.reason;
-  const state = event.state === "cordoned" ? PHASE_NAMES.cordoned : healthName(event.state);
+  const state = STATE_NAMES.get(event.state) ?? healthName(event.state);
   const isChange = type === "updated" && state !== "";
+  const isNamedByState = isChange || type === "moved";
   return {
     id: nextId++,
     type: isChange && event.state !== "serving" ? "unavailable" : type,
-    label: isChange ? state : HAPPENING_NAMES[type],
+    label: isNamedByState ? state : HAPPENING_NAMES[type],
     atMs: epochMs(event.at) ?? nowMs,
     address: member?.address ?? "",
     title: member?.title ?? "",
-    reason: isChange ? reason : [state, reason].filter((part) => part !== "").join(": "),
+    reason: isNamedByState ? reason : [state, reason].filter((part) => part !== "").join(": "),
   };
 }
 
@@ -96,7 +106,8 @@ export function takeEvent(answer: WatchEventsResponse): void {
   const happening = happeningFrom(answer, now);
   if (happening === undefined) return;
   // Do not animate past events, which the agent sends at the start and after the tab was hidden.
-  if (now - happening.atMs < SPREADING_MS) latestHappening.value = happening;
+  if (now - happening.atMs < SPREADING_MS && happening.type !== "moved")
+    latestHappening.value = happening;
   if (gathered.unshift(happening) === 1) setTimeout(showGathered, FLUSH_PERIOD_MS);
 }
 

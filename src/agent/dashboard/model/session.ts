@@ -28,7 +28,10 @@ const members: Following<WatchMembersResponse> = {
 const events: Following<WatchEventsResponse> = {
   cursor: "",
   open: (cursor, signal) =>
-    admin.watchEvents({ cursor, latest: cursor === "" ? EVENTS_KEPT : 0 }, { signal }),
+    admin.watchEvents(
+      { cursor, latest: cursor === "" ? EVENTS_KEPT : 0, withStores: true },
+      { signal },
+    ),
   onAnswer: takeEvent,
   onBreak,
   pause,

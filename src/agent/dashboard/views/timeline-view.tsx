@@ -33,7 +33,11 @@ export function TimelineView() {
     hidden.value = next;
   };
   return (
-    <View title="Timeline" fills about="Joins, updates, suspicions, failures and lost state.">
+    <View
+      title="Timeline"
+      fills
+      about="Joins, updates, suspicions, failures, moves of stores and lost state."
+    >
       <TypeFilter hidden={hidden.value} onToggle={toggle} />
       <EventStrip shown={shown.value} />
       <EventList shown={shown.value} />

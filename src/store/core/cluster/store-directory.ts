@@ -71,6 +71,11 @@ export interface DirectorySources {
   metadataOf(address: string, key: "zone" | "machine"): string | undefined;
 }
 
+/** The name of the store whose shards these are. It is empty for any other group. */
+export function storeNameIn(group = ""): string {
+  return group.startsWith("store/") ? group.slice("store/".length) : "";
+}
+
 export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Array {
   return encodeFields([holderEpoch, state, round]);
 }

@@ -1,0 +1,107 @@
+// Sums up what the registry shows of a failover, a hand-over or a recovery. It only reads, so any member can run it.
+
+import type { Claim } from "../../../shards/core/shard-entries.js";
+import type { Listing } from "./store-directory.js";
+import { StoreDirectory } from "./store-directory.js";
+
+/** What has happened to a store between two times at which each shard had its copies. */
+export interface Move {
+  readonly kind: "failover" | "hand-over" | "recovery";
+  /** From the first sign of it until the last copy was in place. */
+  readonly durationMs: number;
+  /** The number of shards that have a new holder. */
+  readonly shards: number;
+  /** The members that have failed or were excluded. */
+  readonly failed: readonly string[];
+  /** The members that have read copies from their disks. */
+  readonly recovered: readonly string[];
+}
+
+interface OpenMove {
+  readonly startedAtMs: number;
+  changedAtMs: number;
+  hasNewCopy: boolean;
+  readonly shards: Set<number>;
+  readonly failed: Set<string>;
+  readonly recovered: Set<string>;
+}
+
+/** The moves of one store. */
+export class MoveTracker {
+  /** By shard: the member that has served it last. */
+  readonly #servers = new Map<number, string>();
+  #move: OpenMove | undefined;
+
+  constructor(directory: StoreDirectory, shardCount: number) {
+    for (let shard = 0; shard < shardCount; shard += 1) {
+      for (const [address, listing] of directory.copiesOf(shard))
+        if (isServed(listing)) this.#servers.set(shard, address);
+    }
+  }
+
+  /** A member reads its journal, or waits for those of others. */
+  onJournalsChanged(now: number): void {
+    this.#extend(now);
+  }
+
+  onFailed(address: string, now: number): void {
+    this.#extend(now).failed.add(address);
+  }
+
+  onCopyChanged(directory: StoreDirectory, shard: number, address: string, now: number): void {
+    const move = this.#extend(now);
+    const listing = directory.copiesOf(shard).get(address);
+    for (const excluded of directory.excluded) move.failed.add(excluded);
+    if (listing === undefined) return;
+    if (isFromDisk(listing, directory.claimOf(shard, address))) move.recovered.add(address);
+    move.hasNewCopy ||= listing.state === "current";
+    if (!isServed(listing)) return;
+    if ((this.#servers.get(shard) ?? address) !== address) move.shards.add(shard);
+    this.#servers.set(shard, address);
+  }
+
+  /** To be called when the store is at rest. Undefined if it has only opened, or changed its backups. */
+  end(): Move | undefined {
+    const move = this.#move;
+    const kind = move && kindOf(move);
+    this.#move = undefined;
+    if (move === undefined || kind === undefined) return undefined;
+    return {
+      kind,
+      durationMs: Math.round(move.changedAtMs - move.startedAtMs),
+      shards: move.shards.size,
+      failed: [...move.failed].sort(),
+      recovered: [...move.recovered].sort(),
+    };
+  }
+
+  #extend(now: number): OpenMove {
+    this.#move ??= {
+      startedAtMs: now,
+      changedAtMs: now,
+      hasNewCopy: false,
+      shards: new Set(),
+      failed: new Set(),
+      recovered: new Set(),
+    };
+    this.#move.changedAtMs = now;
+    return this.#move;
+  }
+}
+
+function isServed({ state, round }: Listing): boolean {
+  return state === "current" && round === 0;
+}
+
+/** Such a copy has an epoch of its own, although its member has not opened the shard. */
+function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
+  const hasOpened = claim?.state === "open" || claim?.state === "moving";
+  return state === "whole" && round === 0 && holderEpoch !== 0 && !hasOpened;
+}
+
+function kindOf({ recovered, failed, shards, hasNewCopy }: OpenMove): Move["kind"] | undefined {
+  if (recovered.size > 0) return "recovery";
+  // A member that was excluded before it failed has been replaced already.
+  if (failed.size > 0 && hasNewCopy) return "failover";
+  return shards.size > 0 ? "hand-over" : undefined;
+}

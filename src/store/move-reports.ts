@@ -1,0 +1,154 @@
+// Reports each failover, hand-over and recovery of a store once it has ended: to the log, and to the admin service.
+
+import { readClaimKey } from "../shards/core/shard-entries.js";
+import { groupText } from "../shards/shard-faults.js";
+import type { Move } from "./core/cluster/move-tracker.js";
+import { MoveTracker } from "./core/cluster/move-tracker.js";
+import {
+  COPIES_TABLE,
+  HOLDERS_TABLE,
+  JOURNALS_TABLE,
+  StoreDirectory,
+  storeNameIn,
+} from "./core/cluster/store-directory.js";
+import type { StoresContext } from "./stores-context.js";
+import { MAX_UNOPENED_STORES } from "./stores-context.js";
+
+/** Shards move a few at a time, so a move has ended only when no copy has changed for this long. */
+const QUIET_MS = 1_000;
+const MAX_NAMED_MEMBERS = 5;
+
+/** A move, with its line for an operator. */
+export interface MoveReport extends Move {
+  readonly message: string;
+}
+
+/** What the reports read. */
+export interface MoveSources
+  extends Pick<StoresContext, "mesh" | "registry" | "environment" | "logger"> {
+  hasOpened(name: string): boolean;
+  directoryOf(name: string): StoreDirectory;
+  shardCountOf(directory: StoreDirectory): number;
+}
+
+interface WatchedStore {
+  readonly tracker: MoveTracker;
+  changedAtMs: number;
+  cancelTimer: (() => void) | undefined;
+}
+
+/** Watches the stores that this peer has opened, and all others while it has a listener. */
+export class MoveReports {
+  readonly #sources: MoveSources;
+  readonly #stores = new Map<string, WatchedStore>();
+  readonly #listeners = new Set<(report: MoveReport) => void>();
+  #isStopped = false;
+
+  constructor(sources: MoveSources) {
+    this.#sources = sources;
+    const { core: registry } = sources.registry;
+    registry.observe(JOURNALS_TABLE, (name, _owner, _value, now) =>
+      this.#onChanged(name, now)?.onJournalsChanged(now),
+    );
+    registry.observe(HOLDERS_TABLE, (name, owner, value, now) => {
+      const tracker = this.#onChanged(name, now);
+      if (tracker && value === undefined && !this.#isLeaving(name, owner))
+        tracker.onFailed(owner, now);
+    });
+    registry.observe(COPIES_TABLE, (key, owner, _value, now) =>
+      this.#onCopyChanged(key, owner, now),
+    );
+  }
+
+  /** Returns a function that removes the listener. */
+  listen(listener: (report: MoveReport) => void): () => void {
+    const { registry, environment } = this.#sources;
+    this.#listeners.add(listener);
+    for (const name of registry.core.keys(HOLDERS_TABLE)) this.#onChanged(name, environment.now());
+    return () => this.#listeners.delete(listener);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const { cancelTimer } of this.#stores.values()) cancelTimer?.();
+    this.#stores.clear();
+  }
+
+  /** A leaver stays a candidate. A member that fails or restarts loses all its entries at once. */
+  #isLeaving(name: string, address: string): boolean {
+    const { mesh, directoryOf } = this.#sources;
+    return (
+      mesh.context.membership.statusOf(address) === "left" ||
+      directoryOf(name).candidates.has(address)
+    );
+  }
+
+  #onCopyChanged(key: string, owner: string, now: number): void {
+    const { mesh, directoryOf, shardCountOf } = this.#sources;
+    const { group, shard = 0 } = readClaimKey(key) ?? {};
+    const name = storeNameIn(group);
+    const tracker = this.#onChanged(name, now);
+    if (tracker === undefined) return;
+    const directory = directoryOf(name);
+    if (shard < shardCountOf(directory)) tracker.onCopyChanged(directory, shard, owner, now);
+    if (mesh.context.membership.statusOf(owner) === "failed") tracker.onFailed(owner, now);
+  }
+
+  /** Returns the store's tracker, if it is watched. */
+  #onChanged(name: string, now: number): MoveTracker | undefined {
+    const store = this.#stores.get(name) ?? this.#watch(name, now);
+    if (store === undefined) return undefined;
+    store.changedAtMs = now;
+    if (store.cancelTimer === undefined) this.#checkAfter(QUIET_MS, name, store);
+    return store.tracker;
+  }
+
+  #watch(name: string, now: number): WatchedStore | undefined {
+    const { hasOpened, directoryOf, shardCountOf } = this.#sources;
+    const hasAudience = this.#listeners.size > 0 && this.#stores.size < MAX_UNOPENED_STORES;
+    if (this.#isStopped || !(hasAudience || hasOpened(name))) return undefined;
+    const directory = directoryOf(name);
+    const tracker = new MoveTracker(directory, shardCountOf(directory));
+    const store = { tracker, changedAtMs: now, cancelTimer: undefined };
+    this.#stores.set(name, store);
+    return store;
+  }
+
+  #checkAfter(delayMs: number, name: string, store: WatchedStore): void {
+    store.cancelTimer = this.#sources.environment.setTimer(() => this.#check(name, store), delayMs);
+  }
+
+  #check(name: string, store: WatchedStore): void {
+    const { environment, directoryOf, shardCountOf } = this.#sources;
+    const leftMs = store.changedAtMs + QUIET_MS - environment.now();
+    if (leftMs >= 1) return this.#checkAfter(leftMs, name, store);
+    const directory = directoryOf(name);
+    if (directory.candidates.size + directory.journals.size === 0)
+      return void this.#stores.delete(name);
+    if (!directory.hasAllCopies(shardCountOf(directory)))
+      return this.#checkAfter(QUIET_MS, name, store);
+    store.cancelTimer = undefined;
+    const move = store.tracker.end();
+    if (move !== undefined) this.#report(directory, move);
+  }
+
+  #report({ name, group }: StoreDirectory, move: Move): void {
+    const message = `${groupText(group)}: ${textOf(move)}`;
+    this.#sources.logger.info({ store: name, ...move }, message);
+    for (const listener of this.#listeners) listener({ ...move, message });
+  }
+}
+
+function textOf({ kind, durationMs, shards, failed, recovered }: Move): string {
+  const parts = [`a ${kind} took ${durationMs} ms`];
+  if (failed.length > 0) parts.push(`${namesOf(failed)} stopped answering`);
+  if (recovered.length > 0) parts.push(`${namesOf(recovered)} read copies from disk`);
+  if (shards > 0) parts.push(`${shards} of its shards moved`);
+  return parts.join("; ");
+}
+
+function namesOf(addresses: readonly string[]): string {
+  return addresses.length > MAX_NAMED_MEMBERS
+    ? `${addresses.length} members`
+    : addresses.join(", ");
+}
