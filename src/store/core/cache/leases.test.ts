@@ -1,0 +1,147 @@
+import { describe, expect, test } from "vitest";
+import { clockAt } from "../model/store-frames.js";
+import { LEASE_WAIT_MS, Leases } from "./leases.js";
+
+/** A member with a link to each of those holders. `asked` lists the requests that have left it. */
+function member(holders = ["a"]) {
+  const asked: string[] = [];
+  const queued: string[] = [];
+  const clock = { now: 0, offsetMs: 1e9 };
+  const channelTo = (address: string) => ({
+    dialect: { hasLeases: true },
+    send: ({ kind, id }) => queued.push(`${kind} ${address} at ${id - clockAt(0)}`),
+  });
+  const channels = new Map(holders.map((address) => [address, channelTo(address)]));
+  const context = {
+    mesh: { membership: { address: "self" }, blocked: new Set() },
+    directory: { isReplaceable: true, candidates: new Map(channels) },
+    wallClockMs: () => clock.now + clock.offsetMs,
+    wake: () => asked.push(...queued.splice(0)),
+    channelTo: (address: string) => channels.get(address),
+  };
+  const leases = new Leases(context);
+  const use = (now: number, from = "a") => {
+    clock.now = now;
+    return leases.use(leases.of(channels.get(from)), now);
+  };
+  const answer = (askedAtMs: number, now: number, refusal = {}) => {
+    const frame = { id: clockAt(askedAtMs), allowsCache: true, allowsOwn: true, ...refusal };
+    leases.onLease(channels.get("a"), { kind: "lease", ...frame }, now);
+  };
+  const useOwn = (now: number) => leases.useOwn(now, now);
+  return { leases, context, channels, clock, asked, use, useOwn, answer };
+}
+
+describe.each([
+  ["cached entries", "use", "allowsCache"],
+  ["own shards", "useOwn", "allowsOwn"],
+] as const)("a lease for %s", (_, method, permission) => {
+  test("is asked for at the first read, which it does not cover", () => {
+    const { [method]: use, asked } = member();
+    expect(use(5)).toBe(false);
+    expect(asked).toEqual(["renew a at 5"]);
+  });
+
+  test("counts from its request, not from its arrival, and ends before others stop waiting", () => {
+    const { [method]: use, answer } = member();
+    answer(1_000, 1_200);
+    expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
+  });
+
+  test("gains nothing from an answer that names a future request", () => {
+    const { [method]: use, answer } = member();
+    answer(9_000, 0);
+    expect([use(249), use(250)]).toEqual([true, false]);
+  });
+
+  test("is renewed by a read in its last 100 ms", () => {
+    const { [method]: use, answer, asked } = member();
+    answer(0, 1);
+    for (const now of [150, 151, 152]) use(now);
+    expect(asked).toEqual(["renew a at 151"]);
+  });
+
+  test("is neither lengthened nor ended by a refusal", () => {
+    const { [method]: use, answer } = member();
+    answer(0, 1);
+    answer(200, 201, { [permission]: false });
+    expect([use(249), use(250)]).toEqual([true, false]);
+  });
+});
+
+test("a lease covers only the entries of its own link", () => {
+  const { use, answer } = member(["a", "b"]);
+  answer(0, 1);
+  expect([use(2, "a"), use(2, "b")]).toEqual([true, false]);
+});
+
+test("a holder is asked again 40 ms after a refused request, and a second after an unanswered one", () => {
+  const { use, answer, asked } = member();
+  answer(0, 10, { allowsCache: false });
+  for (const now of [39, 40, 1_039, 1_040]) use(now);
+  expect(asked).toEqual(["renew a at 40", "renew a at 1040"]);
+});
+
+test.each([
+  [16, false],
+  [15, true],
+  [-5_000, true],
+])("after the time of day has jumped by %i ms, a lease holds: %s", (jumpMs, isValid) => {
+  const { use, answer, clock } = member();
+  use(0);
+  answer(0, 1);
+  clock.offsetMs += jumpMs;
+  expect([use(50), use(100)]).toEqual([isValid, isValid]);
+});
+
+test("after a sleep, only a lease that was surely asked for later holds", () => {
+  const { use, answer, clock } = member();
+  use(0);
+  clock.offsetMs += 5_000;
+  use(0);
+  answer(0, 1);
+  expect(use(1)).toBe(false);
+  answer(40, 41);
+  expect(use(41)).toBe(true);
+});
+
+test("a holder that nobody could replace needs no lease", () => {
+  const { useOwn, context, asked } = member();
+  context.directory.isReplaceable = false;
+  expect([useOwn(0), asked]).toEqual([true, []]);
+});
+
+test("a read of an own shard is judged by when it was made", () => {
+  const { leases, answer } = member();
+  answer(0, 900);
+  expect(leases.useOwn(249, 900)).toBe(true);
+});
+
+test("a late answer does not shorten the lease for own shards", () => {
+  const { useOwn, answer } = member();
+  answer(100, 101);
+  answer(0, 102);
+  expect(useOwn(349)).toBe(true);
+});
+
+test("a holder asks two others, and the next two if those are silent for 40 ms", () => {
+  const { useOwn, asked } = member(["a", "b", "c", "d", "e"]);
+  for (const now of [0, 39, 40]) useOwn(now);
+  expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 40", "renew d at 40"]);
+});
+
+test("a holder skips itself, and members that cannot answer", () => {
+  const { useOwn, context, channels, asked } = member([
+    "self",
+    "blocked",
+    "unlinked",
+    "old",
+    "a",
+    "b",
+  ]);
+  context.mesh.blocked.add("blocked");
+  channels.delete("unlinked");
+  channels.get("old").dialect.hasLeases = false;
+  useOwn(0);
+  expect(asked).toEqual(["renew a at 0", "renew b at 0"]);
+});

@@ -1,0 +1,306 @@
+import { describe, expect, test } from "vitest";
+import { decodeFields } from "../../../base/core/json-fields.js";
+import { Timers } from "../model/timers.js";
+import { RecoveryGate } from "./recovery-gate.js";
+
+const WALL_MS = 1_000_000;
+const RUNNING = { isRecovered: false, versions: { isComplete: true, since: 1, wasLost: false } };
+const FROM_DISK = { ...RUNNING, isRecovered: true };
+const PARTIAL = { ...RUNNING, versions: { ...RUNNING.versions, isComplete: false } };
+
+function openedEmpty(agoMs: number, wasLost = false) {
+  return { ...RUNNING, versions: { isComplete: true, since: 1_000 * (WALL_MS - agoMs), wasLost } };
+}
+
+/** The fields of an announcement, in their order on the wire. */
+function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
+  return [id, hasLostTwo, awaited, givenUp];
+}
+
+/** A gate and its surroundings. Each event is followed by an update, whose result it returns. */
+class Member {
+  now = 0;
+  isSeeking = false;
+  changeCount = 0;
+  readonly rules = { recoveryMs: undefined };
+  readonly timers = new Timers();
+  readonly announced: unknown[] = [];
+  readonly gate: RecoveryGate;
+  readonly #journals: Map<string, string>;
+  readonly #statuses = new Map<string, string>();
+  #hasAllCopies = false;
+
+  constructor(otherIds: number[] = []) {
+    this.#journals = new Map(otherIds.map((id) => [`host-${id}`, JSON.stringify(fields(id))]));
+    const membership = {
+      address: "self",
+      statusOf: (address: string) => this.#statuses.get(address),
+      wallMs: (now: number) => WALL_MS + now,
+    };
+    const context = {
+      mesh: { membership },
+      registry: {
+        set: (_table, _key, bytes) => this.announced.push(decodeFields(bytes)),
+        delete: () => this.announced.push("withdrawn"),
+      },
+      directory: { name: "s", journals: this.#journals, hasAllCopies: () => this.#hasAllCopies },
+      shardCount: 1,
+      rules: this.rules,
+      timers: this.timers,
+      isSeeking: () => this.isSeeking,
+    };
+    this.gate = new RecoveryGate(context, () => {
+      this.changeCount += 1;
+    });
+  }
+
+  begin(id: number, roster: number[] = []): this {
+    this.gate.restore(roster);
+    this.gate.begin(id, this.now);
+    return this.at(this.now);
+  }
+
+  at(now: number): this {
+    this.now = now;
+    this.gate.update(now);
+    return this;
+  }
+
+  hear(announcement: unknown[], address = `host-${announcement[0]}`): boolean {
+    this.#journals.set(address, JSON.stringify(announcement));
+    this.gate.onAnnouncement(address, this.now);
+    return this.gate.update(this.now);
+  }
+
+  lose(id: number, status = "failed"): boolean {
+    this.#statuses.set(`host-${id}`, status);
+    this.#journals.delete(`host-${id}`);
+    this.gate.onAnnouncement(`host-${id}`, this.now);
+    return this.gate.update(this.now);
+  }
+
+  regainAllCopies(): boolean {
+    this.#hasAllCopies = true;
+    this.gate.onShardsChanged();
+    return this.gate.update(this.now);
+  }
+
+  verdictOn(copy: typeof RUNNING, wasCurrent = false): string {
+    return this.gate.verdictOn(copy, wasCurrent, this.now);
+  }
+}
+
+/** Journal 1 has restarted alone, and remembers journals 2 and 3. */
+function restarted(): Member {
+  return new Member().begin(1, [2, 3]);
+}
+
+/** Journal 1 has run beside journals 2 to 4, of which these have failed. */
+function survivorOf(...failedIds: number[]): Member {
+  const member = new Member([2, 3, 4]).begin(1);
+  for (const id of failedIds) member.lose(id);
+  return member;
+}
+
+describe("the roster", () => {
+  test("has the other members' journals, and an update says when it changes", () => {
+    const member = new Member([2]).begin(1);
+    expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
+    expect(member.gate.roster).toEqual([2, 3]);
+    expect(member.gate.update(0)).toBe(false);
+  });
+
+  test("keeps the journals of the last run during and after the load", () => {
+    const { gate } = new Member();
+    expect(gate.roster).toEqual([]);
+    gate.restore([2]);
+    expect(gate.roster).toEqual([2]);
+    gate.begin(1, 0);
+    expect(gate.roster).toEqual([2]);
+  });
+
+  test.each([
+    ["during", 0],
+    ["after", 10_000],
+  ])("drops absent journals once each shard has its copies, %s the wait", (_, now) => {
+    const member = survivorOf(2, 3).at(now);
+    expect(member.gate.roster).toEqual([2, 3, 4]);
+    expect(member.regainAllCopies()).toBe(true);
+    expect([member.gate.roster, member.verdictOn(FROM_DISK)]).toEqual([[4], "open"]);
+    expect(member.announced.at(-1)).toEqual(fields(1));
+  });
+
+  test("drops none while a restart waits, because the copies may be old", () => {
+    const member = restarted();
+    member.regainAllCopies();
+    expect(member.gate.roster).toEqual([2, 3]);
+    expect(member.at(10_000).gate.roster).toEqual([]);
+  });
+});
+
+describe("after a restart", () => {
+  test("a shard waits until each journal is back, at whatever address", () => {
+    const member = restarted();
+    member.hear(fields(2));
+    expect([member.verdictOn(FROM_DISK), member.gate.awaitedCount]).toEqual(["wait", 1]);
+    member.hear(fields(3), "elsewhere");
+    expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["open", Infinity]);
+  });
+
+  test.each([
+    ["a running process has kept", "open", RUNNING],
+    ["was never whole", "wait", PARTIAL],
+    ["has just opened empty", "wait", openedEmpty(9_999)],
+    ["opened empty ten seconds ago", "open", openedEmpty(10_000)],
+    ["has just opened after a known loss", "open", openedEmpty(0, true)],
+  ])("a copy that %s gets the verdict %s", (_, verdict, copy) => {
+    expect(restarted().verdictOn(copy)).toBe(verdict);
+  });
+
+  test("a copy that has merged a current one does not wait", () => {
+    expect(restarted().verdictOn(FROM_DISK, true)).toBe("open");
+  });
+
+  test.each([
+    [undefined, 10_500],
+    [3_000, 3_500],
+  ])(
+    "with recoveryMs %s, the wait ends unsure at %i, whoever starts meanwhile",
+    (recoveryMs, endMs) => {
+      const member = new Member().at(500);
+      member.rules.recoveryMs = recoveryMs;
+      member
+        .begin(1, [2, 3])
+        .at(endMs - 1)
+        .hear(fields(2));
+      expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", endMs]);
+      expect(member.at(endMs).verdictOn(FROM_DISK)).toBe("unsure");
+    },
+  );
+
+  test("the wait goes on while the member has not found its cluster", () => {
+    const member = restarted();
+    member.isSeeking = true;
+    member.at(10_000);
+    expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", 21_000]);
+  });
+
+  test("journals that return late end the doubt", () => {
+    const member = restarted().at(10_000);
+    for (const id of [2, 3]) member.hear(fields(id));
+    expect(member.verdictOn(FROM_DISK)).toBe("open");
+  });
+
+  test("a journal that another member has given up is not awaited", () => {
+    const member = restarted();
+    member.hear(fields(4, { givenUp: [3, 9] }));
+    expect(member.verdictOn(FROM_DISK)).toBe("wait");
+    member.hear(fields(2, { awaited: [3] }));
+    expect(member.verdictOn(FROM_DISK)).toBe("unsure");
+    expect(member.announced.at(-1)).toEqual(fields(1, { givenUp: [3] }));
+  });
+});
+
+describe("in a running cluster", () => {
+  test("one failure holds up no running copy, however new, and is not announced", () => {
+    const member = survivorOf(2);
+    const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
+    expect(verdicts).toEqual(["open", "open", "wait"]);
+    expect(member.announced).toEqual([fields(1)]);
+  });
+
+  test("two failures hold up each copy that was not current, until one journal returns", () => {
+    const member = survivorOf(2, 3);
+    expect([member.verdictOn(RUNNING), member.verdictOn(RUNNING, true)]).toEqual(["wait", "open"]);
+    expect(member.announced.at(-1)).toEqual(fields(1, { hasLostTwo: true, awaited: [2, 3] }));
+    member.hear(fields(2));
+    expect(member.verdictOn(RUNNING)).toBe("open");
+  });
+
+  test("a leave, a changed id or a member without a journal is no second failure", () => {
+    const member = survivorOf(2);
+    member.lose(3, "left");
+    member.hear(fields(5), "host-4");
+    member.hear(fields(0));
+    member.lose(0);
+    expect(member.verdictOn(RUNNING)).toBe("open");
+  });
+
+  test("the wait begins anew at the first start of a member, and only then", () => {
+    const member = survivorOf(2, 3).at(1_000);
+    member.hear(fields(4));
+    member.hear(fields(0, { hasLostTwo: true }));
+    member.lose(9);
+    expect(member.timers.nextAtMs).toBe(10_000);
+    member.at(2_000).hear(fields(2));
+    member.at(3_000).hear(fields(5));
+    expect(member.timers.nextAtMs).toBe(12_000);
+  });
+
+  test("another member's restart holds up a new copy, until the journals that it awaits are back", () => {
+    const member = survivorOf();
+    member.hear(fields(5, { awaited: [1, 2, 6] }));
+    expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
+    member.hear(fields(6));
+    expect(member.verdictOn(openedEmpty(0))).toBe("open");
+  });
+
+  test("another member's two failures count here too, but not as a restart", () => {
+    const member = survivorOf();
+    member.hear(fields(2, { hasLostTwo: true, awaited: [5, 6] }));
+    expect(member.verdictOn(RUNNING)).toBe("wait");
+    expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
+  });
+
+  test("the holder is told only when a verdict may have changed", () => {
+    const member = survivorOf();
+    const counts = [2, 3, 4].map((id) => {
+      member.lose(id);
+      return member.changeCount;
+    });
+    expect([...counts, member.at(10_000).changeCount]).toEqual([1, 2, 2, 3]);
+  });
+});
+
+describe("announcements", () => {
+  test("a loading member has the others await its own journal, until it has listed its copies", () => {
+    const member = new Member();
+    member.gate.announceLoading(1, 0);
+    member.hear(fields(2));
+    member.begin(1, [2, 3]);
+    expect(member.announced).toEqual([fields(0, { awaited: [1] }), fields(1, { awaited: [3] })]);
+  });
+
+  test("a failed load withdraws that announcement", () => {
+    const member = new Member();
+    member.gate.announceLoading(1, 0);
+    expect(member.begin(0).announced.at(-1)).toBe("withdrawn");
+  });
+
+  test("a member without a journal announces only absent ones", () => {
+    const member = new Member([2, 3]).begin(0);
+    for (const id of [2, 3]) member.lose(id);
+    member.regainAllCopies();
+    expect(member.announced).toEqual([
+      fields(0, { hasLostTwo: true, awaited: [2, 3] }),
+      "withdrawn",
+    ]);
+  });
+
+  test("a list names at most 200 journals", () => {
+    const roster = Array.from({ length: 201 }, (_, index) => index + 2);
+    const named = roster.slice(0, 200);
+    const { announced } = new Member().begin(1, roster).at(10_000);
+    expect(announced).toEqual([fields(1, { awaited: named }), fields(1, { givenUp: named })]);
+  });
+
+  test.each([
+    ["the member's own", fields(0, { awaited: [5] }), "self"],
+    ["one without fields", [], "other"],
+    ["one with invalid ids", [-1, false, [0, -1, 1.5, "5", null], 5], "other"],
+  ])("%s has no effect", (_, announcement, address) => {
+    const member = new Member().begin(1);
+    member.hear(announcement, address);
+    expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
+  });
+});

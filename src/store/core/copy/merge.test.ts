@@ -1,0 +1,213 @@
+import { describe, expect, test } from "vitest";
+import { mark, receipt, record, summary } from "../../../../test/support/store-items.js";
+import { emptyUsage } from "../../../../test/support/store-usage.js";
+import { HARMLESS_BYTES } from "../memory/memory-guard.js";
+import type { Page, Summary } from "../model/store-frames.js";
+import { clockAt } from "../model/store-frames.js";
+import type { StoreRecord } from "../model/store-record.js";
+import { keyOfPrefix, sizeOf } from "../model/store-record.js";
+import { Copy } from "./copy.js";
+import { Merge } from "./merge.js";
+
+type Side = Partial<Summary> & { records?: StoreRecord[]; isDoubtful?: boolean };
+
+function copyOf({ records = [], isDoubtful, ...fields }: Side = {}): Copy {
+  const copy = new Copy(0, emptyUsage(), undefined);
+  for (const each of records) copy.put(each);
+  copy.absorb(summary(fields));
+  if (isDoubtful) copy.onClockStepped();
+  return copy;
+}
+
+function page(fields: Partial<Page>): Page {
+  return {
+    shard: 0,
+    summary: summary(),
+    records: [],
+    receipts: [],
+    isFirst: false,
+    isLast: false,
+    ...fields,
+  };
+}
+
+function recordsIn({ records }: Copy): StoreRecord[] {
+  return records.keys().map((key) => records.get(key));
+}
+
+function merged(own: Side, { records = [], ...fields }: Side) {
+  const copy = copyOf(own);
+  const merge = new Merge(copy, summary(fields));
+  merge.add(page({ records, isLast: true }), 0);
+  return { copy, merge, records: recordsIn(copy) };
+}
+
+/** The result must not depend on which copy merges the other. */
+function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], doubtedKeys = 0): void {
+  for (const [own, other] of [
+    [a, b],
+    [b, a],
+  ]) {
+    const { merge, records } = merged(own, other);
+    const hasChanged = JSON.stringify(own.records ?? []) !== JSON.stringify(expected);
+    expect(records).toEqual(expected);
+    expect(merge).toMatchObject({ doubtedKeys, hasChanged });
+  }
+}
+
+describe("a record that one copy lacks", () => {
+  const records = [record(10)];
+
+  test("stays if that copy has not seen it", () => {
+    expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
+  });
+
+  test("goes if that copy has seen it", () => {
+    expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
+  });
+
+  test("goes, and counts as doubted, if a missed and forgotten delete may have been its own", () => {
+    expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], 1);
+  });
+
+  test("stays if it is later than that delete", () => {
+    expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
+  });
+
+  test("stays despite that delete if it is a tombstone", () => {
+    const tombstones = [record(10, { kind: "deleted" })];
+    expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
+  });
+
+  test("arrives as a tombstone if it has expired", () => {
+    const expired = record(10, { expiresAtMs: clockAt(0) });
+    expect(merged({}, { records: [expired] }).records).toMatchObject([{ kind: "expired" }]);
+  });
+});
+
+describe("of two versions of a key", () => {
+  const [early, late] = [record(10), record(20, { term: 2 })];
+  const marks = [mark(1, 10), mark(2, 20)];
+  const guess = { ...late, guessedSince: 5 };
+
+  test("equal ones change nothing", () => {
+    expectEitherWay({ records: [early], marks }, { records: [early], marks }, [early]);
+  });
+
+  test.each([
+    ["neither", []],
+    ["each", marks],
+  ])("the later prevails if %s copy has seen the other's", (_, seen) => {
+    expectEitherWay({ records: [early], marks: seen }, { records: [late], marks: seen }, [late]);
+  });
+
+  test("the one that has replaced the other prevails, whatever its stamp", () => {
+    expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
+  });
+
+  test("a touch prevails over its own write, but undoes no delete", () => {
+    const touched = record(10, { touched: 30 });
+    const deleted = record(20, { kind: "deleted" });
+    expectEitherWay({ records: [touched] }, { records: [early] }, [touched]);
+    expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
+  });
+
+  test("a value from an older copy refutes a guess that the key was absent", () => {
+    expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early]);
+  });
+
+  test.each([
+    ["a value from a copy of the same age", { records: [early], since: 5 }],
+    ["a tombstone", { records: [record(10, { kind: "deleted" })] }],
+    ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }],
+  ])("a guess prevails over %s", (_, other) => {
+    expectEitherWay(other, { records: [guess], since: 5 }, [guess]);
+  });
+});
+
+describe("a clear", () => {
+  const clear = record(20, { kind: "deleted", key: keyOfPrefix("k"), term: 2 });
+
+  test("removes only the other copy's earlier values under its prefix", () => {
+    const spared = [record(10, { key: "other" }), record(30, { key: "k2" })];
+    expectEitherWay({ records: [clear] }, { records: [record(11), ...spared] }, [clear, ...spared]);
+  });
+
+  test("also removes a value that both copies have, and spares their other keys", () => {
+    const spared = record(11, { key: "other" });
+    const shared = [record(10), spared];
+    const other = { records: [clear, ...shared], marks: [mark(1, 11)] };
+    expect(merged({ records: shared }, other).records).toEqual([clear, spared]);
+  });
+
+  test("keeps a cleared value from refuting a later guess", () => {
+    const records = [clear, record(30, { term: 2, guessedSince: 5 })];
+    expectEitherWay({ records: [record(10)] }, { records, since: 5 }, records);
+  });
+});
+
+describe("the expiry of a version that both copies have", () => {
+  const expiring = (inMs: number) => [record(10, { expiresAtMs: clockAt(inMs) })];
+
+  test.each([
+    ["stays between running copies", {}, {}, 500, 1_000],
+    ["stays between copies from disks", { isRecovered: true }, { isRecovered: true }, 500, 1_000],
+    ["passes from a running copy to one from a disk", { isRecovered: true }, {}, 1_101, 1_101],
+    ["is replaced after a step of the clock", { isDoubtful: true }, {}, 899, 899],
+    ["stays if the transfer explains the difference", { isDoubtful: true }, {}, 900, 1_000],
+  ])("%s", (_, own, other, otherMs, expectedMs) => {
+    const { copy, records } = merged(
+      { ...own, records: expiring(1_000) },
+      { ...other, records: expiring(otherMs) },
+    );
+    expect(records).toEqual(expiring(expectedMs));
+    expect(copy.isDoubtful).toBe(false);
+  });
+});
+
+describe("before the last page", () => {
+  const marks = [mark(1, 10)];
+
+  test("a whole copy does not change", () => {
+    const dropped = record(5, { key: "dropped" });
+    const copy = copyOf({ records: [dropped] });
+    const state = () => [recordsIn(copy), copy.receipts.all(), copy.summary.marks];
+    const merge = new Merge(copy, summary({ marks }));
+    merge.add(page({ records: [record(10)], receipts: [receipt(1)] }), 0);
+    expect(state()).toEqual([[dropped], [], []]);
+    merge.add(page({ isLast: true }), 0);
+    expect(state()).toEqual([[record(10)], [receipt(1)], marks]);
+  });
+
+  test("a new copy takes the records, but not the version vector", () => {
+    const copy = copyOf({ isComplete: false });
+    new Merge(copy, summary({ marks })).add(page({ records: [record(10)] }), 0);
+    expect(recordsIn(copy)).toEqual([record(10)]);
+    expect(copy.summary).toMatchObject({ isComplete: false, marks: [] });
+  });
+
+  test("the memory guard hears of what each page holds back, which omits known records", () => {
+    const copy = copyOf({ records: [record(10)] });
+    const growths: number[] = [];
+    copy.usage.guard.onGrown = (bytes) => growths.push(bytes);
+    const merge = new Merge(copy, summary());
+    merge.add(page({ records: [record(10), record(11, { key: "new" })] }), 0);
+    merge.add(page({ receipts: [receipt(1)] }), 0);
+    expect(growths).toEqual([104, 100]);
+  });
+
+  test.each([
+    ["are taken if they are large and the heap is short", HARMLESS_BYTES + 1, true, 1],
+    ["wait if they are small", HARMLESS_BYTES, true, 0],
+    ["wait if the heap has room", HARMLESS_BYTES + 1, false, 0],
+  ])("records and receipts %s", (_, bytes, isHeapShort, takenCount) => {
+    const copy = copyOf();
+    Object.assign(copy.usage.guard, { isHeapShort, onGrown: () => {} });
+    const value = "x".repeat(bytes - sizeOf(record(10)) - 100);
+    new Merge(copy, summary()).add(
+      page({ records: [record(10)], receipts: [receipt(1, { value })] }),
+      0,
+    );
+    expect([copy.records.size, copy.receipts.all().length]).toEqual([takenCount, takenCount]);
+  });
+});

@@ -1,0 +1,108 @@
+import { expect, test } from "vitest";
+import { receipt } from "../../../../test/support/store-items.js";
+import type { Receipt } from "../model/store-frames.js";
+import { Receipts } from "./receipts.js";
+
+function holding(...all: Receipt[]): Receipts {
+  const receipts = new Receipts({ receiptBytes: 0 });
+  for (const each of all) receipts.add(each, 0);
+  return receipts;
+}
+
+function idsIn(receipts: Receipts): number[] {
+  return receipts.all().map(({ answer }) => answer.id);
+}
+
+test("a receipt is found only by its own caller and id", () => {
+  const receipts = holding(receipt(5));
+  expect(receipts.find(1, 5)).toEqual(receipt(5));
+  expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
+});
+
+test("a release drops only that caller's receipts below its oldest call", () => {
+  const receipts = holding(receipt(2), receipt(3), receipt(4), receipt(1, { caller: 2 }));
+  receipts.release({ caller: 1, oldestId: 3 });
+  expect(idsIn(receipts)).toEqual([3, 4, 1]);
+});
+
+test("a release says whether it has dropped a receipt", () => {
+  const receipts = holding(receipt(5));
+  const results = [5, 6, 6].map((oldestId) => receipts.release({ caller: 1, oldestId }));
+  expect(results).toEqual([false, true, false]);
+  expect(receipts.release({ caller: 2, oldestId: 9 })).toBe(false);
+});
+
+test("a new receipt releases those for which its caller no longer waits", () => {
+  expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 2 })))).toEqual([2]);
+});
+
+test("a receipt for a call that has ended only releases the earlier ones", () => {
+  expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 3 })))).toEqual([]);
+});
+
+test("a call stays ended although an older release arrives late", () => {
+  const receipts = holding(receipt(5, { oldestId: 5 }));
+  receipts.release({ caller: 1, oldestId: 2 });
+  expect([4, 5].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
+});
+
+test("a pending receipt is not committed", () => {
+  const receipts = holding({ ...receipt(1), isPending: true }, receipt(2));
+  expect(receipts.committed()).toEqual([receipt(2)]);
+});
+
+test("a merge adds missing receipts, and replaces none", () => {
+  const own = receipt(1, { value: "own" });
+  const receipts = holding(own);
+  receipts.merge([receipt(1, { value: "undone" }), receipt(2)], 0);
+  expect(receipts.all()).toEqual([own, receipt(2)]);
+});
+
+test("a delete spares the receipt that has replaced the given one", () => {
+  const [replaced, present] = [receipt(1), receipt(1)];
+  const receipts = holding(replaced, present);
+  receipts.delete(replaced);
+  receipts.delete(receipt(1, { caller: 2 }));
+  expect(idsIn(receipts)).toEqual([1]);
+  receipts.delete(present);
+  expect(idsIn(receipts)).toEqual([]);
+});
+
+test("the copy and the store count the bytes of the receipts that stay", () => {
+  const usage = { receiptBytes: 1_000 };
+  const receipts = new Receipts(usage);
+  for (const each of [receipt(1), receipt(2, { value: "a" }), receipt(2, { value: "abc" })])
+    receipts.add(each, 0);
+  expect([receipts.bytes, usage.receiptBytes]).toEqual([203, 1_203]);
+  receipts.release({ caller: 1, oldestId: 3 });
+  expect([receipts.bytes, usage.receiptBytes]).toEqual([0, 1_000]);
+});
+
+test("a shard takes no receipt once it has over 512 MiB of them", () => {
+  const value = "x".repeat(2 ** 20 - 100);
+  const all = Array.from({ length: 520 }, (_, id) => receipt(id, { value }));
+  expect(holding(...all).bytes).toBe(513 * 2 ** 20);
+});
+
+test("receipts stay for the longest timeout after their caller's latest one", () => {
+  const receipts = holding(receipt(1));
+  receipts.add(receipt(2), 500);
+  receipts.dropIdle(60_499);
+  expect(idsIn(receipts)).toEqual([1, 2]);
+  receipts.dropIdle(60_500);
+  expect(idsIn(receipts)).toEqual([]);
+});
+
+test("an idle caller's calls have ended up to its highest receipt, and it may call again", () => {
+  const receipts = holding(receipt(7), receipt(3));
+  receipts.dropIdle(60_000);
+  expect([7, 8].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
+  receipts.add(receipt(8), 60_000);
+  expect(idsIn(receipts)).toEqual([8]);
+});
+
+test("only the latest 1,024 idle callers are remembered", () => {
+  const receipts = holding(...Array.from({ length: 1_025 }, (_, caller) => receipt(1, { caller })));
+  receipts.dropIdle(60_000);
+  expect([0, 1].map((caller) => receipts.hasEnded(caller, 1))).toEqual([false, true]);
+});
