@@ -11,14 +11,19 @@ import { blocksOf } from "../support/markdown.js";
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
+/** `NEXT` names another version to try. */
+const LOWEST_NEXT = process.env["NEXT"] ?? "15.5.0";
+const NEWEST_NEXT = "16.5.3";
+const REACT = ["react@19.3.1", "react-dom@19.3.1"];
 const HOSTS = [
   "express@5.3.0 express-session@1.19.0 express-rate-limit@8.7.6",
   "fastify@5.12.10 @fastify/cookie@11.1.6 @fastify/session@11.2.2 @fastify/rate-limit@11.3.0",
   "@nestjs/common@11.2.14 @nestjs/core@11.2.14 @nestjs/platform-express@11.2.14 @nestjs/throttler@6.8.0",
   "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@20.19.43 @types/express-session@1.19.0",
-  "next@16.5.3 react@19.3.1 react-dom@19.3.1 better-auth@1.7.30",
+  `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.30`,
 ].flatMap((line) => line.split(" "));
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
+const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
 const NEXT = "node_modules/next/dist/bin/next";
 /** Next.js would ask the registry for its newer versions. */
 const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
@@ -37,12 +42,19 @@ beforeAll(async () => {
     'globalThis.fetch = () => Promise.reject(new Error("offline"));',
   );
   writeFileSync(join(FOLDER, "package.json"), "{}");
-  await npmInstall(FOLDER, "--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER), ...HOSTS);
+  cpSync(FOLDER, LOWEST_FOLDER, { recursive: true });
+  const common = ["--ignore-scripts", PINNED, await packBuilt(ROOT, FOLDER)];
+  await Promise.all([
+    npmInstall(FOLDER, ...common, ...HOSTS),
+    npmInstall(LOWEST_FOLDER, ...common, `next@${LOWEST_NEXT}`, ...REACT),
+  ]);
   const flags =
     "--module nodenext --target es2023 --types node --strict --skipLibCheck --experimentalDecorators";
   await node(FOLDER, `${ROOT}node_modules/typescript/bin/tsc`, ...flags.split(" "), "nest.ts");
 });
-afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
+afterAll(() => {
+  for (const folder of [FOLDER, LOWEST_FOLDER]) rmSync(folder, { recursive: true, maxRetries: 5 });
+});
 
 function cookieOf({ headers }: Response): string | undefined {
   return headers.get("set-cookie")?.split(";")[0];
@@ -108,11 +120,14 @@ test("better-auth keeps its sessions and limits, and accepts a one-time token on
   expect(await (await call(1, "get-session")).json()).toBeNull();
 });
 
-test("Next.js builds without a peer, shares its cache, and cuts no request", async () => {
-  const replicas = await Replicas.of(FOLDER, NEXT, "start", "--hostname=127.0.0.1");
+test.each([
+  [LOWEST_NEXT, LOWEST_FOLDER],
+  [NEWEST_NEXT, FOLDER],
+])("Next.js %s builds without a peer, shares its cache, and cuts no request", async (_, folder) => {
+  const replicas = await Replicas.of(folder, NEXT, "start", "--hostname=127.0.0.1");
   // A peer would fail on this address, which is taken.
   const env = { ...ENVIRONMENT, ...OFFLINE, GOSSIP_LISTEN: replicas.watcher.address };
-  const build = await startNode([NEXT, "build"], { cwd: FOLDER, env }).ended;
+  const build = await startNode([NEXT, "build"], { cwd: folder, env }).ended;
   expect(build.code, build.stdout + build.stderr).toBe(0);
   expect(build.stdout + build.stderr).not.toMatch(/Gossip|node_modules\/gossip/);
   await replicas.startBoth();
@@ -134,6 +149,8 @@ test("Next.js builds without a peer, shares its cache, and cuts no request", asy
     ["path=/built", "/built"],
     ["path=/items/tea", "/items/tea"],
     ["tag=tea", "/items/tea"],
+    ["tag=data", "/data"],
+    ["path=/data", "/data"],
     ["tag=data", "/data"],
     ["tag=edge", "/edge"],
     ["tag=milk&profile=max", "/items/milk"],

@@ -13,21 +13,32 @@ import {
 } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
 import { fittingKey } from "../stores/store-keys.js";
+import { buildOf } from "./next-build.js";
 import { decodeEntry, encodeEntry } from "./next-entries.js";
 import {
-  buildOf,
   type CacheEntry,
   type CacheHandler,
-  hostNowMs,
+  clockOf,
+  defaultCache,
+  type HandlerContext,
   isBuilding,
   isDeveloping,
-  loadHost,
-  type NextHost,
+  lifetimeSetter,
+  type ReadContext,
+  type TagManifest,
+  tagManifest,
 } from "./next-host.js";
+import { warnOfMissing } from "./next-internals.js";
 import { SharedTags, TAG_LIFETIME_MS } from "./next-tags.js";
 
+const NO_CACHE: CacheHandler = {
+  get: async () => null,
+  set: async () => {},
+  revalidateTag: async () => {},
+};
+
 /**
- * The default export of the file that `cacheHandler` names in the configuration of Next.js 16. Servers of one build share
+ * The default export of the file that `cacheHandler` names in the configuration of Next.js. Servers of one build share
  * their pages and fetched data, and all share their revalidations. A build and `next dev` use the default cache.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
@@ -41,18 +52,30 @@ export function nextCacheHandler(
   const store = openStore(peer, DEFAULT_STORES.next, options);
   // Next.js aborts a prerender in whose context the clock is read.
   const outsideRender = AsyncLocalStorage.snapshot();
-  let shared: SharedCache | undefined;
+  let serverCache: CacheHandler | undefined;
+
+  const openServerCache = (context: HandlerContext): CacheHandler => {
+    const { serverDistDir } = context;
+    const disk = defaultCache(context);
+    if (disk === undefined) {
+      warnOfMissing(peer, serverDistDir, "default cache handler", "nothing is cached");
+      return NO_CACHE;
+    }
+    const manifest = tagManifest(serverDistDir, disk);
+    if (manifest === undefined) {
+      warnOfMissing(peer, serverDistDir, "tag manifest", "servers share no pages or revalidations");
+      return disk;
+    }
+    return new SharedCache(peer, store, reporter(peer, options), { serverDistDir, disk, manifest });
+  };
 
   // Next.js makes a handler for each request.
   return class implements CacheHandler {
-    readonly #cache: Omit<CacheHandler, "resetRequestCache">;
+    readonly #cache: CacheHandler;
 
-    constructor(context: { readonly serverDistDir: string }) {
-      if (!isBuilding() && !isDeveloping())
-        shared ??= outsideRender(
-          () => new SharedCache(peer, store, reporter(peer, options), context),
-        );
-      this.#cache = shared ?? new (loadHost(context.serverDistDir).FileSystemCache)(context);
+    constructor(context: HandlerContext) {
+      if (!isBuilding() && !isDeveloping()) serverCache ??= outsideRender(openServerCache, context);
+      this.#cache = serverCache ?? defaultCache(context) ?? NO_CACHE;
     }
 
     get: CacheHandler["get"] = (...given) => outsideRender(() => this.#cache.get(...given));
@@ -63,39 +86,49 @@ export function nextCacheHandler(
   };
 }
 
+interface Host extends HandlerContext {
+  readonly disk: CacheHandler;
+  readonly manifest: TagManifest;
+}
+
 /** A failed read or write is reported, and fails no request. */
 class SharedCache {
   readonly #store: Store;
   readonly #report: Report;
-  readonly #host: NextHost;
   readonly #disk: CacheHandler;
-  readonly #build: string;
+  readonly #manifest: TagManifest;
+  readonly #nowMs: () => number;
+  readonly #setLifetime: (key: string, cacheControl: unknown) => void;
+  readonly #build: Promise<string>;
   readonly #tags: Promise<SharedTags>;
 
   constructor(
     peer: PeerOrPromise,
     store: Store,
     report: Report,
-    context: { readonly serverDistDir: string },
+    { serverDistDir, disk, manifest }: Host,
   ) {
     this.#store = store;
     this.#report = report;
-    this.#host = loadHost(context.serverDistDir);
-    this.#disk = new this.#host.FileSystemCache({ ...context, revalidatedTags: [] });
-    this.#build = buildOf(context.serverDistDir);
-    const { tagsManifest } = this.#host;
+    this.#disk = disk;
+    this.#manifest = manifest;
+    this.#nowMs = clockOf(disk);
+    this.#setLifetime = lifetimeSetter(serverDistDir);
+    this.#build = kept(buildOf(serverDistDir));
     this.#tags = kept(
-      started(peer).then((running) => new SharedTags(running, store.name, tagsManifest)),
+      started(peer).then((running) => new SharedTags(running, store.name, manifest)),
     );
   }
 
-  async get(key: string, context: object): Promise<CacheEntry | null> {
+  async get(key: string, context: ReadContext): Promise<CacheEntry | null> {
     try {
       await this.#joined();
-      const bytes = await this.#store.get(this.#keyOf(key));
+      const bytes = await this.#store.get(await this.#keyOf(key));
       if (bytes === undefined) return await this.#disk.get(key, context);
       const entry = await decodeEntry(bytes as Uint8Array);
-      return entry === null || this.#hasExpired(entry) ? null : entry;
+      if (entry === null) return null;
+      if (entry.cacheControl) this.#setLifetime(key, entry.cacheControl);
+      return this.#hasExpired(entry, context) ? null : entry;
     } catch (error) {
       this.#report("a read of the Next.js cache failed", error);
       return null;
@@ -107,20 +140,20 @@ class SharedCache {
     value: CacheEntry["value"],
     { cacheControl }: Pick<CacheEntry, "cacheControl">,
   ): Promise<void> {
-    const entry = { value, lastModified: hostNowMs(), cacheControl };
+    const entry = { value, lastModified: this.#nowMs(), cacheControl };
     try {
       await this.#joined();
-      await this.#store.set(this.#keyOf(key), await encodeEntry(entry));
+      await this.#write(key, entry);
     } catch (error) {
       this.#report("a write to the Next.js cache failed", error);
       // Not a delete, which would bring back the page of the build.
-      void kept(this.#store.set(this.#keyOf(key), await encodeEntry(null)));
+      void kept(this.#write(key, null));
     }
   }
 
   async revalidateTag(tags: string | string[], durations?: object): Promise<void> {
     const shared = await this.#tags;
-    await this.#disk.revalidateTag(tags, durations);
+    await this.#manifest.revalidate([tags].flat(), durations);
     await shared.publish([tags].flat()).catch((error) => {
       // A silent member must not fail the request: the write still spreads.
       if (error.code !== "NOT_READY") throw error;
@@ -135,15 +168,20 @@ class SharedCache {
       throw new GossipError("NOT_READY", "the peer has not joined its cluster: check its seeds");
   }
 
-  /** Next.js itself checks the tags of fetched data, and whether an entry is stale. */
-  #hasExpired({ value, lastModified }: CacheEntry): boolean {
-    if (hostNowMs() - lastModified > TAG_LIFETIME_MS) return true;
-    const tags = value?.headers?.["x-next-cache-tags"];
-    return typeof tags === "string" && this.#host.areTagsExpired(tags.split(","), lastModified);
+  /** Next.js itself checks whether an entry is stale. */
+  #hasExpired({ value, lastModified }: CacheEntry, { tags, softTags }: ReadContext): boolean {
+    if (this.#nowMs() - lastModified > TAG_LIFETIME_MS) return true;
+    const header = value?.headers?.["x-next-cache-tags"];
+    const pageTags = typeof header === "string" ? header.split(",") : [];
+    return this.#manifest.hasExpired(pageTags.concat(tags ?? [], softTags ?? []), lastModified);
+  }
+
+  async #write(key: string, entry: CacheEntry | null): Promise<void> {
+    await this.#store.set(await this.#keyOf(key), await encodeEntry(entry));
   }
 
   /** A page of another build names scripts that this server lacks. */
-  #keyOf(key: string): string {
-    return fittingKey(`${this.#build}:${key}`);
+  async #keyOf(key: string): Promise<string> {
+    return fittingKey(`${await this.#build}:${key}`);
   }
 }

@@ -1,7 +1,9 @@
-// What the adapter knows of the internals of Next.js.
+// What the adapter knows of the caches of Next.js, and how their versions differ.
 
 import { performance } from "node:perf_hooks";
-import { hashOf } from "../stores/store-keys.js";
+import { loadInternal } from "./next-internals.js";
+
+const CACHE_MODULES = "dist/server/lib/incremental-cache";
 
 /** A page, a response or the result of a fetch. */
 export interface CacheEntry {
@@ -10,25 +12,44 @@ export interface CacheEntry {
   readonly cacheControl?: unknown;
 }
 
+export interface ReadContext {
+  /** The tags of fetched data. Those of a page are in its headers. */
+  readonly tags?: readonly string[];
+  readonly softTags?: readonly string[];
+}
+
 export interface CacheHandler {
-  get(key: string, context: object): Promise<CacheEntry | null>;
+  get(key: string, context: ReadContext): Promise<CacheEntry | null>;
   set(
     key: string,
     value: CacheEntry["value"],
     context: Pick<CacheEntry, "cacheControl">,
   ): Promise<void>;
   revalidateTag(tags: string | string[], durations?: object): Promise<void>;
-  resetRequestCache(): void;
 }
 
-export interface NextHost {
-  /** The default handler, which also reads the pages of the build. */
-  readonly FileSystemCache: new (
-    context: object,
-  ) => CacheHandler;
-  /** When each tag was revalidated. All caches of the process consult it, also that of `"use cache"`. */
-  readonly tagsManifest: Map<string, unknown>;
-  areTagsExpired(tags: string[], lastModified: number): boolean;
+/** When a tag was revalidated. Next.js 15 has the number. */
+export type TagTimes = number | { readonly stale?: number; readonly expired?: number };
+
+/** The revalidations. All caches of the process consult them, also that of `"use cache"`. */
+export interface TagManifest {
+  get(tag: string): TagTimes | undefined;
+  /** Takes either form, because both versions run during an upgrade. */
+  set(tag: string, times: TagTimes): void;
+  revalidate(tags: string[], durations?: object): Promise<void>;
+  hasExpired(tags: string[], lastModified: number): boolean;
+}
+
+interface TagModule {
+  readonly tagsManifest: Map<string, TagTimes>;
+  /** From Next.js 16. */
+  readonly areTagsExpired: TagManifest["hasExpired"];
+  /** In Next.js 15. */
+  readonly isStale: TagManifest["hasExpired"];
+}
+
+export interface HandlerContext {
+  readonly serverDistDir: string;
 }
 
 /** Also true in the worker in which `next dev` runs `generateStaticParams`. */
@@ -43,26 +64,65 @@ export function isDeveloping(): boolean {
   return process.env["NODE_ENV"] === "development";
 }
 
-/** The modules of the running server. A bundler would follow an import, and make copies of them. */
-export function loadHost(serverDistDir: string): NextHost {
-  const load = process.getBuiltinModule("node:module").createRequire(`${serverDistDir}/`);
-  const folder = "next/dist/server/lib/incremental-cache";
-  return {
-    FileSystemCache: load(`${folder}/file-system-cache.js`).default,
-    ...load(`${folder}/tags-manifest.external.js`),
+/** The default handler, which also reads the pages of the build. */
+export function defaultCache(context: HandlerContext): CacheHandler | undefined {
+  const { default: FileSystemCache } = loadInternal<{
+    default: new (context: object) => CacheHandler;
+  }>(context.serverDistDir, `${CACHE_MODULES}/file-system-cache.js`);
+  return FileSystemCache && new FileSystemCache({ ...context, revalidatedTags: [] });
+}
+
+export function tagManifest(serverDistDir: string, disk: CacheHandler): TagManifest | undefined {
+  const { tagsManifest, areTagsExpired, isStale } = loadInternal<TagModule>(
+    serverDistDir,
+    `${CACHE_MODULES}/tags-manifest.external.js`,
+  );
+  if (tagsManifest && areTagsExpired)
+    return {
+      get: (tag) => tagsManifest.get(tag),
+      set: (tag, times) =>
+        tagsManifest.set(tag, typeof times === "number" ? { expired: times } : times),
+      revalidate: (tags, durations) => disk.revalidateTag(tags, durations),
+      hasExpired: areTagsExpired,
+    };
+  if (tagsManifest && isStale)
+    return {
+      get: (tag) => tagsManifest.get(tag),
+      set: (tag, times) => tagsManifest.set(tag, revalidatedAtMs(times)),
+      // The default handler of Next.js 15 records only a tag's first revalidation.
+      async revalidate(tags) {
+        for (const tag of tags) tagsManifest.set(tag, Date.now());
+      },
+      hasExpired: isStale,
+    };
+  return undefined;
+}
+
+/** An expiry may lie a year ahead, and Next.js 15 would cache nothing until then. */
+function revalidatedAtMs(times: TagTimes): number {
+  if (typeof times === "number") return times;
+  return Math.max(times.stale ?? 0, Math.min(times.expired ?? 0, Date.now()));
+}
+
+/**
+ * Tells Next.js the lifetime of a page that another server has rendered. The newest versions read it from the entry;
+ * the others would render the page again after a second.
+ */
+export function lifetimeSetter(
+  serverDistDir: string,
+): (key: string, cacheControl: unknown) => void {
+  const { SharedCacheControls } = loadInternal<{
+    SharedCacheControls: { cacheControls?: Map<string, unknown> };
+  }>(serverDistDir, `${CACHE_MODULES}/shared-cache-controls.external.js`);
+  return (key, cacheControl) => {
+    // Some versions look it up by the key, and others by the route.
+    const route = key.replace(/\/index$/, "") || "/";
+    for (const name of [key, route]) SharedCacheControls?.cacheControls?.set(name, cacheControl);
   };
 }
 
-/** Identifies the build. The second file has the `deploymentId`, which replaces the build's id. */
-export function buildOf(serverDistDir: string): string {
-  const files = process.getBuiltinModule("node:fs");
-  const texts = ["BUILD_ID", "required-server-files.json"].map((name) =>
-    files.readFileSync(`${serverDistDir}/../${name}`, "utf8"),
-  );
-  return hashOf(texts.join()).slice(0, 12);
-}
-
-/** The clock with which Next.js compares entries and tags. */
-export function hostNowMs(): number {
-  return Math.floor(performance.timeOrigin + performance.now());
+/** The clock with which Next.js compares entries and tags. It changed within version 16, and only the source shows it. */
+export function clockOf(disk: CacheHandler): () => number {
+  if (String(disk.revalidateTag).includes("Date.now()")) return () => Date.now();
+  return () => Math.floor(performance.timeOrigin + performance.now());
 }

@@ -10,11 +10,12 @@ import { started } from "../common/starting-peer.js";
 import type { ShutdownOptions } from "../shutdown/shutdown.js";
 import { shutDownOnSignal } from "../shutdown/signals.js";
 import { isBuilding, isDeveloping } from "./next-host.js";
+import { warnOfMissing } from "./next-internals.js";
 
 /** Global, because each bundle and each hot reload evaluates this module again. */
 const RUNNING = Symbol.for("gossip.next.peer");
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
-/** The exit code of Next.js after a SIGTERM. */
+/** The exit code of Next.js after a SIGTERM, from 16.2. */
 const SIGTERM_CODE = 143;
 
 /**
@@ -50,19 +51,25 @@ function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void
     .find(
       (listener) => listener.name === "cleanup" && process.listeners("SIGINT").includes(listener),
     );
-  // A custom server handles the signals itself.
-  if (cleanUp === undefined) return;
+  if (cleanUp === undefined) {
+    // A custom server has another title, and handles the signals itself.
+    if (process.title.startsWith("next-server") && !process.env["NEXT_MANUAL_SIG_HANDLE"])
+      warnOfMissing(peer, process.cwd(), "signal listener", "a stop hands no keys over");
+    return;
+  }
+  // Before 16.2, the listener takes no signal, and exits with 0.
+  const closedCode = cleanUp.length === 0 ? 0 : SIGTERM_CODE;
   const close = (onClosed: () => void): void => {
     const { exit } = process;
     Reflect.set(process, "exit", (code?: number) => {
-      if (code !== SIGTERM_CODE) exit(code);
+      if (code !== closedCode) exit(code);
       process.exit = exit;
       onClosed();
     });
     cleanUp("SIGTERM");
   };
   shutDownOnSignal(peer, { ...options, signals: SIGNALS, servers: [{ close }] });
-  for (const signal of SIGNALS) process.removeListener(signal, cleanUp).once(signal, endKeepAlive);
+  for (const signal of SIGNALS) process.removeListener(signal, cleanUp).on(signal, endKeepAlive);
 }
 
 /** A proxy would otherwise keep its connections busy until they are cut. */

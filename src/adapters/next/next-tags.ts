@@ -6,6 +6,7 @@ import { json } from "../../base/values/payload-encoding.js";
 import type { SharedMap } from "../../maps/shared-map.js";
 import type { Peer } from "../../peer/peer.js";
 import { fittingKey } from "../stores/store-keys.js";
+import type { TagManifest, TagTimes } from "./next-host.js";
 
 /** The map forgets a revalidation after this time, which bounds its size. */
 export const TAG_LIFETIME_MS = 7 * 86_400_000;
@@ -15,7 +16,7 @@ const JOIN_TIMEOUT_MS = 10_000;
 interface Revalidation {
   /** The map's key may be shortened. */
   readonly tag: string;
-  readonly times: unknown;
+  readonly times: TagTimes;
 }
 
 /** Keeps the tag manifest of this process equal to those of the others. */
@@ -25,9 +26,9 @@ export class SharedTags {
   /** Resolves once `isCurrent` is true, or after a timeout. */
   readonly waited: Promise<void>;
   readonly #map: SharedMap<undefined, Revalidation>;
-  readonly #manifest: Map<string, unknown>;
+  readonly #manifest: TagManifest;
 
-  constructor(peer: Peer, name: string, manifest: Map<string, unknown>) {
+  constructor(peer: Peer, name: string, manifest: TagManifest) {
     this.#map = peer.map(`${name}-tags`, {
       codec: json<Revalidation>(),
       expireAfterMs: TAG_LIFETIME_MS,
@@ -44,7 +45,7 @@ export class SharedTags {
     const write = async (tag: string): Promise<void> =>
       await this.#map.set(
         fittingKey(tag),
-        { tag, times: this.#manifest.get(tag) },
+        { tag, times: this.#manifest.get(tag) ?? {} },
         { seenBy: "all" },
       );
     await Promise.all(tags.map(write));

@@ -1,0 +1,27 @@
+// Identifies a build of Next.js.
+
+import { createHash } from "node:crypto";
+import { builtinModule } from "../../base/builtin-module.js";
+
+const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.json"];
+
+/**
+ * Two builds may have one id, with `generateBuildId` or `deploymentId`. So the hash includes the server's scripts,
+ * whose manifests name those of the browser.
+ */
+export async function buildOf(serverDistDir: string): Promise<string> {
+  // A bundler that sees these calls would trace the whole project.
+  const { readdir, readFile } = builtinModule("node:fs/promises");
+  const hash = createHash("sha256");
+  const addScripts = async (folder: string): Promise<void> => {
+    const entries = await readdir(folder, { withFileTypes: true });
+    for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+      const path = `${folder}/${entry.name}`;
+      if (entry.isDirectory()) await addScripts(path);
+      else if (path.endsWith(".js")) hash.update(await readFile(path));
+    }
+  };
+  for (const name of BUILD_FILES) hash.update(await readFile(`${serverDistDir}/../${name}`));
+  await addScripts(serverDistDir);
+  return hash.digest("base64url").slice(0, 12);
+}

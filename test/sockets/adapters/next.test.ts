@@ -1,0 +1,105 @@
+// The adapter beside a stand-in for Next.js. test/packed runs the real one.
+
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { nextCacheHandler } from "gossip/next";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { ROOT } from "../../files/packages.js";
+import { startNode } from "../../support/child.js";
+import { startPeer } from "../../support/peers.js";
+
+const INTERNALS = "node_modules/next/dist/server/lib/incremental-cache";
+const TAGS = `${INTERNALS}/tags-manifest.external.js`;
+const DISK = `${INTERNALS}/file-system-cache.js`;
+const NEXT_16 = {
+  "node_modules/next/package.json": '{ "version": "16.99.0" }',
+  [TAGS]: `const times = exports.tagsManifest = new Map();
+    exports.areTagsExpired = (tags, at) => tags.some((tag) => times.get(tag)?.expired >= at);`,
+  [DISK]: `exports.default = class {
+    async get() { return "from disk"; }
+    async revalidateTag([tag]) { require("./tags-manifest.external.js").tagsManifest.set(tag, { expired: Date.now() }); }
+  };`,
+  ".next/BUILD_ID": "constant",
+  ".next/required-server-files.json": "{}",
+  ".next/build-manifest.json": "{}",
+  ".next/server/app/next.js/page.js": "first edition",
+};
+const NEXT_15 = {
+  [TAGS]: `const times = exports.tagsManifest = new Map();
+    exports.isStale = (tags, at) => tags.some((tag) => times.get(tag) >= at);`,
+  ".next/BUILD_ID": "15",
+};
+
+function project(changes: Record<string, string> = {}): string {
+  const folder = mkdtempSync(join(tmpdir(), "gossip-next-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, text] of Object.entries({ ...NEXT_16, ...changes })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  }
+  return folder;
+}
+
+function cacheOf(peer, changes: Record<string, string> = {}) {
+  return new (nextCacheHandler(peer))({ serverDistDir: join(project(changes), ".next/server") });
+}
+
+test("builds with one id share their pages only if their code is equal", async () => {
+  const peer = await startPeer();
+  await cacheOf(peer).set("/", { html: "page" }, {});
+  const same = cacheOf(peer, { ".next/server/app/later.html": "" });
+  expect(await same.get("/", {})).toMatchObject({ value: { html: "page" } });
+  const other = cacheOf(peer, { ".next/server/app/next.js/page.js": "second edition" });
+  expect(await other.get("/", {})).toBe("from disk");
+});
+
+test("Next.js 15 and 16 obey each other's revalidations, also of the same tag", async () => {
+  const peer = await startPeer();
+  const caches = [cacheOf(peer, NEXT_15), cacheOf(peer)];
+  for (const sender of [...caches, ...caches]) {
+    const reads = () => Promise.all(caches.map((cache) => cache.get("data", { tags: ["tea"] })));
+    const refill = () => Promise.all(caches.map((cache) => cache.set("data", {}, {}))).then(reads);
+    await expect.poll(refill).not.toContain(null);
+    await sender.revalidateTag("tea");
+    await expect.poll(reads).toEqual([null, null]);
+  }
+});
+
+test.each([
+  ["tag manifest", TAGS, "from disk"],
+  ["default cache handler", DISK, null],
+])(
+  "a missing %s causes a warning with the version, and fails no request",
+  async (name, file, entry) => {
+    const warn = vi.fn();
+    const peer = await startPeer({ logger: { debug() {}, info() {}, warn, error() {} } });
+    expect(await cacheOf(peer, { [file]: "" }).get("/", {})).toBe(entry);
+    await expect.poll(() => warn.mock.calls.join()).toContain(`${name} of Next.js 16.99.0`);
+  },
+);
+
+test.each([
+  ["code 0", "const cleanup = () => process.exit(0)", "down\n", /^$/],
+  ["the signal's code", "const cleanup = (signal) => process.exit(143)", "down\n", /^$/],
+  [
+    "an unknown listener",
+    "const other = () => process.exit(), cleanup = other",
+    "",
+    /listener of Next.js 16.99.0/,
+  ],
+])(
+  "a server that exits with %s shuts its peer down, or warns",
+  async (_, listener, stdout, stderr) => {
+    const program = `
+    import { nextPeer } from "gossip/next";
+    process.chdir(${JSON.stringify(project())});
+    process.title = "next-server";
+    ${listener};
+    process.on("SIGTERM", cleanup).on("SIGINT", cleanup);
+    await nextPeer({ address: "127.0.0.1:0" }, { noticeMs: 0, onShutdown: () => console.log("down") });
+    setImmediate(() => process.emit("SIGTERM", "SIGTERM"));`;
+    await using child = startNode(["--input-type=module", "--eval", program], { cwd: ROOT });
+    expect(await child.ended).toMatchObject({ stdout, stderr: expect.stringMatching(stderr) });
+  },
+);
