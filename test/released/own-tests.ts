@@ -46,7 +46,7 @@ export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
 
 /**
  * The release's application tests that `test:long` does not already run. While the checkout has their folder unchanged,
- * those are the tests of the examples.
+ * those are the tests of the examples, unless these are unchanged too.
  */
 export function applicationTestsOf({ source }: BuiltRevision): string[] {
   const folder = "test/applications";
@@ -54,7 +54,12 @@ export function applicationTestsOf({ source }: BuiltRevision): string[] {
   const files = readdirSync(join(source, folder)).map((name) => join(folder, name));
   const textOf = (root: string, file: string): string =>
     existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "";
-  const hasChanged = files.some((file) => textOf(source, file) !== textOf(ROOT, file));
+  const isChanged = (file: string): boolean => textOf(source, file) !== textOf(ROOT, file);
+  const hasChanged = files.some(isChanged);
+  const examples = readdirSync(join(source, "examples"), { recursive: true, encoding: "utf8" })
+    .filter((name) => /\.m?[jt]s$/.test(name))
+    .map((name) => join("examples", name));
+  if (!hasChanged && !examples.some(isChanged)) return [];
   return files
     .filter((file) => file.endsWith(".test.ts"))
     .filter((file) => hasChanged || textOf(source, file).includes("examples/"));
