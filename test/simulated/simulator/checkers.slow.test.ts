@@ -1,7 +1,7 @@
 // The checkers can fail: each invariant catches cores that are broken on purpose, and the sound core passes
 // the same scenarios.
 
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { RecordSum } from "../../../src/base/core/fingerprint.js";
 import * as timing from "../../../src/base/core/native-timing.js";
 import * as counters from "../../../src/base/core/node-counters.js";
@@ -51,6 +51,9 @@ import { ShardJobs } from "../../../src/store/core/holder/shard-jobs.js";
 import { SubscriberQueue } from "../../../src/topics/core/subscriber-queue.js";
 import { TopicLog } from "../../../src/topics/core/topic-log.js";
 import { PING_PERIOD_MS, SCENARIOS } from "./checker-scenarios.js";
+
+// An assertion would stop a broken core before its checker has had a turn.
+vi.mock("../../../src/base/core/assert.js");
 
 /** Redefines a member of a class, or an export of a module, until the test ends. */
 function redefine(owner, name, change) {

@@ -1,0 +1,66 @@
+// Each item has the bytes of its message in the contract, as protobuf-es writes them.
+
+import { fromJson, toBinary } from "@bufbuild/protobuf";
+import { expect, test } from "vitest";
+import * as contract from "../../../test/gen/gossip/v1/gossip_pb.js";
+import { ByteReader } from "../../base/protobuf/byte-reader.js";
+import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import { readItem } from "./item-fields.js";
+import * as items from "./store-items.js";
+
+const CALL = {
+  id: 4,
+  claimId: 5,
+  timeoutMs: 6,
+  ageMs: 7,
+  oldestId: 2,
+  readId: 3,
+  wantsGrant: true,
+};
+const OPERATION = { shard: 8, key: "k", ttlMs: 9 };
+const ANSWER = { id: 4, version: 5, expiresAtMs: 6 };
+const RECEIPT = { caller: 7, oldestId: 2, shard: 8 };
+const RECORD = {
+  shard: 8,
+  key: "k",
+  stamp: 2,
+  touched: 3,
+  expiresAtMs: 4,
+  used: 5,
+  term: 6,
+  guessedSince: 7,
+};
+const MARK = { term: 1, seen: 3, forgotten: 2 };
+const MISSING = { address: "a:1", missingForMs: 2 };
+
+test.each([
+  [
+    "Call",
+    { ...CALL, operation: { ...OPERATION, name: "get", ifVersion: 0 } },
+    { ...CALL, ...OPERATION, ifVersionPlusOne: 1 },
+  ],
+  [
+    "Answer",
+    { ...ANSWER, outcome: "done", value: "v", isGranted: true },
+    { ...ANSWER, outcome: 1, value: btoa("v"), isGranted: true },
+  ],
+  ["Answer", { id: 4, expiresAtMs: 0, outcome: "loading-elsewhere" }, { id: 4, version: 1 }],
+  [
+    "Receipt",
+    { ...RECEIPT, answer: { ...ANSWER, outcome: "other-version" } },
+    { ...RECEIPT, ...ANSWER },
+  ],
+  ["Record", { ...RECORD, kind: "expired" }, { ...RECORD, kind: 1 }],
+  ["Mark", MARK, MARK],
+  ["Missing", MISSING, MISSING],
+])("%s %j", (role, item, fields) => {
+  const schema = contract[`Store_${role}Schema`];
+  const bytes = toBinary(schema, fromJson(schema, fields));
+  const writer = new ByteWriter();
+  items[`write${role}`](writer, item);
+  expect([...writer.kept()]).toEqual([...bytes]);
+  const read = readItem(new ByteReader(bytes), bytes.length);
+  const decoded =
+    role === "Mark" ? items.markOf(read, Infinity) : items[`${role.toLowerCase()}Of`](read);
+  expect(decoded).toMatchObject(item);
+});

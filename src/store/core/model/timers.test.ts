@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { Timers } from "./timers.js";
+
+test("due timers fire once, in the order of the table", () => {
+  const [timers, fired] = [new Timers(), []];
+  for (const [name, atMs] of [
+    ["sweep", 1],
+    ["linger", 2],
+    ["tick", 9],
+  ]) {
+    timers.on(name, () => fired.push(name));
+    timers.set(name, atMs);
+  }
+  expect(timers.nextAtMs).toBe(1);
+  timers.fire(2);
+  timers.fire(3);
+  expect([fired, timers.nextAtMs]).toEqual([["linger", "sweep"], 9]);
+});
+
+test("further work does not postpone a timer, and its handler may set it again", () => {
+  const timers = new Timers();
+  timers.on("tick", (now) => timers.setIfEarlier("tick", now + 50));
+  for (const atMs of [20, 10, 30]) timers.setIfEarlier("tick", atMs);
+  expect(timers.nextAtMs).toBe(10);
+  timers.fire(10);
+  expect(timers.nextAtMs).toBe(60);
+});
