@@ -1,0 +1,517 @@
+import { describe, expect, test, vi } from "vitest";
+import { ManualClock } from "../../../test/support/manual-clock.js";
+import { receipt, record } from "../../../test/support/store-items.js";
+import { emptyUsage } from "../../../test/support/store-usage.js";
+import type { GrowingFile } from "../../base/disk.js";
+import { SimDisk } from "../../simulator/world/sim-disk.js";
+import { Copy } from "../core/copy/copy.js";
+import { clockAt } from "../core/model/store-frames.js";
+import { Journal } from "./journal.js";
+import type { JournalEntry } from "./journal-format.js";
+import { entriesIn, SegmentReader } from "./journal-format.js";
+import { JournalSegments } from "./journal-segments.js";
+
+/** Enough for a few syncs, and far less than their period. */
+const MOMENT_MS = 50;
+const SPARE_BYTES = 8 * 2 ** 20;
+/** Two such values fill a page of a compaction. */
+const HALF_PAGE = "x".repeat(33_000);
+const HEAD = ["start", "roster"];
+
+function compacted(...keys: string[]): string[] {
+  return [...HEAD, ...keys, "summary", "complete"];
+}
+
+function entriesOf(chunks: Uint8Array[]): JournalEntry[] {
+  return [...new SegmentReader().add(Buffer.concat(chunks))].flatMap(entriesIn);
+}
+
+/** The keys of the records, and the types of the other entries. */
+function outlineOf(chunks: Uint8Array[]): string[] {
+  const entries = entriesOf(chunks).filter(({ type }) => type !== "clock");
+  return entries.map((entry) => ("record" in entry ? entry.record.key : entry.type));
+}
+
+function failWith(code: string): () => never {
+  return () => {
+    throw Object.assign(new Error(code), { code });
+  };
+}
+
+/** A journal of one copy, on a disk in memory that has the segments of earlier runs. */
+class Rig {
+  readonly clock = new ManualClock();
+  readonly drive = new SimDisk();
+  readonly #disk = this.drive.attach((call, delayMs) => this.clock.setTimer(call, delayMs));
+  readonly create = vi.fn((name: string) => this.#timed(this.#disk.create(name)));
+  readonly sync = vi.fn(this.#disk.sync);
+  readonly remove = vi.fn(this.#disk.remove);
+  readonly saveId = vi.fn(async () => {});
+  readonly onFailed = vi.fn();
+  readonly onSlow = vi.fn();
+  readonly roster = { ids: [2], missing: [] };
+  readonly copy = new Copy(0, emptyUsage(), undefined);
+  readonly segments: JournalSegments;
+  readonly journal: Journal;
+  appendMs = 0;
+
+  constructor({ isComplete = true, segmentCount = 1 } = {}) {
+    const { clock, create, sync, remove, saveId, copy, onFailed, onSlow } = this;
+    const names = Array.from({ length: segmentCount }, (_, index) => `s.${index}.journal`);
+    for (const name of names) this.#disk.create(name);
+    const earlier = names.map((name) => ({ name, bytes: 500 }));
+    const disk = { ...this.#disk, create, sync, remove };
+    this.segments = new JournalSegments(disk, "s", names, earlier);
+    const parts = {
+      folder: { clock, saveId },
+      segments: this.segments,
+      id: 7,
+      usage: copy.usage,
+      copies: () => [copy],
+      roster: () => this.roster,
+      run: (call: () => void) => call(),
+      onFailed,
+      onSlow,
+    };
+    this.journal = new Journal(parts, isComplete);
+    copy.logTo(this.journal);
+  }
+
+  get files(): string[][] {
+    return Array.from(this.drive.files.values(), ({ chunks }) => outlineOf(chunks));
+  }
+
+  get newest() {
+    return [...this.drive.files.values()].at(-1);
+  }
+
+  /** What a power cut would leave of the newest file. */
+  get synced(): string[] {
+    return outlineOf(this.newest.chunks.slice(0, this.newest.syncedChunks));
+  }
+
+  write(key: string, value = "v"): void {
+    this.copy.put(record(1, { key, value }));
+    this.journal.flush();
+  }
+
+  failWrite(key: string): void {
+    this.drive.isFull = true;
+    this.write(key);
+    this.drive.isFull = false;
+  }
+
+  /** The returned list gets what was synced when the journal called back. */
+  awaitSync(): string[][] {
+    const calls: string[][] = [];
+    this.journal.whenSynced(() => calls.push(this.synced));
+    return calls;
+  }
+
+  /** By default far enough to make a compaction due. */
+  stepClock(byMs = 5_000): void {
+    this.clock.wallOffsetMs += byMs;
+    this.journal.onClockStepped();
+  }
+
+  /** Whether a write starts a compaction if the files have that size after it. */
+  async compactsAt(bytes: number): Promise<boolean> {
+    const before = this.newest;
+    Object.defineProperty(this.segments, "bytes", { value: bytes, configurable: true });
+    this.journal.onRosterChanged();
+    this.journal.flush();
+    Reflect.deleteProperty(this.segments, "bytes");
+    await this.clock.advance(MOMENT_MS);
+    return this.newest !== before;
+  }
+
+  #timed(file: GrowingFile): GrowingFile {
+    const append = (bytes: Uint8Array) => {
+      this.clock.nowMs += this.appendMs;
+      file.append(bytes);
+    };
+    return { ...file, append };
+  }
+}
+
+/** An open journal at rest, with a large value for each key. */
+async function opened(...keys: string[]): Promise<Rig> {
+  const rig = new Rig();
+  await rig.journal.open();
+  for (const key of keys) rig.write(key, HALF_PAGE);
+  await rig.clock.advance(10_000);
+  return rig;
+}
+
+describe("a start", () => {
+  test("continues complete files with a segment that names the one before", async () => {
+    const rig = await opened();
+    expect(entriesOf(rig.newest.chunks)).toEqual([
+      { type: "clock", clockMs: clockAt(0), wallMs: 1e12 },
+      { type: "start", id: 7, previousBytes: 500 },
+      { type: "roster", ids: [2], missing: [] },
+    ]);
+    expect([rig.synced, rig.journal.bytes]).toEqual([HEAD, 500 + rig.drive.bytes]);
+  });
+
+  test.each([
+    ["are incomplete", false, (rig: Rig) => rig.copy.records.put(record(1))],
+    ["have missed a change", true, (rig: Rig) => rig.write("k")],
+  ])("replaces files that %s", async (_, isComplete, addKey) => {
+    const rig = new Rig({ isComplete });
+    addKey(rig);
+    await rig.journal.open();
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.files).toEqual([compacted("k")]);
+  });
+
+  test.each([
+    [4, [[], [], [], [], HEAD]],
+    [5, [compacted()]],
+  ])("waits for a compaction only from five segments on: %i", async (segmentCount, files) => {
+    const rig = new Rig({ segmentCount });
+    const filesAtStart = rig.journal.open().then(() => rig.files);
+    await rig.clock.advance(MOMENT_MS);
+    expect(await filesAtStart).toEqual(files);
+  });
+
+  test("writes nothing until the directory's id is saved", async () => {
+    const rig = new Rig({ segmentCount: 0 });
+    rig.saveId.mockImplementationOnce(failWith("EROFS"));
+    await rig.journal.open();
+    rig.write("a");
+    expect([rig.files, rig.journal.fault]).toEqual([[], expect.stringContaining("EROFS")]);
+    await rig.clock.advance(2_000);
+    expect([rig.files, rig.journal.fault]).toEqual([[compacted("a")], undefined]);
+  });
+});
+
+test("a flush writes the changes since the last one as one block", async () => {
+  const { journal, copy, roster, newest } = await opened();
+  copy.put(record(1));
+  roster.ids = [3];
+  journal.onRosterChanged();
+  expect(newest.chunks).toHaveLength(1);
+  journal.flush();
+  journal.flush();
+  expect(newest.chunks).toHaveLength(2);
+  expect(entriesOf(newest.chunks).slice(3)).toMatchObject([
+    { type: "clock", clockMs: clockAt(10_000) },
+    { type: "put", record: record(1) },
+    { type: "roster", ids: [3] },
+  ]);
+});
+
+describe("a sync", () => {
+  test("comes a second after a write, and later writes do not postpone it", async () => {
+    const rig = await opened();
+    for (const key of ["a", "b", "c"]) {
+      rig.write(key);
+      await rig.clock.advance(333);
+    }
+    expect(rig.synced).toEqual(HEAD);
+    await rig.clock.advance(MOMENT_MS);
+    expect([rig.synced, rig.clock.hasTimers]).toEqual([[...HEAD, "a", "b", "c"], false]);
+  });
+
+  test("comes at once if it is awaited, and covers changes that were not flushed", async () => {
+    const rig = await opened();
+    rig.copy.put(record(1));
+    const calls = rig.awaitSync();
+    await rig.clock.advance(MOMENT_MS);
+    expect(calls).toEqual([[...HEAD, "k"]]);
+  });
+
+  test("that is under way does not count for a later change", async () => {
+    const rig = await opened();
+    rig.write("a");
+    const first = rig.awaitSync();
+    await rig.clock.advance(1);
+    rig.write("b");
+    const second = rig.awaitSync();
+    await rig.clock.advance(MOMENT_MS);
+    expect([...first, ...second]).toEqual([
+      [...HEAD, "a"],
+      [...HEAD, "a", "b"],
+    ]);
+  });
+
+  test("that falls due during another one follows it", async () => {
+    const rig = await opened();
+    rig.drive.syncMs = 1_500;
+    rig.write("a");
+    await rig.clock.advance(1_001);
+    rig.write("b");
+    await rig.clock.advance(4_000);
+    expect(rig.synced).toEqual([...HEAD, "a", "b"]);
+  });
+
+  test("does not count while the files lack some copies", async () => {
+    const rig = new Rig({ isComplete: false });
+    const calls = rig.awaitSync();
+    await rig.clock.advance(MOMENT_MS);
+    await rig.journal.open();
+    await rig.clock.advance(MOMENT_MS);
+    expect(calls).toEqual([compacted()]);
+  });
+
+  test("holds up nobody for over three seconds", async () => {
+    const rig = await opened();
+    rig.drive.syncMs = 5_000;
+    rig.write("a");
+    const first = rig.awaitSync();
+    await rig.clock.advance(2_999);
+    const second = rig.awaitSync();
+    expect([first, second, rig.journal.fault]).toEqual([[], [], undefined]);
+    await rig.clock.advance(1);
+    expect([first, second, rig.awaitSync()]).toEqual([[HEAD], [HEAD], [HEAD]]);
+  });
+
+  test("that is slow is reported once, and is a fault until a quick one follows", async () => {
+    const rig = await opened();
+    rig.drive.syncMs = 5_000;
+    for (const key of ["a", "b"]) {
+      rig.write(key);
+      await rig.clock.advance(6_001);
+    }
+    expect(rig.journal.fault).toContain("over 3000 ms to sync");
+    expect(rig.onSlow.mock.calls).toEqual([[rig.journal.fault]]);
+    await rig.clock.advance(1_000);
+    expect(rig.journal.fault).toBeUndefined();
+  });
+
+  test.each(["EMFILE", "ENFILE"])("is tried again after %s, which is no fault", async (code) => {
+    const rig = await opened();
+    rig.sync.mockImplementationOnce(failWith(code));
+    rig.write("a");
+    const calls = rig.awaitSync();
+    await rig.clock.advance(1_000 + MOMENT_MS);
+    expect([calls, rig.journal.fault]).toEqual([[[...HEAD, "a"]], undefined]);
+  });
+});
+
+describe("a compaction", () => {
+  test("begins when the files exceed 1.5 times the records and receipts by 8 MiB", async () => {
+    const rig = await opened("a");
+    rig.copy.receipts.add(receipt(1), 0);
+    const limit = 1.5 * (rig.copy.bytes + rig.copy.receipts.bytes) + SPARE_BYTES;
+    const results = [];
+    for (const bytes of [limit, limit + 1, limit, limit + 1])
+      results.push(await rig.compactsAt(bytes));
+    expect(results).toEqual([false, true, false, true]);
+  });
+
+  test("allows for keys that take more room on disk than they count", async () => {
+    const rig = await opened();
+    for (const letter of "日本語") rig.write(letter.repeat(300));
+    await rig.compactsAt(Infinity);
+    expect(await rig.compactsAt(1.3 * rig.drive.bytes + SPARE_BYTES)).toBe(false);
+    expect(await rig.compactsAt(1.5 * rig.drive.bytes + SPARE_BYTES)).toBe(true);
+  });
+
+  test.each([
+    [2_000, 0],
+    [2_001, 1],
+    [-2_001, 1],
+  ])("follows a clock step of %i ms %i times", async (stepMs, count) => {
+    const rig = await opened();
+    rig.create.mockClear();
+    rig.stepClock(stepMs);
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.create).toHaveBeenCalledTimes(count);
+  });
+
+  test("writes one page in a turn, and more if the store writes much", async () => {
+    const rig = await opened(..."abcdefghij");
+    rig.stepClock();
+    await rig.clock.step();
+    await rig.clock.step();
+    rig.write("X", HALF_PAGE.slice(1_000));
+    await rig.clock.step();
+    expect(rig.files.at(-1)).toEqual([...HEAD, ..."abcdXefgh"]);
+  });
+
+  test.each([
+    ["key that is removed", (copy: Copy) => copy.records.remove("c"), ["summary"]],
+    ["copy that is discarded", (copy: Copy) => copy.discard(), ["release"]],
+    ["copy that moves to another journal", (copy: Copy) => copy.logTo(new Rig().journal), []],
+  ])("writes no more of a %s meanwhile", async (_, drop, rest) => {
+    const rig = await opened("a", "b", "c");
+    rig.stepClock();
+    await rig.clock.step();
+    drop(rig.copy);
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.files).toEqual([[...HEAD, "a", "b", ...rest, "complete"]]);
+  });
+
+  test("removes the older files only after a sync that began after its last page", async () => {
+    const rig = await opened("a", "b", "c");
+    rig.write("d");
+    rig.awaitSync();
+    rig.stepClock();
+    while (rig.remove.mock.calls.length === 0 && rig.clock.nowMs < 10_000 + MOMENT_MS)
+      await rig.clock.advance(1);
+    expect(rig.synced).toEqual(compacted(..."abcd"));
+  });
+
+  test("that falls due during another one follows it", async () => {
+    const rig = await opened();
+    rig.create.mockClear();
+    for (const stepMs of [5_000, 5_000]) {
+      rig.stepClock(stepMs);
+      await rig.clock.advance(1);
+    }
+    expect(rig.create).toHaveBeenCalledTimes(1);
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.create).toHaveBeenCalledTimes(2);
+  });
+
+  test("waits a second for a file descriptor, while writes go on", async () => {
+    const rig = await opened();
+    rig.create.mockImplementationOnce(failWith("EMFILE"));
+    rig.stepClock();
+    await rig.clock.step();
+    rig.write("a");
+    await rig.clock.advance(999);
+    expect(rig.files).toEqual([[], [...HEAD, "a"]]);
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.files).toEqual([compacted("a")]);
+  });
+});
+
+describe("when the disk fails", () => {
+  test("files that lack a change are gone when its flush returns, and nobody waits", async () => {
+    const rig = await opened("a");
+    const calls = rig.awaitSync();
+    rig.failWrite("b");
+    expect([rig.files, calls.length, rig.awaitSync().length]).toEqual([[[]], 1, 1]);
+    expect(rig.onFailed.mock.calls).toEqual([[expect.stringContaining("ENOSPC")]]);
+  });
+
+  test.each(["sync", "create", "remove"] as const)(
+    "to %s, the files stay until a record changes",
+    async (call) => {
+      const rig = await opened("a");
+      rig[call].mockImplementationOnce(failWith("EIO"));
+      rig.stepClock();
+      await rig.clock.advance(MOMENT_MS);
+      const { files, journal, copy } = rig;
+      const { bytes } = journal;
+      copy.logSummary();
+      copy.commitReceipt(receipt(1));
+      journal.onRosterChanged();
+      journal.flush();
+      rig.stepClock();
+      await rig.clock.advance(MOMENT_MS);
+      expect(journal.fault).toContain("EIO");
+      expect([rig.files, journal.bytes]).toEqual([files, bytes]);
+      rig.write("b");
+      expect(rig.files).toEqual([[]]);
+    },
+  );
+
+  test("a lack of descriptors counts too, if no segment is open", async () => {
+    const { journal, create } = new Rig();
+    create.mockImplementationOnce(failWith("EMFILE"));
+    await journal.open();
+    expect(journal.fault).toContain("EMFILE");
+  });
+
+  test("three appends in a row of over 200 ms count too", async () => {
+    const rig = await opened();
+    for (const appendMs of [201, 201, 200, 201, 201, 201]) {
+      expect(rig.journal.fault).toBeUndefined();
+      rig.appendMs = appendMs;
+      rig.write("a");
+    }
+    expect(rig.journal.fault).toContain("each write takes over 200 ms");
+  });
+
+  test("it is reported once, and the pauses between attempts double up to a minute", async () => {
+    const rig = await opened();
+    const seconds: number[] = [];
+    const failedAtMs = rig.clock.nowMs;
+    rig.saveId.mockImplementation(
+      async () => void seconds.push((rig.clock.nowMs - failedAtMs) / 1_000),
+    );
+    rig.drive.isFull = true;
+    rig.write("a");
+    await rig.clock.advance(200_000);
+    expect(seconds).toEqual([2, 6, 14, 30, 62, 122, 182]);
+    expect(rig.onFailed).toHaveBeenCalledOnce();
+  });
+
+  test("all copies are written anew once it works, and the next failure starts afresh", async () => {
+    const rig = await opened();
+    for (const key of ["a", "b"]) {
+      rig.failWrite(key);
+      await rig.clock.advance(2_000 + MOMENT_MS);
+    }
+    expect([rig.files, rig.journal.fault]).toEqual([[compacted("a", "b")], undefined]);
+    expect(rig.onFailed).toHaveBeenCalledTimes(2);
+  });
+
+  test.each([0, 1, 2, 3])(
+    "after %i turns of a compaction, only the next attempt writes",
+    async (turns) => {
+      const rig = await opened("a", "b", "c");
+      rig.stepClock();
+      for (let turn = 0; turn < turns; turn += 1) await rig.clock.step();
+      rig.failWrite("d");
+      await rig.clock.advance(1_999);
+      expect(rig.files).toEqual([[]]);
+      await rig.clock.advance(MOMENT_MS);
+      expect(rig.files).toEqual([compacted(..."abcd")]);
+    },
+  );
+
+  test.each([0, 1])(
+    "in turn %i of a compaction, the older files stay until the next attempt",
+    async (turn) => {
+      const rig = await opened("a", "b", "c");
+      rig.stepClock();
+      if (turn > 0) await rig.clock.step();
+      rig.journal.onRosterChanged();
+      rig.drive.isFull = true;
+      await rig.clock.advance(1_999);
+      expect(rig.files[1]).toEqual([...HEAD, ..."abc"]);
+      rig.drive.isFull = false;
+      await rig.clock.advance(MOMENT_MS);
+      expect(rig.files).toEqual([compacted(..."abc")]);
+    },
+  );
+});
+
+describe("a close", () => {
+  test("flushes, ends all waits and timers, and leaves the files alone from then on", async () => {
+    const rig = await opened();
+    rig.copy.put(record(1));
+    const calls = rig.awaitSync();
+    rig.journal.close();
+    rig.write("late");
+    expect(rig.files).toEqual([[], [...HEAD, "k"]]);
+    expect([calls.length, rig.awaitSync().length, rig.clock.hasTimers]).toEqual([1, 1, false]);
+  });
+
+  test("during the start leaves no new file", async () => {
+    const { journal, create } = new Rig();
+    const opening = journal.open();
+    journal.close();
+    await opening;
+    expect(create).not.toHaveBeenCalled();
+  });
+
+  test.each(["EIO", "EMFILE"])(
+    "during a sync that ends in %s leaves no fault and no timer",
+    async (code) => {
+      const rig = await opened();
+      rig.sync.mockImplementationOnce(() => {
+        rig.journal.close();
+        return failWith(code)();
+      });
+      rig.write("a");
+      await rig.clock.advance(1_000);
+      expect([rig.journal.fault, rig.clock.hasTimers]).toEqual([undefined, false]);
+    },
+  );
+});

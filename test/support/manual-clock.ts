@@ -1,0 +1,44 @@
+// A clock that a test advances by hand. Promises settle between its timers.
+
+import { setImmediate } from "node:timers/promises";
+import type { Clock } from "../../src/base/clock.js";
+import { Schedule } from "../../src/simulator/world/schedule.js";
+
+export class ManualClock implements Clock {
+  nowMs = 0;
+  wallOffsetMs = 1e12;
+  readonly #schedule = new Schedule();
+
+  get hasTimers(): boolean {
+    return this.#schedule.nextAtMs() !== undefined;
+  }
+
+  now(): number {
+    return this.nowMs;
+  }
+
+  wallClockMs(): number {
+    return this.nowMs + this.wallOffsetMs;
+  }
+
+  setTimer(onTimeout: () => void, delayMs: number): () => void {
+    const timer = this.#schedule.add(this.nowMs + delayMs, onTimeout);
+    return () => this.#schedule.cancel(timer);
+  }
+
+  /** Fires one timer. Returns false if none is due by then. */
+  async step(untilMs = this.nowMs): Promise<boolean> {
+    await setImmediate();
+    const timer = this.#schedule.take(untilMs);
+    if (timer === undefined) return false;
+    this.nowMs = Math.max(this.nowMs, timer.atMs);
+    timer.run?.();
+    return true;
+  }
+
+  async advance(ms: number): Promise<void> {
+    const endMs = this.nowMs + ms;
+    while (await this.step(endMs));
+    this.nowMs = Math.max(this.nowMs, endMs);
+  }
+}
