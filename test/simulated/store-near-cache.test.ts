@@ -1,6 +1,8 @@
 // The rules of the near cache, frame by frame.
 
 import { expect, test } from "vitest";
+import { JSON_MARK } from "../../src/store/core/copy/operations.js";
+import { OPERATIONS } from "../../src/store/core/model/operation.js";
 import { StoreNet } from "../support/store-net.js";
 
 /** A reader that has just cached the key `k`, whose value is 1. */
@@ -51,14 +53,50 @@ test("an entry ends with its key's lifetime", () => {
   expect(hit()).toBeUndefined();
 });
 
+/** `fill` needs an absent key, so it has a test of its own. */
+const WRITES = Object.keys(OPERATIONS).filter(
+  (name) => OPERATIONS[name].isWrite && name !== "fill",
+);
+
+test.each(WRITES)("a reader's own %s drops the key from its cache", (name) => {
+  const { reader, hit, deliver } = cached();
+  expect(hit()).toBe("1");
+  const write = reader.call(name, "k", { value: 2, ttlMs: 60_000 });
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test.each(["its own", "another member's"])(
+  "a reader forgets a key's absence at %s fill",
+  (whose) => {
+    const { net, reader, deliver } = cached();
+    const writer = whose === "its own" ? reader : net.caller;
+    const hit = () => reader.call("get", "new").result?.outcome;
+    writer.call("reserve", "new", { ifVersion: 7, ttlMs: 60_000 });
+    for (const key of ["new", "new"]) reader.call("get", key);
+    deliver();
+    expect(hit()).toBe("absent");
+    const write = writer.call("fill", "new", { ifVersion: 7, value: `${JSON_MARK}2` });
+    deliver();
+    expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+  },
+);
+
 test.each([
-  ["set", "k", { value: 2 }],
-  ["delete", "k", {}],
-  ["touch", "k", { ttlMs: 1 }],
-  ["clear", "", {}],
-])("a %s waits until the reader has dropped the key", (...call) => {
+  ["shortens a lifetime a little", 60_000, 59_000],
+  ["gives the key a lifetime", 0, 60_000],
+  ["removes a lifetime", 60_000, 0],
+])("a conditional touch that %s revokes the key", (_, oldTtlMs, ttlMs) => {
+  const { net, hit, deliver } = cached({}, { ttlMs: oldTtlMs });
+  const ifVersion = net.holder.copy.records.get("k").stamp;
+  const write = net.caller.call("touch", "k", { ttlMs, ifVersion });
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test.each(WRITES)("another member's %s waits until the reader has dropped the key", (name) => {
   const { net, hit, deliver, avoidsReader } = cached();
-  const write = net.caller.call(...call);
+  const write = net.caller.call(name, "k", { value: 2, ttlMs: 1 });
   deliver(avoidsReader);
   expect(write.result).toBeUndefined();
   deliver();

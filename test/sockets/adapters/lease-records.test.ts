@@ -34,6 +34,15 @@ test.each([
   expect([await lease.write("job", RECORD, "1", signal), writes()]).toEqual([undefined, []]);
 });
 
+test("a Kubernetes Lease reads with the duration that its holder wrote", async () => {
+  const stored = { metadata: { resourceVersion: "1" }, spec: { leaseDurationSeconds: 40 } };
+  const { lease, writes } = kubernetes(stored);
+  expect(await lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
+  await lease.write("job", { ...RECORD, durationMs: 2_500 }, "1", signal);
+  Object.assign(stored, writes()[0].body);
+  expect(await lease.read("job", signal)).toMatchObject({ durationMs: 2_500 });
+});
+
 /** A real pool of one connection, to a database that has no table yet. */
 function postgres() {
   const database = { schema: "first", hasTable: false, statements: [] };
@@ -47,7 +56,7 @@ function postgres() {
       database.statements.push({ client: this, text });
       database.hasTable ||= text.includes("create table");
       if (!database.hasTable) throw Object.assign(new Error("no table"), { code: "42P01" });
-      return { rows: [{ schema: database.schema, revision: "2" }] };
+      return { rows: [{ schema: database.schema, revision: "2", duration_ms: "40000" }] };
     }
   }
   const pool = new pg.Pool({ Client, max: 1 });
@@ -55,8 +64,12 @@ function postgres() {
   const lease = postgresLease(pool, { durationMs: 8_000 });
   const write = () =>
     lease.write("job", RECORD, "1", signal).then(() => database.statements.at(-1));
-  return { database, pool, write };
+  return { database, pool, lease, write };
 }
+
+test("a PostgreSQL lease reads with the duration that its holder wrote", async () => {
+  expect(await postgres().lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
+});
 
 test("a PostgreSQL lease creates its table, keeps its schema, and limits its wait for locks", async () => {
   const { database, write } = postgres();
