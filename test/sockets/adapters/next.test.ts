@@ -1,6 +1,7 @@
 // The adapter beside a stand-in for Next.js. test/packed runs the real one.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { nextCacheHandler } from "gossip/next";
@@ -52,6 +53,18 @@ test("builds with one id share their pages only if their code is equal", async (
   expect(await same.get("/", {})).toMatchObject({ value: { html: "page" } });
   const other = cacheOf(peer, { ".next/server/app/next.js/page.js": "second edition" });
   expect(await other.get("/", {})).toBe("from disk");
+});
+
+test("Next.js learns the lifetime of a page that another server has rendered", async () => {
+  const peer = await startPeer();
+  const cacheControl = { revalidate: 60 };
+  await cacheOf(peer).set("/index", {}, { cacheControl });
+  const file = `${INTERNALS}/shared-cache-controls.external.js`;
+  const folder = project({ [file]: "exports.SharedCacheControls = { cacheControls: new Map() };" });
+  const cache = new (nextCacheHandler(peer))({ serverDistDir: join(folder, ".next/server") });
+  await cache.get("/index", {});
+  const { cacheControls } = createRequire(import.meta.url)(join(folder, file)).SharedCacheControls;
+  expect(Object.fromEntries(cacheControls)).toEqual({ "/": cacheControl, "/index": cacheControl });
 });
 
 test("Next.js 15 and 16 obey each other's revalidations, also of the same tag", async () => {
