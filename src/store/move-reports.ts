@@ -8,7 +8,7 @@ import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
-  StoreDirectory,
+  type StoreDirectory,
   storeNameIn,
 } from "./core/cluster/store-directory.js";
 import type { StoresContext } from "./stores-context.js";

@@ -1,6 +1,6 @@
 // This peer's part in one store: connects its core to the peer, and makes it a candidate for the shards.
 
-import { GossipError } from "../base/core/errors.js";
+import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import type { KindLogger } from "../base/logger.js";
 import type { WaitOptions } from "../base/waits.js";
@@ -13,7 +13,7 @@ import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
 import { StoreCore } from "./core/store-core.js";
-import { Journal } from "./disk/journal.js";
+import type { Journal } from "./disk/journal.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import { StoreCaller } from "./store-caller.js";
 import { StoreFaults } from "./store-faults.js";

@@ -3,7 +3,7 @@
 import { thrownCode } from "../base/core/thrown.js";
 import type { WaitOptions } from "../base/waits.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
-import { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 

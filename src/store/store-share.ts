@@ -1,6 +1,6 @@
 // The figures of one member's part in a store.
 
-import { StoreMember } from "./store-member.js";
+import type { StoreMember } from "./store-member.js";
 
 /** A cache that the guard bounds stays a little below that bound. */
 const NEARLY_FULL = 0.9;

@@ -1,10 +1,10 @@
 // One store at this peer, as its calls, its waits and its leave see it.
 
-import { Waits } from "../base/waits.js";
+import type { Waits } from "../base/waits.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
-import { StoreDirectory } from "./core/cluster/store-directory.js";
-import { StoreCore } from "./core/store-core.js";
-import { StoreFaults } from "./store-faults.js";
+import type { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { StoreCore } from "./core/store-core.js";
+import type { StoreFaults } from "./store-faults.js";
 
 export interface StoreState {
   /** The store as messages name it. */

@@ -8,7 +8,7 @@ import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
 import type { BlockedMembers } from "./core/cluster/blocked-members.js";
 import type { Exclusion } from "./core/cluster/exclusion.js";
-import { StoreDirectory } from "./core/cluster/store-directory.js";
+import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 

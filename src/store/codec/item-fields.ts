@@ -2,8 +2,8 @@
 // so one loop reads them all.
 
 import { MAX_KEY_BYTES } from "../../base/core/payload.js";
-import { ByteReader } from "../../base/protobuf/byte-reader.js";
-import { NativeFields } from "../../base/protobuf/native-fields.js";
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { NativeFields } from "../../base/protobuf/native-fields.js";
 import { MAX_VALUE_BYTES } from "../core/model/store-frames.js";
 
 const TEXT_TAG = 0x1a;

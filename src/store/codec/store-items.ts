@@ -1,7 +1,7 @@
 // Encodes, decodes and validates the items of a store's frames: the messages inside `Store` in
 // proto/gossip/v1/gossip.proto. Each has a table of its tags.
 
-import { ByteWriter } from "../../base/protobuf/byte-writer.js";
+import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { MAX_TIMEOUT_MS } from "../core/copy/receipts.js";
 import type { Operation, OperationName } from "../core/model/operation.js";
 import { isCacheable, OPERATIONS } from "../core/model/operation.js";
@@ -16,7 +16,7 @@ import type {
 import { hashOf, MAX_TTL_MS } from "../core/model/store-frames.js";
 import type { StoreRecord } from "../core/model/store-record.js";
 import { keyOfPrefix, prefixIn } from "../core/model/store-record.js";
-import { ItemFields } from "./item-fields.js";
+import type { ItemFields } from "./item-fields.js";
 
 const CALLER = { caller: 0x58, oldestId: 0x60 } as const;
 

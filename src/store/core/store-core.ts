@@ -10,7 +10,7 @@ import { Leases } from "./cache/leases.js";
 import { NearCache } from "./cache/near-cache.js";
 import type { OnResult } from "./client/calls.js";
 import { Calls } from "./client/calls.js";
-import { Channel } from "./cluster/channel.js";
+import type { Channel } from "./cluster/channel.js";
 import { Channels } from "./cluster/channels.js";
 import { MissingHolders } from "./cluster/missing-holders.js";
 import { RecoveryGate } from "./cluster/recovery-gate.js";

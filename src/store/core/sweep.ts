@@ -1,9 +1,8 @@
 // Frees what has expired. Every member that keeps a copy does that, whether or not it holds the store.
 
-import type { LocalCopy } from "./backup/local-copies.js";
-import { LocalCopies } from "./backup/local-copies.js";
+import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
 import type { StoreContext } from "./cluster/store-context.js";
-import { Holder } from "./holder/holder.js";
+import type { Holder } from "./holder/holder.js";
 import { clockAt } from "./model/store-frames.js";
 
 const PERIOD_MS = 1_000;

@@ -1,8 +1,7 @@
 // Sums up what the registry shows of a failover, a hand-over or a recovery. It only reads, so any member can run it.
 
 import type { Claim } from "../../../shards/core/shard-entries.js";
-import type { Listing } from "./store-directory.js";
-import { StoreDirectory } from "./store-directory.js";
+import type { Listing, StoreDirectory } from "./store-directory.js";
 
 /** What has happened to a store between two times at which each shard had its copies. */
 export interface Move {

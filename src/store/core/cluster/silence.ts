@@ -2,7 +2,7 @@
 // process makes nobody silent.
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
-import { Timers } from "../model/timers.js";
+import type { Timers } from "../model/timers.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /** From then on the mesh watches the link, and looks for another way. */

@@ -5,10 +5,10 @@ import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
 import type { Copy, Usage } from "../copy/copy.js";
 import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
-import { Timers } from "../model/timers.js";
+import type { Timers } from "../model/timers.js";
 import type { Channel } from "./channel.js";
 import type { MissingHolders } from "./missing-holders.js";
-import { Silence } from "./silence.js";
+import type { Silence } from "./silence.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 /** The options of a store at this member. An heir has the defaults, until its application opens the store. */

@@ -3,8 +3,8 @@
 // Invariant: a call of a member that keeps to its window is never refused.
 
 import { assert } from "../../../base/core/assert.js";
-import { Channel } from "../cluster/channel.js";
-import { MemoryGuard } from "../memory/memory-guard.js";
+import type { Channel } from "../cluster/channel.js";
+import type { MemoryGuard } from "../memory/memory-guard.js";
 import { sizeOf } from "../model/store-record.js";
 import type { Job } from "./job-queue.js";
 

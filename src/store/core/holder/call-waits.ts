@@ -2,18 +2,17 @@
 //
 // Invariant: a write runs only once no other member may answer reads of its key from a near cache.
 
-import { Leases } from "../cache/leases.js";
-import { Readers } from "../cache/readers.js";
+import type { Leases } from "../cache/leases.js";
+import type { Readers } from "../cache/readers.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { Copy } from "../copy/copy.js";
+import type { Copy } from "../copy/copy.js";
 import type { ShardView } from "../copy/operations.js";
 import { outdatesReads } from "../copy/operations.js";
 import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import type { Job } from "./job-queue.js";
-import { JobQueue } from "./job-queue.js";
+import type { Job, JobQueue } from "./job-queue.js";
 
 /** With this many frames waiting for a link, its calls wait too. */
 const MAX_BACKLOG = 1_024;

@@ -19,7 +19,7 @@ import type { Answer, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { asOf, forgotten } from "../model/store-record.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { Backlog } from "./backlog.js";
+import type { Backlog } from "./backlog.js";
 import type { WaitParts } from "./call-waits.js";
 import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";

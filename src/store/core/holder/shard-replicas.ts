@@ -126,13 +126,18 @@ export class ShardReplicas {
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
     this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
-    if (!this.isServing) return;
+    if (this.isServing) this.#settleOn(backup, now);
+  }
+
+  /** Resyncs the backup, and then releases the other copies. */
+  #settleOn(backup: Replica | undefined, now: number): void {
+    const { context } = this.#parts;
     // A backup without room still gets the writes, and the other copies stay.
     const lacksRoom = backup && context.directory.lacksRoom(backup.address, this.#shard);
     if (lacksRoom && !this.#backup.isInSync) this.#backup.restartResync();
     else this.#backup.resyncIfDue(now);
     if ((backup !== undefined && !this.#backup.isInSync) || this.#unsyncedMerges > 0) return;
-    for (const replica of all) if (replica !== backup) this.#release(replica);
+    for (const replica of this.#replicas.values()) if (replica !== backup) this.#release(replica);
   }
 
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
