@@ -212,7 +212,8 @@ describe("deploy/kubernetes.yaml", () => {
 });
 
 test("deploy/kubernetes-stores.yaml holds the shop's stores on a volume, and leaves the time to hand them over", async () => {
-  const folder = testFolder();
+  // A backslash would be an escape in YAML.
+  const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
   const [service, , { data }, { spec }] = parseAllDocuments(text).map((each) => each.toJS());
   const {
@@ -227,7 +228,7 @@ test("deploy/kubernetes-stores.yaml holds the shop's stores on a volume, and lea
   );
   expect(await settingsOf(container.args, { env })).toMatchObject({
     seeds: { value: [`${service.metadata.name}:7946`] },
-    dataDir: { value: join(folder, "gossip") },
+    dataDir: { value: `${folder}/gossip` },
     stores: { value: { sessions: { maxBytes: 2 ** 28 }, "rate-limits": {}, cache: {} } },
   });
   expect(container.volumeMounts.at(-1).name).toBe(spec.volumeClaimTemplates[0].metadata.name);
