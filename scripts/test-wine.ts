@@ -3,12 +3,15 @@
 
 import { spawnSync } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 
 const NODE_FOLDER = resolve(".cache/node-windows");
 const NODE = `${NODE_FOLDER}/node.exe`;
 const LOG = ".cache/wine.log";
-const env = { ...process.env, WINEPREFIX: resolve(".cache/wine"), WINEDEBUG: "-all" };
+/** Outside the clone, because it holds a link to /, which a tool that searches the clone may follow. */
+const WINEPREFIX = resolve(tmpdir(), "gossip-wine");
+const env = { ...process.env, WINEPREFIX, WINEDEBUG: "-all" };
 
 /** Exits if the program fails. Its output passes through a file, because Node.js under Wine cannot open a pipe of Linux. */
 function run(program: string, ...args: readonly string[]): void {
@@ -22,7 +25,7 @@ function run(program: string, ...args: readonly string[]): void {
   if (status !== 0) process.exit(1);
 }
 
-mkdirSync(".cache", { recursive: true });
+for (const folder of [".cache", WINEPREFIX]) mkdirSync(folder, { recursive: true });
 if (!existsSync(NODE)) {
   const source = ["--platform=win-64", "--override-channels", "--channel=conda-forge"];
   run("micromamba", "create", "--yes", "--quiet", "--prefix", NODE_FOLDER, ...source, "nodejs=22");
