@@ -1,34 +1,18 @@
 // Which metrics there are, and of which of a peer's figures each is made.
 
-import { addedUp, Histogram, type HistogramFigures } from "../base/core/histogram.js";
+import type { HistogramFigures } from "../base/core/histogram.js";
 import type { PeerStats } from "../peer/engine/stats.js";
-import type { Peer } from "../peer/peer.js";
 import { stoppedShards } from "../shards/shard-stats.js";
-import type { StoreStats } from "../store/peer-stores.js";
-import type { StoreShare } from "../store/store-share.js";
 import type { TopicStats } from "../topics/topic-stats.js";
-import { OTHER_NAMES } from "./name-labels.js";
-
-/** A value with what tells it from the others of its metric. */
-export type Sample<Value = number> = readonly [
-  labels: Readonly<Record<string, string>>,
-  value: Value,
-];
-
-/** What metrics are read from. */
-export type MeasuredPeer = Pick<
-  Peer,
-  "details" | "health" | "stats" | "topicStats" | "storeStats" | "shardStats"
->;
-
-/** A metric whose values are read when it is asked for. */
-export interface MetricDefinition {
-  readonly name: string;
-  readonly type: "counter" | "gauge";
-  readonly help: string;
-  readonly labels: readonly string[];
-  read(peer: MeasuredPeer): readonly Sample[];
-}
+import {
+  type MeasuredPeer,
+  type MetricDefinition,
+  metric,
+  type Sample,
+  samplesBy,
+  sumsBy,
+} from "./metric.js";
+import { readCallDurations, STORE_DEFINITIONS } from "./store-definitions.js";
 
 /** All but the histograms. */
 export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
@@ -107,51 +91,7 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     (peer) => sumsBy("name", peer.shardStats(), stoppedShards),
   ),
   counter("state_losses", "Reports of lost state by this peer's shards and stores", "stateLosses"),
-  byStore("holders", "Members that hold the store", ({ holders }) => holders.length),
-  byStore("closed_shards", "Shards that are open nowhere", (store) => store.closedShards),
-  byStore(
-    "shards_without_backup",
-    "Shards that are not open with a whole backup",
-    (store) => store.shardsWithoutBackup,
-  ),
-  byStore("journal_stale", "1 while this member's journal fails or is too slow.", ({ own }) =>
-    Number(own?.journal === "stale"),
-  ),
-  byShare("journal_bytes", "The size of this member's journal.", "journalBytes"),
-  byShare(
-    "awaited_journals",
-    "Members with a journal for which closed shards wait.",
-    "awaitedJournals",
-  ),
-  byShare("keys", "Keys of the shards that this peer holds", "keys"),
-  byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
-  highestShare("fill_ratio", "This peer's fullness: at 1 it refuses writes or evicts", "fullness"),
-  highestShare(
-    "short_of_memory",
-    "1 while this peer evicts or refuses for lack of memory",
-    "isShortOfMemory",
-  ),
-  byShare("hits_total", "Reads by this peer that found a value", "hits"),
-  byShare("misses_total", "Reads by this peer that found none", "misses"),
-  byShare("near_cache_hits_total", "Reads that this peer's near cache answered", "nearCacheHits"),
-  metric(
-    "counter",
-    "store_failed_calls_total",
-    "Calls by this peer that timed out or were refused",
-    ["store", "reason"],
-    readFailedCalls,
-  ),
-  byShare("moved_shards_total", "Shards that this peer took over", "movedShards"),
-  byShare("moved_bytes_total", "Size of the copies that this peer sent to others", "movedBytes"),
-  byShare("writes_total", "Writes and deletes by this peer", "writes"),
-  highestShare(
-    "evicting",
-    "1 if this peer evicts keys when it is full, instead of refusing writes",
-    "isEvicting",
-  ),
-  byShare("evictions_total", "Keys that this peer evicted", "evictions"),
-  byShare("refused_writes_total", "Writes that this peer had no room for", "refusedWrites"),
-  byShare("lost_shards_total", "Shards that opened here after all copies were lost", "lostShards"),
+  ...STORE_DEFINITIONS,
   level("presence_keys", "Keys of all presence sets", "presenceKeys"),
   level("map_keys", "Keys of all maps", "mapKeys"),
   level("map_bytes", "Size of all maps, deleted keys included", "mapBytes"),
@@ -305,16 +245,6 @@ type CounterKey = {
   [K in keyof PeerStats]: PeerStats[K] extends number ? K : never;
 }[keyof PeerStats];
 
-function metric(
-  type: MetricDefinition["type"],
-  name: string,
-  help: string,
-  labels: readonly string[],
-  read: MetricDefinition["read"],
-): MetricDefinition {
-  return { name: `gossip_${name}`, type, help, labels, read };
-}
-
 function gauge(name: string, help: string, read: (peer: MeasuredPeer) => number): MetricDefinition {
   return metric("gauge", name, help, [], (peer) => [[{}, read(peer)]]);
 }
@@ -349,43 +279,6 @@ function byTopic(
   );
 }
 
-function byStore(
-  name: string,
-  help: string,
-  read: (store: StoreStats) => number,
-): MetricDefinition {
-  const type = name.endsWith("_total") ? "counter" : "gauge";
-  return metric(type, `store_${name}`, help, ["store"], (peer) =>
-    sumsBy("store", peer.storeStats(), read),
-  );
-}
-
-function byShare(
-  name: string,
-  help: string,
-  key: Exclude<keyof StoreShare, "journal">,
-): MetricDefinition {
-  return byStore(name, help, ({ own }) => Number(own?.[key] ?? 0));
-}
-
-/** For a ratio or a switch, whose sum over the stores that share a label would mean nothing. */
-function highestShare(name: string, help: string, key: keyof StoreShare): MetricDefinition {
-  return metric("gauge", `store_${name}`, help, ["store"], (peer) =>
-    sumsBy("store", peer.storeStats(), ({ own }) => Number(own?.[key] ?? 0), Math.max),
-  );
-}
-
-function sumsBy<Stats extends { readonly name: string }>(
-  label: string,
-  all: readonly Stats[],
-  read: (stats: Stats) => number,
-  add = (sum: number, value: number): number => sum + value,
-): Sample[] {
-  const sums = new Map([[OTHER_NAMES, 0]]);
-  for (const each of all) sums.set(each.name, add(sums.get(each.name) ?? 0, read(each)));
-  return Array.from(sums, ([name, sum]) => [{ [label]: name }, sum] as const);
-}
-
 function traffic(
   name: string,
   help: string,
@@ -408,37 +301,10 @@ function queue(name: string, help: string, part: "length" | "limit"): MetricDefi
   );
 }
 
-function samplesBy(
-  label: string,
-  values: Readonly<Record<string, number>>,
-  others: Readonly<Record<string, string>> = {},
-): Sample[] {
-  return Object.entries(values).map(([of, value]) => [{ ...others, [label]: of }, value] as const);
-}
-
 /** Without a data directory, and until something was written to it, there is no age. */
 function readSnapshotAge(peer: MeasuredPeer): Sample[] {
   const { snapshotAgeMs } = peer.stats();
   return snapshotAgeMs === undefined ? [] : [[{}, snapshotAgeMs / 1_000]];
-}
-
-/** Stores that share a label give several samples, which the counter adds up. */
-function readFailedCalls(peer: MeasuredPeer): Sample[] {
-  const samples: Sample[] = [[{ store: OTHER_NAMES, reason: "full" }, 0]];
-  for (const { name: store, calls } of peer.storeStats()) {
-    for (const [reason, count] of Object.entries(calls?.failures ?? {}))
-      samples.push([{ store, reason }, count]);
-  }
-  return samples;
-}
-
-function readCallDurations(peer: MeasuredPeer): Sample<HistogramFigures>[] {
-  const sums = new Map([[OTHER_NAMES, new Histogram().figures]]);
-  for (const { name, calls } of peer.storeStats()) {
-    const sum = sums.get(name);
-    if (calls !== undefined) sums.set(name, sum ? addedUp(sum, calls.durations) : calls.durations);
-  }
-  return Array.from(sums, ([store, figures]) => [{ store }, figures]);
 }
 
 function readUnavailable(peer: MeasuredPeer): Sample[] {

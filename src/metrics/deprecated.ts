@@ -1,6 +1,6 @@
 // The names that earlier releases gave to metrics. Dashboards and alerts still query them.
 
-import type { MetricDefinition } from "./definitions.js";
+import type { MetricDefinition } from "./metric.js";
 
 const DEPRECATED_NAMES: ReadonlyMap<string, string> = new Map([
   ["gossip_failures_declared_total", "gossip_convictions_total"],

@@ -6,15 +6,9 @@ import { knownOptions } from "../base/call-options.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import {
-  EVENT_LOOP_DELAY,
-  HISTOGRAM_DEFINITIONS,
-  METRIC_DEFINITIONS,
-  type MeasuredPeer,
-  type MetricDefinition,
-  type Sample,
-} from "./definitions.js";
+import { EVENT_LOOP_DELAY, HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "./definitions.js";
 import { withDeprecatedMetrics } from "./deprecated.js";
+import type { MeasuredPeer, MetricDefinition, Sample } from "./metric.js";
 import { NameLabels } from "./name-labels.js";
 
 const MS_PER_SECOND = 1_000;

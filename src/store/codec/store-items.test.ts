@@ -33,6 +33,15 @@ const RECORD = {
 const MARK = { term: 1, seen: 3, forgotten: 2 };
 const MISSING = { address: "a:1", missingForMs: 2 };
 
+const CODECS = {
+  Call: [contract.Store_CallSchema, items.writeCall, items.callOf],
+  Answer: [contract.Store_AnswerSchema, items.writeAnswer, items.answerOf],
+  Receipt: [contract.Store_ReceiptSchema, items.writeReceipt, items.receiptOf],
+  Record: [contract.Store_RecordSchema, items.writeRecord, items.recordOf],
+  Mark: [contract.Store_MarkSchema, items.writeMark, (item) => items.markOf(item, Infinity)],
+  Missing: [contract.Store_MissingSchema, items.writeMissing, items.missingOf],
+};
+
 test.each([
   [
     "Call",
@@ -54,13 +63,10 @@ test.each([
   ["Mark", MARK, MARK],
   ["Missing", MISSING, MISSING],
 ])("%s %j", (role, item, fields) => {
-  const schema = contract[`Store_${role}Schema`];
+  const [schema, write, read] = CODECS[role];
   const bytes = toBinary(schema, fromJson(schema, fields));
   const writer = new ByteWriter();
-  items[`write${role}`](writer, item);
+  write(writer, item);
   expect([...writer.kept()]).toEqual([...bytes]);
-  const read = readItem(new ByteReader(bytes), bytes.length);
-  const decoded =
-    role === "Mark" ? items.markOf(read, Infinity) : items[`${role.toLowerCase()}Of`](read);
-  expect(decoded).toMatchObject(item);
+  expect(read(readItem(new ByteReader(bytes), bytes.length))).toMatchObject(item);
 });

@@ -1,0 +1,54 @@
+// What a metric is.
+
+import type { Peer } from "../peer/peer.js";
+import { OTHER_NAMES } from "./name-labels.js";
+
+/** A value with what tells it from the others of its metric. */
+export type Sample<Value = number> = readonly [
+  labels: Readonly<Record<string, string>>,
+  value: Value,
+];
+
+/** What metrics are read from. */
+export type MeasuredPeer = Pick<
+  Peer,
+  "details" | "health" | "stats" | "topicStats" | "storeStats" | "shardStats"
+>;
+
+/** A metric whose values are read when it is asked for. */
+export interface MetricDefinition {
+  readonly name: string;
+  readonly type: "counter" | "gauge";
+  readonly help: string;
+  readonly labels: readonly string[];
+  read(peer: MeasuredPeer): readonly Sample[];
+}
+
+export function metric(
+  type: MetricDefinition["type"],
+  name: string,
+  help: string,
+  labels: readonly string[],
+  read: MetricDefinition["read"],
+): MetricDefinition {
+  return { name: `gossip_${name}`, type, help, labels, read };
+}
+
+export function sumsBy<Stats extends { readonly name: string }>(
+  label: string,
+  all: readonly Stats[],
+  read: (stats: Stats) => number,
+  add = (sum: number, value: number): number => sum + value,
+): Sample[] {
+  const sums = new Map([[OTHER_NAMES, 0]]);
+  for (const each of all) sums.set(each.name, add(sums.get(each.name) ?? 0, read(each)));
+  return Array.from(sums, ([name, sum]) => [{ [label]: name }, sum] as const);
+}
+
+export function samplesBy(
+  label: string,
+  values: Readonly<Record<string, number>>,
+  others: Readonly<Record<string, string>> = {},
+): Sample[] {
+  return Object.entries(values).map(([of, value]) => [{ ...others, [label]: of }, value] as const);
+}
