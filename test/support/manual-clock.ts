@@ -4,6 +4,8 @@ import { setImmediate } from "node:timers/promises";
 import type { Clock } from "../../src/base/clock.js";
 import { Schedule } from "../../src/simulator/world/schedule.js";
 
+const MAX_STEPS = 200;
+
 export class ManualClock implements Clock {
   nowMs = 0;
   wallOffsetMs = 1e12;
@@ -38,7 +40,8 @@ export class ManualClock implements Clock {
 
   async advance(ms: number): Promise<void> {
     const endMs = this.nowMs + ms;
-    while (await this.step(endMs));
+    for (let steps = 0; await this.step(endMs); steps += 1)
+      if (steps > MAX_STEPS) throw new Error("the timers do not come to rest");
     this.nowMs = Math.max(this.nowMs, endMs);
   }
 }

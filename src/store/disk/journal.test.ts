@@ -170,9 +170,10 @@ describe("a start", () => {
     [5, [compacted()]],
   ])("waits for a compaction only from five segments on: %i", async (segmentCount, files) => {
     const rig = new Rig({ segmentCount });
-    const filesAtStart = rig.journal.open().then(() => rig.files);
+    const onOpen = vi.fn();
+    void rig.journal.open().then(() => onOpen(rig.files));
     await rig.clock.advance(MOMENT_MS);
-    expect(await filesAtStart).toEqual(files);
+    expect(onOpen).toHaveBeenCalledWith(files);
   });
 
   test("writes nothing until the directory's id is saved", async () => {
