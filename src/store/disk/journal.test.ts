@@ -223,6 +223,21 @@ describe("a sync", () => {
     expect(calls).toEqual([[...HEAD, "k"]]);
   });
 
+  test("that is awaited takes the place of the periodic one", async () => {
+    const rig = await opened();
+    for (const key of ["a", "b"]) {
+      rig.write(key);
+      rig.awaitSync();
+      await rig.clock.advance(1);
+    }
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.clock.hasTimers).toBe(false);
+    rig.write("c");
+    rig.awaitSync();
+    await rig.clock.advance(MOMENT_MS);
+    expect(rig.clock.hasTimers).toBe(false);
+  });
+
   test("that is under way does not count for a later change", async () => {
     const rig = await opened();
     rig.write("a");
@@ -274,9 +289,9 @@ describe("a sync", () => {
     for (const key of ["a", "b"]) {
       rig.write(key);
       await rig.clock.advance(6_001);
+      expect(rig.onSlow.mock.calls).toEqual([[rig.journal.fault]]);
     }
     expect(rig.journal.fault).toContain("over 3000 ms to sync");
-    expect(rig.onSlow.mock.calls).toEqual([[rig.journal.fault]]);
     await rig.clock.advance(1_000);
     expect(rig.journal.fault).toBeUndefined();
   });
@@ -320,6 +335,7 @@ describe("a compaction", () => {
     rig.stepClock(stepMs);
     await rig.clock.advance(MOMENT_MS);
     expect(rig.create).toHaveBeenCalledTimes(count);
+    expect(rig.clock.hasTimers).toBe(false);
   });
 
   test("writes one page in a turn, and more if the store writes much", async () => {
@@ -410,6 +426,45 @@ describe("when the disk fails", () => {
       expect(rig.files).toEqual([[]]);
     },
   );
+
+  test("an entry that was not flushed yet does not count as written", async () => {
+    const rig = await opened();
+    rig.sync.mockImplementationOnce(() => {
+      rig.journal.onRosterChanged();
+      return failWith("EIO")();
+    });
+    rig.write("a");
+    const { bytes } = rig.journal;
+    await rig.clock.advance(1_000);
+    rig.journal.flush();
+    expect(rig.journal.bytes).toBe(bytes);
+  });
+
+  test("a sync from before the failure does not end the next attempt's compaction", async () => {
+    const rig = await opened("a");
+    rig.drive.syncMs = 1_200;
+    rig.stepClock();
+    await rig.clock.advance(1);
+    rig.drive.isFull = true;
+    rig.journal.onRosterChanged();
+    rig.journal.flush();
+    rig.drive.isFull = false;
+    await rig.clock.advance(2_500);
+    expect([rig.synced, rig.files[1]]).toEqual([[], [...HEAD, "a"]]);
+    await rig.clock.advance(10_000);
+    expect(rig.files).toEqual([compacted("a")]);
+  });
+
+  test("while older files are removed, no compaction begins before the next attempt", async () => {
+    const rig = await opened();
+    rig.remove.mockImplementationOnce(async () => {
+      rig.stepClock();
+      rig.failWrite("a");
+    });
+    rig.stepClock();
+    await rig.clock.advance(1_999);
+    expect(rig.files).toEqual([[]]);
+  });
 
   test("a lack of descriptors counts too, if no segment is open", async () => {
     const { journal, create } = new Rig();

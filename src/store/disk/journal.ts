@@ -55,7 +55,8 @@ export class Journal implements ChangeLog {
   #isComplete: boolean;
   /** Whether a record has changed since the last flush. */
   #hasChanges = false;
-  #compaction: Iterator<void> | "written" | undefined;
+  /** Only a sync that began after its last page may end it. */
+  #compaction: Iterator<void> | "written" | "syncing" | undefined;
   #bytesSincePage = 0;
   /** The bytes that the last compaction wrote for its records, over what they count. Keys in UTF-8 may be longer. */
   #expansion = 1;
@@ -239,14 +240,14 @@ export class Journal implements ChangeLog {
     const { segments } = this.#parts;
     if (this.#isSyncing) return this.#syncSoon();
     this.flush();
-    const endsCompaction = this.#compaction === "written";
+    if (this.#compaction === "written") this.#compaction = "syncing";
     let isPostponed = false;
     this.#isSyncing = true;
     if (this.#isComplete) this.#syncing.push(...this.#waiting.splice(0));
     this.#after("slow", SLOW_SYNC_MS, () => this.#onSlow());
     try {
       await segments.sync();
-      if (endsCompaction && this.#compaction === "written") await this.#endCompaction();
+      if (this.#compaction === "syncing") await this.#endCompaction();
     } catch (error) {
       isPostponed = lacksDescriptors(error);
       if (!isPostponed) this.#fail(thrownText(error));
@@ -255,15 +256,17 @@ export class Journal implements ChangeLog {
     this.#isSyncing = false;
     if (isPostponed) return this.#syncSoon();
     this.#release(this.#syncing);
-    const isAwaited =
-      this.#compaction === "written" || (this.#waiting.length > 0 && this.#isComplete);
-    if (isAwaited) this.#after("sync", 0, () => void this.#sync());
+    if (this.#isSyncAwaited) this.#after("sync", 0, () => void this.#sync());
     else if (this.#isSlow) this.#syncSoon();
+  }
+
+  get #isSyncAwaited(): boolean {
+    return this.#compaction === "written" || (this.#waiting.length > 0 && this.#isComplete);
   }
 
   async #endCompaction(): Promise<void> {
     await this.#parts.segments.removeOlder();
-    if (this.#compaction !== "written") return;
+    if (this.#compaction !== "syncing") return;
     this.#compaction = undefined;
     this.#retryMs = RETRY_MS.first;
     this.#compactIfDue();
