@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { decodeFields } from "../../../base/core/json-fields.js";
 import { Timers } from "../model/timers.js";
 import { RecoveryGate } from "./recovery-gate.js";
@@ -193,9 +193,9 @@ describe("after a restart", () => {
 
   test("a journal that another member has given up is not awaited", () => {
     const member = restarted();
-    member.hear(fields(4, { givenUp: [3, 9] }));
+    member.hear(fields(4, { givenUp: [3] }));
     expect(member.verdictOn(FROM_DISK)).toBe("wait");
-    member.hear(fields(2, { awaited: [3] }));
+    member.hear(fields(2, { awaited: [3], givenUp: [9] }));
     expect(member.verdictOn(FROM_DISK)).toBe("unsure");
     expect(member.announced.at(-1)).toEqual(fields(1, { givenUp: [3] }));
   });
@@ -252,6 +252,13 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
   });
 
+  test("an update does no work while nothing has happened that concerns the gate", () => {
+    const member = survivorOf();
+    member.timers.set = vi.fn();
+    member.at(1).regainAllCopies();
+    expect(member.timers.set).not.toHaveBeenCalled();
+  });
+
   test("the holder is told only when a verdict may have changed", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
@@ -297,7 +304,11 @@ describe("announcements", () => {
   test.each([
     ["the member's own", fields(0, { awaited: [5] }), "self"],
     ["one without fields", [], "other"],
-    ["one with invalid ids", [-1, false, [0, -1, 1.5, "5", null], 5], "other"],
+    [
+      "one with this member's id and invalid lists",
+      [1, false, [0, -1, 1.5, "5", null], 5],
+      "other",
+    ],
   ])("%s has no effect", (_, announcement, address) => {
     const member = new Member().begin(1);
     member.hear(announcement, address);
