@@ -1,6 +1,6 @@
 // Reports each failover, hand-over and recovery of a store once it has ended: to the log, and to the admin service.
 
-import { readClaimKey } from "../shards/core/shard-entries.js";
+import { CANDIDATES_TABLE, readClaimKey } from "../shards/core/shard-entries.js";
 import { groupText } from "../shards/shard-faults.js";
 import type { Move } from "./core/cluster/move-tracker.js";
 import { MoveTracker } from "./core/cluster/move-tracker.js";
@@ -62,10 +62,14 @@ export class MoveReports {
 
   /** Returns a function that removes the listener. */
   listen(listener: (report: MoveReport) => void): () => void {
-    const { registry, environment } = this.#sources;
     this.#listeners.add(listener);
-    for (const name of registry.core.keys(HOLDERS_TABLE)) this.#onChanged(name, environment.now());
+    for (const name of this.#sources.registry.core.keys(HOLDERS_TABLE)) this.watch(name);
     return () => this.#listeners.delete(listener);
+  }
+
+  /** Notes where the shards are now, so that the next move can be counted. */
+  watch(name: string): void {
+    if (!this.#stores.has(name)) this.#add(name, this.#sources.environment.now());
   }
 
   stop(): void {
@@ -76,11 +80,9 @@ export class MoveReports {
 
   /** A leaver stays a candidate. A member that fails or restarts loses all its entries at once. */
   #isLeaving(name: string, address: string): boolean {
-    const { mesh, directoryOf } = this.#sources;
-    return (
-      mesh.context.membership.statusOf(address) === "left" ||
-      directoryOf(name).candidates.has(address)
-    );
+    const { mesh, registry, directoryOf } = this.#sources;
+    const candidates = registry.core.ownersOf(CANDIDATES_TABLE, directoryOf(name).group);
+    return mesh.context.membership.statusOf(address) === "left" || candidates.has(address);
   }
 
   #onCopyChanged(key: string, owner: string, now: number): void {
@@ -96,14 +98,14 @@ export class MoveReports {
 
   /** Returns the store's tracker, if it is watched. */
   #onChanged(name: string, now: number): MoveTracker | undefined {
-    const store = this.#stores.get(name) ?? this.#watch(name, now);
+    const store = this.#stores.get(name) ?? this.#add(name, now);
     if (store === undefined) return undefined;
     store.changedAtMs = now;
     if (store.cancelTimer === undefined) this.#checkAfter(QUIET_MS, name, store);
     return store.tracker;
   }
 
-  #watch(name: string, now: number): WatchedStore | undefined {
+  #add(name: string, now: number): WatchedStore | undefined {
     const { hasOpened, directoryOf, shardCountOf } = this.#sources;
     const hasAudience = this.#listeners.size > 0 && this.#stores.size < MAX_UNOPENED_STORES;
     if (this.#isStopped || !(hasAudience || hasOpened(name))) return undefined;
@@ -119,15 +121,18 @@ export class MoveReports {
   }
 
   #check(name: string, store: WatchedStore): void {
-    const { environment, directoryOf, shardCountOf } = this.#sources;
+    const { environment, hasOpened, directoryOf, shardCountOf } = this.#sources;
     const leftMs = store.changedAtMs + QUIET_MS - environment.now();
     if (leftMs >= 1) return this.#checkAfter(leftMs, name, store);
     const directory = directoryOf(name);
-    if (directory.candidates.size + directory.journals.size === 0)
-      return void this.#stores.delete(name);
+    store.cancelTimer = undefined;
+    if (directory.candidates.size + directory.journals.size === 0) {
+      // The move ends when the store has a holder again.
+      if (!hasOpened(name) && directory.copiesOf(0).size === 0) this.#stores.delete(name);
+      return;
+    }
     if (!directory.hasAllCopies(shardCountOf(directory)))
       return this.#checkAfter(QUIET_MS, name, store);
-    store.cancelTimer = undefined;
     const move = store.tracker.end();
     if (move !== undefined) this.#report(directory, move);
   }

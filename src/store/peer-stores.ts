@@ -285,6 +285,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const member = new StoreMember(this.#context, directory, count);
     if (this.members.size === 0) this.#observe();
     this.members.set(name, member);
+    this.moves.watch(name);
     member.run(() => member.onHoldersChanged());
     return member;
   }

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { SILENT_LOGGER } from "../../src/base/logger.js";
 import { peerMetrics } from "../../src/metrics/index.js";
-import { cluster, range } from "./support/stores.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 /** Three holders at rest, and the moves that they log. */
 async function watched(peerOptions = {}) {
@@ -36,6 +36,30 @@ test.each([
   expect(moves[0].message).toMatch(new RegExp(`^store "s": a ${kind} took [1-9]\\d* ms`));
   expect(sum("movedShards")).toBeGreaterThanOrEqual(shards);
   expect(sum("movedBytes")).toBeGreaterThan(20_000);
+});
+
+test("a crash is a failover even if the member restarts at once", async () => {
+  const { sim, moves } = await watched();
+  sim.crash(sim.peer(2));
+  sim.restart(sim.peer(2));
+  await sim.runForAsync(10_000);
+  expect(moves.map(({ kind }) => kind)).toEqual(["failover", "failover"]);
+});
+
+test("a caller that comes late sees a move that lasts through a time without holders", async () => {
+  const { sim, open, moves } = await watched();
+  const [holder, caller, successor] = sim.peers;
+  for (const peer of [caller, successor]) {
+    sim.restart(peer);
+    await sim.runForAsync(5_000);
+  }
+  open(caller, { hold: false });
+  moves.length = 0;
+  sim.crash(holder);
+  await sim.runForAsync(10_000);
+  open(successor);
+  await sim.runForAsync(10_000);
+  expect(moves).toMatchObject([{ kind: "failover", shards: SHARDS }]);
 });
 
 test("a recovery lasts until the last journal is back", async () => {
