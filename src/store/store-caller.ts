@@ -10,7 +10,7 @@ import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
 import type { StoreState } from "./store-state.js";
-import { timeoutError, waitReasonOf } from "./store-timeouts.js";
+import { timeoutError, timeoutReason } from "./store-timeouts.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
@@ -133,7 +133,7 @@ export class StoreCaller {
 
   #timedOut(operation: Operation, progress: WaitReason, now: number): GossipError {
     const call = { store: this.#store, context: this.#context, operation };
-    const reason = waitReasonOf(call, progress, now);
+    const reason = timeoutReason(call, progress, now);
     this.figures.onFailed(`timeout-${reason}`);
     return timeoutError(call, reason);
   }

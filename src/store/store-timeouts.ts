@@ -18,7 +18,7 @@ export interface TimedOutCall {
 }
 
 /** `progress` says how far the call has come. Only its holder knows more, and the registry shows some of that. */
-export function waitReasonOf(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
+export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
   const { store, context, operation } = call;
   const { directory, core } = store;
   const { shard } = operation;
@@ -28,7 +28,9 @@ export function waitReasonOf(call: TimedOutCall, progress: WaitReason, now: numb
     const reason = core.holder?.waitReasonOf(operation, core.channels.own, now) ?? progress;
     return reason === "backup" && !context.standing().mayTakeOver ? "members" : reason;
   }
-  if (core.channels.to(holder) === undefined) return "link";
+  if (progress === "link") return progress;
+  const lacksBackup = OPERATIONS[operation.name].isWrite && directory.holders.size < 2;
+  if (lacksBackup && !context.standing().mayTakeOver) return "members";
   if (directory.stateOf(shard) !== "closed" || directory.excluded.has(holder)) return progress;
   if (core.gate.awaitedCount > 0) return "journals";
   return directory.lacksRoom(holder, shard) ? "memory" : "transfer";
@@ -51,6 +53,8 @@ function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefi
       return whyNoHolder(store.directory, context.join) ?? whyNoClaim(context);
     case "link":
       return `the call waited for the link to its holder ${holder}, which is down or full. Check that member and the network, or make fewer calls at once`;
+    case "queue":
+      return `the call waited behind earlier calls to its holder ${holder}. Check that member and its backups, make fewer calls at once, or raise timeoutMs`;
     case "transfer":
       return `the holder ${holder} waited for the shard's copy from ${others}. Check those members, or raise timeoutMs`;
     case "journals":
@@ -68,9 +72,9 @@ function causeOf(call: TimedOutCall, reason: WaitReason, holder: string | undefi
     case "members":
       return "a write had no backup, and fewer than minMembers are reachable. Start members, or repair the network";
     case "answer":
-      return OPERATIONS[operation.name].isWrite
+      return OPERATIONS[operation.name].isWrite && copies.length > 1
         ? `the write waited for its holder ${holder}, which answers once the backup at ${others} has it. Check those members`
-        : `the read waited for its holder ${holder}. Check that member`;
+        : `the call waited for its holder ${holder}. Check that member`;
   }
 }
 

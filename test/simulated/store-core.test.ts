@@ -361,3 +361,21 @@ test("an heir frees the keys that expire, and keeps the others", () => {
   expect(heir.copy.records.keys()).toEqual(["k"]);
   expect(heir.core.usage.receiptBytes).toBe(0);
 });
+
+test("with a short heap, writes wait for a slow backup before they run, and resume at its answer", () => {
+  const { net, caller, holder } = store(2);
+  const { guard } = holder.core.usage;
+  Object.assign(guard, { isHeapShort: true, onGrown: () => {} });
+  const value = "x".repeat(100_000);
+  const calls = [caller, holder].flatMap((member) =>
+    range(20).map((key) => member.call("set", `${key}`, { value })),
+  );
+  net.runFor(400, without("ack"));
+  expect(holder.core.holder.budget.pendingBytes).toBeLessThan(2_300_000);
+  // Less time than the holder's next tick needs.
+  for (const _ of range(20)) {
+    while (net.deliver());
+    net.skip(1);
+  }
+  expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
+});

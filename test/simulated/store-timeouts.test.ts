@@ -60,6 +60,12 @@ test("a timeout names the copy that a new holder waits for", async () => {
   expect(failuresAt(own)).toEqual({ "timeout-transfer": 1 });
 });
 
+test("a timeout in a lone member's burst blames no other member", async () => {
+  const { sim, run, store } = await cluster(1, { timeoutMs: 5 });
+  await run(Promise.allSettled(range(100).map((key) => store.set(`${key}`, "x".repeat(100_000)))));
+  expect(Object.keys(failuresAt(sim.peer(0)))).toEqual(["timeout-queue"]);
+});
+
 test("a full store and a slow load count as failures, and bad input does not", async () => {
   const { sim, run, store } = await cluster(1, { maxBytes: 1_000 });
   const calls = [

@@ -44,7 +44,7 @@ export function brokenInvariantAtRest(cores: readonly StoreCore[]): string | und
       return `the backup of shard ${copy.shard} differs from its holder`;
   }
   const isBusy = ({ holder }: StoreCore): boolean =>
-    holder !== undefined && (holder.backlog.bytes !== 0 || holder.budget.pendingBytes !== 0);
+    holder !== undefined && (holder.callBudget.bytes !== 0 || holder.budget.pendingBytes !== 0);
   return cores.some(isBusy) ? "a holder counts bytes of calls that have ended" : undefined;
 }
 

@@ -31,7 +31,7 @@ import { Sweep } from "./sweep.js";
 /** Stamps may be this far ahead of the time of day: 35 years. So a holder can always pass a forged one. */
 const STAMP_HEADROOM = 2 ** 50;
 /** With this many frames waiting, a member is not reading what it asks for. */
-const MAX_BACKLOG = 65_536;
+const MAX_UNREAD_FRAMES = 65_536;
 
 /** The core of one store. */
 export class StoreCore {
@@ -122,7 +122,7 @@ export class StoreCore {
     const { mesh } = this.#context;
     const channel = this.channels.over(link);
     if (this.#isForged(frame, now)) return mesh.reject("sequence-out-of-range", link.address);
-    if (channel.backlog > MAX_BACKLOG) channel.end();
+    if (channel.backlog > MAX_UNREAD_FRAMES) channel.end();
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
@@ -172,7 +172,7 @@ export class StoreCore {
     this.copies.log?.flush();
   }
 
-  /** The mesh asks once its steps have ended. */
+  /** The mesh asks once its steps have ended, so all input counts as handled from here on. */
   nextAtMs(): number {
     this.#hasInput = false;
     return this.#timers.nextAtMs;

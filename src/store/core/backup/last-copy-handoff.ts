@@ -63,7 +63,7 @@ export class LastCopyHandoff implements Waiter {
       const channel = channelTo(address);
       if (channel !== undefined && channel !== heir.channel) this.#send(heir, channel, now);
     }
-    if (this.#heirs.size > 0) return silence.watch(now);
+    if (this.#heirs.size > 0) return silence.scheduleTick(now);
     this.#onEnd?.();
     this.#onEnd = undefined;
   }

@@ -212,7 +212,7 @@ export class Calls {
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
       if (first.endsAtMs > now) break;
       channels.add(first.route?.channel);
-      this.#end(first, { outcome: "timed-out", waitedFor: waitReasonOf(first) }, now);
+      this.#end(first, { outcome: "timed-out", waitedFor: progressOf(first) }, now);
     }
     for (const channel of channels) {
       channel?.dropCallsBefore(this.#from.oldestId);
@@ -381,7 +381,8 @@ export class Calls {
 }
 
 /** How far the call has come. */
-function waitReasonOf({ route, sentBytes }: Pending): WaitReason {
+function progressOf({ route, sentBytes }: Pending): WaitReason {
   if (route === undefined) return "holder";
-  return sentBytes > 0 || route.channel?.isOwn ? "answer" : "link";
+  if (route.channel === undefined) return "link";
+  return sentBytes > 0 ? "answer" : "queue";
 }

@@ -6,7 +6,7 @@ const [FIRST, SECOND] = [{}, {}];
 test.each([
   ["the other backup acknowledges", (channel) => channel.addAnswer({ id: 2 }, SECOND), [1, 2]],
   ["a read is answered", (channel) => channel.addAnswer({ id: 3 }, undefined), [1, 3]],
-  ["its time is over", (channel) => channel.onLingerTimeout(), [1]],
+  ["its time is over", (channel) => channel.stopLingering(), [1]],
 ])("the answer to one of two writes waits until %s", (_, happen, ids) => {
   const frames = [];
   const send = ({ answers }) => frames.push(answers.map(({ id }) => id));

@@ -102,7 +102,7 @@ export class Channel {
     return this.#unsentBytes > CONGESTED_BYTES;
   }
 
-  /** After how long {@link onLingerTimeout} has something to send. */
+  /** After how long {@link stopLingering} has something to send. */
   get lingerMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
     return this.#open.calls || this.#open.writes || this.#open.answers ? LINGER_MS : Infinity;
@@ -174,7 +174,7 @@ export class Channel {
   /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
   onAnswers(): void {
     if (this.#open.calls === undefined) this.#awaitsAnswers = false;
-    else this.#context.afterInput(() => this.onLingerTimeout());
+    else this.#context.afterInput(() => this.stopLingering());
   }
 
   onAck(now: number): void {
@@ -190,7 +190,7 @@ export class Channel {
     this.#onDue();
   }
 
-  onLingerTimeout(): void {
+  stopLingering(): void {
     this.#awaitsAnswers = false;
     this.#awaitsAck = false;
     this.#replicating.length = 0;

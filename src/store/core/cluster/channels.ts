@@ -79,7 +79,7 @@ export class Channels {
   #onLingerTimeout(now: number): void {
     for (const [channel, untilMs] of this.#lingersUntilMs) {
       if (untilMs > now) this.#context.timers.setIfEarlier("linger", untilMs);
-      else if (this.#lingersUntilMs.delete(channel)) channel.onLingerTimeout();
+      else if (this.#lingersUntilMs.delete(channel)) channel.stopLingering();
     }
   }
 

@@ -38,8 +38,7 @@ export class Silence {
     this.#waiters.push(waiter);
   }
 
-  /** Asks for one more tick. */
-  watch(now: number): void {
+  scheduleTick(now: number): void {
     this.#timers.setIfEarlier("tick", now + this.tickMs);
   }
 

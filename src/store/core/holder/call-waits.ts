@@ -12,16 +12,18 @@ import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { WaitReason } from "../model/wait-reason.js";
+import { CallBudget } from "./call-budget.js";
 import type { Job, JobQueue } from "./job-queue.js";
 
 /** With this many frames waiting for a link, its calls wait too. */
-const MAX_BACKLOG = 1_024;
+const MAX_UNSENT_FRAMES = 1_024;
 /** About as long as it takes to declare the other holders failed. */
 const CUT_OFF_SILENCES = 6;
 
 /** What the decision reads of the holder. */
 export interface WaitParts {
   readonly context: Pick<StoreContext, "silence" | "silenceMs">;
+  readonly callBudget: CallBudget;
   readonly readers: Readers;
   readonly leases: Leases;
 }
@@ -44,7 +46,8 @@ export class CallWaits {
   waitReason(job: Job, now: number): WaitReason | undefined {
     const { channel, call } = job;
     const { isWrite, isScan } = OPERATIONS[call.operation.name];
-    if (channel.backlog > MAX_BACKLOG || (!isWrite && channel.isCongested)) return "link";
+    if (channel.backlog > MAX_UNSENT_FRAMES || (!isWrite && channel.isCongested)) return "link";
+    if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && channel.isOwn && this.#needsLease(job, now)) return "lease";
     const hasReaders = isScan ? this.#hasShardReaders(isWrite, now) : this.#hasKeyReaders(job, now);

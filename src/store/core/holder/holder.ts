@@ -18,7 +18,7 @@ import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Answer, CallsFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { Backlog } from "./backlog.js";
+import { CallBudget } from "./call-budget.js";
 import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
 import type { JobsParts } from "./shard-jobs.js";
@@ -39,7 +39,7 @@ interface HeldShard {
 export class Holder implements Waiter {
   /** The shards that it has taken over from another member, or from its disk. */
   takeovers = 0;
-  readonly backlog: Backlog;
+  readonly callBudget: CallBudget;
   readonly budget: MemoryBudget;
   readonly eviction: Eviction;
   readonly readers: Readers;
@@ -66,10 +66,10 @@ export class Holder implements Waiter {
     this.#succession = new Succession(context, (shard) => this.#resumed.add(shard));
     this.eviction = new Eviction(context, this.readers);
     this.budget = new MemoryBudget(context, this.#open, this.eviction);
-    this.backlog = new Backlog(context.guard);
+    this.callBudget = new CallBudget(context.guard);
     this.#jobsParts = {
       context,
-      backlog: this.backlog,
+      callBudget: this.callBudget,
       budget: this.budget,
       readers: this.readers,
       leases,
@@ -169,7 +169,7 @@ export class Holder implements Waiter {
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
-  /** A lease has come, or a link or the receipts have room again. */
+  /** A lease has come, or there is room again. */
   resumeAll(): void {
     for (const shard of this.#busy)
       if (this.#open.get(shard)?.jobs.hasParked) this.#resumed.add(shard);
@@ -195,6 +195,7 @@ export class Holder implements Waiter {
       this.#serve(shard, held, now);
       this.#watch(shard, now);
     }
+    if (this.callBudget.takeRelief()) this.resumeAll();
     for (const shard of this.#resumed) {
       const held = this.#open.get(shard);
       this.#resumed.delete(shard);
@@ -242,7 +243,7 @@ export class Holder implements Waiter {
     const { shard } = job.call.operation;
     const held = this.#held.get(shard);
     if (held?.claimId !== job.call.claimId) return;
-    if (!this.backlog.hasRoomFor(job.channel))
+    if (!this.callBudget.hasRoomFor(job.channel))
       return this.#context.mesh.reject("store-overloaded", job.channel.address);
     held.jobs.add(job);
     if (!this.#dirty.has(shard)) this.#serve(shard, held, now);
@@ -314,6 +315,6 @@ export class Holder implements Waiter {
 
   #watch(shard: number, now: number): void {
     this.#busy.add(shard);
-    this.#context.silence.watch(now);
+    this.#context.silence.scheduleTick(now);
   }
 }

@@ -38,7 +38,7 @@ export class JobQueue {
   }
 
   /** Why a call to that key over that link is parked, if it is. */
-  waitReasonOf(hash: number, channel: Channel): WaitReason | undefined {
+  whyParked(hash: number, channel: Channel): WaitReason | undefined {
     return this.#held.get(hash) ?? this.#held.get(channel);
   }
 
@@ -51,7 +51,7 @@ export class JobQueue {
     for (;;) {
       const job = this.#ready.shift();
       if (job === undefined || this.#held.size === 0) return job;
-      if (this.waitReasonOf(job.call.operation.hash, job.channel) === undefined) return job;
+      if (this.whyParked(job.call.operation.hash, job.channel) === undefined) return job;
       this.#parked.push(job);
     }
   }

@@ -19,7 +19,6 @@ import type { Answer, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { asOf, forgotten } from "../model/store-record.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import type { Backlog } from "./backlog.js";
 import type { WaitParts } from "./call-waits.js";
 import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";
@@ -31,7 +30,6 @@ type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenc
 export interface JobsParts extends WaitParts {
   readonly context: Context;
   readonly budget: MemoryBudget;
-  readonly backlog: Backlog;
   admits(shard: number, bytes: number, growth: number, now: number): boolean;
   onUsed(operation: Operation, now: number): void;
 }
@@ -119,13 +117,13 @@ export class ShardJobs implements ShardView, AckListener {
     return false;
   }
 
-  /** What an unanswered call waits for. One that is not parked stands behind a write. */
+  /** What an unanswered call waits for. */
   waitReasonOf(hash: number, channel: Channel): WaitReason {
-    return this.#waiting.waitReasonOf(hash, channel) ?? "backup";
+    return this.#waiting.whyParked(hash, channel) ?? (this.isIdle ? "queue" : "backup");
   }
 
   add(job: Job): void {
-    this.#parts.backlog.add(job);
+    this.#parts.callBudget.add(job);
     this.#waiting.push(job);
   }
 
@@ -141,7 +139,7 @@ export class ShardJobs implements ShardView, AckListener {
 
   run(now: number): void {
     for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
-      if (this.#isAbandoned(job, now)) this.#parts.backlog.remove(job);
+      if (this.#isAbandoned(job, now)) this.#parts.callBudget.remove(job);
       else this.#runOrPark(job, now);
     }
   }
@@ -160,7 +158,7 @@ export class ShardJobs implements ShardView, AckListener {
     const oldest = this.#pending.first?.job;
     if (this.#target === undefined && oldest && oldest.endsAtMs <= now) this.rollBack();
     for (let job = this.#waiting.shiftTimedOut(now); job; job = this.#waiting.shiftTimedOut(now))
-      this.#parts.backlog.remove(job);
+      this.#parts.callBudget.remove(job);
   }
 
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
@@ -178,7 +176,8 @@ export class ShardJobs implements ShardView, AckListener {
   rollBack(): void {
     assert(this.backup === undefined, "a shard has no backup during a rollback");
     this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
-    for (const { isRepeat, records, receipt, readReceipt } of this.#pending) {
+    for (const { job, isRepeat, records, receipt, readReceipt } of this.#pending) {
+      this.#parts.callBudget.setPending(job, false);
       if (isRepeat) continue;
       for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
       this.#budget.release(records);
@@ -211,6 +210,7 @@ export class ShardJobs implements ShardView, AckListener {
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
       if (first.receipt !== undefined && first.batch?.isAcknowledged !== true) return;
       this.#pending.shift();
+      this.#parts.callBudget.setPending(first.job, false);
       this.#commit(first, now);
     }
   }
@@ -331,6 +331,7 @@ export class ShardJobs implements ShardView, AckListener {
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
     for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });
     this.#pending.push(pending);
+    this.#parts.callBudget.setPending(pending.job, true);
     this.#replicate(pending, isShort ? pending.records.map(withoutValue) : pending.records);
   }
 
@@ -370,7 +371,7 @@ export class ShardJobs implements ShardView, AckListener {
   #answer(job: Job, answer: Answer, batch: Batch | undefined, now: number): void {
     if (answer.outcome === "done") this.#parts.onUsed(job.call.operation, now);
     job.channel.addAnswer(answer, batch);
-    this.#parts.backlog.remove(job);
+    this.#parts.callBudget.remove(job);
   }
 }
 

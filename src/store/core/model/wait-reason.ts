@@ -5,6 +5,8 @@ export const WAIT_REASONS = [
   "holder",
   // The link between caller and holder is missing, or full.
   "link",
+  // Earlier calls fill the window to the holder, or wait for its backups.
+  "queue",
   // The holder lacks the shard's data: it is on its way, on the disks of absent members, or too large.
   "transfer",
   "journals",

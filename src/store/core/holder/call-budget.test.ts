@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { CallBudget } from "./call-budget.js";
+
+test.each([
+  [false, 128],
+  [true, 32],
+])(
+  "with a short heap %s, a flood is refused after %i MiB, and other links are not",
+  (isHeapShort, count) => {
+    const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} });
+    const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };
+    for (let left = count; left > 0; left -= 1) callBudget.add(job);
+    expect([callBudget.hasRoomFor(job.channel), callBudget.hasRoomFor({})]).toEqual([false, true]);
+    callBudget.remove(job);
+    expect(callBudget.hasRoomFor(job.channel)).toBe(true);
+  },
+);
