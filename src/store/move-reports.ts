@@ -128,12 +128,13 @@ export class MoveReports {
     store.cancelTimer = undefined;
     if (directory.candidates.size + directory.journals.size === 0) {
       // The move ends when the store has a holder again.
-      if (!hasOpened(name) && directory.copiesOf(0).size === 0) this.#stores.delete(name);
+      const mayReturn = store.tracker.hasFailure || directory.copiesOf(0).size > 0;
+      if (!hasOpened(name) && !mayReturn) this.#stores.delete(name);
       return;
     }
     if (!directory.hasAllCopies(shardCountOf(directory)))
       return this.#checkAfter(QUIET_MS, name, store);
-    const move = store.tracker.end();
+    const move = store.tracker.end(directory, shardCountOf(directory));
     if (move !== undefined) this.#report(directory, move);
   }
 

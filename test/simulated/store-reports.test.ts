@@ -62,6 +62,23 @@ test("a caller that comes late sees a move that lasts through a time without hol
   expect(moves).toMatchObject([{ kind: "failover", shards: SHARDS }]);
 });
 
+test("the old listings of a member that wakes count as no move", async () => {
+  const { sim, moves, sum } = await watched();
+  const paused = sim.peer(2);
+  sim.pause(paused);
+  await sim.runForAsync(20_000);
+  const before = sum("movedShards");
+  const seen = [];
+  const heldShards = () => paused.peer.storeStats()[0].own.heldShards;
+  sim
+    .peer(0)
+    .peer.runtime.features.stores.moves.listen(({ shards }) => seen.push([shards, heldShards()]));
+  sim.resume(paused);
+  await sim.runForAsync(30_000);
+  const returned = sum("movedShards") - before;
+  expect(seen, JSON.stringify(moves)).toEqual([[returned, returned]]);
+});
+
 test("a recovery lasts until the last journal is back", async () => {
   const { sim, open, moves } = await watched({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);

@@ -111,6 +111,8 @@ interface EventRowProps {
 }
 
 function EventRow({ event, index }: EventRowProps) {
+  // The line of a move is long, and names its members itself.
+  const isMove = event.type === "moved";
   return (
     <tr aria-rowindex={index + 2} data-type={event.type}>
       <td class="number">
@@ -119,10 +121,10 @@ function EventRow({ event, index }: EventRowProps) {
       <td>
         <Badge type={event.type} label={event.label} />
       </td>
-      <td class="column-member">
+      <td class="column-member" hidden={isMove}>
         {event.address === "" ? null : <MemberLink address={event.address} />}
       </td>
-      <td class="column-reason muted">
+      <td class="column-reason muted" colSpan={isMove ? 2 : 1} title={event.reason}>
         <NamedText text={event.reason} />
       </td>
     </tr>

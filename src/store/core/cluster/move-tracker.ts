@@ -20,22 +20,22 @@ interface OpenMove {
   readonly startedAtMs: number;
   changedAtMs: number;
   hasNewCopy: boolean;
-  readonly shards: Set<number>;
   readonly failed: Set<string>;
   readonly recovered: Set<string>;
 }
 
 /** The moves of one store. */
 export class MoveTracker {
-  /** By shard: the member that has served it last. */
-  readonly #servers = new Map<number, string>();
+  /** By shard: its holder's epoch before the move. */
+  #epochs: Map<number, number>;
   #move: OpenMove | undefined;
 
   constructor(directory: StoreDirectory, shardCount: number) {
-    for (let shard = 0; shard < shardCount; shard += 1) {
-      for (const [address, listing] of directory.copiesOf(shard))
-        if (isServed(listing)) this.#servers.set(shard, address);
-    }
+    this.#epochs = epochsIn(directory, shardCount);
+  }
+
+  get hasFailure(): boolean {
+    return (this.#move?.failed.size ?? 0) > 0;
   }
 
   /** A member reads its journal, or waits for those of others. */
@@ -54,21 +54,22 @@ export class MoveTracker {
     if (listing === undefined) return;
     if (isFromDisk(listing, directory.claimOf(shard, address))) move.recovered.add(address);
     move.hasNewCopy ||= listing.state === "current";
-    if (!isServed(listing)) return;
-    if ((this.#servers.get(shard) ?? address) !== address) move.shards.add(shard);
-    this.#servers.set(shard, address);
+    if (isServed(listing) && !this.#epochs.has(shard)) this.#epochs.set(shard, listing.holderEpoch);
   }
 
   /** To be called when the store is at rest. Undefined if it has only opened, or changed its backups. */
-  end(): Move | undefined {
+  end(directory: StoreDirectory, shardCount: number): Move | undefined {
+    const before = [...this.#epochs];
+    this.#epochs = epochsIn(directory, shardCount);
+    const shards = before.filter(([shard, epoch]) => this.#epochs.get(shard) !== epoch).length;
     const move = this.#move;
-    const kind = move && kindOf(move);
+    const kind = move && kindOf(move, shards);
     this.#move = undefined;
     if (move === undefined || kind === undefined) return undefined;
     return {
       kind,
       durationMs: Math.round(move.changedAtMs - move.startedAtMs),
-      shards: move.shards.size,
+      shards,
       failed: [...move.failed].sort(),
       recovered: [...move.recovered].sort(),
     };
@@ -79,13 +80,21 @@ export class MoveTracker {
       startedAtMs: now,
       changedAtMs: now,
       hasNewCopy: false,
-      shards: new Set(),
       failed: new Set(),
       recovered: new Set(),
     };
     this.#move.changedAtMs = now;
     return this.#move;
   }
+}
+
+function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, number> {
+  const epochs = new Map<number, number>();
+  for (let shard = 0; shard < shardCount; shard += 1) {
+    const listing = directory.copiesOf(shard).get(directory.holderOf(shard) ?? "");
+    if (listing !== undefined && isServed(listing)) epochs.set(shard, listing.holderEpoch);
+  }
+  return epochs;
 }
 
 function isServed({ state, round }: Listing): boolean {
@@ -98,9 +107,12 @@ function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undef
   return state === "whole" && round === 0 && holderEpoch !== 0 && !hasOpened;
 }
 
-function kindOf({ recovered, failed, shards, hasNewCopy }: OpenMove): Move["kind"] | undefined {
+function kindOf(
+  { recovered, failed, hasNewCopy }: OpenMove,
+  shards: number,
+): Move["kind"] | undefined {
   if (recovered.size > 0) return "recovery";
   // A member that was excluded before it failed has been replaced already.
   if (failed.size > 0 && hasNewCopy) return "failover";
-  return shards.size > 0 ? "hand-over" : undefined;
+  return shards > 0 ? "hand-over" : undefined;
 }
