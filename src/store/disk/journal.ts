@@ -6,6 +6,7 @@
 
 import type { Clock } from "../../base/clock.js";
 import { assert } from "../../base/core/assert.js";
+import { backoffMs } from "../../base/core/random.js";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import type { Copy, Usage } from "../core/copy/copy.js";
 import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
@@ -21,7 +22,7 @@ const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
 /** An append blocks the application. One slow one may be a pause of the process, so it takes several in a row. */
 const SLOW_APPEND = { ms: 200, count: 3 };
-const RETRY_MS = { first: 2_000, most: 60_000 };
+const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /** One turn of a compaction writes a page, or several times what the store has written since the turn before. */
@@ -67,7 +68,7 @@ export class Journal implements ChangeLog {
   readonly #waiting: (() => void)[] = [];
   readonly #syncing: (() => void)[] = [];
   #slowAppends = 0;
-  #retryMs = RETRY_MS.first;
+  #retries = 0;
   #isClosed = false;
 
   constructor(parts: JournalParts, isComplete: boolean) {
@@ -268,7 +269,7 @@ export class Journal implements ChangeLog {
     await this.#parts.segments.removeOlder();
     if (this.#compaction !== "syncing") return;
     this.#compaction = undefined;
-    this.#retryMs = RETRY_MS.first;
+    this.#retries = 0;
     this.#compactIfDue();
   }
 
@@ -288,8 +289,8 @@ export class Journal implements ChangeLog {
     this.#parts.segments.close();
     this.#compaction = undefined;
     this.#cancel("page");
-    this.#after("retry", this.#retryMs, () => void this.open());
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS.most);
+    this.#retries += 1;
+    this.#after("retry", backoffMs(this.#retries, RETRY_BACKOFF), () => void this.open());
     this.#releaseAll();
   }
 
