@@ -12,7 +12,7 @@ import { MAX_RECEIPT_BYTES } from "../copy/receipts.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { CallBudget } from "./call-budget.js";
+import type { CallBudget } from "./call-budget.js";
 import type { Job, JobQueue } from "./job-queue.js";
 
 /** With this many frames waiting for a link, its calls wait too. */
