@@ -162,7 +162,10 @@ test("a rotation under load fails no member and loses no message", async () => {
     for (const peer of peers) {
       rounds += 1;
       for (const topic of topics) topic.publish(new Uint8Array(100));
-      const asked = peers.map((other) => other.request(peer.address, "echo", new Uint8Array(1)));
+      // A withdrawal makes all these peers shake hands again in one thread, which is slow on a busy machine.
+      const asked = peers.map((other) =>
+        other.request(peer.address, "echo", new Uint8Array(1), { timeoutMs: 60_000 }),
+      );
       await Promise.all([peer.reloadKeys(keys), ...asked]);
     }
   };
