@@ -13,7 +13,6 @@ import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-directory.js";
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
 import { StoreCore } from "./core/store-core.js";
-import type { Journal } from "./disk/journal.js";
 import { StoreDisk } from "./disk/store-disk.js";
 import { StoreCaller } from "./store-caller.js";
 import { StoreFaults } from "./store-faults.js";
@@ -124,7 +123,8 @@ export class StoreMember implements StoreState {
     ].flatMap((fault) => (fault ? `${this.subject}: ${fault}` : []));
   }
 
-  get journal(): Journal | undefined {
+  /** Not typed as a `Journal`, whose declarations would make applications need Node's types. */
+  get journal(): { readonly fault: string | undefined; readonly bytes: number } | undefined {
     return this.#disk?.journal;
   }
 
