@@ -19,6 +19,8 @@ export const CAPABILITIES = {
   longFrames: 2_048,
   /** Terms in the records of stores, leases, and the operations from `take` on. */
   storeTerms: 8_192,
+  /** A store's shards follow their copies, which are sent before the hand-over. */
+  storeMoves: 16_384,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

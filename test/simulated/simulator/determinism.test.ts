@@ -102,10 +102,10 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "6dcdaeb2e976f371 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "9f145842ec094962 after 1242 steps, suspicion: a join of 30 through one seed",
-        "1fdad423630ba5d6 after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
-        "a5373c7dc4d5d6d7 after 14819 steps, suspicion: troubled processes among originals",
+        "4985a831d8a61689 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "64a2343afa9ba8d1 after 1242 steps, suspicion: a join of 30 through one seed",
+        "6ef91302b0d42c27 after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
+        "c74fd88021df7b14 after 14819 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "0aba3788d8681b52 after 13203 steps, suspicion: seed 1",
-        "eaead51c38d8767f after 4049 steps, suspicion: seed 2",
-        "da0b31134a721e0c after 10751 steps, suspicion: seed 3",
-        "83ee76ed8ee7836d after 108972 steps, suspicion: seed 17",
-        "0fd025f40101539c after 32674 steps, suspicion: seed 119",
-        "3f612371354cf67b after 13673 steps, suspicion: seed 4000000000",
+        "0ed909136cdcd131 after 13203 steps, suspicion: seed 1",
+        "8c66f57b988e0c16 after 4049 steps, suspicion: seed 2",
+        "72ab63defbcea6a6 after 10744 steps, suspicion: seed 3",
+        "cfd03b45cc026d51 after 114707 steps, suspicion: seed 17",
+        "e5b9b4bdcb16843c after 32674 steps, suspicion: seed 119",
+        "6ccb6d3c99ae97d8 after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -23,6 +23,8 @@ export interface Dialect {
   readonly heedsPlacement: boolean;
   /** It says in the registry if its calls have a short timeout. */
   readonly announcesShortTimeout: boolean;
+  /** It lets a shard follow its copies. Earlier releases name each holder by a hash. */
+  readonly movesByCopy: boolean;
   knows(operation: OperationName): boolean;
   /** The frame as that release needs it. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
@@ -36,9 +38,13 @@ export const OWN_DIALECT: Dialect = {
   canInherit: true,
   heedsPlacement: true,
   announcesShortTimeout: true,
+  movesByCopy: true,
   knows: () => true,
   adapt: (body) => body,
 };
+
+/** Release 0.4.0. */
+const HASHING_DIALECT: Dialect = { ...OWN_DIALECT, movesByCopy: false };
 
 /** Release 0.3.0 rejects a frame with a longer value in a receipt. */
 const MAX_RECEIPT_VALUE_BYTES = 32;
@@ -54,12 +60,14 @@ export const OLDEST_DIALECT: Dialect = {
   canInherit: false,
   heedsPlacement: false,
   announcesShortTimeout: false,
+  movesByCopy: false,
   knows: (operation) => OPERATIONS[operation].code <= OPERATIONS.keys.code,
   adapt: forOldestRelease,
 };
 
 export function dialectOf(capabilities: number): Dialect {
-  return (capabilities & CAPABILITIES.storeTerms) === 0 ? OLDEST_DIALECT : OWN_DIALECT;
+  if ((capabilities & CAPABILITIES.storeTerms) === 0) return OLDEST_DIALECT;
+  return (capabilities & CAPABILITIES.storeMoves) === 0 ? HASHING_DIALECT : OWN_DIALECT;
 }
 
 /** What all these members speak. Those whose capabilities are not known yet do not count. */
