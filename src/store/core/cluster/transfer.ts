@@ -20,6 +20,8 @@ export interface Transfer {
   readonly kind: PageFrame["kind"];
   readonly round: number;
   readonly copy: Copy;
+  /** For a first resync: what the member said of its copy when it was adopted. */
+  readonly theirs?: Summary | undefined;
   summary(): Summary;
   isWanted(): boolean;
   onArrived?(): void;
