@@ -87,8 +87,13 @@ export class Copy {
   }
 
   onLoaded(): void {
-    const { records, versions } = this;
     this.isRecovered = true;
+    this.checkSeen();
+  }
+
+  /** Finds out whether the marks cover all records. It visits each of them. */
+  checkSeen(): void {
+    const { records, versions } = this;
     this.#isAllSeen = records.everyVersion((version) => versions.hasSeen(version));
   }
 
