@@ -83,10 +83,6 @@ serve({
     await inLanes(inFlight, () => performance.now() - startMs < forMs && call());
     return (1_000 * calls) / (performance.now() - startMs);
   },
-  async rebuilt(holderCount: number) {
-    while (peer.storeStats()[0]?.holders.length !== holderCount) await sleep(20);
-    await store.ready();
-  },
   /** Starts a call every 10 ms, and gives the longest time of one. It rejects if one fails. */
   async longestMs(kinds: string[], keys: number, count: number) {
     const timed = async (_: unknown, index: number): Promise<number> => {

@@ -1,4 +1,4 @@
-// The speed of single calls, beside Redis and release 0.3.0, and with a million keys.
+// The speed of single calls, beside Redis and release 0.3.0.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -82,21 +82,5 @@ export async function rateFigures(): Promise<Figures> {
       rate.journalSet / rate.durableRedisSet,
     "time of a lone get, over a plain request": rate.request / rate.loneGet,
     "time of a lone set, over a plain request": rate.request / rate.loneSet,
-  };
-}
-
-export async function rebuildFigures(library?: string): Promise<Figures> {
-  await using cluster = await startCluster(undefined, library);
-  const { caller, holders } = cluster;
-  const lateMs = (): Promise<number[]> =>
-    Promise.all(holders.map((each) => each.call<number>("lateMs")));
-  await caller.call("fill", 10 * KEYS, ["set"]);
-  await lateMs();
-  const killedAtMs = performance.now();
-  await holders.pop()?.stop();
-  await caller.call("rebuilt", 2);
-  return {
-    "kill -9 until the copies are rebuilt, ms": performance.now() - killedAtMs,
-    "event loop delay meanwhile at p99, ms": Math.max(...(await lateMs())),
   };
 }

@@ -1,6 +1,7 @@
 // How benchmarks print their results: as Markdown tables, which can be pasted into a document.
 
 import { cpus, release, totalmem, type } from "node:os";
+import { median } from "../../src/simulator/experiments/statistics.js";
 
 export type Figures = Readonly<Record<string, number | undefined>>;
 
@@ -31,4 +32,23 @@ export function printColumns(sets: Readonly<Record<string, Figures>>): void {
     ["", ...Object.keys(sets)],
     Array.from(names, (name) => [name, ...all.map((figures) => text(figures[name]))]),
   );
+}
+
+/** Each figure's median over the rounds. */
+export function medians(rounds: readonly Figures[]): Figures {
+  const medianOf = (name: string): number => median(rounds.flatMap((round) => round[name] ?? []));
+  return Object.fromEntries(Object.keys(rounds[0] ?? {}).map((name) => [name, medianOf(name)]));
+}
+
+/** The parts of a suite. Each gives the columns of one table. */
+export type Parts = Readonly<Record<string, () => Promise<Record<string, Figures>>>>;
+
+/** Runs the parts that `--only` names, or all. */
+export async function printParts(parts: Parts, only: string | undefined): Promise<void> {
+  const all = Object.keys(parts);
+  for (const name of only?.split(",") ?? all) {
+    const measure = parts[name];
+    if (measure === undefined) throw new Error(`there is no part ${name}: give some of ${all}`);
+    printColumns(await measure());
+  }
 }

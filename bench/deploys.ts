@@ -1,0 +1,64 @@
+// What a deploy costs a store, beside release 0.4.0. The part `cpu` needs redis-server.
+//   --only surge,no-surge,switch,in-place,registry   simulated; `switch` is blue/green
+//          cpu,blue-green,kill                       real processes
+//   --members 3,6   --seed 1   of the simulated deploys
+//   --megabytes 150            of the real stores
+//   --rounds 3                 of `cpu` and `kill`
+//   --alone                    leaves release 0.4.0 out
+
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { buildRevision, ROOT } from "../scripts/revision.js";
+import { cpuFigures } from "./deploys/cpu.js";
+import { blueGreenFigures, killFigures } from "./deploys/real.js";
+import { deployFigures, registryFigures, type Strategy } from "./deploys/simulated.js";
+import { type Figures, medians, type Parts, printParts } from "./support/report.js";
+
+const { values: flags } = parseArgs({
+  options: {
+    only: { type: "string" },
+    members: { type: "string", default: "3,6" },
+    seed: { type: "string", default: "1" },
+    megabytes: { type: "string", default: "150" },
+    rounds: { type: "string", default: "3" },
+    alone: { type: "boolean", default: false },
+  },
+});
+const seed = Number(flags.seed);
+const bytes = 1e6 * Number(flags.megabytes);
+const builds = new Map([["this build", ROOT]]);
+if (!flags.alone) builds.set("0.4.0", (await buildRevision("a8614dc1")).source);
+
+/** The builds take turns, so that a slow moment of the machine hits them alike. */
+async function ofEachBuild(
+  title: string,
+  measure: (dist: string) => Promise<Figures>,
+  rounds = 1,
+): Promise<Record<string, Figures>> {
+  const columns = Array.from(builds, ([name, root]) => ({ name, root, all: [] as Figures[] }));
+  for (let round = 0; round < rounds; round += 1)
+    for (const { root, all } of columns) all.push(await measure(join(root, "dist")));
+  return Object.fromEntries(columns.map(({ name, all }) => [`${title}, ${name}`, medians(all)]));
+}
+
+async function simulated(strategy: Strategy): Promise<Record<string, Figures>> {
+  const columns: Record<string, Figures> = {};
+  for (const size of flags.members.split(",").map(Number)) {
+    const measure = (dist: string): Promise<Figures> => deployFigures(dist, strategy, size, seed);
+    Object.assign(columns, await ofEachBuild(`${strategy} of ${size}`, measure));
+  }
+  return columns;
+}
+
+const PARTS: Parts = {
+  surge: () => simulated("surge"),
+  "no-surge": () => simulated("no-surge"),
+  switch: () => simulated("switch"),
+  "in-place": () => simulated("in-place"),
+  registry: () => ofEachBuild("40 empty stores", (dist) => registryFigures(dist, seed)),
+  cpu: () => ofEachBuild("a full copy", (dist) => cpuFigures(dist, bytes), Number(flags.rounds)),
+  "blue-green": () => ofEachBuild("blue/green", (dist) => blueGreenFigures(dist, bytes)),
+  kill: () => ofEachBuild("kill -9", (dist) => killFigures(dist, bytes), Number(flags.rounds)),
+};
+
+await printParts(PARTS, flags.only);
