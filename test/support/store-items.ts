@@ -27,6 +27,7 @@ export function summary(fields: Partial<Summary> = {}): Summary {
     since: 1,
     floor: 0,
     wasLost: false,
+    isOld: false,
     foldedUntil: 0,
     marks: [],
     digest: 0,

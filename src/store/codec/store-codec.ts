@@ -70,6 +70,7 @@ const SUMMARY = {
   openStamp: 0x48,
   isRecovered: 0x60,
   isAllSeen: 0x68,
+  isOld: 0x70,
 } as const;
 const SUMMARY_HAS_MARKS = 0x50;
 const SUMMARY_MARKS = 0x5a;
@@ -221,6 +222,7 @@ export function summaryOf(fields: NativeFields): Summary {
     since: stampOf(SUMMARY.since),
     floor: stampOf(SUMMARY.floor),
     wasLost: fields.flag(SUMMARY.wasLost),
+    isOld: fields.flag(SUMMARY.isOld),
     foldedUntil: stampOf(SUMMARY.foldedUntil),
     openTerm: fields.safeInteger(SUMMARY.openTerm),
     openStamp: stampOf(SUMMARY.openStamp),

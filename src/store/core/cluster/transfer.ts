@@ -39,7 +39,7 @@ export function* pagesOf(
   for (let next = 0; next < keys.length; head = laterHead) {
     const records: StoreRecord[] = [];
     for (let bytes = 0; next < keys.length && bytes < FRAME_BYTES; next += 1) {
-      const record = copy.records.get(keys[next] ?? "", clock.ms);
+      const record = copy.records.get(keys[next] ?? "", copy.expiryClock(clock.ms));
       if (record === undefined) continue;
       records.push(record);
       bytes += sizeOf(record);

@@ -103,6 +103,11 @@ export class Copy {
     this.versions.fold(this.records.all("value"));
   }
 
+  /** The time by which its values expire. Those from a disk wait for the merge, because the clock may be wrong. */
+  expiryClock(clockMs: number): number {
+    return this.isRecovered ? 0 : clockMs;
+  }
+
   onClockStepped(): void {
     this.isDoubtful = true;
   }

@@ -23,6 +23,8 @@ export class VersionVector {
   since = Infinity;
   /** Whether it was known then that other copies had existed. */
   wasLost = false;
+  /** Whether it is known that the shard went on without this copy, and without all that it has merged. */
+  isOld = false;
   /** The highest stamp that the copy has dropped. It judges the records that have no term. */
   #floor = 0;
   /** Terms that ended until this stamp may have been dropped from the table. */
@@ -42,6 +44,7 @@ export class VersionVector {
       since: this.isComplete ? this.since : 0,
       floor: this.#floor,
       wasLost: this.wasLost,
+      isOld: this.isOld,
       foldedUntil: this.#foldedUntil,
       marks: Array.from(this.#marks.values(), (mark) => ({ ...mark })),
     };

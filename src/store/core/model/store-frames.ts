@@ -84,6 +84,7 @@ export interface VectorSummary {
   readonly since: number;
   readonly floor: number;
   readonly wasLost: boolean;
+  readonly isOld: boolean;
   readonly foldedUntil: number;
   /** Undefined from a release without terms, and between the first and the last page. */
   readonly marks: readonly TermMark[] | undefined;
