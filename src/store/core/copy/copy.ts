@@ -59,13 +59,14 @@ export class Copy {
   get summary(): Summary {
     const { digest, highestStamp, isRecovered } = this;
     return {
-      ...this.versions.summary,
       digest,
       highestStamp,
       openTerm: NO_TERM,
       openStamp: 0,
       isRecovered,
       isAllSeen: this.#isAllSeen,
+      // Last, because V8 is slow to add fields after a spread.
+      ...this.versions.summary,
     };
   }
 
