@@ -7,13 +7,15 @@ import type { ByteWriter } from "../base/protobuf/byte-writer.js";
 import { NativeFields } from "../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../mesh/message-codec.js";
 import { sharedTag } from "../mesh/message-codec.js";
+import { sizeOfBundle, sizeOfSibling } from "./core/bundles.js";
 import {
-  type Change,
+  type Bundle,
   type Head,
   MAX_ENTRY_BYTES,
   MAX_HEADS,
   PAGE_BYTES,
   type RegistryFrame,
+  type Sibling,
   sizeOf,
 } from "./core/registry-frames.js";
 
@@ -40,7 +42,8 @@ const REGISTRY = {
   isRelayed: 0x48,
 } as const;
 const HEAD = { owner: 0x0a, generation: 0x10, seq: 0x18 } as const;
-const CHANGE = { table: 0x0a, key: 0x12, value: 0x1a } as const;
+const CHANGE = { table: 0x0a, key: 0x12, value: 0x1a, siblings: 0x22 } as const;
+const SIBLING = { number: 0x08, value: 0x12 } as const;
 
 export function registryCodec(limits: RecordLimits): FrameCodec<RegistryFrame> {
   return {
@@ -70,16 +73,24 @@ function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
   if ("isRelayed" in frame) writer.flag(REGISTRY.isRelayed, frame.isRelayed);
 }
 
-function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
+function writeChanges(writer: ByteWriter, changes: readonly Bundle[]): void {
   let lastTable = "";
-  for (const { table, key, value } of changes) {
+  for (const { table, key, value, siblings = [] } of changes) {
     const start = writer.open(REGISTRY.changes);
     if (table !== lastTable) writer.presentText(CHANGE.table, table);
     lastTable = table;
     writer.text(CHANGE.key, key);
     if (value !== undefined) writer.bytes(CHANGE.value, Buffer.from(value, "latin1"));
+    for (const sibling of siblings) writeSibling(writer, sibling);
     writer.close(start);
   }
+}
+
+function writeSibling(writer: ByteWriter, { number, value }: Sibling): void {
+  const start = writer.open(CHANGE.siblings);
+  writer.number(SIBLING.number, number);
+  if (value !== undefined) writer.bytes(SIBLING.value, Buffer.from(value, "latin1"));
+  writer.close(start);
 }
 
 /** Reads a frame that ends at `end`. Throws if it is malformed. */
@@ -126,26 +137,43 @@ function readHeads(fields: NativeFields): Head[] {
   return heads;
 }
 
-function readChanges(fields: NativeFields): Change[] {
-  const changes: Change[] = [];
+function readChanges(fields: NativeFields): Bundle[] {
+  const changes: Bundle[] = [];
   let bytes = 0;
   fields.each(REGISTRY.changes, (reader, end) => {
     const change = readChange(reader, new NativeFields(reader, end), changes.at(-1)?.table ?? "");
     if (bytes >= PAGE_BYTES) throw new Error("A page of the registry is too large.");
-    if (sizeOf(change) > MAX_ENTRY_BYTES) throw new Error("An entry of the registry is too large.");
-    bytes += sizeOf(change);
+    bytes += sizeOfBundle(change);
     changes.push(change);
     return true;
   });
   return changes;
 }
 
-function readChange(reader: ByteReader, fields: NativeFields, lastTable: string): Change {
+function readChange(reader: ByteReader, fields: NativeFields, lastTable: string): Bundle {
   const table = fields.begin(CHANGE.table) === undefined ? lastTable : fields.text(CHANGE.table);
   const key = fields.text(CHANGE.key);
-  const end = fields.begin(CHANGE.value);
-  if (end === undefined) return { table, key, value: undefined };
+  const change = { table, key, value: readValue(reader, fields.begin(CHANGE.value)) };
+  const siblings: Sibling[] = [];
+  let bytes = sizeOf(change);
+  fields.each(CHANGE.siblings, (_, end) => {
+    const sibling = readSibling(reader, new NativeFields(reader, end));
+    siblings.push(sibling);
+    bytes += sizeOfSibling(change, sibling);
+    return bytes <= MAX_ENTRY_BYTES;
+  });
+  if (bytes > MAX_ENTRY_BYTES) throw new Error("An entry of the registry is too large.");
+  return siblings.length === 0 ? change : { ...change, siblings };
+}
+
+function readSibling(reader: ByteReader, fields: NativeFields): Sibling {
+  const number = fields.uint32(SIBLING.number);
+  return { number, value: readValue(reader, fields.begin(SIBLING.value)) };
+}
+
+function readValue(reader: ByteReader, end: number | undefined): string | undefined {
+  if (end === undefined) return undefined;
   const { buffer, byteOffset } = reader.bytes;
   const bytes = Buffer.from(buffer, byteOffset + reader.position, end - reader.position);
-  return { table, key, value: bytes.toString("latin1") };
+  return bytes.toString("latin1");
 }

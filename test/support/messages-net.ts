@@ -81,13 +81,12 @@ export class MessagesNet {
     }
   }
 
-  link(a, b) {
+  link(a, b, capabilities = OWN_CAPABILITIES) {
     const ends = [this.nodes[a], this.nodes[b]];
     if (a === b || ends[0].pipes.has(b) || ends.some(({ isUp }) => !isUp)) return;
     const linkId = ++this.#lastId;
     for (const [node, other] of [ends, ends.toReversed()]) {
       const { address, process } = other;
-      const capabilities = OWN_CAPABILITIES;
       node.pipes.set(other.index, { linkId, busyUntilMs: 0 });
       node.neighbours = new Set(node.neighbours).add(address);
       node.core.onLinkReady({ linkId, address, process, capabilities }, this.now);

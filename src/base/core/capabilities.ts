@@ -21,6 +21,8 @@ export const CAPABILITIES = {
   storeTerms: 8_192,
   /** A store's shards follow their copies, which are sent before the hand-over. */
   storeMoves: 16_384,
+  /** Changes of the registry that carry their siblings. */
+  registryBundles: 32_768,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

@@ -2,6 +2,7 @@
 // neighbour has announced. A transfer of several pages takes effect at once, with its last page.
 
 import type { Batching } from "./batching.js";
+import { unbundled } from "./bundles.js";
 import { type Delta, latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import {
@@ -77,7 +78,8 @@ export class RegistryCopies {
       return this.#endFetch(link, owner);
     const fetch = link.fetches.get(owner);
     if (fetch !== undefined && page.from <= fetch.seq) this.#onPage(link, fetch, page, now);
-    else if (page.offset === 0 && !page.hasMore) this.#apply(link, page, now);
+    else if (page.offset === 0 && !page.hasMore)
+      this.#apply(link, { ...page, changes: unbundled(page.changes) }, now);
   }
 
   onLinksChanged(): void {
@@ -155,20 +157,21 @@ export class RegistryCopies {
 
   #onPage(link: RegistryLink, fetch: Fetch, page: ChangesFrame, now: number): void {
     const { head, from, offset } = page;
-    if (offset === 0) fetch.received = { head, from, changes: [], byteLength: 0 };
+    if (offset === 0) fetch.received = { head, from, changes: [], byteLength: 0, offset };
     const { received } = fetch;
     const isSameTransfer = received?.head.seq === head.seq && received.from === from;
     // A page of an abandoned transfer.
-    if (!isSameTransfer || offset !== received.changes.length) return;
+    if (!isSameTransfer || offset !== received.offset) return;
     link.onAnswered(now);
     if (offset === 0) this.#parts.batching.onAnswered(link.address, fetch.askedAtMs, now);
-    for (const change of page.changes) {
+    received.offset += page.changes.length;
+    for (const change of unbundled(page.changes)) {
       received.changes.push(change);
       received.byteLength += sizeOf(change);
     }
     const isTooLarge = received.byteLength > MAX_OWNER_BYTES;
     if (page.hasMore && page.changes.length > 0 && !isTooLarge) {
-      const next = { head: { ...head, seq: from }, offset: received.changes.length };
+      const next = { head: { ...head, seq: from }, offset: received.offset };
       return this.#parts.context.send(link.linkId, { type: "registry-fetch", ...next });
     }
     this.#endFetch(link, head.owner);

@@ -15,14 +15,25 @@ export interface Change {
   readonly value: string | undefined;
 }
 
+/** A further change in a {@link Bundle}. Its key is the bundle's, with this number before the first space. */
+export interface Sibling {
+  readonly number: number;
+  readonly value: string | undefined;
+}
+
+/** A change as it travels. It has siblings only on the way to a peer with the capability `registryBundles`. */
+export interface Bundle extends Change {
+  readonly siblings?: readonly Sibling[];
+}
+
 /** One page of the changes that bring a copy from `from` to `head`. From 0 they replace the copy. */
 export interface ChangesFrame {
   readonly type: "registry-changes";
   readonly head: Head;
   readonly from: number;
-  /** The number of changes on earlier pages. */
+  /** The number of bundles on earlier pages. */
   readonly offset: number;
-  readonly changes: readonly Change[];
+  readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
 }
 
@@ -57,7 +68,7 @@ export type RegistryFrame =
 export const MAX_OWNER_BYTES = 32 * 1_024 * 1_024;
 /** The entries of all other members together. */
 export const MAX_REGISTRY_BYTES = 16 * MAX_OWNER_BYTES;
-/** One entry, by {@link sizeOf}. */
+/** One entry, or all entries of a bundle, by {@link sizeOf}. */
 export const MAX_ENTRY_BYTES = 256 * 1_024;
 /** A page ends with the change that reaches this size. */
 export const PAGE_BYTES = 64 * 1_024;

@@ -1,10 +1,12 @@
 // The sending side of replication: announces the copies that this peer holds, and serves them in pages.
 
+import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { IDLE_LINK_MS } from "../../base/core/native-timing.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import { ReplicaLink, ReplicaLinks } from "../../mesh/core/replica-links.js";
 import { pageAt } from "../../mesh/core/transfer-window.js";
 import type { Batching } from "./batching.js";
+import { bundled, sizeOfBundle } from "./bundles.js";
 import type { Delta, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import {
@@ -13,7 +15,6 @@ import {
   type Head,
   headLists,
   PAGE_BYTES,
-  sizeOf,
 } from "./registry-frames.js";
 
 /** Announcements that only repair a loss wait for this many of the pauses between batches. */
@@ -24,7 +25,7 @@ export interface Fetch {
   /** The sequence number of our copy when we asked. */
   readonly seq: number;
   readonly askedAtMs: number;
-  received?: Delta & { readonly changes: Change[]; byteLength: number };
+  received?: Delta & { readonly changes: Change[]; byteLength: number; offset: number };
 }
 
 /** A link that carries the registry. */
@@ -35,7 +36,13 @@ export class RegistryLink extends ReplicaLink<Fetch> {
   readonly transfers = new Map<string, { readonly delta: Delta; offset: number }>();
   /** Owners whose copy has changed since it was last announced here. */
   readonly unannounced = new Set<string>();
+  readonly takesBundles: boolean;
   usedSinceMs = 0;
+
+  constructor(link: ReadyLink) {
+    super(link);
+    this.takesBundles = (link.capabilities & CAPABILITIES.registryBundles) !== 0;
+  }
 
   hasOffered({ owner, generation, seq }: Head): boolean {
     const offer = this.offers.get(owner);
@@ -88,8 +95,10 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
 
   /** Sends our own changes unasked if they fit one page. Otherwise readers fetch them. */
   push(delta: Delta): void {
-    const page = pageOf(delta, 0);
+    const plainPage = pageOf(delta, 0);
+    const bundledPage = pageOf(inBundles(delta), 0);
     for (const link of this.used.values()) {
+      const page = link.takesBundles ? bundledPage : plainPage;
       if (page.hasMore || !this.#context.hasRoom(link.linkId)) this.#sendHeads(link, [delta.head]);
       else this.#context.send(link.linkId, page);
     }
@@ -111,7 +120,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
       return this.#sendHeads(link, [this.#headOf(owner)]);
     }
     const isQueued = link.transfers.has(owner);
-    link.transfers.set(owner, { delta: copy.since(seq), offset: 0 });
+    const delta = copy.since(seq);
+    link.transfers.set(owner, { delta: link.takesBundles ? inBundles(delta) : delta, offset: 0 });
     if (!isQueued) this.#sendPage(link, owner);
   }
 
@@ -169,8 +179,12 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 }
 
+function inBundles(delta: Delta): Delta {
+  return { ...delta, changes: bundled(delta.changes) };
+}
+
 function pageOf({ head, from, changes: all }: Delta, offset: number): ChangesFrame {
-  const changes = pageAt(all, offset, PAGE_BYTES, sizeOf);
+  const changes = pageAt(all, offset, PAGE_BYTES, sizeOfBundle);
   const hasMore = offset + changes.length < all.length;
   return { type: "registry-changes", head, from, offset, changes, hasMore };
 }

@@ -1,0 +1,66 @@
+// Lets the changes of many shards travel as one. Their keys differ only in a leading number, as in "7 store/carts".
+//
+// Invariant: `unbundled(bundled(changes))` equals `changes`, in the same order. A bundle exists only on a link, so
+// every member keeps plain entries, and can pass them on to a member of any release.
+
+import { type Bundle, type Change, PAGE_BYTES, type Sibling, sizeOf } from "./registry-frames.js";
+
+/** Only numbers that read back as the same text, and that fit 32 bits. */
+const NUMBERED_KEY = /^(?:0|[1-9]\d{0,8}) /;
+const SIBLING_OVERHEAD_BYTES = 16;
+
+/** Joins each run of siblings into bundles, whose entries together fit a page. */
+export function bundled(changes: readonly Change[]): Bundle[] {
+  const bundles: Bundle[] = [];
+  let siblings: Sibling[] = [];
+  let bytes = 0;
+  for (const change of changes) {
+    const { table, key, value } = change;
+    const last = bundles.at(-1);
+    bytes += sizeOf(change);
+    if (last !== undefined && bytes <= PAGE_BYTES && areSiblings(last, change)) {
+      siblings.push({ number: Number.parseInt(key, 10), value });
+    } else {
+      siblings = [];
+      bytes = sizeOf(change);
+      bundles.push({ table, key, value, siblings });
+    }
+  }
+  return bundles;
+}
+
+export function unbundled(bundles: readonly Bundle[]): Change[] {
+  const changes: Change[] = [];
+  for (const { table, key, value, siblings = [] } of bundles) {
+    changes.push({ table, key, value });
+    for (const sibling of siblings) {
+      changes.push({ table, key: `${sibling.number} ${nameIn(key)}`, value: sibling.value });
+    }
+  }
+  return changes;
+}
+
+/** The part of a page that a bundle takes. */
+export function sizeOfBundle(bundle: Bundle): number {
+  let bytes = sizeOf(bundle);
+  for (const { value = "" } of bundle.siblings ?? [])
+    bytes += SIBLING_OVERHEAD_BYTES + value.length;
+  return bytes;
+}
+
+/** What a sibling's entry counts as at most, without building its key. */
+export function sizeOfSibling({ table, key }: Change, { number, value }: Sibling): number {
+  return sizeOf({ table, key, value }) + `${number} `.length;
+}
+
+function areSiblings(first: Change, next: Change): boolean {
+  return (
+    first.table === next.table &&
+    NUMBERED_KEY.test(next.key) &&
+    nameIn(first.key) === nameIn(next.key)
+  );
+}
+
+function nameIn(key: string): string {
+  return key.slice(key.indexOf(" ") + 1);
+}
