@@ -92,7 +92,8 @@ export class ShardSlots {
     if (stage !== "failed") slot.fault = undefined;
     this.dirty.add(slot.shard);
     if (state === "moving") slot.runFault = undefined;
-    const claim = encodeClaim({ ...slot, state, fault: slot.fault ?? slot.runFault });
+    const { id, origin, isLost, merged, fault = slot.runFault } = slot;
+    const claim = encodeClaim({ state, id, fault, origin, isLost, merged });
     registry.set(CLAIMS_TABLE, claimKey(group, slot.shard), claim, now);
   }
 
