@@ -15,7 +15,8 @@ const ORDER = {
   "src/membership/core":
     "discovery table replication links overlay detection self exchanges updates joining .",
   "src/store": "core codec disk .",
-  "src/store/core": "model compat memory copy cluster cache client backup capacity holder .",
+  "src/store/core":
+    "model compat memory copy cluster placement cache client backup capacity holder .",
   "src/peer": "security storage discovery options settings engine members network worker .",
   "src/adapters": "common stores sessions limiters shutdown next balancing sockets leases .",
   "src/simulator": "world checkers faults workloads experiments .",

@@ -21,6 +21,7 @@ import {
   COPIES_TABLE,
   HOLDERS_TABLE,
   JOURNALS_TABLE,
+  NOTICES_TABLE,
   PROBATION_TABLE,
   SHORTAGES_TABLE,
   StoreDirectory,
@@ -341,6 +342,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       this.members.get(name)?.onHoldersChanged();
     });
     registry.observe(SHORTAGES_TABLE, (name) => this.members.get(name)?.onShortagesChanged());
+    registry.observe(NOTICES_TABLE, (name, owner) =>
+      this.members.get(name)?.onNoticeChanged(owner),
+    );
     registry.observe(PROBATION_TABLE, (name) => this.members.get(name)?.onPlacementChanged());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
       if (value !== undefined) this.#context.blockedMembers.watch(address, now);

@@ -106,9 +106,7 @@ export class StoreMember implements StoreState {
   /** Whether keys that must not be evicted are on their way to a holder or a backup. */
   get hasUrgentMove(): boolean {
     const { holder, shortage } = this.core;
-    return (
-      holder !== undefined && !shortage.evicts && !this.directory.hasAllCopies(this.shardCount)
-    );
+    return holder !== undefined && !shortage.evicts && !this.directory.isAtRest(this.shardCount);
   }
 
   /** Problems that need an operator. */
@@ -174,7 +172,7 @@ export class StoreMember implements StoreState {
 
   onCopiesChanged(shard: number): void {
     if (shard < this.shardCount) this.core.holder?.onCopiesChanged(shard);
-    if (this.directory.shortages.size > 0) this.#host?.onChanged(shard);
+    this.#host?.onChanged(shard);
     this.core.gate.onShardsChanged();
     this.waits.lookSoon();
   }
@@ -191,6 +189,16 @@ export class StoreMember implements StoreState {
     this.#host?.onChanged(undefined);
   }
 
+  onNoticeChanged(address: string): void {
+    const before = this.directory.noticeOf(address);
+    this.directory.onNoticeChanged(address);
+    const after = this.directory.noticeOf(address);
+    for (const shard of [...before.successors.keys(), ...after.successors.keys()])
+      this.#host?.onChanged(shard);
+    this.core.holder?.mover.onNoticeChanged(before, after);
+    this.waits.lookSoon();
+  }
+
   onShortagesChanged(): void {
     if (this.directory.onShortagesChanged()) this.onPlacementChanged();
   }
@@ -205,9 +213,10 @@ export class StoreMember implements StoreState {
 
   update(now: number): void {
     if (this.#haveHoldersChanged) this.#reviewHolders();
-    const { size } = this.directory.arriving;
+    const arriving = this.core.holder?.targets.arriving;
+    const before = arriving?.size ?? 0;
     this.core.update(now);
-    if (this.directory.arriving.size < size) this.#host?.wake();
+    if ((arriving?.size ?? 0) < before) this.#host?.wake();
   }
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
@@ -241,8 +250,7 @@ export class StoreMember implements StoreState {
     const { holders } = this.directory;
     shortage.setEvicting(isEvictionAgreed([...holders.values(), ...(holder ? [own] : [])]));
     if (holder === undefined) return;
-    if (this.directory.onHoldersChanged() || this.directory.excluded.size > 0)
-      holder.onMemberChanged();
+    holder.onMemberChanged();
     const fault = optionsConflict(own, holders);
     if (fault && this.#optionsFault === undefined) this.faults.reportLater("INVALID_OPTION", fault);
     this.#optionsFault = fault;
@@ -260,9 +268,9 @@ export class StoreMember implements StoreState {
   }
 
   #beginHolding(): void {
-    const { mesh, registry, shards } = this.#context;
+    const { registry, shards } = this.#context;
     if (shards.isLeaving || this.stage === "stopped") return;
-    mesh.run(() => this.core.hold());
+    const { targets } = this.core.hold();
     this.#announce(() =>
       registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );
@@ -271,7 +279,7 @@ export class StoreMember implements StoreState {
       this.directory.group,
       this.shardCount,
       { onError },
-      { open: () => {}, isInternal: true, placement: this.directory },
+      { open: () => {}, isInternal: true, placement: targets },
     );
   }
 

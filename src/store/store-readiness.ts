@@ -28,10 +28,11 @@ export async function whenReady(
   const isReady = (): boolean => {
     if (!isConfirmed || store.isLoading) return false;
     hasWaitedAtGate ||= store.awaitedJournals > 0;
-    return store.directory.hasAllCopies(store.shardCount);
+    return store.directory.isAtRest(store.shardCount);
   };
   const whyNot = (): string =>
-    whyNoHolder(store.directory, join) ?? "some shards are opening, or have no backup yet";
+    whyNoHolder(store.directory, join) ??
+    "some shards are opening or moving, or have no backup yet";
   try {
     await store.waits.until(isReady, options, whyNot);
   } catch (error) {

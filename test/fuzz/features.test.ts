@@ -134,7 +134,12 @@ test("frames in any order and with any numbers end nothing, and work goes on wit
 
 test("a holder that floods its backup fills it only until its memory runs out", async () => {
   const { sim, members } = await cluster();
-  for (const { peer } of members) limitMemory(peer, 20_000_000);
+  for (const { peer } of members) {
+    limitMemory(peer, 20_000_000);
+    // A sound holder would move the copies away.
+    for (const { core } of peer.runtime.features.stores.members.values())
+      core.holder.mover.update = () => {};
+  }
   const { mesh } = members.find(({ peer }) => peer.storeStats()[0].own.heldShards > 0).peer.runtime;
   const writes = frames.flat().find(({ kind }) => kind === "writes");
   for (let step = 0; step < 200; step += 1) {

@@ -1,7 +1,7 @@
 // A holder whose application stands still is replaced before it is declared failed.
 
 import { expect, test } from "vitest";
-import { cluster, range } from "./support/stores.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 const heldShards = ({ running }) => running.map(({ peer }) => peer.storeStats()[0].own.heldShards);
 const countAll = (store) => Promise.all(range(60).map((index) => store.increment(`k${index}`)));
@@ -48,10 +48,13 @@ test("beside a silent holder that has not failed, no shard is left with one copy
   const acknowledged = [];
   for (const index of range(60)) store.set(`k${index}`, 0).then(() => acknowledged.push(index));
   await sim.runForAsync(200);
-  expect([acknowledged, sim.peer(1).isRunning]).toEqual([[], true]);
+  expect(sim.peer(1).peer.runtime.features.stores.members.get("s").core.copies.all.size).toBe(
+    SHARDS,
+  );
   sim.resume(sim.peer(2));
   await sim.runForAsync(3_000);
   expect(acknowledged).toHaveLength(60);
+  expect(sim.peer(1).isRunning).toBe(false);
 });
 
 test.each([

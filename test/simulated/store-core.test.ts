@@ -110,8 +110,7 @@ describe("a write", () => {
 describe("a move", () => {
   test("releases the old copies only once the new backup is full", () => {
     const { net, holder, backup, spare } = store(4);
-    const next = net.holdersOn(0).find((each) => ![holder, backup, spare].includes(each));
-    spare.directory.backupsOf = () => [next.address];
+    for (const member of [holder, backup]) member.setWeight(0);
     net.moveTo(spare);
     net.runFor(300, (frame) => !(frame.kind === "resync" && frame.isLast));
     expect([valueAt(holder, "k"), valueAt(backup, "k")]).toEqual(["1", "1"]);

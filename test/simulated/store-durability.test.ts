@@ -339,19 +339,6 @@ describe("without a disk", () => {
     expect(await run(read(survivor))).toEqual([1]);
   });
 
-  test("a new member takes shards if the older one has no room for all", async () => {
-    const options = { running: 1, dataDir: "", shards: 16, maxBytes: 7_000 };
-    const { sim, boot, open, shareOf } = await cluster(3, options);
-    await sim.runForAsync(15_000);
-    for (const index of [1, 2]) boot(index);
-    sim
-      .peer(1)
-      .peer.updateInfo({ name: "", metadata: { machine: sim.peer(0).address.split(":")[0] } });
-    for (const index of [1, 2]) open(index);
-    await sim.runForAsync(3_000);
-    expect(shareOf(1).heldShards).toBeGreaterThan(0);
-  });
-
   test("members that name the same machine are not each other's backups", async () => {
     const { sim, run, boot, open, read } = await cluster(4, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3]) {

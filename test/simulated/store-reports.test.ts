@@ -31,8 +31,10 @@ test.each([
   sim[fault](gone);
   for (const key of range(50)) store.get(`${key}`);
   await sim.runForAsync(20_000);
-  const move = { kind, shards, failed: kind === "failover" ? [gone.address] : [] };
+  const move = { kind, failed: kind === "failover" ? [gone.address] : [] };
   expect(moves).toMatchObject([move, move]);
+  // The two that stay even out their shares.
+  expect([shards, shards + 1]).toContain(moves[0].shards);
   expect(moves[0].message).toMatch(new RegExp(`^store "s": a ${kind} took [1-9]\\d* ms`));
   expect(sum("movedShards")).toBeGreaterThanOrEqual(shards);
   expect(sum("movedBytes")).toBeGreaterThan(20_000);

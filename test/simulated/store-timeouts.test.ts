@@ -51,7 +51,7 @@ test("a timeout names the copy that a new holder waits for", async () => {
   const { sim, run, store, own, other } = await pair();
   memberOf(other).core.copies.onAdopt = () => {};
   sim.leave(other);
-  const { arriving } = memberOf(own).directory;
+  const { arriving } = memberOf(own).core.holder.targets;
   while (arriving.size === 0) await sim.runForAsync(10);
   const key = range(100)
     .map(String)

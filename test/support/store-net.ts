@@ -7,6 +7,7 @@ import { ByteReader } from "../../src/base/protobuf/byte-reader.js";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
 import { forkRandom } from "../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../src/store/codec/store-codec.js";
+import { NO_EXCLUSION } from "../../src/store/core/cluster/exclusion.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -21,6 +22,8 @@ import { clockAt, hashOf } from "../../src/store/core/model/store-frames.js";
 import { StoreCore } from "../../src/store/core/store-core.js";
 
 const WRITER = new ByteWriter();
+/** As beside an older release, placement chooses only the backups. */
+const FIXED_HOLDERS = { ...NO_EXCLUSION, dialect: { ...NO_EXCLUSION.dialect, movesByCopy: false } };
 
 /** Large values are passed beside the codec, which would take most of a test's time. */
 function overTheWire(frame) {
@@ -41,6 +44,7 @@ class Member {
   isStalled = false;
   isPaused = false;
   sleptMs = 0;
+  weight = 1;
   mayWriteAlone = true;
   capabilities = OWN_CAPABILITIES;
   /** The claim that it takes for the shard's. */
@@ -63,17 +67,21 @@ class Member {
       shards: {
         holderOf: () => this.claim?.address,
         claimsOf: () => new Map(this.claim && [[this.claim.address, this.claim]]),
-        candidatesOf: () => entries(() => ({ weight: 1 })),
+        candidatesOf: () => entries(({ weight }) => ({ weight })),
       },
       metadataOf: () => undefined,
     });
-    const list = (listing) => {
+    const list = (table, listing) => {
+      if (table !== COPIES_TABLE) return;
       this.listing = listing;
       for (const { core } of net.holdersOn(this.side)) core.holder.onCopiesChanged(0);
     };
     const host = {
       mesh: this.#mesh(),
-      registry: { set: (_table, _key, bytes) => list(textOfBytes(bytes)), delete: () => list() },
+      registry: {
+        set: (table, _key, bytes) => list(table, textOfBytes(bytes)),
+        delete: (table) => list(table),
+      },
       directory: this.directory,
       shardCount: 1,
       rules: net.rules,
@@ -113,6 +121,12 @@ class Member {
     const call = this.call(name, key, options);
     this.net.settle();
     return call.result.value?.slice(1);
+  }
+
+  /** With a weight of 0 it takes no work, so its backup moves. */
+  setWeight(weight) {
+    this.weight = weight;
+    this.net.rewire();
   }
 
   follow(claim) {
@@ -212,7 +226,7 @@ export class StoreNet {
     member.load(file);
     if (hold) member.core.hold();
     member.core.shortage.setEvicting(this.rules.whenFull === "evict");
-    this.#rewire();
+    this.rewire();
     return member;
   }
 
@@ -236,7 +250,7 @@ export class StoreNet {
       for (const other of this.members)
         if (other.side !== member.side && other.core.holder)
           member.core.missing.onFailed(other.address, this.now);
-    this.#rewire();
+    this.rewire();
     for (const holders of [this.holdersOn(0), this.holdersOn(1)])
       if (holders[0] && !holders.some(({ claim, address }) => claim.address === address))
         this.moveTo(holders[0]);
@@ -245,7 +259,7 @@ export class StoreNet {
   heal(winner = this.holder) {
     for (const member of this.members) member.side = 0;
     for (const member of this.members) member.follow(winner.claim);
-    this.#rewire();
+    this.rewire();
   }
 
   /** Replaces its links. Their frames are lost, or with `isLate` arrive beside their repeats. */
@@ -297,14 +311,14 @@ export class StoreNet {
     for (const { core, isStalled } of this.members) if (!isStalled) core.update(this.now);
   }
 
-  #rewire() {
+  rewire() {
     this.#cut(({ from, to }) => from.side !== to.side);
     for (const a of this.members) {
       for (const b of this.members) {
         const isLinked = this.ways.some(({ from, to }) => from === a && to === b);
         if (a !== b && a.side === b.side && !isLinked) this.#link(a, b);
       }
-      a.directory.onHoldersChanged();
+      a.directory.setExclusion(FIXED_HOLDERS);
       a.core.holder?.onMemberChanged();
     }
   }

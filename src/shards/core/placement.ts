@@ -2,14 +2,20 @@
 
 import type { ShardDirectory } from "./shard-directory.js";
 
-/** The members that a group leaves out. */
+/** How a group that moves its data itself places its shards. */
 export interface Placement {
   /** Their applications do not answer. Their shards are taken over as if they had failed. */
   readonly excluded: ReadonlySet<string>;
   /** The shards that are open at this member, and whose data is still on its way. */
   readonly arriving: ReadonlySet<number>;
-  /** Whether the member should not hold the shard. It gets it only if all others decline too. */
+  /** The member that should hold the shard. Undefined leaves that to the hash. */
+  targetOf(shard: number): string | undefined;
+  /** Whether the hash should pass over the member. It gets the shard only if all others decline too. */
   declines(address: string, shard: number): boolean;
+  /** Whether the member could serve the shard without a transfer. */
+  hasData(address: string, shard: number): boolean;
+  /** Whether the member is the shard's target only until another has the data. */
+  willHandOver(address: string, shard: number): boolean;
 }
 
 /** What the claim protocol reads of the directory. */

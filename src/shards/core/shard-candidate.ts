@@ -140,7 +140,9 @@ export class ShardCandidate {
 
   /** The member that should hold the shard; undefined if no candidate takes work. */
   targetOf(shard: number): string | undefined {
-    const { directory, group } = this.#context;
+    const { directory, group, placement } = this.#context;
+    const placed = placement?.targetOf(shard);
+    if (placed !== undefined) return placed;
     if (group.startsWith("singleton/")) {
       const holders = [...directory.claimsOf(group, shard)].filter(([, claim]) => isHeld(claim));
       const addresses = holders.map(([address]) => address);
@@ -154,7 +156,6 @@ export class ShardCandidate {
     if (!this.#targets.has(shard))
       this.#targets.set(shard, this.#owners.ownerOf(this.#hashOf(shard)));
     const target = this.#targets.get(shard);
-    const { placement } = this.#context;
     if (target === undefined || placement?.declines(target, shard) !== true) return target;
     const ranked = this.#owners.ranked(this.#hashOf(shard));
     return ranked.find((address) => !placement.declines(address, shard)) ?? target;

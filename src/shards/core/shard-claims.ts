@@ -57,8 +57,9 @@ export class ShardClaims {
 
   /** Whether a shard is here that should be elsewhere. */
   get isHandingOver(): boolean {
-    const { address } = this.#context;
+    const { address, placement } = this.#context;
     for (const shard of this.#slots.all.keys()) {
+      if (placement?.willHandOver(address, shard) === true) return true;
       if ((this.#candidate.targetOf(shard) ?? address) !== address) return true;
     }
     return false;
@@ -272,7 +273,8 @@ export class ShardClaims {
       [];
     if (address === undefined || claim === undefined || claim.state === "opening") return;
     if (slots.retryAtMs.has(shard) && slot.isInGrace !== true) return;
-    if (!this.#mayFetch) return void this.#awaitingFetch.add(slot);
+    const hasData = this.#context.placement?.hasData(this.#context.address, shard) === true;
+    if (!hasData && !this.#mayFetch) return void this.#awaitingFetch.add(slot);
     this.#pace.running += 1;
     slot.stage = "fetching";
     slot.isInGrace = false;

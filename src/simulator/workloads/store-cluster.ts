@@ -143,6 +143,10 @@ export class StoreCluster {
   /** Why the store is not at rest. */
   unrest(): string | undefined {
     const cores = Array.from(this.processes.values(), ({ member }) => member.core);
+    const isMoving = [...this.processes.values()].some(
+      ({ member }) => !member.directory.isAtRest(this.shape.shards),
+    );
+    if (isMoving) return this.weakness() ?? "a move goes on";
     return this.weakness() ?? brokenInvariantAtRest(cores);
   }
 }

@@ -32,6 +32,7 @@ import {
   unseenCrash,
 } from "./store-incidents.js";
 import { GROUPS, StoreLoad } from "./store-load.js";
+import { balance, faultInMove } from "./store-move-incidents.js";
 
 /** In a nearly full store, the room of a group beside its large value. */
 const GROUP_BYTES = 400;
@@ -71,7 +72,8 @@ async function play(cluster: StoreCluster): Promise<void> {
     await load.check();
   }
   const ofReaders = { deafReader, unseenCrash, moveUnderReader };
-  for (const choice of [incidentsOf(shape), ofReaders, incidentsOf(shape)]) {
+  const choices = [incidentsOf(shape), ofReaders, incidentsOf(shape), { faultInMove }, { balance }];
+  for (const choice of choices) {
     const [name, incident] = cluster.pick(Object.entries(choice));
     cluster.tell(`incident: ${name}`);
     await incident(cluster, load);

@@ -81,7 +81,7 @@ export class Eviction {
     const keys = this.#unreported.get(shard);
     if (keys === undefined) return;
     this.#unreported.delete(shard);
-    shard.jobs.backup?.sendUses(keys);
+    for (const backup of shard.jobs.backups) backup.sendUses(keys);
   }
 
   /** Evicts the value that these shards have used least recently, unless it is in use. False if they have none. */

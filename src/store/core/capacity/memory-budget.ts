@@ -85,7 +85,7 @@ export class MemoryBudget {
     this.#holderCount = size;
     const count = Math.max(size, now < this.#reckoned.untilMs ? this.#reckoned.count : 0);
     const usual = (2 * shardCount) / Math.max(1, count - 1);
-    // A member's number of copies is about Poisson distributed, and the margin is two standard deviations.
+    // The margin covers uneven shares: two standard deviations of a random placement.
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
   }
 
@@ -131,15 +131,16 @@ export class MemoryBudget {
     return fits();
   }
 
-  /** The worse of this member's and the backup's. */
+  /** The worst of this member's and the backups'. */
   #shortageOf({ jobs }: OpenShard): Omit<Shortage, "refusesCopies"> {
     const { directory, mesh } = this.#context;
     if (directory.shortages.size === 0) return NO_SHORTAGE;
-    const own = directory.shortages.get(mesh.membership.address) ?? NO_SHORTAGE;
-    const other = directory.shortages.get(jobs.backup?.address ?? "") ?? NO_SHORTAGE;
+    const all = [mesh.membership, ...jobs.backups].map(
+      ({ address }) => directory.shortages.get(address) ?? NO_SHORTAGE,
+    );
     return {
-      maxCopyBytes: Math.min(own.maxCopyBytes, other.maxCopyBytes),
-      refusesWrites: own.refusesWrites || other.refusesWrites,
+      maxCopyBytes: Math.min(...all.map(({ maxCopyBytes }) => maxCopyBytes)),
+      refusesWrites: all.some(({ refusesWrites }) => refusesWrites),
     };
   }
 

@@ -18,7 +18,7 @@ const RESERVE_BYTES = 4 * 1_024 * 1_024;
 /** A shard that is open here. */
 export interface OpenShard {
   readonly copy: Copy;
-  readonly jobs: { readonly backup: Channel | undefined; forget(record: StoreRecord): boolean };
+  readonly jobs: { readonly backups: readonly Channel[]; forget(record: StoreRecord): boolean };
   readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
 }
 

@@ -2,6 +2,7 @@
 
 import type { Claim } from "../../../shards/core/shard-entries.js";
 import type { Listing, StoreDirectory } from "./store-directory.js";
+import { isServed } from "./store-directory.js";
 
 /** What has happened to a store between two times at which each shard had its copies. */
 export interface Move {
@@ -95,10 +96,6 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
     if (listing !== undefined && isServed(listing)) epochs.set(shard, listing.holderEpoch);
   }
   return epochs;
-}
-
-function isServed({ state, round }: Listing): boolean {
-  return state === "current" && round === 0;
 }
 
 /** Such a copy has an epoch of its own, although its member has not opened the shard. */

@@ -3,13 +3,14 @@
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
 import type { Owners } from "../../../registry/core/registry-index.js";
-import { OwnerSet } from "../../../routing/core/owner-set.js";
-import type { Placement } from "../../../shards/core/placement.js";
 import type { ShardDirectory } from "../../../shards/core/shard-directory.js";
 import type { Candidacy, Claim, GroupId } from "../../../shards/core/shard-entries.js";
-import { claimKey, shardHashOf } from "../../../shards/core/shard-entries.js";
+import { claimKey } from "../../../shards/core/shard-entries.js";
+import type { Dialect } from "../compat/dialect.js";
 import type { Exclusion } from "./exclusion.js";
 import { NO_EXCLUSION } from "./exclusion.js";
+import type { HolderNotice } from "./holder-notice.js";
+import { NO_NOTICE, noticeIn } from "./holder-notice.js";
 
 /** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
 export const HOLDERS_TABLE = "store-holders";
@@ -21,11 +22,10 @@ export const JOURNALS_TABLE = "store-journals";
 export const SHORTAGES_TABLE = "store-shortages";
 /** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
 export const SHORT_TIMEOUTS_TABLE = "store-hurried";
-/** One entry for each holder with a {@link ProbationNotice}. The key is the name. */
+/** One entry for each holder with a {@link HolderNotice}. The key is the name. */
+export const NOTICES_TABLE = "store-moves";
+/** Beside release 0.4.0: one entry for each holder that declines shards, or objects to that. The key is the name. */
 export const PROBATION_TABLE = "store-probation";
-
-/** A member on probation `declines` shards. That is void while some holder finds the store `too-large` for one member. */
-export type ProbationNotice = "declines" | "too-large";
 
 /** What a member that is short of memory asks of the holders. */
 export interface Shortage {
@@ -57,13 +57,6 @@ export interface Listing {
   readonly state: (typeof COPY_STATES)[number];
 }
 
-/** A member that may be a backup. */
-interface Place {
-  readonly address: string;
-  readonly host: string;
-  readonly zone: string | undefined;
-}
-
 /** What a directory reads. */
 export interface DirectorySources {
   readonly registry: Pick<Registry, "ownersOf">;
@@ -74,6 +67,11 @@ export interface DirectorySources {
 /** The name of the store whose shards these are. It is empty for any other group. */
 export function storeNameIn(group = ""): string {
   return group.startsWith("store/") ? group.slice("store/".length) : "";
+}
+
+/** Whether it is the copy of a holder that has begun to serve. */
+export function isServed(listing: Listing | undefined): boolean {
+  return listing?.state === "current" && listing.round === 0;
 }
 
 export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Array {
@@ -107,17 +105,15 @@ function decodeShortage(text: string): Shortage {
 }
 
 /** One store, as any member sees it. */
-export class StoreDirectory implements Placement {
-  readonly arriving = new Set<number>();
+export class StoreDirectory {
   /** By address. */
   shortages: ReadonlyMap<string, Shortage> = new Map();
   readonly name: string;
   readonly group: GroupId;
   readonly #sources: DirectorySources;
-  /** The holders that take work, and the others. */
-  #order: readonly OwnerSet[] = [];
-  readonly #backups = new Map<number, readonly string[]>();
-  #avoided: ReadonlySet<string> = new Set();
+  /** By address. */
+  readonly #notices = new Map<string, HolderNotice>();
+  #takers: ReadonlySet<string> | undefined;
   /** The shard at which {@link hasAllCopies} last failed, and looks first. */
   #lackingShard = 0;
   #exclusion = NO_EXCLUSION;
@@ -127,6 +123,8 @@ export class StoreDirectory implements Placement {
     this.group = `store/${name}`;
     this.#sources = sources;
     this.onShortagesChanged();
+    for (const address of sources.registry.ownersOf(NOTICES_TABLE, name).keys())
+      this.onNoticeChanged(address);
   }
 
   /** The options of each holder that is not leaving. */
@@ -145,7 +143,22 @@ export class StoreDirectory implements Placement {
 
   /** Whether some member would take a shard. */
   get hasTaker(): boolean {
-    return [...this.candidates.values()].some((candidacy) => weightOf(candidacy) > 0);
+    return [...this.candidates.keys()].some((address) => this.weightOf(address) > 0);
+  }
+
+  /** The members that would claim a shard. Those in their quiet period do so only if no other does. */
+  get takers(): ReadonlySet<string> {
+    if (this.#takers !== undefined) return this.#takers;
+    const { candidates, excluded } = this;
+    const all = [...candidates.keys()].filter((at) => this.weightOf(at) > 0 && !excluded.has(at));
+    const healthy = all.filter((address) => candidates.get(address)?.weight !== 0);
+    this.#takers = new Set(healthy.length > 0 ? healthy : all);
+    return this.#takers;
+  }
+
+  /** What all holders speak. */
+  get dialect(): Dialect {
+    return this.#exclusion.dialect;
   }
 
   get excluded(): ReadonlySet<string> {
@@ -156,24 +169,26 @@ export class StoreDirectory implements Placement {
     return this.#exclusion.isReplaceable;
   }
 
-  /** Returns true if that may move a shard. */
+  /** To be called whenever a holder or a candidacy has changed. Returns true if the exclusion differs. */
   setExclusion(exclusion: Exclusion): boolean {
     const { dialect, excluded } = this.#exclusion;
     this.#exclusion = exclusion;
+    this.#takers = undefined;
     return dialect !== exclusion.dialect || [...excluded].join() !== [...exclusion.excluded].join();
   }
 
-  setArriving(shard: number, isArriving: boolean): void {
-    if (isArriving) this.arriving.add(shard);
-    else this.arriving.delete(shard);
-  }
-
-  get #probations(): Owners {
+  get probations(): Owners {
     return this.#sources.registry.ownersOf(PROBATION_TABLE, this.name);
   }
 
-  hasProbationNotice(notice: ProbationNotice): boolean {
-    return [...this.#probations.values()].some((text) => fieldsIn(text)[0] === notice);
+  noticeOf(address: string): HolderNotice {
+    return this.#notices.get(address) ?? NO_NOTICE;
+  }
+
+  onNoticeChanged(address: string): void {
+    const text = this.#sources.registry.ownersOf(NOTICES_TABLE, this.name).get(address);
+    if (text === undefined) this.#notices.delete(address);
+    else this.#notices.set(address, noticeIn(text));
   }
 
   get hasShortTimeout(): boolean {
@@ -196,13 +211,6 @@ export class StoreDirectory implements Placement {
   lacksRoom(address: string, shard: number): boolean {
     if (this.shortages.get(address)?.refusesCopies !== true) return false;
     return (this.copiesOf(shard).get(address)?.state ?? "partial") === "partial";
-  }
-
-  declines(address: string, shard: number): boolean {
-    const isOnlyBackup = this.#probations.has(address) && !this.hasProbationNotice("too-large");
-    return (
-      this.#exclusion.dialect.heedsPlacement && (isOnlyBackup || this.lacksRoom(address, shard))
-    );
   }
 
   claimsOf(shard: number): ReadonlyMap<string, Claim> {
@@ -229,7 +237,9 @@ export class StoreDirectory implements Placement {
 
   copiesOf(shard: number): Map<string, Listing> {
     const owners = this.#sources.registry.ownersOf(COPIES_TABLE, claimKey(this.group, shard));
-    return new Map(Array.from(owners, ([address, text]) => [address, decodeListing(text)]));
+    const copies = new Map<string, Listing>();
+    for (const [address, text] of owners) copies.set(address, decodeListing(text));
+    return copies;
   }
 
   /** `unbacked`: the holder has every copy merged, but no other member has all of it. */
@@ -256,72 +266,22 @@ export class StoreDirectory implements Placement {
     return true;
   }
 
-  /** Names the members that this one should not choose as backups. Returns true if that may change a backup. */
-  avoid(addresses: readonly string[]): boolean {
-    if (
-      addresses.length === this.#avoided.size &&
-      addresses.every((each) => this.#avoided.has(each))
-    )
-      return false;
-    this.#avoided = new Set(addresses);
-    this.#backups.clear();
-    return true;
+  /** Whether every shard has its copies, and none is about to move. */
+  isAtRest(shardCount: number): boolean {
+    for (const [address, { isMoving }] of this.#notices)
+      if (isMoving && !this.excluded.has(address)) return false;
+    return this.hasAllCopies(shardCount);
   }
 
-  /** To be called when a holder or a candidacy has changed. Returns true if that may change a backup. */
-  onHoldersChanged(): boolean {
-    const before = this.#order;
-    this.#order = [this.#ownerSet(true), this.#ownerSet(false)];
-    if (this.#order.every(({ epoch }, index) => epoch === before[index]?.epoch)) return false;
-    this.#backups.clear();
-    return true;
-  }
-
-  /**
-   * The members that could be the shard's backup, the best first: in another zone, on another host, not avoided, and
-   * next in the shard's order, so that it takes over with its own copy. Those that take no work come last.
-   */
-  backupsOf(shard: number, holder: string): readonly string[] {
-    const backups = this.#backups.get(shard) ?? this.#rank(shard, holder);
-    this.#backups.set(shard, backups);
-    return backups;
-  }
-
-  #rank(shard: number, holder: string): string[] {
-    const own = this.#placeOf(holder);
-    const distanceOf = ({ address, host, zone }: Place): number =>
-      4 * Number(zone !== own.zone) +
-      2 * Number(host !== own.host) +
-      Number(!this.#avoided.has(address));
-    return this.#order.flatMap((set) =>
-      set
-        .ranked(shardHashOf(this.group, shard))
-        .filter((address) => address !== holder)
-        .map((address) => this.#placeOf(address))
-        .sort((a, b) => distanceOf(b) - distanceOf(a))
-        .map(({ address }) => address),
-    );
-  }
-
-  #placeOf(address: string): Place {
+  placeOf(address: string): { zone: string | undefined; machine: string } {
     const { metadataOf } = this.#sources;
-    const host = metadataOf(address, "machine") || address.slice(0, address.lastIndexOf(":"));
-    return { address, host, zone: metadataOf(address, "zone") };
+    const machine = metadataOf(address, "machine") || address.slice(0, address.lastIndexOf(":"));
+    return { zone: metadataOf(address, "zone"), machine };
   }
 
-  #ownerSet(isWorking: boolean): OwnerSet {
-    return new OwnerSet(
-      [...this.holders.keys()].flatMap((address) => {
-        const candidacy = this.candidates.get(address);
-        const weight = weightOf(candidacy);
-        if (this.excluded.has(address) || weight > 0 !== isWorking) return [];
-        return { address, id: candidacy?.id, weight: weight || 1 };
-      }),
-    );
+  /** 0 for a member that takes no work. One in its quiet period keeps its weight. */
+  weightOf(address: string): number {
+    const candidacy = this.candidates.get(address);
+    return candidacy?.weight || candidacy?.reserveWeight || 0;
   }
-}
-
-/** A member in its quiet period still keeps copies, and takes the shards that no other member takes. */
-function weightOf(candidacy: Candidacy | undefined): number {
-  return candidacy?.weight || candidacy?.reserveWeight || 0;
 }

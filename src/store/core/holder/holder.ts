@@ -10,7 +10,6 @@ import { Succession } from "../cache/succession.js";
 import { Eviction } from "../capacity/eviction.js";
 import { MemoryBudget } from "../capacity/memory-budget.js";
 import type { Channel } from "../cluster/channel.js";
-import { Probation } from "../cluster/probation.js";
 import type { Waiter } from "../cluster/silence.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
@@ -18,9 +17,11 @@ import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Answer, CallsFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
+import { ShardTargets } from "../placement/shard-targets.js";
 import { CallBudget } from "./call-budget.js";
 import type { Job } from "./job-queue.js";
 import { Losses } from "./losses.js";
+import { Mover } from "./mover.js";
 import type { JobsParts } from "./shard-jobs.js";
 import { ShardJobs } from "./shard-jobs.js";
 import type { ReplicaFrame, ReplicasParts } from "./shard-replicas.js";
@@ -44,11 +45,12 @@ export class Holder implements Waiter {
   readonly eviction: Eviction;
   readonly readers: Readers;
   readonly losses: Losses;
+  readonly targets: ShardTargets;
+  readonly mover: Mover;
   readonly #succession: Succession;
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
-  readonly #probation: Probation;
   /** The holders have changed, or a sweep has passed. */
   #isReviewDue = true;
   readonly #held = new Map<number, HeldShard>();
@@ -77,7 +79,8 @@ export class Holder implements Waiter {
         this.budget.admits(this.#open.get(shard) as HeldShard, bytes, growth, now),
       onUsed: (operation, now) => this.onUsed(operation, now),
     };
-    this.#probation = new Probation(context);
+    this.targets = new ShardTargets(context.directory, context.shardCount);
+    this.mover = new Mover(context, copies, this.#held, this.targets);
     this.losses = new Losses(context);
     context.silence.add(this);
   }
@@ -95,6 +98,8 @@ export class Holder implements Waiter {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
+    if (held !== undefined) this.mover.onOwnShardChanged();
+    else this.mover.onOtherShardChanged();
     this.#succession.onClaimChanged(shard);
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
@@ -110,12 +115,14 @@ export class Holder implements Waiter {
 
   onCopiesChanged(shard: number): void {
     if (this.#open.has(shard)) this.#dirty.add(shard);
+    else this.mover.onOtherShardChanged();
     this.losses.onCopiesChanged(shard);
   }
 
   /** For a change of one member's link or silence, or without an address of any holder. */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
+    this.mover.onSitesChanged();
     for (const [shard, { replicas }] of this.#open)
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
@@ -180,17 +187,15 @@ export class Holder implements Waiter {
   }
 
   update(now: number): void {
-    if (this.#isReviewDue) {
-      if (this.#probation.review(this.#open.size, now)) this.onMemberChanged();
-      this.budget.countHolders(now);
-      this.#isReviewDue = false;
-    }
+    if (this.#isReviewDue) this.budget.countHolders(now);
+    this.#isReviewDue = false;
+    if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
+    this.mover.update(now);
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);
       held?.replicas?.update(now);
       this.#dirty.delete(shard);
-      if (held?.replicas?.waitReason !== "transfer")
-        this.#context.directory.setArriving(shard, false);
+      if (held?.replicas?.waitReason !== "transfer") this.targets.setArriving(shard, false);
       if (held === undefined) continue;
       this.#serve(shard, held, now);
       this.#watch(shard, now);
@@ -227,6 +232,7 @@ export class Holder implements Waiter {
     this.#context.missing.prune(now);
     this.readers.sweep();
     this.losses.report();
+    this.mover.measureRoom(now);
     this.#isReviewDue = true;
   }
 
@@ -282,7 +288,7 @@ export class Holder implements Waiter {
     copy.setHeld(true);
     this.eviction.onKeysAdded(held);
     this.#succession.onOpened(shard, now);
-    context.directory.setArriving(shard, true);
+    this.targets.setArriving(shard, true);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
     this.#dirty.add(shard);
@@ -290,7 +296,7 @@ export class Holder implements Waiter {
 
   #close(shard: number, held: HeldShard, now: number): void {
     if (!this.#open.delete(shard)) return;
-    this.#context.directory.setArriving(shard, false);
+    this.targets.setArriving(shard, false);
     this.eviction.report(held);
     held.jobs.tokens.clear();
     held.replicas?.end(now);

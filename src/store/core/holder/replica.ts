@@ -10,15 +10,15 @@ import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
 import type { Listing } from "../cluster/store-directory.js";
 import type { Merge } from "../copy/merge.js";
-import type { AdoptFrame, SummaryFrame } from "../model/store-frames.js";
+import type { AdoptFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 
 type Stage =
   /** `refused` becomes `unadopted` at the next tick. */
   | { readonly name: "refused" | "unadopted" | "adopting" | "released" }
   | { readonly name: "differing"; readonly answer: SummaryFrame }
   | { readonly name: "pulling"; readonly merge: Merge }
-  /** The digest is the one that it had at its adoption. */
-  | { readonly name: "merged"; readonly digest: number };
+  /** The summary is the one that it had at its adoption. */
+  | { readonly name: "merged"; readonly summary: Summary };
 
 /** A member that has a copy, or is to get one. */
 export class Replica {
@@ -98,8 +98,8 @@ export class Replica {
     this.channel?.send({ kind: "release", shard, round: this.round });
   }
 
-  onMerged(digest: number): void {
-    this.stage = { name: "merged", digest };
+  onMerged(summary: Summary): void {
+    this.stage = { name: "merged", summary };
     this.mergedRound = this.round;
     this.mayHaveNewerWrites = false;
   }

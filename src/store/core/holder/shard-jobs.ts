@@ -1,6 +1,6 @@
 // The calls to one shard at its holder.
 //
-// Invariant: a write enters the copy, and is answered, only once the backup has it and its receipt. Until then it
+// Invariant: a write enters the copy, and is answered, only once each backup has it and its receipt. Until then it
 // stands in an overlay, which later calls see. The calls to one key are answered in their order.
 
 import { assert } from "../../../base/core/assert.js";
@@ -43,18 +43,18 @@ interface PendingJob extends Effect {
   readonly receipt: Receipt | undefined;
   /** What the reads before this write see when they are repeated. */
   readonly readReceipt: Receipt | undefined;
-  /** The frame that carries its receipt to the backup. */
-  batch: Batch | undefined;
+  /** For each backup: the frame that carries its receipt. */
+  batches: readonly Batch[];
 }
 
-/** Where writes go: to a backup, or nowhere if there is no other holder. Undefined while they must wait. */
-export type Target = Channel | "alone" | undefined;
+const UNSENT: readonly Batch[] = [];
 
 /** The calls to one shard. */
 export class ShardJobs implements ShardView, AckListener {
   term: number;
-  /** Whether the backup has every committed value, so that a touch need not carry one. */
-  #isBackupInSync = false;
+  backups: readonly Channel[] = [];
+  /** Whether the backups have every committed value, so that a touch need not carry one. */
+  #allowsBareTouches = false;
   readonly tokens: LoadTokens;
   readonly #parts: JobsParts;
   readonly #context: Context;
@@ -69,7 +69,8 @@ export class ShardJobs implements ShardView, AckListener {
   #pending = new LinkedQueue<PendingJob>();
   /** By key: its latest pending call, and its latest pending record. */
   #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
-  #target: Target;
+  /** Whether writes need no backup, because there is no other holder. */
+  #isAlone = false;
 
   constructor(parts: JobsParts, copy: Copy) {
     const { context, budget } = parts;
@@ -85,10 +86,6 @@ export class ShardJobs implements ShardView, AckListener {
 
   get since(): number {
     return this.#copy.versions.since;
-  }
-
-  get backup(): Channel | undefined {
-    return typeof this.#target === "object" ? this.#target : undefined;
   }
 
   get hasParked(): boolean {
@@ -120,6 +117,11 @@ export class ShardJobs implements ShardView, AckListener {
   /** What an unanswered call waits for. */
   waitReasonOf(hash: number, channel: Channel): WaitReason {
     return this.#waiting.whyParked(hash, channel) ?? (this.isIdle ? "queue" : "backup");
+  }
+
+  /** Whether the oldest pending write lacks that backup's acknowledgement. */
+  awaits(backup: Channel): boolean {
+    return this.#pending.first?.batches[this.backups.indexOf(backup)]?.isAcknowledged === false;
   }
 
   add(job: Job): void {
@@ -156,16 +158,16 @@ export class ShardJobs implements ShardView, AckListener {
 
   dropTimedOut(now: number): void {
     const oldest = this.#pending.first?.job;
-    if (this.#target === undefined && oldest && oldest.endsAtMs <= now) this.rollBack();
+    if (this.backups.length === 0 && oldest && oldest.endsAtMs <= now) this.rollBack();
     for (let job = this.#waiting.shiftTimedOut(now); job; job = this.#waiting.shiftTimedOut(now))
       this.#parts.callBudget.remove(job);
   }
 
   /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
-  setTarget(target: Target): void {
-    this.#target = target;
-    this.#isBackupInSync = false;
-    if (target === "alone" && this.hasPending) this.rollBack();
+  setBackups(backups: readonly Channel[], isAlone: boolean): void {
+    this.backups = backups;
+    this.#isAlone = isAlone;
+    if (isAlone && this.hasPending) this.rollBack();
     for (const pending of this.#pending) this.#replicate(pending, pending.records);
   }
 
@@ -174,7 +176,7 @@ export class ShardJobs implements ShardView, AckListener {
    * must never cover them.
    */
   rollBack(): void {
-    assert(this.backup === undefined, "a shard has no backup during a rollback");
+    assert(this.backups.length === 0, "a shard has no backup during a rollback");
     this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
     for (const { job, isRepeat, records, receipt, readReceipt } of this.#pending) {
       this.#parts.callBudget.setPending(job, false);
@@ -188,8 +190,8 @@ export class ShardJobs implements ShardView, AckListener {
     this.#lastStamp = 0;
   }
 
-  setBackupInSync(isInSync: boolean): void {
-    this.#isBackupInSync = isInSync;
+  allowBareTouches(isAllowed: boolean): void {
+    this.#allowsBareTouches = isAllowed;
   }
 
   /** Drops a record here and at the backup. Returns false if a pending call needs it. */
@@ -197,18 +199,19 @@ export class ShardJobs implements ShardView, AckListener {
     assert(this.#copy.isHeld, "only an open shard forgets records");
     if (this.#overlay.has(record.key)) return false;
     this.#copy.forget(record);
-    this.backup?.addWrite(forgotten(record));
+    for (const backup of this.backups) backup.addWrite(forgotten(record));
     return true;
   }
 
   /** Drops the receipts that a caller no longer needs, here and at the backup. */
   releaseReceipts(release: Receipt): void {
-    if (this.#copy.receipts.release(release)) this.backup?.addWrite(undefined, release);
+    if (!this.#copy.receipts.release(release)) return;
+    for (const backup of this.backups) backup.addWrite(undefined, release);
   }
 
   onAck(now: number): void {
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
-      if (first.receipt !== undefined && first.batch?.isAcknowledged !== true) return;
+      if (first.receipt !== undefined && !isAcknowledged(first)) return;
       this.#pending.shift();
       this.#parts.callBudget.setPending(first.job, false);
       this.#commit(first, now);
@@ -271,7 +274,7 @@ export class ShardJobs implements ShardView, AckListener {
       isRepeat: false,
       receipt: undefined,
       readReceipt: undefined,
-      batch: undefined,
+      batches: UNSENT,
     });
   }
 
@@ -289,7 +292,7 @@ export class ShardJobs implements ShardView, AckListener {
       ? { answer: earlier.answer, records: recordsOf(call.operation, this, now) }
       : this.#execute(job, now);
     const receipt = earlier ?? this.#addReceipt(job, answer, now);
-    const pending = { job, answer, records, isRepeat, receipt, readReceipt, batch: undefined };
+    const pending = { job, answer, records, isRepeat, receipt, readReceipt, batches: UNSENT };
     if (!isRepeat) this.#budget.reserve(records);
     if (this.#needsBackup(pending)) this.#enqueue(pending);
     else this.#commit(pending, now);
@@ -306,7 +309,7 @@ export class ShardJobs implements ShardView, AckListener {
 
   /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
   #needsBackup({ records }: PendingJob): boolean {
-    if (this.#target !== undefined) return this.#target !== "alone";
+    if (this.backups.length > 0 || this.#isAlone) return !this.#isAlone;
     return records.length > 0 || this.hasPending || this.#context.mayWriteAlone();
   }
 
@@ -324,9 +327,8 @@ export class ShardJobs implements ShardView, AckListener {
 
   #enqueue(pending: PendingJob): void {
     const { name, key } = pending.job.call.operation;
-    const isValueKnown =
-      name === "touch" && this.#isBackupInSync && !pending.isRepeat && !this.#overlay.has(key);
-    const isShort = isValueKnown && this.backup?.dialect.takesBareTouches === true;
+    const isShort =
+      name === "touch" && this.#allowsBareTouches && !pending.isRepeat && !this.#overlay.has(key);
     if (pending.records.length === 0)
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
     for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });
@@ -337,19 +339,21 @@ export class ShardJobs implements ShardView, AckListener {
 
   #replicate(pending: PendingJob, records: readonly StoreRecord[]): void {
     const { job, receipt, readReceipt } = pending;
-    const target = this.#target;
-    pending.batch = undefined;
-    if (receipt === undefined || typeof target !== "object") return;
-    if (readReceipt !== undefined) target.addWrite(undefined, readReceipt);
-    for (let index = 0; index < records.length - 1; index += 1) target.addWrite(records[index]);
-    pending.batch = target.addWrite(records.at(-1), receipt);
-    pending.batch.listeners?.add(this);
-    if (!job.channel.isOwn) job.channel.onReplicating(pending.batch);
+    if (receipt === undefined) return;
+    pending.batches = this.backups.map((backup) => {
+      if (readReceipt !== undefined) backup.addWrite(undefined, readReceipt);
+      for (let index = 0; index < records.length - 1; index += 1) backup.addWrite(records[index]);
+      const batch = backup.addWrite(records.at(-1), receipt);
+      batch.listeners?.add(this);
+      return batch;
+    });
+    const batch = pending.batches[0];
+    if (batch !== undefined && !job.channel.isOwn) job.channel.onReplicating(batch);
   }
 
   #commit(pending: PendingJob, now: number): void {
-    const { job, answer, records, isRepeat, batch, receipt, readReceipt } = pending;
-    const isSafe = this.#target === "alone" || batch?.isAcknowledged === true;
+    const { job, answer, records, isRepeat, batches, receipt, readReceipt } = pending;
+    const isSafe = this.#isAlone || isAcknowledged(pending);
     assert(isSafe || records.length === 0, "a write is committed only once the backup has it");
     if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
     for (const record of records) {
@@ -361,7 +365,7 @@ export class ShardJobs implements ShardView, AckListener {
     if (!isRepeat) this.#budget.release(records);
     if (readReceipt !== undefined) this.#copy.commitReceipt(readReceipt);
     if (receipt !== undefined) this.#copy.commitReceipt(receipt);
-    this.#answer(job, answer, batch, now);
+    this.#answer(job, answer, batches[0], now);
   }
 
   #leaveOverlay(key: string, pending: PendingJob): void {
@@ -373,6 +377,10 @@ export class ShardJobs implements ShardView, AckListener {
     job.channel.addAnswer(answer, batch);
     this.#parts.callBudget.remove(job);
   }
+}
+
+function isAcknowledged({ batches }: PendingJob): boolean {
+  return batches.length > 0 && batches.every((batch) => batch.isAcknowledged);
 }
 
 function withoutValue(record: StoreRecord): StoreRecord {

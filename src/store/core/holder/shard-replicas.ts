@@ -1,8 +1,8 @@
 // A holder's dealings with the other copies of one shard during one epoch, which lasts while the shard stays open
-// there. It adopts and merges every copy that the registry lists, resyncs the backup, and then releases the others.
+// there. It adopts and merges every copy that the registry lists, resyncs the backups, and then releases the others.
 //
 // Invariant: calls run only while each listed copy is merged, or is silent and not needed, and the recovery gate is
-// open. A copy is released only once it is merged, the holder's journal has synced that, and the backup is in sync.
+// open. A copy is released only once it is merged, the holder's journal has synced that, and the backups are in sync.
 
 import { assert } from "../../../base/core/assert.js";
 import type { LocalCopies, LocalCopy } from "../backup/local-copies.js";
@@ -11,11 +11,11 @@ import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import type { Listing } from "../cluster/store-directory.js";
 import { Merge } from "../copy/merge.js";
-import type { PageFrame, RefusalFrame, SummaryFrame } from "../model/store-frames.js";
+import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
-import { ShardBackup } from "./shard-backup.js";
+import { ShardBackups } from "./shard-backups.js";
 import type { ShardJobs } from "./shard-jobs.js";
 
 /** Covers the rounding of the start of a process, and of the age of a call. */
@@ -50,11 +50,13 @@ export type ReplicaFrame = SummaryFrame | RefusalFrame | PageFrame;
 export class ShardReplicas {
   /** Whether calls may run. */
   isServing = false;
+  /** The members that placement wants as backups. Undefined until it has chosen. */
+  #chosen: readonly string[] | undefined;
   readonly #parts: ReplicasParts;
   readonly #shard: number;
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
-  readonly #backup: ShardBackup;
+  readonly #backups: ShardBackups;
   /** By earlier epoch: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
   readonly #coveredRounds = new Map<number, number>();
   #latestRound: number;
@@ -69,17 +71,46 @@ export class ShardReplicas {
     this.#shard = local.copy.shard;
     this.#holderEpoch = newId(context);
     this.#latestRound = this.#holderEpoch;
-    this.#backup = new ShardBackup(local.copy, jobs, onDue);
+    this.#backups = new ShardBackups(local.copy, jobs, onDue);
     this.#noteCovered(local.listed);
     copies.adopt(local, { holderEpoch: this.#holderEpoch, round: 0, channel: undefined }, now);
   }
 
   /** Whether no listed copy lags behind the holder's. */
   get isSettled(): boolean {
-    const { target, isInSync } = this.#backup;
-    return [...this.#replicas.values()].every((replica) =>
-      replica === target ? isInSync : replica.stage.name === "released",
+    return [...this.#replicas.values()].every(
+      (replica) => this.#backups.isInSync(replica) || replica.stage.name === "released",
     );
+  }
+
+  get chosenBackups(): readonly string[] {
+    return this.#chosen ?? [];
+  }
+
+  /** Whether a backup that takes its copy is not in sync yet. */
+  get isCopying(): boolean {
+    const { directory } = this.#parts.context;
+    return (
+      this.isServing &&
+      this.chosenBackups.some(
+        (address) => !this.isInSync(address) && !directory.lacksRoom(address, this.#shard),
+      )
+    );
+  }
+
+  isInSync(address: string): boolean {
+    const replica = this.#replicas.get(address);
+    return replica !== undefined && this.#backups.isInSync(replica);
+  }
+
+  hasReleased(address: string): boolean {
+    return this.#replicas.get(address)?.stage.name === "released";
+  }
+
+  chooseBackups(addresses: readonly string[]): void {
+    if (addresses.join() === this.#chosen?.join()) return;
+    this.#chosen = addresses;
+    this.#parts.onDue();
   }
 
   /** Why it does not serve. */
@@ -91,11 +122,10 @@ export class ShardReplicas {
 
   /** The members that owe an answer. */
   awaited(): string[] {
-    const { target, owesAnswer } = this.#backup;
     return [...this.#replicas.values()]
       .filter((replica) => !isUnpulledJournal(replica))
       .filter(({ stage }) => !(stage.name === "differing" && this.#lacksRoom))
-      .filter((replica) => replica.owesAnswer || (replica === target && owesAnswer))
+      .filter((replica) => replica.owesAnswer || this.#backups.owesAnswer(replica))
       .map(({ address }) => address);
   }
 
@@ -108,15 +138,18 @@ export class ShardReplicas {
     const refused = [...this.#replicas.values()].filter(({ stage }) => stage.name === "refused");
     for (const replica of refused) replica.restart(replica.channel);
     if (this.#gate === "closed" && this.#isOverdue(now)) return true;
-    return refused.length > 0 || this.#backup.target === undefined;
+    return refused.length > 0 || this.#backups.isMissing;
   }
 
   update(now: number): void {
     const { context, local } = this.#parts;
-    const backup = this.#chooseBackup(now);
+    if (this.#chosen === undefined) return;
+    this.#track(now);
     const all = [...this.#replicas.values()];
+    const chosen = all.filter(({ address }) => this.chosenBackups.includes(address));
+    this.#dropOtherBackups(chosen);
     for (const replica of all) this.#mergeIfEqual(replica, now);
-    if (backup !== undefined && this.#backup.needsAdoption(backup)) this.#restart(backup);
+    for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
     // Shards move with each member that returns, so journals are pulled only once the gate is open.
@@ -125,19 +158,34 @@ export class ShardReplicas {
     this.isServing = isGateOpen && needed.length === 0;
     if (this.isServing && !local.isCurrent) this.#beginServing(now);
 
-    this.#backup.setTarget(backup ?? (context.mayWriteAlone() ? "alone" : undefined));
-    if (this.isServing) this.#settleOn(backup, now);
+    this.#backups.add(chosen, chosen.length === 0 && context.mayWriteAlone());
+    if (this.isServing) for (const replica of chosen) this.#resync(replica, now);
+    if (!this.#mayRelease(chosen)) return;
+    for (const replica of all) if (!chosen.includes(replica)) this.#release(replica);
   }
 
-  /** Resyncs the backup, and then releases the other copies. */
-  #settleOn(backup: Replica | undefined, now: number): void {
-    const { context } = this.#parts;
-    // A backup without room still gets the writes, and the other copies stay.
-    const lacksRoom = backup && context.directory.lacksRoom(backup.address, this.#shard);
-    if (lacksRoom && !this.#backup.isInSync) this.#backup.restartResync();
-    else this.#backup.resyncIfDue(now);
-    if ((backup !== undefined && !this.#backup.isInSync) || this.#unsyncedMerges > 0) return;
-    for (const replica of this.#replicas.values()) if (replica !== backup) this.#release(replica);
+  /** A backup without room still gets the writes, and the other copies stay. */
+  #resync(replica: Replica, now: number): void {
+    const lacksRoom = this.#parts.context.directory.lacksRoom(replica.address, this.#shard);
+    if (lacksRoom && !this.#backups.isInSync(replica)) this.#backups.restartResync(replica);
+    else this.#backups.resyncIfDue(replica, now);
+  }
+
+  #mayRelease(chosen: readonly Replica[]): boolean {
+    const areInSync = chosen.every((replica) => this.#backups.isInSync(replica));
+    return this.isServing && areInSync && this.#unsyncedMerges === 0;
+  }
+
+  /** A replaced backup must stop listing its copy as current: it is released, or else adopted anew. */
+  #dropOtherBackups(chosen: readonly Replica[]): void {
+    const replaced = [...this.#replicas.values()].filter(
+      (replica) => this.#backups.has(replica) && !chosen.includes(replica),
+    );
+    for (const replica of replaced) this.#backups.drop(replica);
+    for (const replica of replaced) {
+      if (this.#mayRelease(chosen)) this.#release(replica);
+      if (replica.stage.name !== "released") this.#restart(replica);
+    }
   }
 
   onFrame(channel: Channel, frame: ReplicaFrame, now: number): void {
@@ -155,8 +203,8 @@ export class ShardReplicas {
   /** A copy that has only begun to arrive is listed now, so that the next holder releases it. */
   end(now: number): void {
     this.#parts.copies.announce(this.#parts.local, now);
+    this.#backups.rollBack();
     for (const replica of this.#replicas.values()) this.#remove(replica);
-    this.#backup.rollBack();
   }
 
   /** The shard then goes to a member that has room, or has a copy already. */
@@ -165,41 +213,15 @@ export class ShardReplicas {
     return directory.lacksRoom(mesh.membership.address, this.#shard);
   }
 
-  /** The best candidate that answers; undefined if there is no other holder. */
-  #chooseBackup(now: number): Replica | undefined {
-    const { context, isSilent } = this.#parts;
-    const { directory } = context;
-    const rankOf = (address: string): number => Number(directory.lacksRoom(address, this.#shard));
-    const ranked = this.#possibleBackups();
-    const candidates =
-      directory.shortages.size === 0 ? ranked : ranked.toSorted((a, b) => rankOf(a) - rankOf(b));
-    const chosen = candidates.findIndex((address) => !isSilent(address));
-    // The silent candidates before it stay, so that we notice when they answer again.
-    this.#track(chosen < 0 ? candidates : candidates.slice(0, chosen + 1), now);
-    const backup = this.#replicas.get(candidates[Math.max(0, chosen)] ?? "");
-    // A replaced backup must stop listing its copy as current.
-    const { target } = this.#backup;
-    if (typeof target === "object" && target !== backup) this.#restart(target);
-    return backup;
-  }
-
-  /** A holder that is excluded comes last: it answers or fails soon, unless it has announced its block. */
-  #possibleBackups(): readonly string[] {
-    const { directory, mesh } = this.#parts.context;
-    const own = mesh.membership.address;
-    const ranked = directory.backupsOf(this.#shard, own);
-    if (ranked.length > 0) return ranked;
-    return [...directory.excluded].filter(
-      (address) => address !== own && directory.holders.has(address) && !mesh.blocked.has(address),
+  /** Keeps one replica for each listed copy and each chosen backup. A silent holder stays, so that its answer is noticed. */
+  #track(now: number): void {
+    const { directory, mesh, silence, channelTo } = this.#parts.context;
+    const silent = [...this.#replicas.keys()].filter(
+      (address) => silence.isSilent(address) && directory.holders.has(address),
     );
-  }
-
-  /** Keeps one replica for each listed copy and each of these candidates. */
-  #track(candidates: readonly string[], now: number): void {
-    const { directory, mesh, channelTo } = this.#parts.context;
     const listings = directory.copiesOf(this.#shard);
     listings.delete(mesh.membership.address);
-    const needed = new Set([...listings.keys(), ...candidates]);
+    const needed = new Set([...listings.keys(), ...this.chosenBackups, ...silent]);
     for (const address of needed) this.#add(address, now);
     for (const replica of this.#replicas.values()) {
       const { address, stage, channel } = replica;
@@ -218,26 +240,27 @@ export class ShardReplicas {
     this.#replicas.set(address, new Replica(address));
   }
 
-  #remove({ address }: Replica): void {
+  #remove(replica: Replica): void {
+    const { address } = replica;
+    this.#backups.drop(replica);
     this.#parts.context.mesh.links.release(address, "keeping");
     this.#replicas.delete(address);
   }
 
   #restart(replica: Replica): void {
-    if (replica === this.#backup.target) this.#backup.setTarget(undefined);
+    this.#backups.drop(replica);
     replica.restart(this.#parts.context.channelTo(replica.address));
   }
 
   /** Writes that have no backup were made without that copy, and must not be sent on. */
   #expectNewerWrites(replica: Replica): void {
-    const { target } = this.#backup;
     replica.expectNewerWrites();
     this.isServing = false;
-    if (target === undefined || target === replica) this.#rollBackPending();
+    if (this.#backups.isMissing || this.#backups.has(replica)) this.#rollBackPending();
   }
 
   #rollBackPending(): void {
-    if (this.#parts.jobs.hasPending) this.#backup.rollBack();
+    if (this.#parts.jobs.hasPending) this.#backups.rollBack();
   }
 
   #adopt(replica: Replica, now: number): void {
@@ -263,7 +286,7 @@ export class ShardReplicas {
     const { summary, previousRound } = answer;
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
-    if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary.digest);
+    if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary);
     replica.onDiffering(answer);
     this.#expectNewerWrites(replica);
   }
@@ -275,12 +298,14 @@ export class ShardReplicas {
     // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
     const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
-    if (summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary))
-      return this.#onMerged(replica, digest);
-    if (!copy.hasDigest(summary.digest)) return;
+    // Without a digest, its receipts did not fit into the answer.
+    const hasAllReceipts = summary.digest !== 0 || summary.isRecovered;
+    const isIncluded =
+      summary.isAllSeen && hasAllReceipts && !copy.isDoubtful && copy.versions.includes(summary);
+    if (!isIncluded && !copy.hasDigest(summary.digest)) return;
     copy.receipts.merge(receipts, now);
-    copy.absorb(summary);
-    this.#onMerged(replica, digest);
+    if (!isIncluded) copy.absorb(summary);
+    this.#onMerged(replica, { ...summary, digest });
   }
 
   /**
@@ -310,13 +335,14 @@ export class ShardReplicas {
     merge.add(page, now);
     if (merge.hasChanged) this.#parts.onChanged(now);
     if (!page.isLast) return;
-    if (merge.hasChanged) this.#backup.restartResync();
-    this.#onMerged(replica, page.summary.digest);
+    if (merge.hasChanged)
+      for (const each of this.#replicas.values()) this.#backups.restartResync(each);
+    this.#onMerged(replica, page.summary);
     this.#parts.onMerged(merge);
   }
 
-  #onMerged(replica: Replica, digest: number): void {
-    replica.onMerged(digest);
+  #onMerged(replica: Replica, summary: Summary): void {
+    replica.onMerged(summary);
     this.#noteCovered(replica.formerListing);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
@@ -385,7 +411,7 @@ export class ShardReplicas {
   #release(replica: Replica): void {
     if (replica.stage.name !== "merged" || this.#parts.isSilent(replica.address)) return;
     assert(this.#parts.local.isCurrent, "only a holder that serves releases a copy");
-    assert(replica !== this.#backup.target, "the backup is not released");
+    assert(!this.#backups.has(replica), "a backup is not released");
     replica.release(this.#shard);
   }
 }

@@ -24,7 +24,9 @@ export interface Allowance {
   readonly maxBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
-  /** Its size, over the size at which the guard would act on it. */
+  /** The size at which the guard would act on it. */
+  readonly roomBytes: number;
+  /** Its size, over that. */
   readonly fullness: number;
 }
 
@@ -32,6 +34,7 @@ export const FULL_ALLOWANCE: Allowance = {
   maxBytes: Infinity,
   refusesWrites: false,
   refusesCopies: false,
+  roomBytes: Infinity,
   fullness: 0,
 };
 
@@ -59,6 +62,7 @@ export class MemoryGuard {
   #unseenBytes = 0;
   #lookedAtMs = 0;
   #isWatching = false;
+  #hasKeptCopies = false;
 
   constructor(memory: Memory) {
     this.memory = memory;
@@ -109,7 +113,9 @@ export class MemoryGuard {
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
     this.#maxCallBytes = maxCallBytesOf(heap, freeBytes);
-    this.#isWatching = this.isHeapShort || (limitBytes < Infinity && storeBytes > 0);
+    // A member that has given up all its copies must notice when it has room again.
+    this.#hasKeptCopies ||= storeBytes > 0;
+    this.#isWatching = this.isHeapShort || (limitBytes < Infinity && this.#hasKeptCopies);
     for (const store of stores) {
       const { bytes, evicts } = store;
       const maxBytes = evicts ? cacheBytes : Math.max(HARMLESS_BYTES, bytes + writeRoom);
@@ -117,6 +123,7 @@ export class MemoryGuard {
         maxBytes: evicts && isNear ? maxBytes : Infinity,
         refusesWrites: !evicts && bytes > maxBytes,
         refusesCopies: bytes > HARMLESS_BYTES && (copyRoom < 0 || this.isExhausted),
+        roomBytes: maxBytes,
         fullness: Math.min(1, bytes / maxBytes),
       };
     }

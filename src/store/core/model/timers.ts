@@ -17,6 +17,8 @@ const TIMER_NAMES = [
   // Counts the silence of members, and tries waiting calls again.
   "tick",
   "sweep",
+  // Placement must be looked at again.
+  "plan",
   // These two go on with work that is too much for one step.
   "sorting",
   "eviction",

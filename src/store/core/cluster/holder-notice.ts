@@ -1,0 +1,50 @@
+// What a holder tells the others about its room and its moves. It has no entry while there is nothing to tell.
+
+import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
+
+/** The numbers of copies that a member can keep. */
+export interface Room {
+  readonly inMemory: number;
+  readonly inMaxBytes: number;
+}
+
+export interface HolderNotice {
+  readonly room: Room;
+  /** Whether some of its shards are not where they should be by now. */
+  readonly isMoving: boolean;
+  /** By shard: the member that has a current copy, and should take the shard over. */
+  readonly successors: ReadonlyMap<number, string>;
+}
+
+export const NO_NOTICE: HolderNotice = {
+  room: { inMemory: Infinity, inMaxBytes: Infinity },
+  isMoving: false,
+  successors: new Map(),
+};
+
+/** JSON has null for Infinity. */
+export function textOfNotice({ room, isMoving, successors }: HolderNotice): string {
+  return fieldsText([room.inMemory, room.inMaxBytes, isMoving, [...successors]]);
+}
+
+export function noticeIn(text: string): HolderNotice {
+  const [inMemory, inMaxBytes, isMoving, successors] = fieldsIn(text);
+  return {
+    room: { inMemory: countIn(inMemory), inMaxBytes: countIn(inMaxBytes) },
+    isMoving: isMoving === true,
+    successors: new Map(Array.isArray(successors) ? successors.filter(isSuccession) : []),
+  };
+}
+
+function countIn(field: unknown): number {
+  return typeof field === "number" && field >= 0 ? field : Infinity;
+}
+
+function isSuccession(field: unknown): field is [number, string] {
+  return (
+    Array.isArray(field) &&
+    Number.isInteger(field[0]) &&
+    field[0] >= 0 &&
+    typeof field[1] === "string"
+  );
+}

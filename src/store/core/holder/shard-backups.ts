@@ -1,0 +1,136 @@
+// A holder's streams of writes to the backups of one shard, and the resyncs that go with them. A shard has one backup,
+// and a further one during a move.
+//
+// Invariant: writes go only to merged replicas, under later adoptions than that of every former backup. So of two
+// current copies, the one with the higher round has all acknowledged writes. A backup in sync has all of the holder's.
+
+import { assert } from "../../../base/core/assert.js";
+import { Channel } from "../cluster/channel.js";
+import type { Transfer } from "../cluster/transfer.js";
+import { sendCopy } from "../cluster/transfer.js";
+import { Copy } from "../copy/copy.js";
+import { Replica } from "./replica.js";
+import { ShardJobs } from "./shard-jobs.js";
+
+/** One member that gets the writes. */
+interface Backup {
+  readonly channel: Channel;
+  readonly round: number;
+  /** The first resync needs only the records that the copy lacked at its adoption. */
+  resync: "first" | "again" | Transfer | "done";
+}
+
+/** The backups of one shard, for one epoch. */
+export class ShardBackups {
+  readonly #all = new Map<Replica, Backup>();
+  readonly #copy: Copy;
+  readonly #jobs: ShardJobs;
+  readonly #onInSync: () => void;
+  #isAlone = false;
+  #latestRound = 0;
+
+  constructor(copy: Copy, jobs: ShardJobs, onInSync: () => void) {
+    this.#copy = copy;
+    this.#jobs = jobs;
+    this.#onInSync = onInSync;
+  }
+
+  /** Whether writes wait for a backup. */
+  get isMissing(): boolean {
+    return this.#all.size === 0 && !this.#isAlone;
+  }
+
+  has(replica: Replica): boolean {
+    return this.#all.has(replica);
+  }
+
+  isInSync(replica: Replica): boolean {
+    return this.#all.get(replica)?.resync === "done";
+  }
+
+  owesAnswer(replica: Replica): boolean {
+    const backup = this.#all.get(replica);
+    if (backup === undefined) return false;
+    return typeof backup.resync === "object" || this.#jobs.awaits(backup.channel);
+  }
+
+  /** Whether the replica must be adopted anew before it can become a backup. */
+  needsAdoption(replica: Replica): boolean {
+    if (this.has(replica) || replica.owesAnswer) return false;
+    return replica.stage.name === "released" || replica.round <= this.#latestRound;
+  }
+
+  /** Adds those that are merged. With `isAlone`, writes need no backup. */
+  add(replicas: readonly Replica[], isAlone: boolean): void {
+    const { size } = this.#all;
+    for (const replica of replicas.toSorted((a, b) => a.round - b.round)) {
+      const { channel, round, stage } = replica;
+      if (this.has(replica) || stage.name !== "merged" || channel === undefined) continue;
+      assert(round > this.#latestRound, "a backup is adopted after all earlier ones");
+      this.#latestRound = round;
+      this.#all.set(replica, { channel, round, resync: "first" });
+    }
+    if (size === this.#all.size && isAlone === this.#isAlone) return;
+    this.#isAlone = isAlone;
+    this.#redirectWrites();
+  }
+
+  /** The backups of earlier rounds go too, because the dropped copy would pass for the more recent one. */
+  drop(replica: Replica): void {
+    const dropped = this.#all.get(replica);
+    if (dropped === undefined) return;
+    for (const [each, { round }] of this.#all) if (round <= dropped.round) this.#all.delete(each);
+    this.#redirectWrites();
+  }
+
+  /** Undoes the unacknowledged writes. The next resync removes them from a backup. */
+  rollBack(): void {
+    this.#all.clear();
+    this.#isAlone = false;
+    this.#redirectWrites();
+    this.#jobs.rollBack();
+  }
+
+  /** The holder's copy has changed in a merge, or the backup has no room to go on with its resync. */
+  restartResync(replica: Replica): void {
+    const backup = this.#all.get(replica);
+    if (backup === undefined) return;
+    backup.resync = "again";
+    this.#noteSync();
+  }
+
+  resyncIfDue(replica: Replica, now: number): void {
+    const backup = this.#all.get(replica);
+    const { stage } = replica;
+    if (stage.name !== "merged" || (backup?.resync !== "first" && backup?.resync !== "again"))
+      return;
+    const theirs = backup.resync === "first" ? stage.summary : undefined;
+    const transfer: Transfer = {
+      kind: theirs !== undefined && this.#copy.hasDigest(theirs.digest) ? "same" : "resync",
+      round: backup.round,
+      copy: this.#copy,
+      ...(theirs && { theirs }),
+      summary: () => this.#jobs.summary,
+      isWanted: () => this.#all.get(replica)?.resync === transfer,
+      onArrived: () => {
+        backup.resync = "done";
+        this.#noteSync();
+        this.#onInSync();
+      },
+    };
+    backup.resync = transfer;
+    sendCopy(backup.channel, transfer, now);
+  }
+
+  #redirectWrites(): void {
+    const channels = Array.from(this.#all.values(), ({ channel }) => channel);
+    this.#noteSync();
+    this.#jobs.setBackups(channels, this.#isAlone);
+  }
+
+  #noteSync(): void {
+    const takesBareTouches = ({ resync, channel }: Backup): boolean =>
+      resync === "done" && channel.dialect.takesBareTouches;
+    this.#jobs.allowBareTouches([...this.#all.values()].every(takesBareTouches));
+  }
+}

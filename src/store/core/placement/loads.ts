@@ -1,0 +1,67 @@
+// Counts copies or shards by member, and compares the members' shares.
+
+import type { Site } from "./risks.js";
+
+/** A smaller difference between two shares is not worth a move. */
+const TOLERANCE = 0.08;
+
+type Weighted = Pick<Site, "hash" | "weight">;
+
+/** A count for each member. */
+export class Loads {
+  readonly #counts = new Map<Weighted, number>();
+
+  of(site: Weighted): number {
+    return this.#counts.get(site) ?? 0;
+  }
+
+  add(site: Weighted, count: number): void {
+    this.#counts.set(site, this.of(site) + count);
+  }
+
+  /** Whether moving one would even out the two. Moving it back then would not. */
+  isUneven(from: Weighted, to: Weighted): boolean {
+    return (this.of(to) + 1) / to.weight < ((1 - TOLERANCE) * this.of(from)) / from.weight;
+  }
+
+  /** Negative if `a` should get that shard rather than `b`. */
+  compare(a: Weighted, b: Weighted, shard: number): number {
+    const order = (this.of(a) + 1) / a.weight - (this.of(b) + 1) / b.weight;
+    return order || lotOf(a, shard) - lotOf(b, shard);
+  }
+
+  fullestOf<Member extends Weighted>(sites: Iterable<Member>): Member | undefined {
+    return leastOf(
+      sites,
+      (a, b) => this.of(b) / b.weight - this.of(a) / a.weight || a.hash - b.hash,
+    );
+  }
+}
+
+/** Orders the members differently for each shard, so that a member shares its shards with many others. */
+export function lotOf({ hash }: Weighted, shard: number): number {
+  const mixed = Math.imul(hash ^ Math.imul(shard + 1, 0x9e37_79b9), 0x85eb_ca6b);
+  return Math.imul(mixed ^ (mixed >>> 15), 0xc2b2_ae35);
+}
+
+export function leastOf<Item>(
+  items: Iterable<Item>,
+  compare: (a: Item, b: Item) => number,
+): Item | undefined {
+  let least: Item | undefined;
+  for (const item of items) if (least === undefined || compare(item, least) < 0) least = item;
+  return least;
+}
+
+/** Deals all shards out evenly. */
+export function deal<Member extends Weighted>(
+  sites: readonly Member[],
+  shardCount: number,
+): (Member | undefined)[] {
+  const loads = new Loads();
+  return Array.from({ length: shardCount }, (_, shard) => {
+    const site = leastOf(sites, (a, b) => loads.compare(a, b, shard));
+    if (site !== undefined) loads.add(site, 1);
+    return site;
+  });
+}

@@ -1,0 +1,27 @@
+import { expect, test } from "vitest";
+import { OwnRoom } from "./own-room.js";
+
+const MIB = 2 ** 20;
+
+test("room that is lost again soon after its return stays away twice as long", () => {
+  const allowance = { roomBytes: 0 };
+  const room = new OwnRoom({
+    shardCount: 64,
+    rules: { maxBytes: Infinity },
+    shortage: { allowance },
+  });
+  let seconds = 0;
+  const copiesIn = (mebibytes) => {
+    allowance.roomBytes = mebibytes * MIB;
+    return room.measure([MIB], 1_000 * seconds).inMemory;
+  };
+  const quietSeconds = () => {
+    const start = seconds;
+    expect(copiesIn(20)).toBe(18);
+    while (copiesIn(100) < Infinity) seconds += 1;
+    return seconds - start;
+  };
+  expect([quietSeconds(), quietSeconds(), quietSeconds()]).toEqual([60, 120, 240]);
+  seconds += 3_600;
+  expect(quietSeconds()).toBe(60);
+});

@@ -1,0 +1,65 @@
+// How many copies of a store this member has room for.
+//
+// Invariant: a bound falls at once, and rises only after a quiet period, so that copies do not swing back and forth.
+
+import { backoffMs } from "../../../base/core/random.js";
+import type { Room } from "../cluster/holder-notice.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { HARMLESS_BYTES } from "../memory/memory-guard.js";
+
+/** Copies move before the limit is reached, because they go on growing meanwhile. */
+const USABLE_SHARE = 0.9;
+const QUIET = { baseMs: 60_000, maxMs: 960_000 };
+
+type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
+
+/** The room of one store at this member. */
+export class OwnRoom {
+  /** The size of the store, judged by the copies that this member has, or had last. */
+  storeBytes = 0;
+  readonly #context: Context;
+  readonly #inMemory = new Bound();
+  readonly #inMaxBytes = new Bound();
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Takes the sizes of the member's whole copies. */
+  measure(sizes: readonly number[], now: number): Room {
+    const { shardCount, rules, shortage } = this.#context;
+    const { roomBytes } = shortage.allowance;
+    if (sizes.length > 0)
+      this.storeBytes = (shardCount * sizes.reduce((sum, size) => sum + size)) / sizes.length;
+    const countIn = (bytes: number): number =>
+      Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
+    // The guard leaves that much even to a process that has no memory.
+    const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
+    const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
+    const fitsMaxBytes = this.storeBytes <= rules.maxBytes;
+    return {
+      inMemory: this.#inMemory.follow(fitsMemory ? Infinity : inMemory, now),
+      inMaxBytes: this.#inMaxBytes.follow(fitsMaxBytes ? Infinity : countIn(rules.maxBytes), now),
+    };
+  }
+}
+
+/** The quiet period doubles each time that the bound falls again soon after a rise. */
+class Bound {
+  #value = Infinity;
+  #reachedAtMs = 0;
+  #rises = 0;
+  #roseAtMs = Number.NEGATIVE_INFINITY;
+
+  follow(measured: number, now: number): number {
+    if (measured < this.#value && now > this.#roseAtMs + QUIET.maxMs) this.#rises = 0;
+    if (measured > this.#value) {
+      if (now < this.#reachedAtMs + backoffMs(this.#rises + 1, QUIET)) return this.#value;
+      this.#rises += 1;
+      this.#roseAtMs = now;
+    }
+    this.#value = measured;
+    this.#reachedAtMs = now;
+    return measured;
+  }
+}

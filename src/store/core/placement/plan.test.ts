@@ -1,0 +1,150 @@
+import { expect, test } from "vitest";
+import { forkRandom } from "../../../simulator/world/random.js";
+import { planOf } from "./plan.js";
+
+const range = (length) => Array.from({ length }, (_, index) => index);
+const ROOM = { inMemory: Infinity, inMaxBytes: Infinity };
+const IDLE = { status: "idle", mayHold: false };
+const LEAVING = { status: "leaving", mayHold: false };
+const NEW = { isOnProbation: true };
+const NO_MEMORY = { room: { ...ROOM, inMemory: 0 } };
+
+const sitesOf = (traits) =>
+  traits.map((own, index) => ({
+    address: index,
+    hash: Math.imul(index + 1, 0x2545_f491),
+    machine: `machine ${index}`,
+    weight: 1,
+    status: "working",
+    mayHold: true,
+    isSilent: false,
+    isOnProbation: false,
+    refusesCopies: false,
+    room: ROOM,
+    ...own,
+  }));
+const shardAt = (holder, ...others) => ({
+  holder,
+  copies: new Map([holder, ...others].map((site) => [site, "whole"])),
+});
+const addressesOf = ({ sites }) => sites.map(({ address }) => address).sort();
+const loadsOf = (plan, sites) =>
+  sites.map((site) => plan.filter((shard) => shard.sites.includes(site)).length);
+
+test.each([
+  ["silent", [{}, { isSilent: true }, IDLE], [0, 2]],
+  ["leaving", [LEAVING, {}, IDLE], [1, 2]],
+  ["unfit", [{}, IDLE, {}], [0, 2]],
+  ["unfit", [{}, { ...NO_MEMORY, zone: "b" }, {}], [0, 2]],
+  ["zone", [{}, NEW, { ...NEW, zone: "b" }], [0, 2]],
+  ["machine", [{ machine: "m" }, { ...NEW, machine: "m" }, NEW], [0, 2]],
+  ["max-bytes", [NEW, { room: { ...ROOM, inMaxBytes: 0 } }, NEW], [0, 2]],
+  ["probation", [NEW, NEW, { machine: "machine 0" }], [1, 2]],
+])("a copy moves for the reason %s", (reason, traits, expected) => {
+  const sites = sitesOf(traits);
+  const [plan] = planOf({ sites, shards: [shardAt(sites[0], sites[1])] });
+  expect([plan.reason, addressesOf(plan)]).toEqual([reason, expected]);
+});
+
+test.each([
+  ["a member joins", [{}, {}, {}]],
+  ["no member is fit", [{}, NO_MEMORY, { ...IDLE, zone: "b" }]],
+  ["all members leave", [LEAVING, LEAVING, LEAVING]],
+  ["a leaver's copy finds no room", [{}, LEAVING, { refusesCopies: true }]],
+])("copies stay if %s", (_, traits) => {
+  const sites = sitesOf(traits);
+  const plan = planOf({ sites, shards: range(8).map(() => shardAt(sites[0], sites[1])) });
+  expect(loadsOf(plan, sites)).toEqual([8, 8, 0]);
+});
+
+test("a member that returns with its copies keeps its share without a balance", () => {
+  const sites = sitesOf([{}, {}, { status: "starting", mayHold: false }]);
+  const plan = planOf({ sites, shards: range(60).map(() => shardAt(...sites)) });
+  expect(loadsOf(plan, sites)).toEqual([40, 40, 40]);
+});
+
+test("shares follow the weights", () => {
+  const sites = sitesOf([{}, {}, {}, { weight: 2 }]);
+  const shards = range(20).map(() => shardAt(sites[0], sites[1]));
+  expect(loadsOf(planOf({ sites, shards, isBalancing: true }), sites)).toEqual([8, 8, 8, 16]);
+});
+
+function randomSituation(random, traits) {
+  const pick = (items) => items[Math.floor(random() * items.length)];
+  const sites = sitesOf(
+    range(pick([2, 3, 4, 6, 12])).map(() => ({ ...pick(traits), ...pick(traits) })),
+  );
+  const some = sites.slice(0, pick([2, 3, 12]));
+  const shards = range(32).map(() => shardAt(...range(pick([1, 2, 2, 3])).map(() => pick(some))));
+  return { sites, shards, isBalancing: true };
+}
+
+/** Some holders are slower than others, so each round carries out only a part of the plan. */
+function restOf(situation, random) {
+  const { shards } = situation;
+  for (let round = 0; round < 60; round += 1) {
+    const plan = planOf(situation);
+    const wanted = plan.map(({ holder, sites }) => ({ ...shardAt(...sites), holder }));
+    const textOf = ({ holder, copies }) =>
+      `${holder.address} ${addressesOf({ sites: [...copies.keys()] })}`;
+    const due = range(32).filter((shard) => textOf(shards[shard]) !== textOf(wanted[shard]));
+    if (due.length === 0) return plan;
+    for (const shard of due) {
+      if (shard !== due[0] && random() < 0.5) continue;
+      const { holder, copies } = shards[shard];
+      const isCopied = plan[shard].sites.every((site) => copies.has(site));
+      shards[shard] = isCopied
+        ? wanted[shard]
+        : shardAt(holder, ...copies.keys(), ...plan[shard].sites);
+    }
+  }
+  throw new Error("the moves do not end");
+}
+
+const FIT_TRAITS = [{}, NEW, { zone: "b" }, { zone: "c" }, { weight: 3 }];
+const TRAITS = [
+  ...FIT_TRAITS,
+  ...[IDLE, LEAVING, NO_MEMORY, { isSilent: true }, { refusesCopies: true }, { machine: "m" }],
+  ...[{ room: { ...ROOM, inMemory: 9 } }, { room: { ...ROOM, inMaxBytes: 9 } }],
+];
+
+test("all members make the same plan, and its moves end", () => {
+  for (const seed of range(150)) {
+    const random = forkRandom(seed, "plan");
+    const situation = randomSituation(random, TRAITS);
+    const sites = situation.sites.toReversed();
+    const shards = situation.shards.map(({ holder, copies }) => ({
+      holder,
+      copies: new Map([...copies].reverse()),
+    }));
+    const outcomeOf = (plan) => plan.map((shard) => [shard.holder.address, addressesOf(shard)]);
+    expect(outcomeOf(planOf({ ...situation, sites, shards }))).toEqual(
+      outcomeOf(planOf(situation)),
+    );
+    const staying = sites.filter(({ status }) => status !== "leaving");
+    const counts = restOf(situation, random).map((shard) => shard.sites.length);
+    if (staying.length > 1) expect(new Set(counts)).toEqual(new Set([2]));
+  }
+});
+
+test("at rest, each shard spans two zones and has a copy at an older member", () => {
+  for (const seed of range(100)) {
+    const random = forkRandom(seed, "plan");
+    const situation = randomSituation(random, FIT_TRAITS);
+    const safetyOf = (sites) => [
+      sites.some(({ zone }) => zone !== sites[0].zone),
+      sites.some(({ isOnProbation }) => !isOnProbation),
+    ];
+    for (const { sites } of restOf(situation, random))
+      expect(safetyOf(sites)).toEqual(safetyOf(situation.sites));
+  }
+});
+
+test("at rest, equal members have about equal shares", () => {
+  for (const seed of range(50)) {
+    const random = forkRandom(seed, "plan");
+    const situation = randomSituation(random, [{}]);
+    const loads = loadsOf(restOf(situation, random), situation.sites);
+    expect(Math.max(...loads)).toBeLessThanOrEqual(1.1 * (Math.min(...loads) + 1));
+  }
+});

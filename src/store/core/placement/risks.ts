@@ -1,0 +1,78 @@
+// What makes one pair of members a worse place for a shard's copies than another.
+
+import type { Room } from "../cluster/holder-notice.js";
+
+/** A holder of a store, as a place for copies. */
+export interface Site {
+  readonly address: string;
+  /** Breaks ties, in the same way at every member. */
+  readonly hash: number;
+  readonly zone: string | undefined;
+  readonly machine: string;
+  /** Twice the weight gets twice the share. */
+  readonly weight: number;
+  /** `starting`: it is new, and takes no work yet. `idle`: it is cordoned or unhealthy. */
+  readonly status: "starting" | "working" | "idle" | "leaving";
+  /** Whether it would claim a shard. */
+  readonly mayHold: boolean;
+  readonly isSilent: boolean;
+  readonly isOnProbation: boolean;
+  /** Its memory is so short that it completes no further copy. */
+  readonly refusesCopies: boolean;
+  readonly room: Room;
+}
+
+/** A site, weighed for one shard. */
+export interface Option {
+  readonly site: Site;
+  /** What it has of that shard. */
+  readonly copy: "whole" | "partial" | undefined;
+  /** The number of its copies, with that one. */
+  readonly load: number;
+}
+
+/** The gravest comes first, and outweighs all that follow. */
+const RISKS = [
+  { name: "silent", of: each(({ site }) => site.isSilent) },
+  { name: "no-memory", of: each(({ site, copy }) => site.refusesCopies && copy !== "whole") },
+  { name: "leaving", of: each(({ site }) => site.status === "leaving") },
+  { name: "no-holder", of: both((a, b) => !a.mayHold && !b.mayHold) },
+  { name: "unfit", of: each((option) => !isFit(option)) },
+  { name: "zone", of: both((a, b) => a.zone === b.zone) },
+  { name: "machine", of: both((a, b) => a.machine === b.machine) },
+  { name: "max-bytes", of: each(({ site, load }) => Math.max(0, load - site.room.inMaxBytes)) },
+  { name: "probation", of: both((a, b) => a.isOnProbation && b.isOnProbation) },
+] as const;
+
+export type Risk = (typeof RISKS)[number]["name"];
+export type Pair = readonly [Option, Option];
+
+/** These are worth a move even to a member that is not fit. */
+const GRAVE_RISKS: readonly Risk[] = ["silent", "no-memory", "leaving", "no-holder"];
+
+export function isGrave(risk: Risk): boolean {
+  return GRAVE_RISKS.includes(risk);
+}
+
+/** Whether it takes work, answers, and has room. A starting member is fit for the copies that it has brought. */
+export function isFit({ site, copy, load }: Option): boolean {
+  const isWilling = site.status === "working" || (site.status === "starting" && copy === "whole");
+  return isWilling && !site.isSilent && !site.refusesCopies && load <= site.room.inMemory;
+}
+
+/** The gravest risk in which two pairs differ. `order` is negative if the first pair is the safer one. */
+export function compareRisks(a: Pair, b: Pair): { risk: Risk; order: number } | undefined {
+  for (const { name, of } of RISKS) {
+    const order = of(a) - of(b);
+    if (order !== 0) return { risk: name, order };
+  }
+  return undefined;
+}
+
+function each(riskOf: (option: Option) => boolean | number): (pair: Pair) => number {
+  return (pair) => Number(riskOf(pair[0])) + Number(riskOf(pair[1]));
+}
+
+function both(isRisky: (a: Site, b: Site) => boolean): (pair: Pair) => number {
+  return (pair) => Number(isRisky(pair[0].site, pair[1].site));
+}

@@ -1,0 +1,105 @@
+// Tells the claim protocol which member should hold each shard of a store. It reads only the registry, so all members
+// come to the same answer.
+//
+// Invariant: a shard that serves stays where it is until its holder names a successor.
+
+import type { Placement } from "../../../shards/core/placement.js";
+import { isHeld } from "../../../shards/core/shard-entries.js";
+import type { Listing } from "../cluster/store-directory.js";
+import { isServed, StoreDirectory } from "../cluster/store-directory.js";
+import { declinesOnProbation } from "./hashed-probation.js";
+import { deal, leastOf, lotOf } from "./loads.js";
+import type { Site } from "./risks.js";
+import { siteHashOf } from "./sites.js";
+
+/** The targets of one store's shards. */
+export class ShardTargets implements Placement {
+  readonly arriving = new Set<number>();
+  readonly #directory: StoreDirectory;
+  readonly #shardCount: number;
+  /** Where the shards of a new store open, and among which members they were dealt out. */
+  #dealt: { takers: ReadonlySet<string>; addresses: (string | undefined)[] } | undefined;
+
+  constructor(directory: StoreDirectory, shardCount: number) {
+    this.#directory = directory;
+    this.#shardCount = shardCount;
+  }
+
+  get excluded(): ReadonlySet<string> {
+    return this.#directory.excluded;
+  }
+
+  setArriving(shard: number, isArriving: boolean): void {
+    if (isArriving) this.arriving.add(shard);
+    else this.arriving.delete(shard);
+  }
+
+  targetOf(shard: number): string | undefined {
+    const directory = this.#directory;
+    const { takers, dialect } = directory;
+    if (!dialect.movesByCopy || takers.size === 0) return undefined;
+    const copies = directory.copiesOf(shard);
+    const claimant = this.#claimantOf(shard);
+    if (isServed(copies.get(claimant))) {
+      const successor = directory.noticeOf(claimant).successors.get(shard);
+      return successor !== undefined && takers.has(successor) ? successor : claimant;
+    }
+    const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
+    if (whole.some(([address]) => address === claimant)) return claimant;
+    const [best] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
+    const fetcher = best ?? (takers.has(claimant) ? claimant : this.#dealtTo(shard));
+    return fetcher === undefined || directory.lacksRoom(fetcher, shard) ? undefined : fetcher;
+  }
+
+  declines(address: string, shard: number): boolean {
+    const directory = this.#directory;
+    if (!directory.dialect.heedsPlacement) return false;
+    return declinesOnProbation(directory, address) || directory.lacksRoom(address, shard);
+  }
+
+  hasData(address: string, shard: number): boolean {
+    return this.#directory.copiesOf(shard).get(address)?.state === "current";
+  }
+
+  willHandOver(address: string, shard: number): boolean {
+    const directory = this.#directory;
+    const { takers, dialect } = directory;
+    if (!dialect.movesByCopy || takers.has(address)) return false;
+    return [...takers].some((taker) => !directory.lacksRoom(taker, shard));
+  }
+
+  /** The member that has the shard, or else the one that is giving it away. Empty if there is neither. */
+  #claimantOf(shard: number): string {
+    const { excluded } = this;
+    const holder = this.#directory.holderOf(shard);
+    if (holder !== undefined && !excluded.has(holder)) return holder;
+    const claims = [...this.#directory.claimsOf(shard)].filter(([at]) => !excluded.has(at));
+    const [address = ""] =
+      claims.find(([, claim]) => isHeld(claim)) ??
+      claims.find(([, { state }]) => state === "moving") ??
+      [];
+    return address;
+  }
+
+  /** The most recent copy comes first. */
+  #compare([a, first]: [string, Listing], [b, second]: [string, Listing], shard: number): number {
+    const recencyOf = ({ state, round }: Listing): number => (state === "current" ? 1 + round : 0);
+    const order = recencyOf(second) - recencyOf(first);
+    return order || lotOf(this.#siteOf(a), shard) - lotOf(this.#siteOf(b), shard);
+  }
+
+  #dealtTo(shard: number): string | undefined {
+    const { takers } = this.#directory;
+    if (this.#dealt?.takers !== takers) {
+      const sites = Array.from(takers, (address) => this.#siteOf(address));
+      const addresses = deal(sites, this.#shardCount).map((site) => site?.address);
+      this.#dealt = { takers, addresses };
+    }
+    return this.#dealt.addresses[shard];
+  }
+
+  #siteOf(address: string): Pick<Site, "address" | "hash" | "weight"> {
+    const directory = this.#directory;
+    return { address, hash: siteHashOf(directory, address), weight: directory.weightOf(address) };
+  }
+}

@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { StoreDirectory } from "../cluster/store-directory.js";
+import { probationNoticeOf } from "./hashed-probation.js";
+import { surveyOf } from "./sites.js";
+
+/** Each member has an age in seconds, and perhaps a zone and a weight. */
+function survey(members) {
+  const candidates = new Map(
+    Object.entries(members).map(([name, { weight = 1 }]) => [name, { weight }]),
+  );
+  const directory = new StoreDirectory("s", {
+    registry: { ownersOf: () => candidates },
+    shards: { candidatesOf: () => candidates },
+    metadataOf: (name, key) => members[name][key],
+  });
+  const generationOf = (name) => -1_000 * members[name].age;
+  const membership = {
+    address: "own",
+    wallMs: () => 0,
+    generation: () => generationOf("own"),
+    generationOf,
+  };
+  const context = { directory, mesh: { membership }, silence: { isSilent: () => false } };
+  const { sites, own } = surveyOf(context, undefined, 0);
+  return { directory, own, sites: [...sites.values()] };
+}
+
+test.each([
+  ["beside an old holder", [600, 179, 179], 1, ["other", "own"]],
+  ["after three minutes", [600, 1, 181], 1, ["other"]],
+  ["if all have started together", [20, 12, 11], 1, []],
+  ["if the oldest takes no work", [600, 60, 1], 0, ["own"]],
+])("the members on probation %s", (_, [old, other, own], weight, expected) => {
+  const { sites } = survey({ old: { age: old, weight }, other: { age: other }, own: { age: own } });
+  expect(sites.filter((site) => site.isOnProbation).map(({ address }) => address)).toEqual(
+    expected,
+  );
+});
+
+test("beside an older release, a new member declines shards if only new members are in other zones", () => {
+  const noticeWithOldIn = (zone) => {
+    const { directory, own, sites } = survey({
+      old: { age: 600, zone },
+      other: { age: 1, zone: "b" },
+      own: { age: 1, zone: "a" },
+    });
+    return probationNoticeOf(directory, own, sites);
+  };
+  expect(["a", "b"].map(noticeWithOldIn)).toEqual(["declines", undefined]);
+});

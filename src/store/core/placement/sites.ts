@@ -1,0 +1,89 @@
+// Describes the holders of a store for the placement function.
+
+import { keyHashOf } from "../../../routing/core/owner-set.js";
+import type { StoreContext } from "../cluster/store-context.js";
+import { StoreDirectory } from "../cluster/store-directory.js";
+import type { Site } from "./risks.js";
+
+/** The replicas of a bad release crash soon after their start, so two new ones must not have both copies of a shard. */
+const PROBATION_MS = 180_000;
+/** Members that start within this time of the oldest one have started together with it. */
+const SAME_START_MS = 10_000;
+/** A member that has taken no work by this age is not about to. */
+const STARTING_MS = 60_000;
+
+type Context = Pick<StoreContext, "mesh" | "directory" | "silence">;
+
+/** The holders at one moment. */
+export interface Survey {
+  /** By address. This member is always among them. */
+  readonly sites: ReadonlyMap<string, Site>;
+  readonly own: Site;
+  /** Whether they have all just started together. */
+  readonly isJointStart: boolean;
+  /** When a member's age changes it. */
+  readonly validUntilMs: number;
+}
+
+export function siteHashOf({ group }: StoreDirectory, address: string): number {
+  return keyHashOf(`${group} ${address}`);
+}
+
+/** The `earlier` survey tells a member that is starting from one that has stopped working. */
+export function surveyOf(context: Context, earlier: Survey | undefined, now: number): Survey {
+  const { directory, mesh, silence } = context;
+  const own = mesh.membership.address;
+  const ages = agesOf(context, now);
+  const workers = [...ages].filter(([address]) => directory.weightOf(address) > 0);
+  const oldestMs = Math.max(0, ...workers.map(([, ageMs]) => ageMs));
+  const provenMs = Math.min(PROBATION_MS, oldestMs - SAME_START_MS);
+  const { takers } = directory;
+  const sites = new Map<string, Site>();
+  for (const [address, ageMs] of ages) {
+    const wasStarting = (earlier?.sites.get(address)?.status ?? "starting") === "starting";
+    const status = statusOf(directory, address, wasStarting && ageMs < STARTING_MS);
+    const isSilent = silence.isSilent(address) || directory.excluded.has(address);
+    // An older release announces no room, and is likely to have this member's `maxBytes`.
+    const { inMaxBytes } = directory.noticeOf(directory.dialect.movesByCopy ? address : own).room;
+    sites.set(address, {
+      address,
+      hash: siteHashOf(directory, address),
+      ...directory.placeOf(address),
+      weight: directory.weightOf(address) || 1,
+      status,
+      mayHold: status === "working" && takers.has(address),
+      isSilent: isSilent && address !== own,
+      isOnProbation: ageMs < provenMs,
+      refusesCopies: directory.shortages.get(address)?.refusesCopies === true,
+      room: { ...directory.noticeOf(address).room, inMaxBytes },
+    });
+  }
+  const spansMs = [...ages.values()].flatMap((ageMs) => [
+    STARTING_MS - ageMs,
+    PROBATION_MS - ageMs,
+  ]);
+  return {
+    sites,
+    own: sites.get(own) as Site,
+    isJointStart: oldestMs < STARTING_MS && workers.every(([, ageMs]) => ageMs >= provenMs),
+    validUntilMs: now + Math.ceil(Math.min(...spansMs.filter((spanMs) => spanMs > 0))),
+  };
+}
+
+/** A member that is excluded answers or fails soon, unless it has announced its block. Only then is it left out. */
+function agesOf({ directory, mesh }: Context, now: number): Map<string, number> {
+  const { membership, blocked } = mesh;
+  const wallMs = membership.wallMs(now);
+  const ages = new Map<string, number>();
+  for (const address of [...directory.holders.keys(), ...directory.candidates.keys()]) {
+    if (directory.excluded.has(address) && blocked.has(address)) continue;
+    ages.set(address, wallMs - membership.generationOf(address));
+  }
+  return ages.set(membership.address, wallMs - membership.generation());
+}
+
+function statusOf(directory: StoreDirectory, address: string, isNew: boolean): Site["status"] {
+  if (!directory.holders.has(address)) return "leaving";
+  if (directory.weightOf(address) > 0) return "working";
+  return isNew ? "starting" : "idle";
+}

@@ -1,0 +1,85 @@
+// Where the copies of a running store go, and when.
+
+import { expect, test } from "vitest";
+import { cluster, limitMemory, range, SHARDS } from "./support/stores.js";
+
+const MIB = 2 ** 20;
+const memberOf = ({ peer }) => peer.runtime.features.stores.members.get("s");
+const copyCounts = ({ running }) => running.map((peer) => memberOf(peer).core.copies.all.size);
+const fill = (store, count, bytes = 10_000, prefix = "") =>
+  Promise.all(range(count).map((key) => store.set(`${prefix}${key}`, new Uint8Array(bytes))));
+
+/** The later members are not running yet. */
+async function grown(running, later, options) {
+  const world = await cluster(running + later, options);
+  const { sim, open } = world;
+  for (const peer of sim.peers.slice(running)) sim.leave(peer);
+  await sim.runForAsync(15_000);
+  const join = (index) => {
+    sim.restart(sim.peer(index), { seeds: sim.running.map(({ address }) => address) });
+    return open(sim.peer(index));
+  };
+  return { ...world, join };
+}
+
+test("a new member gets its share of a large store only after a quiet minute", async () => {
+  const { sim, store, run, join } = await grown(2, 1);
+  await run(fill(store, 300));
+  join(2);
+  await sim.runForAsync(55_000);
+  expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
+  await sim.runForAsync(10_000);
+  expect(copyCounts(sim)).toEqual([11, 11, 10]);
+  expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
+});
+
+test("a leaver's copies are sent once, and each shard has two whole copies throughout", async () => {
+  const { sim, store, run, join, sum } = await grown(2, 1);
+  await run(fill(store, 300));
+  await run(join(2).ready());
+  const leaver = memberOf(sim.peer(1));
+  const before = sum("movedBytes");
+  sim.narrow(sim.peer(0), 1_000);
+  sim.leave(sim.peer(1));
+  const isWholeAt = (shard) => (peer) =>
+    memberOf(peer)?.core.copies.all.get(shard)?.copy.versions.isComplete;
+  while (sim.peer(1).isRunning) {
+    for (const shard of range(SHARDS)) {
+      expect(sim.running.filter(isWholeAt(shard)).length).toBeGreaterThan(1);
+      store.increment(`counter ${shard}`);
+    }
+    await sim.runForAsync(50);
+  }
+  const sent = sum("movedBytes") + leaver.core.channels.pageBytes - before;
+  expect(sent / 3e6).toBeCloseTo(1, 0);
+});
+
+test("older members give copies to new ones before they would exceed maxBytes", async () => {
+  const { sim, store, run, join } = await grown(1, 7, { maxBytes: 4 * MIB });
+  await run(fill(store, 1_000, 3_000));
+  await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
+  expect(copyCounts(sim)[0]).toBe(SHARDS);
+  for (const round of range(8)) {
+    await run(fill(store, 60, 3_000, `${round}/`));
+    await sim.runForAsync(1_200);
+    expect(memberOf(sim.peer(0)).core.usage.recordBytes).toBeLessThan(4 * MIB);
+  }
+});
+
+test.each(["refuse", "evict"])(
+  "a member without memory gives up its copies, and gets them back after a quiet minute (%s)",
+  async (whenFull) => {
+    const { sim, store, run } = await cluster(3, { whenFull });
+    const container = limitMemory(sim.peer(2).peer, 200 * MIB);
+    await run(fill(store, 600));
+    container.otherBytes = 190 * MIB;
+    await sim.runForAsync(5_000);
+    expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
+    await run(fill(store, 100, 10_000, "later"));
+    container.otherBytes = 0;
+    await sim.runForAsync(50_000);
+    expect(copyCounts(sim)[2]).toBe(0);
+    await sim.runForAsync(15_000);
+    expect(copyCounts(sim)[2]).toBe(10);
+  },
+);
