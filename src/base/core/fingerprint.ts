@@ -113,6 +113,13 @@ export function hashText(text: string, seed: number): number {
   return ended(hash);
 }
 
+/** What {@link hashText} gives for these bytes as Latin-1 text. */
+export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
+  let hash = seed | 0;
+  for (let index = start; index < end; index += 1) hash = mixed(hash, bytes[index] as number);
+  return ended(hash);
+}
+
 function mixed(before: number, unit: number): number {
   const hash = Math.imul(before ^ unit, 0x5bd1_e995);
   return hash ^ (hash >>> 15);

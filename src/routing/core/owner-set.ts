@@ -13,7 +13,7 @@ export interface OwnerCandidate {
 }
 
 const MEMBER_SEED = 0x9e37_79b9;
-const KEY_SEED = 0x85eb_ca6b;
+export const KEY_SEED = 0x85eb_ca6b;
 const EPOCH_SEED = 0xc2b2_ae35;
 
 /** What of a key decides who owns it. */

@@ -9,6 +9,7 @@ import { MAX_MISSING } from "../core/cluster/missing-holders.js";
 import { MAX_TERMS } from "../core/copy/version-vector.js";
 import type { FrameBody, Notice, StoreFrame, Summary } from "../core/model/store-frames.js";
 import { readAll } from "./item-fields.js";
+import { readResyncFields, writeResyncFields } from "./resync-fields.js";
 import * as items from "./store-items.js";
 
 /** The tag of `Message.store`. */
@@ -48,6 +49,7 @@ const FRAME = {
   holderEpoch: 0x30,
   previousRound: 0x30,
   isFirst: 0x38,
+  needsAll: 0x38,
   isLast: 0x40,
   from: 0x4a,
   summary: 0x52,
@@ -83,7 +85,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   writer.number(FRAME.kind, KINDS.indexOf(frame.kind) + 1);
   writer.text(FRAME.name, frame.name);
   writer.number(FRAME.clockMs, frame.clockMs);
-  if (frame.kind === "ack") return;
+  if (frame.kind === "ack") return writer.flag(FRAME.needsAll, frame.needsAll === true);
   if (frame.kind === "answers")
     return writeAll(writer, FRAME.answers, frame.answers, items.writeAnswer);
   if (frame.kind === "calls") {
@@ -108,6 +110,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   if ("records" in frame) writeAll(writer, FRAME.records, frame.records, items.writeRecord);
   if ("receipts" in frame) writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   if ("missing" in frame) writeAll(writer, FRAME.missing, frame.missing, items.writeMissing);
+  if (frame.kind === "resync") writeResyncFields(writer, frame);
 }
 
 function writeNotice(writer: ByteWriter, notice: Notice): void {
@@ -176,7 +179,7 @@ export function readStoreFrame(reader: ByteReader, end: number): StoreFrame {
 function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
   const kind = KINDS[fields.number(FRAME.kind) - 1];
   if (kind === undefined) throw new Error("A message of a store has an unknown kind.");
-  if (kind === "ack") return { kind };
+  if (kind === "ack") return { kind, needsAll: fields.flag(FRAME.needsAll) };
   if (kind === "answers") return { kind, answers: readAll(fields, FRAME.answers, items.answerOf) };
   if (kind === "calls") {
     const [from] = readAll(fields, FRAME.from, items.callerOf);
@@ -208,7 +211,8 @@ function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
     return { kind, ...adoption, previousRound, summary, receipts, missing };
   }
   const [isFirst, isLast] = [fields.flag(FRAME.isFirst), fields.flag(FRAME.isLast)];
-  return { kind, ...adoption, summary, records, receipts, isFirst, isLast };
+  const page = { kind, summary, records, receipts, isFirst, isLast, ...adoption };
+  return kind === "resync" ? Object.assign(page, readResyncFields(fields, summary)) : page;
 }
 
 /** No stamp is above the highest one, so a forged summary cannot cover later writes. */

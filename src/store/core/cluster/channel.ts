@@ -8,6 +8,7 @@ import { TransferWindow } from "../../../mesh/core/transfer-window.js";
 import type { Dialect } from "../compat/dialect.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
 import type {
+  AckFrame,
   Answer,
   AnswersFrame,
   Call,
@@ -49,7 +50,7 @@ export interface Batch<Body extends FrameBody = FrameBody> {
 }
 
 export interface AckListener {
-  onAck(now: number): void;
+  onAck(now: number, ack?: AckFrame): void;
 }
 
 /** What a channel needs. */
@@ -177,12 +178,12 @@ export class Channel {
     else this.#context.afterInput(() => this.stopLingering());
   }
 
-  onAck(now: number): void {
+  onAck(now: number, ack?: AckFrame): void {
     const batch = this.#unacknowledged.shift();
     if (batch === undefined) return;
     batch.isAcknowledged = true;
     this.#awaitsAck = false;
-    for (const listener of batch.listeners ?? []) listener.onAck(now);
+    for (const listener of batch.listeners ?? []) listener.onAck(now, ack);
   }
 
   endBurst(): void {

@@ -1,4 +1,5 @@
-// Sends a whole copy in pages.
+// Sends a copy in pages. A resync only names the records that its receiver has seen, and starts over with all of them
+// if one is missing there.
 //
 // Invariant: the keys are listed with the first page, and each page has its records as they are when it is sent.
 
@@ -6,14 +7,18 @@ import { pageAt } from "../../../mesh/core/transfer-window.js";
 import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
 import type { Copy } from "../copy/copy.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
-import type { Page, PageFrame, Summary } from "../model/store-frames.js";
-import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
+import { VersionVector } from "../copy/version-vector.js";
+import type { AckFrame, Page, PageFrame, Summary } from "../model/store-frames.js";
+import { clockAt, FRAME_BYTES, MAX_NAMES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
 /** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
-const RECORD_WINDOW_BYTES = 1_400;
+const WINDOW_BYTES_OF = { record: 1_400, packed: 400, name: 50 };
+const NAME_BYTES = 15;
+/** A value that expires this soon is sent, because the receiver may have dropped it before its name arrives. */
+const EXPIRES_SOON_MS = 5_000;
 
 /** One sending of a copy. */
 export interface Transfer {
@@ -27,16 +32,56 @@ export interface Transfer {
   onArrived?(): void;
 }
 
-/** The pages of a copy. */
+type Source = Pick<Transfer, "kind" | "copy" | "summary" | "theirs">;
+type Content = Partial<Pick<Page, "names" | "packed" | "records">>;
+
+/** Has the present time whenever a page is taken. */
+interface Clock {
+  readonly ms: number;
+}
+
+/** The pages of a copy. By default they have only what every release reads. */
 export function* pagesOf(
-  { kind, copy, summary }: Pick<Transfer, "kind" | "copy" | "summary">,
-  clock: { readonly ms: number },
+  source: Source,
+  clock: Clock,
+  contentsOf = plainContents,
 ): Generator<Page> {
+  const { kind, copy } = source;
   const { shard } = copy;
-  const keys = kind === "same" ? [] : copy.records.keys();
-  let head = { shard, summary: summary(), isFirst: true, isLast: false };
-  const laterHead = { ...head, summary: { ...head.summary, marks: undefined }, isFirst: false };
-  for (let next = 0; next < keys.length; head = laterHead) {
+  const first = source.summary();
+  let isFirst = true;
+  for (const { names, packed, records = [] } of contentsOf(source, clock)) {
+    const { highestStamp } = copy;
+    const summary = isFirst ? first : { ...first, highestStamp, marks: undefined };
+    yield { shard, summary, names, packed, records, receipts: [], isFirst, isLast: false };
+    isFirst = false;
+  }
+  const all =
+    kind === "resync" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
+  for (let next = 0, isLast = false; !isLast; isFirst = false) {
+    const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
+    next += receipts.length;
+    isLast = next === all.length;
+    yield { shard, summary: source.summary(), records: [], receipts, isFirst, isLast };
+  }
+}
+
+function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> {
+  return kind === "same" ? [] : recordsOf(copy, copy.records.keys(), clock);
+}
+
+function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Content> {
+  const seenBy = theirs?.isComplete === true ? VersionVector.from(theirs) : undefined;
+  const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRES_SOON_MS);
+  const names = [...snapshot.names.values()];
+  for (let next = 0; next < names.length; next += MAX_NAMES)
+    yield { names: names.slice(next, next + MAX_NAMES) };
+  while (!snapshot.isPacked) yield { packed: snapshot.packNext(FRAME_BYTES) };
+  yield* recordsOf(copy, [...snapshot.keys], clock);
+}
+
+function* recordsOf(copy: Copy, keys: readonly string[], clock: Clock): Iterable<Content> {
+  for (let next = 0; next < keys.length; ) {
     const records: StoreRecord[] = [];
     for (let bytes = 0; next < keys.length && bytes < FRAME_BYTES; next += 1) {
       const record = copy.records.get(keys[next] ?? "", copy.expiryClock(clock.ms));
@@ -44,37 +89,32 @@ export function* pagesOf(
       records.push(record);
       bytes += sizeOf(record);
     }
-    yield { ...head, records, receipts: [] };
-  }
-  const all =
-    kind === "resync" || kind === "same" ? copy.receipts.all() : copy.receipts.committed();
-  for (let next = 0, isLast = false; !isLast; head = laterHead) {
-    const receipts = pageAt(all, next, RECEIPT_FRAME_BYTES, sizeOfReceipt);
-    next += receipts.length;
-    isLast = next === all.length;
-    yield { ...head, summary: summary(), records: [], receipts, isLast };
+    yield { records };
   }
 }
 
 export function sendCopy(channel: Channel, transfer: Transfer, now: number): void {
   const { kind, round, isWanted, onArrived } = transfer;
   const clock = { ms: 0 };
-  const pages = pagesOf(transfer, clock);
+  const isCompact = kind === "resync" && channel.dialect.movesByCopy;
+  const pages = pagesOf(transfer, clock, isCompact ? compactContents : plainContents);
+  const onLastAck = (now: number, ack: AckFrame | undefined): void => {
+    if (ack?.needsAll !== true || transfer.theirs === undefined) onArrived?.();
+    else sendCopy(channel, { ...transfer, theirs: undefined }, now);
+  };
   const sendPage = (now: number): number => {
     // The missing records of a released copy would count as deleted.
     if (!isWanted() || transfer.copy.isDiscarded) return 0;
     clock.ms = clockAt(now);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);
-    const windowBytes = channel.windowBytesOf(
-      Math.max(bytes, page.records.length * RECORD_WINDOW_BYTES),
-    );
-    const onAck = (now: number): void => {
-      if (page.isLast && isWanted()) onArrived?.();
+    const windowBytes = channel.windowBytesOf(Math.max(bytes, workOf(page)));
+    const onAck = (now: number, ack?: AckFrame): void => {
+      if (page.isLast && isWanted()) onLastAck(now, ack);
       channel.pages.release(windowBytes);
       channel.pages.startWaiting(now);
     };
-    channel.send({ ...page, kind, round }, bytes, { onAck });
+    channel.send(Object.assign(page, { kind, round }), bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };
@@ -83,8 +123,17 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
   channel.pages.startWaiting(now);
 }
 
-function sizeOfPage({ records, receipts }: Page): number {
-  let bytes = ITEM_BYTES;
+/** In bytes of the window. */
+function workOf({ names = [], packed, records }: Page): number {
+  return (
+    names.length * WINDOW_BYTES_OF.name +
+    (packed?.count ?? 0) * WINDOW_BYTES_OF.packed +
+    records.length * WINDOW_BYTES_OF.record
+  );
+}
+
+function sizeOfPage({ names = [], packed, records, receipts }: Page): number {
+  let bytes = ITEM_BYTES + names.length * NAME_BYTES + (packed?.bytes.length ?? 0);
   for (const record of records) bytes += sizeOf(record);
   for (const receipt of receipts) bytes += sizeOfReceipt(receipt);
   return bytes;

@@ -8,7 +8,7 @@ import { FloorRule, NO_TERM } from "../compat/floor.js";
 import type { MemoryGuard } from "../memory/memory-guard.js";
 import { type RecordMemory, RecordTable } from "../memory/record-table.js";
 import type { ChangeLog } from "../model/change-log.js";
-import type { Receipt, Summary } from "../model/store-frames.js";
+import type { PackedValues, Receipt, Summary } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { forgotten, lastChangeOf } from "../model/store-record.js";
 import { Receipts } from "./receipts.js";
@@ -130,6 +130,15 @@ export class Copy {
   put(record: StoreRecord): void {
     this.#store(record);
     this.log?.add({ type: "put", record });
+  }
+
+  /** Stores the values whose keys are certainly new, and returns the others. None may be above `highestStamp`. */
+  addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
+    assert(!this.isDiscarded, "a discarded copy takes no record");
+    const { log } = this;
+    this.raiseStamp(highestStamp);
+    this.#isAllSeen = false;
+    return this.records.addPacked(packed, log && ((record) => log.add({ type: "put", record })));
   }
 
   /** Stores the next change of a term of which the copy has had all earlier ones. */

@@ -2,7 +2,7 @@
 // heap, where each full collection visits it.
 
 import { hashText } from "../../../base/core/fingerprint.js";
-import { BUCKET_HASH, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
+import { BUCKET_HASH, hashKeyIn, hasKey, NEXT_IN_BUCKET } from "./record-cell.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
@@ -22,21 +22,31 @@ export class KeyIndex {
   }
 
   find(key: string): Address {
-    const slabs = this.#slabs;
     const hash = hashText(key, this.#seed) | 0;
-    let cell = this.#buckets[hash & (this.#buckets.length - 1)] as Address;
-    for (; cell !== NOWHERE; cell = slabs.integer(cell, NEXT_IN_BUCKET))
-      if (slabs.integer(cell, BUCKET_HASH) === hash && hasKey(slabs, cell, key)) break;
+    let cell = this.firstWith(hash);
+    while (cell !== NOWHERE && !hasKey(this.#slabs, cell, key)) cell = this.nextWith(hash, cell);
     return cell;
+  }
+
+  firstWith(hash: number): Address {
+    return this.#seek(hash, this.#buckets[hash & (this.#buckets.length - 1)] as Address);
+  }
+
+  nextWith(hash: number, after: Address): Address {
+    return this.#seek(hash, this.#slabs.integer(after, NEXT_IN_BUCKET));
   }
 
   /** The key must be absent. */
   add(key: string, cell: Address): void {
-    this.#slabs.setInteger(cell, BUCKET_HASH, hashText(key, this.#seed));
-    this.#link(cell);
-    this.size += 1;
-    // Each step along a chain misses the processor's cache, so buckets are cheap beside it.
-    if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
+    this.#add(hashText(key, this.#seed), cell);
+  }
+
+  /** For a cell whose key is in Latin-1. Returns false, and adds nothing, if that key may be present. */
+  tryAdd(cell: Address): boolean {
+    const hash = hashKeyIn(this.#slabs, cell, this.#seed);
+    if (this.firstWith(hash) !== NOWHERE) return false;
+    this.#add(hash, cell);
+    return true;
   }
 
   remove(cell: Address): void {
@@ -62,6 +72,22 @@ export class KeyIndex {
   clear(): void {
     this.#buckets = new Int32Array(LEAST_BUCKETS);
     this.size = 0;
+  }
+
+  #add(hash: number, cell: Address): void {
+    this.#slabs.setInteger(cell, BUCKET_HASH, hash);
+    this.#link(cell);
+    this.size += 1;
+    // Each step along a chain misses the processor's cache, so buckets are cheap beside it.
+    if (this.size > this.#buckets.length) this.#resize(4 * this.#buckets.length);
+  }
+
+  #seek(hash: number, from: Address): Address {
+    const slabs = this.#slabs;
+    let cell = from;
+    while (cell !== NOWHERE && slabs.integer(cell, BUCKET_HASH) !== hash)
+      cell = slabs.integer(cell, NEXT_IN_BUCKET);
+    return cell;
   }
 
   #bucketOf(cell: Address): number {

@@ -1,5 +1,7 @@
 // A record in a cell: eight integers, six floats, the key and the value.
 
+import { hashBytes } from "../../../base/core/fingerprint.js";
+import type { RecordName } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, lastChangeOf } from "../model/store-record.js";
 import type { Address, Slabs } from "./slabs.js";
@@ -14,19 +16,19 @@ export const NEXT_IN_BUCKET = 3;
 export const BUCKET_HASH = 4;
 export const KEY_HASH = 5;
 /** Twice its length, and one more if it is in UTF-16. */
-const KEY_SHAPE = 6;
+export const KEY_SHAPE = 6;
 /** Four times its length, and the index of the record's kind. */
-const VALUE_SHAPE = 7;
+export const VALUE_SHAPE = 7;
 
-// The indexes of the floats.
-const STAMP = 4;
+// The indexes of the floats. Packed values have them in the same order.
+export const STAMP = 4;
 const TOUCHED = 5;
-const TERM = 6;
+export const TERM = 6;
 const GUESSED_SINCE = 7;
 export const EXPIRY = 8;
 export const USED = 9;
 
-const HEAD_BYTES = 80;
+export const HEAD_BYTES = 80;
 const NOT_LATIN1 = /[\u0100-\uffff]/;
 
 export function cellBytesOf({ key, value = "" }: StoreRecord): number {
@@ -108,8 +110,29 @@ export function versionIn(slabs: Slabs, cell: Address): RecordVersion {
 
 /** What `sizeOf` gives for its record. */
 export function countedBytesIn(slabs: Slabs, cell: Address): number {
-  const keyLength = slabs.integer(cell, KEY_SHAPE) >> 1;
-  return ITEM_BYTES + keyLength + (slabs.integer(cell, VALUE_SHAPE) >> 2);
+  return ITEM_BYTES + keyLengthIn(slabs, cell) + valueLengthIn(slabs, cell);
+}
+
+export function keyLengthIn(slabs: Slabs, cell: Address): number {
+  return slabs.integer(cell, KEY_SHAPE) >> 1;
+}
+
+export function valueLengthIn(slabs: Slabs, cell: Address): number {
+  return slabs.integer(cell, VALUE_SHAPE) >> 2;
+}
+
+/** What `hashText` gives for its key, which must be in Latin-1. */
+export function hashKeyIn(slabs: Slabs, cell: Address, seed: number): number {
+  const start = slabs.startOf(cell) + HEAD_BYTES;
+  return hashBytes(slabs.pageOf(cell).bytes, start, start + keyLengthIn(slabs, cell), seed) | 0;
+}
+
+export function nameIn(slabs: Slabs, cell: Address): RecordName {
+  return {
+    keyHash: slabs.integer(cell, KEY_HASH),
+    digest: digestIn(slabs, cell),
+    expiresAtMs: slabs.float(cell, EXPIRY),
+  };
 }
 
 /** Its part of a copy's digest. Release 0.3.0 computes the same. */

@@ -3,13 +3,16 @@
 // Invariant: a key has at most one record, and the digest and the byte counts are sums over all records.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
-import { keyHashOf } from "../../../routing/core/owner-set.js";
+import { KEY_SEED, keyHashOf } from "../../../routing/core/owner-set.js";
+import type { PackedValues, RecordName } from "../model/store-frames.js";
 import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { asOf, keyOfPrefix, prefixIn } from "../model/store-record.js";
 import { CellList } from "./cell-list.js";
 import { KeyIndex } from "./key-index.js";
+import { unpack } from "./packed-values.js";
 import type { StoredKind } from "./record-cell.js";
 import * as cells from "./record-cell.js";
+import { RecordSnapshot } from "./record-snapshot.js";
 import type { Address, Slabs } from "./slabs.js";
 import { NOWHERE } from "./slabs.js";
 
@@ -86,6 +89,34 @@ export class RecordTable {
     return keys;
   }
 
+  /** It only names the records that `seenBy` has seen, unless they are expired at `clockMs`. */
+  snapshot(
+    seenBy: { hasSeen(version: RecordVersion): boolean } | undefined,
+    clockMs: number,
+  ): RecordSnapshot {
+    const slabs = this.#slabs;
+    const snapshot = new RecordSnapshot(slabs, this.#index);
+    for (const list of this.#lists) {
+      for (let cell = list.first; cell !== NOWHERE; cell = list.after(cell)) {
+        const isSeen = seenBy?.hasSeen(cells.versionIn(slabs, cell)) === true;
+        if (isSeen && !this.#isExpired(cell, clockMs)) snapshot.addName(cell);
+        else snapshot.add(cell);
+      }
+    }
+    return snapshot;
+  }
+
+  /** Calls back for each record, and reads its key only on demand. The tombstone of an expired value has no name. */
+  eachName(visit: (name: RecordName | undefined, key: () => string) => void): void {
+    let cell = NOWHERE;
+    const key = (): string => cells.keyIn(this.#slabs, cell);
+    for (const list of this.#lists) {
+      const hasNames = list !== this.#listOf("expired");
+      for (cell = list.first; cell !== NOWHERE; cell = list.after(cell))
+        visit(hasNames ? cells.nameIn(this.#slabs, cell) : undefined, key);
+    }
+  }
+
   /** For use within one step. Only the record that was just given may be removed meanwhile. */
   *all(kind: StoredKind): Generator<StoreRecord> {
     const list = this.#listOf(kind);
@@ -128,6 +159,24 @@ export class RecordTable {
     if (isAsserting()) assert(this.#listedCount === this.size, "each key has one record");
     if (kind === "value") this.#noteExpiry(expiresAtMs);
     else if (prefixIn(key) !== undefined) this.#prefixLengths.add(key.length - 1);
+  }
+
+  /** Adds the values whose keys are certainly new, and returns the others. */
+  addPacked(packed: PackedValues, onAdded?: (record: StoreRecord) => void): StoreRecord[] {
+    const slabs = this.#slabs;
+    const others: StoreRecord[] = [];
+    for (const cell of unpack(slabs, packed, this.#owner)) {
+      if (this.#index.tryAdd(cell)) {
+        slabs.setInteger(cell, cells.KEY_HASH, cells.hashKeyIn(slabs, cell, KEY_SEED));
+        this.#count(cell, 1).push(cell);
+        this.#noteExpiry(slabs.float(cell, cells.EXPIRY));
+        onAdded?.(this.#recordIn(cell));
+      } else {
+        others.push(this.#recordIn(cell));
+        slabs.free(cell);
+      }
+    }
+    return others;
   }
 
   remove(key: string): void {
@@ -196,6 +245,13 @@ export class RecordTable {
 
   #listWith(cell: Address): CellList {
     return this.#lists[cells.kindIn(this.#slabs, cell)] as CellList;
+  }
+
+  #isExpired(cell: Address, clockMs: number): boolean {
+    const list = this.#listWith(cell);
+    if (list !== this.#values) return list === this.#listOf("expired");
+    const atMs = this.#slabs.float(cell, cells.EXPIRY);
+    return atMs !== 0 && atMs <= clockMs;
   }
 
   #useOf(cell: Address): number {

@@ -22,6 +22,8 @@ export type OnMoved = (from: Address, to: Address) => void;
 interface Slab {
   readonly id: number;
   readonly page: MemoryPage;
+  /** That of the page, whose getter is slow. */
+  readonly buffer: ArrayBufferLike;
   readonly integers: Int32Array;
   readonly floats: Float64Array;
   readonly cellBytes: number;
@@ -83,11 +85,11 @@ export class Slabs {
 
   /** Whether {@link allocate} would give a cell of this one's size. */
   suits(address: Address, bytes: number): boolean {
-    return this.#slabOf(address).cellBytes === cellBytesFor(bytes);
+    return this.slabOf(address).cellBytes === cellBytesFor(bytes);
   }
 
   free(address: Address): void {
-    const { cellBytes, firstIndex } = this.#slabOf(address);
+    const { cellBytes, firstIndex } = this.slabOf(address);
     this.setInteger(address, OWNER, 0);
     this.#classOf(cellBytes).free.push(firstIndex + (address & CELL_MASK));
     this.freeBytes += cellBytes;
@@ -102,35 +104,35 @@ export class Slabs {
   }
 
   pageOf(address: Address): MemoryPage {
-    return this.#slabOf(address).page;
+    return this.slabOf(address).page;
   }
 
   /** Where the cell begins in its page. */
   startOf(address: Address): number {
-    return (address & CELL_MASK) * this.#slabOf(address).cellBytes;
+    return (address & CELL_MASK) * this.slabOf(address).cellBytes;
   }
 
   integer(address: Address, index: number): number {
-    const { integers, cellBytes } = this.#slabOf(address);
+    const { integers, cellBytes } = this.slabOf(address);
     return integers[(address & CELL_MASK) * (cellBytes >> 2) + index] as number;
   }
 
   setInteger(address: Address, index: number, value: number): void {
-    const { integers, cellBytes } = this.#slabOf(address);
+    const { integers, cellBytes } = this.slabOf(address);
     integers[(address & CELL_MASK) * (cellBytes >> 2) + index] = value;
   }
 
   float(address: Address, index: number): number {
-    const { floats, cellBytes } = this.#slabOf(address);
+    const { floats, cellBytes } = this.slabOf(address);
     return floats[(address & CELL_MASK) * (cellBytes >> 3) + index] as number;
   }
 
   setFloat(address: Address, index: number, value: number): void {
-    const { floats, cellBytes } = this.#slabOf(address);
+    const { floats, cellBytes } = this.slabOf(address);
     floats[(address & CELL_MASK) * (cellBytes >> 3) + index] = value;
   }
 
-  #slabOf(address: Address): Slab {
+  slabOf(address: Address): Slab {
     return this.#slabs[address >>> CELL_BITS] as Slab;
   }
 
@@ -152,6 +154,7 @@ export class Slabs {
       const slab = {
         id: this.#freeIds.pop() ?? this.#slabs.length,
         page,
+        buffer,
         integers: new Int32Array(buffer, 0, length >> 2),
         floats: new Float64Array(buffer, 0, length >> 3),
         cellBytes,
@@ -174,7 +177,7 @@ export class Slabs {
       return false;
     }
     const last = addressOf(sizeClass, count - 1);
-    const { id, page, firstIndex } = this.#slabOf(last);
+    const { id, page, firstIndex } = this.slabOf(last);
     const onMoved = this.#owners.get(this.integer(last, OWNER));
     if (onMoved !== undefined) {
       const free = takeFree(sizeClass);

@@ -14,6 +14,8 @@ export const FRAME_BYTES = 60_000;
 export const SHORT_TIMEOUT_MS = 1_000;
 /** The keys of one `uses`. */
 export const MAX_USES = 512;
+/** The names of one page. */
+export const MAX_NAMES = 4_000;
 
 /** An operation on its way to a holder. */
 export interface Call {
@@ -155,10 +157,28 @@ interface OrderFrame extends Adoption {
   readonly kind: "pull" | "release";
 }
 
-/** A part of a copy. The receipts follow the records. */
+/** Stands for a record that the receiver should have already. */
+export interface RecordName {
+  readonly keyHash: number;
+  /** Its part of the copy's digest, which depends on its key and version. */
+  readonly digest: number;
+  readonly expiresAtMs: number;
+}
+
+/** Values with their keys and versions, as bytes. Those of a received frame are valid while it is handled. */
+export interface PackedValues {
+  readonly bytes: Uint8Array;
+  readonly count: number;
+  /** Moves their expiries onto this member's clock. */
+  shiftMs: number;
+}
+
+/** A part of a copy. Names come first and receipts last. Only a resync has names and packed values. */
 export interface Page {
   readonly shard: number;
   readonly summary: Summary;
+  readonly names?: readonly RecordName[] | undefined;
+  readonly packed?: PackedValues | undefined;
   readonly records: readonly StoreRecord[];
   readonly receipts: readonly Receipt[];
   readonly isFirst: boolean;
@@ -181,8 +201,10 @@ export interface WritesFrame {
 }
 
 /** Answers each page and each `writes`, in their order. */
-interface AckFrame {
+export interface AckFrame {
   readonly kind: "ack";
+  /** The copy lacks a record that its resync has only named. */
+  readonly needsAll?: boolean | undefined;
 }
 
 /** `renew` asks for a lease, with the time as its id. `revoked` answers a `revoke` whose id is not 0. */
@@ -256,8 +278,11 @@ export function clockAt(now: number): number {
 
 /** Moves an expiry from one clock onto another. */
 export function shift(item: { expiresAtMs: number }, byMs: number): void {
-  if (item.expiresAtMs !== 0)
-    item.expiresAtMs = Math.min(2 ** 46, Math.max(1, item.expiresAtMs + byMs));
+  item.expiresAtMs = shifted(item.expiresAtMs, byMs);
+}
+
+export function shifted(expiresAtMs: number, byMs: number): number {
+  return expiresAtMs === 0 ? 0 : Math.min(2 ** 46, Math.max(1, expiresAtMs + byMs));
 }
 
 /** The same for all expiries of a frame, whose items must not be shared. */
@@ -265,4 +290,7 @@ export function shiftFrame(body: FrameBody | Page, byMs: number): void {
   if ("answers" in body) for (const answer of body.answers) shift(answer, byMs);
   if ("receipts" in body) for (const { answer } of body.receipts) shift(answer, byMs);
   if ("records" in body) for (const record of body.records) shift(record, byMs);
+  if (!("isLast" in body)) return;
+  for (const name of body.names ?? []) shift(name, byMs);
+  if (body.packed !== undefined) body.packed.shiftMs += byMs;
 }
