@@ -195,7 +195,7 @@ export class StoreMember implements StoreState {
     const after = this.directory.noticeOf(address);
     for (const shard of [...before.successors.keys(), ...after.successors.keys()])
       this.#host?.onChanged(shard);
-    this.core.holder?.mover.onNoticeChanged(before, after);
+    this.core.holder?.mover.replanSoon();
     this.waits.lookSoon();
   }
 

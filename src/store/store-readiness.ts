@@ -24,21 +24,21 @@ export async function whenReady(
   };
   const confirming = { isJoined: () => join.hasJoined(), spares: ONCE_SUPPLIED };
   registry.confirmed({ signal: over.signal }, confirming).then(onConfirmed, () => {});
-  let hasWaitedAtGate = false;
+  // Neither a move nor the recovery gate at its default makes this fail: calls go on, or wait in its place.
+  let mayGoOn = false;
   const isReady = (): boolean => {
     if (!isConfirmed || store.isLoading) return false;
-    hasWaitedAtGate ||= store.awaitedJournals > 0;
+    mayGoOn ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
+    mayGoOn ||= store.directory.hasAllCopies(store.shardCount);
     return store.directory.isAtRest(store.shardCount);
   };
   const whyNot = (): string =>
-    whyNoHolder(store.directory, join) ??
-    "some shards are opening or moving, or have no backup yet";
+    whyNoHolder(store.directory, join) ?? "some shards are opening, or have no backup yet";
   try {
     await store.waits.until(isReady, options, whyNot);
   } catch (error) {
-    // At its default, the recovery gate makes nothing fail: the calls wait in its place.
     const isTimeout = thrownCode(error) === "NOT_READY" || Object(error).name === "TimeoutError";
-    if (!(isTimeout && hasWaitedAtGate && store.rules.recoveryMs === undefined)) throw error;
+    if (!(isTimeout && mayGoOn)) throw error;
   } finally {
     over.abort();
   }

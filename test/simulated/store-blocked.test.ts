@@ -23,7 +23,7 @@ test.each([3, 12])(
     await sim.runForAsync(5_000);
     expect(heldShards(sim)[sick]).toBe(0);
     await sim.runForAsync(10_000);
-    expect([heldShards(sim), errors]).toEqual([before, []]);
+    expect([heldShards(sim).sort(), errors]).toEqual([before.sort(), []]);
   },
 );
 

@@ -33,6 +33,18 @@ test("a new member gets its share of a large store only after a quiet minute", a
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 
+test("while a shard is copied, it has its backup, calls go on, and `ready` does not fail", async () => {
+  const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
+  await run(fill(store, 800, 20_000));
+  join(2);
+  await sim.runForAsync(59_000);
+  for (const peer of sim.peers) sim.narrow(peer, 500);
+  while (memberOf(sim.peer(2)).core.usage.recordBytes === 0) await sim.runForAsync(100);
+  await run(store.ready({ timeoutMs: 3_000 }));
+  expect(sim.peer(0).peer.storeStats()[0].shardsWithoutBackup).toBe(0);
+  while (!memberOf(sim.peer(0)).directory.isAtRest(SHARDS)) await run(fill(store, 30, 1, "small"));
+});
+
 test("a leaver's copies are sent once, and each shard has two whole copies throughout", async () => {
   const { sim, store, run, join, sum } = await grown(2, 1);
   await run(fill(store, 300));

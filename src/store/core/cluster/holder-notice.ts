@@ -1,4 +1,4 @@
-// What a holder tells the others about its room and its moves. It has no entry while there is nothing to tell.
+// What a holder tells the others so that all plan from the same facts. It has no entry while there is nothing to tell.
 
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
 
@@ -9,7 +9,11 @@ export interface Room {
 }
 
 export interface HolderNotice {
+  /** Whether it has run for less than a probation, by its own clock. */
+  readonly isNew: boolean;
   readonly room: Room;
+  /** The holders that do not answer it. */
+  readonly silent: readonly string[];
   /** Whether some of its shards are not where they should be by now. */
   readonly isMoving: boolean;
   /** By shard: the member that has a current copy, and should take the shard over. */
@@ -18,19 +22,23 @@ export interface HolderNotice {
 
 export const NO_NOTICE: HolderNotice = {
   room: { inMemory: Infinity, inMaxBytes: Infinity },
+  isNew: false,
+  silent: [],
   isMoving: false,
   successors: new Map(),
 };
 
 /** JSON has null for Infinity. */
-export function textOfNotice({ room, isMoving, successors }: HolderNotice): string {
-  return fieldsText([room.inMemory, room.inMaxBytes, isMoving, [...successors]]);
+export function textOfNotice({ isNew, room, silent, isMoving, successors }: HolderNotice): string {
+  return fieldsText([isNew, room.inMemory, room.inMaxBytes, silent, isMoving, [...successors]]);
 }
 
 export function noticeIn(text: string): HolderNotice {
-  const [inMemory, inMaxBytes, isMoving, successors] = fieldsIn(text);
+  const [isNew, inMemory, inMaxBytes, silent, isMoving, successors] = fieldsIn(text);
   return {
     room: { inMemory: countIn(inMemory), inMaxBytes: countIn(inMaxBytes) },
+    isNew: isNew === true,
+    silent: Array.isArray(silent) ? silent.filter((each) => typeof each === "string") : [],
     isMoving: isMoving === true,
     successors: new Map(Array.isArray(successors) ? successors.filter(isSuccession) : []),
   };

@@ -246,13 +246,19 @@ export class StoreDirectory {
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
     for (const address of this.excluded) copies.delete(address);
-    const own = copies.get(this.holderOf(shard) ?? "");
+    const holder = this.holderOf(shard) ?? "";
+    const own = copies.get(holder);
     if (own?.state !== "current") return "closed";
-    const all = [...copies.values()];
-    const current = all.filter(
-      ({ holderEpoch, state }) => holderEpoch === own.holderEpoch && state === "current",
-    );
-    return current.length > 1 && current.length === all.length ? "backed" : "unbacked";
+    const { silent } = this.noticeOf(holder);
+    let currentCount = 0;
+    for (const [address, { holderEpoch, state }] of copies) {
+      // A third copy that is on its way takes nothing from a backup. An older release has dropped that backup by then.
+      const isArriving = state === "partial" && this.dialect.movesByCopy;
+      if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
+        return "unbacked";
+      if (state === "current" && !silent.includes(address)) currentCount += 1;
+    }
+    return currentCount > 1 ? "backed" : "unbacked";
   }
 
   /** Whether every shard is open, with a backup if two holders exist. */

@@ -98,8 +98,8 @@ export class Holder implements Waiter {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
-    if (held !== undefined) this.mover.onOwnShardChanged();
-    else this.mover.onOtherShardChanged();
+    if (held !== undefined) this.mover.replan();
+    else this.mover.replanSoon();
     this.#succession.onClaimChanged(shard);
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
@@ -115,14 +115,14 @@ export class Holder implements Waiter {
 
   onCopiesChanged(shard: number): void {
     if (this.#open.has(shard)) this.#dirty.add(shard);
-    else this.mover.onOtherShardChanged();
+    else this.mover.replanSoon();
     this.losses.onCopiesChanged(shard);
   }
 
   /** For a change of one member's link or silence, or without an address of any holder. */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
-    this.mover.onSitesChanged();
+    this.mover.replan();
     for (const [shard, { replicas }] of this.#open)
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
@@ -189,7 +189,7 @@ export class Holder implements Waiter {
   update(now: number): void {
     if (this.#isReviewDue) this.budget.countHolders(now);
     this.#isReviewDue = false;
-    if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
+    if (this.#dirty.size > 0) this.mover.replan();
     this.mover.update(now);
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);
@@ -232,7 +232,7 @@ export class Holder implements Waiter {
     this.#context.missing.prune(now);
     this.readers.sweep();
     this.losses.report();
-    this.mover.measureRoom(now);
+    this.mover.describeSelf(now);
     this.#isReviewDue = true;
   }
 

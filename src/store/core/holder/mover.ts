@@ -2,12 +2,12 @@
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { encodeFields } from "../../../base/core/json-fields.js";
-import { LocalCopies } from "../backup/local-copies.js";
+import type { LocalCopies } from "../backup/local-copies.js";
 import type { HolderNotice } from "../cluster/holder-notice.js";
 import { NO_NOTICE, textOfNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { NOTICES_TABLE, PROBATION_TABLE } from "../cluster/store-directory.js";
-import { Copy } from "../copy/copy.js";
+import type { Copy } from "../copy/copy.js";
 import { BalanceClock } from "../placement/balance-clock.js";
 import type { ProbationNotice } from "../placement/hashed-probation.js";
 import { probationNoticeOf } from "../placement/hashed-probation.js";
@@ -16,10 +16,10 @@ import { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan, ShardState, Situation } from "../placement/plan.js";
 import { planOf } from "../placement/plan.js";
 import type { Site } from "../placement/risks.js";
-import { ShardTargets } from "../placement/shard-targets.js";
+import type { ShardTargets } from "../placement/shard-targets.js";
 import type { Survey } from "../placement/sites.js";
-import { surveyOf } from "../placement/sites.js";
-import { ShardReplicas } from "./shard-replicas.js";
+import { isNewMember, surveyOf } from "../placement/sites.js";
+import type { ShardReplicas } from "./shard-replicas.js";
 
 const MIB = 1_024 * 1_024;
 /** Below this size, a store is balanced at once. */
@@ -28,11 +28,20 @@ const SMALL_STORE_BYTES = MIB;
 const COPYING_BYTES = { forSafety: 16 * MIB, forBalance: MIB };
 /** The moves of other holders matter little to this one, so many of them share a plan. */
 const REPLAN_MS = 100;
+const NOTABLE_GROWTH = 1.03;
 const NO_NOTICE_TEXT = textOfNotice(NO_NOTICE);
 
 type Context = Pick<
   StoreContext,
-  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "shortage" | "silence" | "timers"
+  | "mesh"
+  | "registry"
+  | "directory"
+  | "shardCount"
+  | "rules"
+  | "shortage"
+  | "silence"
+  | "timers"
+  | "usage"
 >;
 
 /** A shard that this member claims. */
@@ -51,9 +60,9 @@ export class Mover {
   readonly #room: OwnRoom;
   readonly #balanceClock = new BalanceClock();
   #survey: Survey | undefined;
-  #isSurveyDue = true;
   #isPlanDue = true;
   #hasOtherNews = false;
+  #measuredBytes = 0;
   #notice = NO_NOTICE;
   #probationNotice: ProbationNotice | undefined;
 
@@ -68,45 +77,44 @@ export class Mover {
     this.#held = held;
     this.#targets = targets;
     this.#room = new OwnRoom(context);
-    context.timers.on("plan", () => this.onOwnShardChanged());
+    context.timers.on("plan", () => this.replan());
   }
 
-  onSitesChanged(): void {
-    this.#isSurveyDue = true;
+  /** A member, or a shard of this one, has changed. */
+  replan(): void {
     this.#isPlanDue = true;
   }
 
-  onOwnShardChanged(): void {
-    this.#isPlanDue = true;
-  }
-
-  onOtherShardChanged(): void {
+  /** Another holder's shards or its notice have changed. */
+  replanSoon(): void {
     this.#hasOtherNews = true;
   }
 
-  onNoticeChanged({ room: before }: HolderNotice, { room }: HolderNotice): void {
-    const hasSameRoom = room.inMemory === before.inMemory && room.inMaxBytes === before.inMaxBytes;
-    if (hasSameRoom) this.onOtherShardChanged();
-    else this.onSitesChanged();
-  }
-
-  measureRoom(now: number): void {
+  /** Announces what only this member knows of itself. */
+  describeSelf(now: number): void {
+    const { isNearlyFull } = this.#room;
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
     const sizes = whole.map(({ copy }) => copy.bytes);
-    this.#announce({ room: this.#room.measure(sizes, now) }, now);
+    this.#measuredBytes = this.#context.usage.recordBytes;
+    this.#announce(
+      { isNew: isNewMember(this.#context, now), room: this.#room.measure(sizes, now) },
+      now,
+    );
+    this.#isPlanDue ||= isNearlyFull !== this.#room.isNearlyFull;
   }
 
   update(now: number): void {
-    const { directory, timers } = this.#context;
+    const { directory, timers, usage } = this.#context;
     if (this.#hasOtherNews) timers.setIfEarlier("plan", now + REPLAN_MS);
     this.#hasOtherNews = false;
+    if (this.#isPlanDue || usage.recordBytes > NOTABLE_GROWTH * this.#measuredBytes)
+      this.describeSelf(now);
     if (!this.#isPlanDue) return;
-    this.measureRoom(now);
     this.#isPlanDue = false;
     // Most members of a large cluster hold nothing.
     if (this.#held.size === 0 && directory.dialect.movesByCopy) {
       this.#announceProbation(undefined, now);
-      return this.#announce({ isMoving: false, successors: new Map() }, now);
+      return this.#announce({ silent: [], isMoving: false, successors: new Map() }, now);
     }
     const survey = this.#surveyAt(now);
     const { dueAtMs } = this.#balanceClock;
@@ -119,13 +127,14 @@ export class Mover {
   }
 
   #surveyAt(now: number): Survey {
-    const earlier = this.#survey;
-    if (earlier !== undefined && !this.#isSurveyDue && now < earlier.validUntilMs) return earlier;
     const { directory } = this.#context;
-    const survey = surveyOf(this.#context, earlier, now);
+    const survey = surveyOf(this.#context, this.#survey, now);
     const sites = [...survey.sites.values()];
     this.#survey = survey;
-    this.#isSurveyDue = false;
+    this.#announce(
+      { silent: sites.filter(({ isSilent }) => isSilent).map(({ address }) => address) },
+      now,
+    );
     this.#balanceClock.onSites(sites, now);
     const isHashed = !directory.dialect.movesByCopy;
     this.#announceProbation(
@@ -137,11 +146,12 @@ export class Mover {
 
   #situationOf(survey: Survey, now: number): Situation {
     const { directory, shardCount } = this.#context;
-    const isSmall = this.#room.storeBytes < SMALL_STORE_BYTES;
+    const { storeBytes, isNearlyFull } = this.#room;
+    const needsNoQuiet = storeBytes < SMALL_STORE_BYTES || isNearlyFull || survey.isJointStart;
     return {
       sites: [...survey.sites.values()],
       shards: Array.from({ length: shardCount }, (_, shard) => this.#stateOf(shard, survey)),
-      isBalancing: isSmall || survey.isJointStart || now >= this.#balanceClock.dueAtMs,
+      isBalancing: needsNoQuiet || now >= this.#balanceClock.dueAtMs,
       areHoldersFixed: !directory.dialect.movesByCopy,
     };
   }
@@ -167,7 +177,7 @@ export class Mover {
     plans: readonly ShardPlan[],
     { shards }: Situation,
     { sites, own }: Survey,
-  ): Omit<HolderNotice, "room"> {
+  ): Partial<HolderNotice> {
     const successors = new Map(this.#notice.successors);
     for (const shard of successors.keys()) if (!this.#held.has(shard)) successors.delete(shard);
     let copyingBytes = 0;

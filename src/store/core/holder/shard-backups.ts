@@ -5,12 +5,12 @@
 // current copies, the one with the higher round has all acknowledged writes. A backup in sync has all of the holder's.
 
 import { assert } from "../../../base/core/assert.js";
-import { Channel } from "../cluster/channel.js";
+import type { Channel } from "../cluster/channel.js";
 import type { Transfer } from "../cluster/transfer.js";
 import { sendCopy } from "../cluster/transfer.js";
-import { Copy } from "../copy/copy.js";
-import { Replica } from "./replica.js";
-import { ShardJobs } from "./shard-jobs.js";
+import type { Copy } from "../copy/copy.js";
+import type { Replica } from "./replica.js";
+import type { ShardJobs } from "./shard-jobs.js";
 
 /** One member that gets the writes. */
 interface Backup {

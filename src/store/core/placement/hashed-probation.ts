@@ -2,7 +2,7 @@
 // members, for the sake of zones or machines, declines to hold shards.
 
 import { fieldsIn } from "../../../base/core/json-fields.js";
-import { StoreDirectory } from "../cluster/store-directory.js";
+import type { StoreDirectory } from "../cluster/store-directory.js";
 import type { Site } from "./risks.js";
 
 /** `declines` is void while some holder finds the store `too-large` for one member. */

@@ -23,5 +23,8 @@ test("room that is lost again soon after its return stays away twice as long", (
   };
   expect([quietSeconds(), quietSeconds(), quietSeconds()]).toEqual([60, 120, 240]);
   seconds += 3_600;
-  expect(quietSeconds()).toBe(60);
+  for (const mebibytes of [10, 20, 30, 40]) {
+    expect(copiesIn(mebibytes)).toBe(0.9 * mebibytes);
+    seconds += 60;
+  }
 });

@@ -9,6 +9,7 @@ import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 
 /** Copies move before the limit is reached, because they go on growing meanwhile. */
 const USABLE_SHARE = 0.9;
+const NEARLY_FULL = 0.8;
 const QUIET = { baseMs: 60_000, maxMs: 960_000 };
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
@@ -17,6 +18,8 @@ type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 export class OwnRoom {
   /** The size of the store, judged by the copies that this member has, or had last. */
   storeBytes = 0;
+  /** Its copies approach its `maxBytes`, so the balance cannot wait. */
+  isNearlyFull = false;
   readonly #context: Context;
   readonly #inMemory = new Bound();
   readonly #inMaxBytes = new Bound();
@@ -29,14 +32,16 @@ export class OwnRoom {
   measure(sizes: readonly number[], now: number): Room {
     const { shardCount, rules, shortage } = this.#context;
     const { roomBytes } = shortage.allowance;
-    if (sizes.length > 0)
-      this.storeBytes = (shardCount * sizes.reduce((sum, size) => sum + size)) / sizes.length;
+    const ownBytes = sizes.reduce((sum, size) => sum + size, 0);
+    if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
+    this.isNearlyFull = ownBytes > NEARLY_FULL * rules.maxBytes;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
     // The guard leaves that much even to a process that has no memory.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    const fitsMaxBytes = this.storeBytes <= rules.maxBytes;
+    // The copies that it lacks may be smaller. Probation needs room for all, even in a full store.
+    const fitsMaxBytes = ownBytes + USABLE_SHARE * (this.storeBytes - ownBytes) <= rules.maxBytes;
     return {
       inMemory: this.#inMemory.follow(fitsMemory ? Infinity : inMemory, now),
       inMaxBytes: this.#inMaxBytes.follow(fitsMaxBytes ? Infinity : countIn(rules.maxBytes), now),
@@ -48,15 +53,17 @@ export class OwnRoom {
 class Bound {
   #value = Infinity;
   #reachedAtMs = 0;
-  #rises = 0;
-  #roseAtMs = Number.NEGATIVE_INFINITY;
+  #relapses = 0;
+  /** Undefined if it has fallen since. */
+  #roseAtMs: number | undefined;
 
   follow(measured: number, now: number): number {
-    if (measured < this.#value && now > this.#roseAtMs + QUIET.maxMs) this.#rises = 0;
     if (measured > this.#value) {
-      if (now < this.#reachedAtMs + backoffMs(this.#rises + 1, QUIET)) return this.#value;
-      this.#rises += 1;
+      if (now < this.#reachedAtMs + backoffMs(this.#relapses + 1, QUIET)) return this.#value;
       this.#roseAtMs = now;
+    } else if (measured < this.#value && this.#roseAtMs !== undefined) {
+      this.#relapses = now < this.#roseAtMs + QUIET.maxMs ? this.#relapses + 1 : 0;
+      this.#roseAtMs = undefined;
     }
     this.#value = measured;
     this.#reachedAtMs = now;

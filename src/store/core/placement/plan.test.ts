@@ -18,6 +18,7 @@ const sitesOf = (traits) =>
     status: "working",
     mayHold: true,
     isSilent: false,
+    unreachable: [],
     isOnProbation: false,
     refusesCopies: false,
     room: ROOM,
@@ -33,6 +34,7 @@ const loadsOf = (plan, sites) =>
 
 test.each([
   ["silent", [{}, { isSilent: true }, IDLE], [0, 2]],
+  ["cut", [{}, { unreachable: [0, 2] }, {}], [0, 2]],
   ["leaving", [LEAVING, {}, IDLE], [1, 2]],
   ["unfit", [{}, IDLE, {}], [0, 2]],
   ["unfit", [{}, { ...NO_MEMORY, zone: "b" }, {}], [0, 2]],
@@ -104,7 +106,15 @@ function restOf(situation, random) {
 const FIT_TRAITS = [{}, NEW, { zone: "b" }, { zone: "c" }, { weight: 3 }];
 const TRAITS = [
   ...FIT_TRAITS,
-  ...[IDLE, LEAVING, NO_MEMORY, { isSilent: true }, { refusesCopies: true }, { machine: "m" }],
+  ...[
+    IDLE,
+    LEAVING,
+    NO_MEMORY,
+    { isSilent: true },
+    { refusesCopies: true },
+    { machine: "m" },
+    { unreachable: [0] },
+  ],
   ...[{ room: { ...ROOM, inMemory: 9 } }, { room: { ...ROOM, inMaxBytes: 9 } }],
 ];
 

@@ -6,7 +6,7 @@
 
 import { Loads, leastOf, lotOf } from "./loads.js";
 import type { Option, Pair, Risk, Site } from "./risks.js";
-import { compareRisks, isFit, isGrave } from "./risks.js";
+import { compareRisks, isFit, isGrave, risksOf, unavoidableRisks } from "./risks.js";
 
 /** One shard as it is. */
 export interface ShardState {
@@ -46,11 +46,13 @@ class Planner {
   readonly #situation: Situation;
   readonly #drafts: Draft[];
   readonly #staying: readonly Site[];
+  readonly #unavoidable: readonly Risk[];
   readonly #loads = new Loads();
 
   constructor(situation: Situation) {
     this.#situation = situation;
     this.#staying = situation.sites.filter(({ status }) => status !== "leaving");
+    this.#unavoidable = unavoidableRisks(situation.sites);
     this.#drafts = situation.shards.map(({ holder, copies }, shard) => ({
       shard,
       holder,
@@ -102,6 +104,7 @@ class Planner {
   #lowerRisk(draft: Draft): boolean {
     const present = this.#pairOf(draft);
     if (present === undefined) return false;
+    if (risksOf(present).every((risk) => this.#unavoidable.includes(risk))) return false;
     const safer = draft.sites
       .flatMap((kept) => this.#pairsWith(kept, draft))
       .filter((pair) => {

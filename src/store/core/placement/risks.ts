@@ -15,7 +15,10 @@ export interface Site {
   readonly status: "starting" | "working" | "idle" | "leaving";
   /** Whether it would claim a shard. */
   readonly mayHold: boolean;
+  /** It does not answer the member that plans. */
   readonly isSilent: boolean;
+  /** The addresses that do not answer it. */
+  readonly unreachable: readonly string[];
   readonly isOnProbation: boolean;
   /** Its memory is so short that it completes no further copy. */
   readonly refusesCopies: boolean;
@@ -36,6 +39,10 @@ const RISKS = [
   { name: "silent", of: each(({ site }) => site.isSilent) },
   { name: "no-memory", of: each(({ site, copy }) => site.refusesCopies && copy !== "whole") },
   { name: "leaving", of: each(({ site }) => site.status === "leaving") },
+  {
+    name: "cut",
+    of: both((a, b) => a.unreachable.includes(b.address) || b.unreachable.includes(a.address)),
+  },
   { name: "no-holder", of: both((a, b) => !a.mayHold && !b.mayHold) },
   { name: "unfit", of: each((option) => !isFit(option)) },
   { name: "zone", of: both((a, b) => a.zone === b.zone) },
@@ -67,6 +74,16 @@ export function compareRisks(a: Pair, b: Pair): { risk: Risk; order: number } | 
     if (order !== 0) return { risk: name, order };
   }
   return undefined;
+}
+
+export function risksOf(pair: Pair): Risk[] {
+  return RISKS.filter(({ of }) => of(pair) > 0).map(({ name }) => name);
+}
+
+/** The risks that every pair of these sites has, so that no search is needed. */
+export function unavoidableRisks(sites: readonly Site[]): Risk[] {
+  const traits = ["zone", "machine"] as const;
+  return traits.filter((trait) => sites.every((site) => site[trait] === sites[0]?.[trait]));
 }
 
 function each(riskOf: (option: Option) => boolean | number): (pair: Pair) => number {

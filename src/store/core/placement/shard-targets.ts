@@ -6,7 +6,7 @@
 import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
 import type { Listing } from "../cluster/store-directory.js";
-import { isServed, StoreDirectory } from "../cluster/store-directory.js";
+import { isServed, type StoreDirectory } from "../cluster/store-directory.js";
 import { declinesOnProbation } from "./hashed-probation.js";
 import { deal, leastOf, lotOf } from "./loads.js";
 import type { Site } from "./risks.js";
@@ -46,7 +46,12 @@ export class ShardTargets implements Placement {
     }
     const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
     if (whole.some(([address]) => address === claimant)) return claimant;
-    const [best] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
+    const [best, listing] = leastOf(whole, (a, b) => this.#compare(a, b, shard)) ?? [];
+    // The first backup of a new shard may be listed before its holder's copy is.
+    const opener = this.#dealtTo(shard) ?? "";
+    const isOpening = !copies.has(opener) && directory.claimOf(shard, opener) !== undefined;
+    if (isOpening && listing?.state === "current" && !directory.lacksRoom(opener, shard))
+      return opener;
     const fetcher = best ?? (takers.has(claimant) ? claimant : this.#dealtTo(shard));
     return fetcher === undefined || directory.lacksRoom(fetcher, shard) ? undefined : fetcher;
   }

@@ -8,15 +8,19 @@ function survey(members) {
   const candidates = new Map(
     Object.entries(members).map(([name, { weight = 1 }]) => [name, { weight }]),
   );
+  const notices = new Map(
+    Object.entries(members).map(([name, { age }]) => [name, `[${age < 180}]`]),
+  );
   const directory = new StoreDirectory("s", {
-    registry: { ownersOf: () => candidates },
+    registry: { ownersOf: () => notices },
     shards: { candidatesOf: () => candidates },
     metadataOf: (name, key) => members[name][key],
   });
   const generationOf = (name) => -1_000 * members[name].age;
   const membership = {
     address: "own",
-    wallMs: () => 0,
+    // This member's clock is far ahead, which must change nothing.
+    wallMs: () => 3_600_000,
     generation: () => generationOf("own"),
     generationOf,
   };

@@ -1,8 +1,9 @@
 // Describes the holders of a store for the placement function.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
+import type { HolderNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { StoreDirectory } from "../cluster/store-directory.js";
+import type { StoreDirectory } from "../cluster/store-directory.js";
 import type { Site } from "./risks.js";
 
 /** The replicas of a bad release crash soon after their start, so two new ones must not have both copies of a shard. */
@@ -36,15 +37,16 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
   const ages = agesOf(context, now);
   const workers = [...ages].filter(([address]) => directory.weightOf(address) > 0);
   const oldestMs = Math.max(0, ...workers.map(([, ageMs]) => ageMs));
-  const provenMs = Math.min(PROBATION_MS, oldestMs - SAME_START_MS);
+  const isLate = (ageMs: number): boolean => ageMs < oldestMs - SAME_START_MS;
   const { takers } = directory;
   const sites = new Map<string, Site>();
   for (const [address, ageMs] of ages) {
     const wasStarting = (earlier?.sites.get(address)?.status ?? "starting") === "starting";
     const status = statusOf(directory, address, wasStarting && ageMs < STARTING_MS);
     const isSilent = silence.isSilent(address) || directory.excluded.has(address);
-    // An older release announces no room, and is likely to have this member's `maxBytes`.
-    const { inMaxBytes } = directory.noticeOf(directory.dialect.movesByCopy ? address : own).room;
+    const { isNew, room, silent } = directory.dialect.movesByCopy
+      ? directory.noticeOf(address)
+      : guessedNotice(context, address, ageMs);
     sites.set(address, {
       address,
       hash: siteHashOf(directory, address),
@@ -53,9 +55,10 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
       status,
       mayHold: status === "working" && takers.has(address),
       isSilent: isSilent && address !== own,
-      isOnProbation: ageMs < provenMs,
+      unreachable: silent,
+      isOnProbation: isNew && isLate(ageMs),
       refusesCopies: directory.shortages.get(address)?.refusesCopies === true,
-      room: { ...directory.noticeOf(address).room, inMaxBytes },
+      room,
     });
   }
   const spansMs = [...ages.values()].flatMap((ageMs) => [
@@ -65,9 +68,20 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
   return {
     sites,
     own: sites.get(own) as Site,
-    isJointStart: oldestMs < STARTING_MS && workers.every(([, ageMs]) => ageMs >= provenMs),
+    isJointStart: oldestMs < STARTING_MS && workers.every(([, ageMs]) => !isLate(ageMs)),
     validUntilMs: now + Math.ceil(Math.min(...spansMs.filter((spanMs) => spanMs > 0))),
   };
+}
+
+export function isNewMember({ mesh: { membership } }: Pick<Context, "mesh">, now: number): boolean {
+  return membership.wallMs(now) - membership.generation() < PROBATION_MS;
+}
+
+/** An older release announces neither its age nor its room, and is likely to have this member's `maxBytes`. */
+function guessedNotice({ directory, mesh }: Context, address: string, ageMs: number): HolderNotice {
+  const notice = directory.noticeOf(address);
+  const { inMaxBytes } = directory.noticeOf(mesh.membership.address).room;
+  return { ...notice, isNew: ageMs < PROBATION_MS, room: { ...notice.room, inMaxBytes } };
 }
 
 /** A member that is excluded answers or fails soon, unless it has announced its block. Only then is it left out. */
