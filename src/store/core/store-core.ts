@@ -200,7 +200,7 @@ export class StoreCore {
       case "calls":
         return holder?.onCalls(channel, frame, now);
       case "ack":
-        return channel.onAck(now);
+        return channel.onAck(now, frame);
       case "adopt":
         return this.#onAdopt(channel, frame, now);
       case "pull":
@@ -225,7 +225,7 @@ export class StoreCore {
       case "resync":
       case "same":
         copies.onResync(channel, frame, now);
-        break;
+        return channel.send({ kind: "ack", needsAll: copies.all.get(frame.shard)?.feed.needsAll });
       default:
         return this.#onNotice(channel, frame, now);
     }
