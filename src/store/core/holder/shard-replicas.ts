@@ -148,7 +148,8 @@ export class ShardReplicas {
     const all = [...this.#replicas.values()];
     const chosen = all.filter(({ address }) => this.chosenBackups.includes(address));
     this.#dropOtherBackups(chosen);
-    for (const replica of all) this.#mergeIfEqual(replica, now);
+    // The former holder comes first, because its copy may make the others needless.
+    for (const replica of [...all.filter(isFormerHolder), ...all]) this.#mergeIfEqual(replica, now);
     for (const replica of chosen) if (this.#backups.needsAdoption(replica)) this.#restart(replica);
     for (const replica of all) this.#adopt(replica, now);
     const needed = all.filter((replica) => this.#mustWaitFor(replica));
@@ -294,7 +295,9 @@ export class ShardReplicas {
   #mergeIfEqual(replica: Replica, now: number): void {
     if (replica.stage.name !== "differing") return;
     const { copy } = this.#parts.local;
-    const { summary, receipts } = replica.stage.answer;
+    const { summary, receipts, previousRound } = replica.stage.answer;
+    if (this.#hasOnlyUndoneWrites(replica) && previousRound === replica.formerListing?.round)
+      return replica.onMerged(summary);
     // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
     const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
@@ -315,8 +318,6 @@ export class ShardReplicas {
   #pullNext(all: readonly Replica[]): void {
     const { local, isSilent } = this.#parts;
     const answering = all.filter(({ address }) => !isSilent(address));
-    const isFormerHolder = ({ formerListing, stage }: Replica): boolean =>
-      formerListing?.round === 0 && (stage.name === "adopting" || stage.name === "differing");
     const next =
       answering.find(({ stage }) => stage.name === "pulling") ??
       answering.find(isFormerHolder) ??
@@ -400,12 +401,19 @@ export class ShardReplicas {
     if (local.copy.versions.isComplete) this.#parts.onTakenOver();
     else losses.beginEmpty(local.copy, now);
     copies.onServing(local, now);
-    // Beyond its holder's copy, a silent backup has only undone writes. Merged later, they would come out of order.
-    for (const replica of this.#replicas.values()) {
-      const listing = replica.mayHaveNewerWrites ? replica.formerListing : undefined;
-      if (listing?.state === "current" && this.#coveredRoundOf(listing) === Infinity)
+    // Merged later, the undone writes of a silent backup would come out of order.
+    for (const replica of this.#replicas.values())
+      if (replica.mayHaveNewerWrites && this.#hasOnlyUndoneWrites(replica))
         replica.skipFormerWrites();
-    }
+  }
+
+  /** Whether it was a backup in sync, and we have its holder's copy. */
+  #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
+    return (
+      listing?.state === "current" &&
+      listing.round > 0 &&
+      this.#coveredRoundOf(listing) === Infinity
+    );
   }
 
   #release(replica: Replica): void {
@@ -414,6 +422,11 @@ export class ShardReplicas {
     assert(!this.#backups.has(replica), "a backup is not released");
     replica.release(this.#shard);
   }
+}
+
+/** Only until it is merged. */
+function isFormerHolder({ formerListing, stage }: Replica): boolean {
+  return formerListing?.round === 0 && (stage.name === "adopting" || stage.name === "differing");
 }
 
 function isUnpulledJournal({ stage }: Replica): boolean {
