@@ -137,7 +137,7 @@ export class BackupFeed {
       const own = copy.records.get(record.key);
       resync.unnamedKeys.delete(record.key);
       // A page has only acknowledged writes, so a later one may have gone ahead of it.
-      const isAhead = own?.term === resync.term && compareVersions(own, record) > 0;
+      const isAhead = own && isUnlisted(own, resync) && compareVersions(own, record) > 0;
       if (!isAhead) copy.put(record);
     }
   }
