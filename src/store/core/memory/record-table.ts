@@ -129,9 +129,10 @@ export class RecordTable {
 
   /** It reads no keys and no values. */
   everyVersion(holds: (version: RecordVersion) => boolean): boolean {
-    return this.#lists.every((list) =>
-      list.cells().every((cell) => holds(cells.versionIn(this.#slabs, cell))),
-    );
+    for (const list of this.#lists)
+      for (let cell = list.first; cell !== NOWHERE; cell = list.after(cell))
+        if (!holds(cells.versionIn(this.#slabs, cell))) return false;
+    return true;
   }
 
   /** Without a time, the record as it is stored. */
