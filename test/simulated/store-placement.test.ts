@@ -34,7 +34,7 @@ test("a new member gets its share of a large store only after a quiet minute", a
 });
 
 test("while a shard is copied, it has its backup, calls go on, and `ready` does not fail", async () => {
-  const { sim, store, run, join } = await grown(2, 1);
+  const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
   await run(fill(store, 800, 20_000));
   join(2);
   await sim.runForAsync(59_000);

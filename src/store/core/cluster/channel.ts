@@ -21,6 +21,7 @@ import type {
 import { FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
+import { LinkPace } from "./link-pace.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
@@ -72,6 +73,7 @@ export class Channel {
   readonly dialect: Dialect;
   /** The pages of copies that are on their way. */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
+  readonly pace = new LinkPace();
   /** The calls that wait for their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   isOver = false;
@@ -109,9 +111,14 @@ export class Channel {
     return this.#open.calls || this.#open.writes || this.#open.answers ? LINGER_MS : Infinity;
   }
 
-  /** The part of the window that a page takes. A store that gives way has one full page under way at a time. */
-  windowBytesOf(pageBytes: number): number {
-    return this.#context.givesWay() ? pageBytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES) : pageBytes;
+  /**
+   * The part of the window that a page takes: more on a slow link, and at least `workBytes`. A store that gives way has
+   * one full page under way at a time.
+   */
+  windowBytesOf(pageBytes: number, workBytes: number): number {
+    const bytes = Math.max(pageBytes, workBytes);
+    if (this.#context.givesWay()) return bytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES);
+    return Math.max(bytes, Math.ceil((pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
   }
 
   /** Sends a frame of its own, behind the writes so far. */

@@ -102,14 +102,15 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     if (ack?.needsAll !== true || transfer.theirs === undefined) onArrived?.();
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
   };
-  const sendPage = (now: number): number => {
+  const sendPage = (sentAtMs: number): number => {
     // The missing records of a released copy would count as deleted.
     if (!isWanted() || transfer.copy.isDiscarded) return 0;
-    clock.ms = clockAt(now);
+    clock.ms = clockAt(sentAtMs);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);
-    const windowBytes = channel.windowBytesOf(Math.max(bytes, workOf(page)));
+    const windowBytes = channel.windowBytesOf(bytes, workOf(page));
     const onAck = (now: number, ack?: AckFrame): void => {
+      channel.pace.onAck(bytes, sentAtMs, now);
       if (page.isLast && isWanted()) onLastAck(now, ack);
       channel.pages.release(windowBytes);
       channel.pages.startWaiting(now);
