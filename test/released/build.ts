@@ -1,13 +1,13 @@
 // A build of the packages, as a user has it: a release, or the tarballs of this checkout.
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { buildSync } from "esbuild";
-import { npm } from "../../scripts/npm.js";
+import { packBuilt } from "../../scripts/npm.js";
 import { type BuiltRevision, ROOT } from "../../scripts/revision.js";
 import { type Child, startNode } from "../support/child.js";
 
@@ -20,7 +20,7 @@ interface Package {
   readonly exports: Record<string, string | Record<string, string>>;
 }
 
-/** Packs this checkout and unpacks it in a project. Other packages resolve to the checkout's. */
+/** Packs this checkout as it is built, and unpacks it in a project. Other packages resolve to the checkout's. */
 export async function packCheckout(): Promise<BuiltRevision> {
   const source = join(ROOT, ".cache/released");
   rmSync(source, { recursive: true, force: true });
@@ -29,9 +29,8 @@ export async function packCheckout(): Promise<BuiltRevision> {
   for (const [name, folder] of Object.entries({ gossip: ".", "gossip-agent": "packages/agent" })) {
     const target = join(source, "node_modules", name);
     mkdirSync(target, { recursive: true });
-    const packed = await npm(["pack", "--pack-destination", target], { cwd: join(ROOT, folder) });
-    if (packed.status !== 0) throw new Error(`npm pack failed:\n${packed.stderr}`);
-    execFileSync("tar", ["-xzf", ...readdirSync(target), "--strip-components=1"], { cwd: target });
+    const tarball = await packBuilt(join(ROOT, folder), target);
+    execFileSync("tar", ["-xzf", tarball, "--strip-components=1"], { cwd: target });
   }
   return { name: "checkout", source };
 }

@@ -1,6 +1,6 @@
 // `npm run test:released`: what worked with a release works with the packed checkout.
 // `-- --add COMMIT` freezes the names of a new release in names/. `-- --only TEXT` selects checks.
-// `-- --build` only builds the releases, for a later run.
+// `-- --skip PATTERN` leaves checks out. `-- --build` only builds the releases, for a later run.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -22,9 +22,14 @@ const COMMITS = readdirSync(NAMES).map((file) => file.replace(".txt", ""));
 /** Where these contradict 0.2.0, its defaults stand. */
 const SUPERSEDED = ["0f4be30", "070bc21"];
 const { values } = parseArgs({
-  options: { add: { type: "string" }, only: { type: "string" }, build: { type: "boolean" } },
+  options: {
+    add: { type: "string" },
+    only: { type: "string" },
+    skip: { type: "string" },
+    build: { type: "boolean" },
+  },
 });
-const { add, only = "" } = values;
+const { add, only = "", skip } = values;
 
 if (values.build === true) for (const commit of COMMITS) await buildRevision(commit);
 else if (add === undefined) await checkReleases();
@@ -87,12 +92,16 @@ async function checkReleases(): Promise<void> {
       }),
     };
     for (const [title, check] of Object.entries(checks)) {
-      if (!`${release.name}: ${title}`.includes(only)) continue;
+      if (!isSelected(`${release.name}: ${title}`)) continue;
       count += 1;
       await report(`${release.name}: ${title}`, check);
     }
   }
   if (count === 0) throw new Error(`No check has "${only}" in its title`);
+}
+
+function isSelected(title: string): boolean {
+  return title.includes(only) && (skip === undefined || !new RegExp(skip).test(title));
 }
 
 async function report(title: string, check: () => Promise<void>): Promise<void> {
