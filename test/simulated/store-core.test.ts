@@ -108,6 +108,38 @@ describe("a write", () => {
 });
 
 describe("a move", () => {
+  /** The next backup has begun to get the shard. */
+  function copying() {
+    const world = store(3);
+    world.backup.setWeight(0);
+    world.net.runFor(100, (frame) => !(frame.kind === "resync" && frame.isLast));
+    return world;
+  }
+
+  test("acknowledges a write only once the old and the next backup have it", () => {
+    const { net, holder, backup, spare } = copying();
+    const write = holder.call("set", "k", { value: 2 });
+    net.runFor(100, (_, { to }) => to !== spare);
+    expect([valueAt(backup, "k"), write.result]).toEqual(["2", undefined]);
+    net.settle();
+    expect([valueAt(spare, "k"), backup.copy, write.result.outcome]).toEqual([
+      "2",
+      undefined,
+      "done",
+    ]);
+  });
+
+  test("that is given up leaves the old backup as the most recent copy", () => {
+    const { net, holder, backup, spare } = copying();
+    const { round } = spare.core.copies.all.get(0);
+    const write = holder.call("set", "k", { value: 2 });
+    net.runFor(1_000, (_, { from }) => from !== spare);
+    const [kept, dropped] = [backup, spare].map(({ core }) => core.copies.all.get(0));
+    expect([write.result.outcome, kept.isCurrent]).toEqual(["done", true]);
+    expect(kept.round).toBeGreaterThan(round);
+    expect(dropped.isCurrent).toBe(false);
+  });
+
   test("releases the old copies only once the new backup is full", () => {
     const { net, holder, backup, spare } = store(4);
     for (const member of [holder, backup]) member.setWeight(0);

@@ -1,17 +1,13 @@
 // Carries out the plan for the shards that this member holds: it chooses their backups, and names their successors.
 
-import { bytesOfText } from "../../../base/core/byte-text.js";
-import { encodeFields } from "../../../base/core/json-fields.js";
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { HolderNotice } from "../cluster/holder-notice.js";
-import { NO_NOTICE, textOfNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { NOTICES_TABLE, PROBATION_TABLE } from "../cluster/store-directory.js";
 import type { Copy } from "../copy/copy.js";
 import { BalanceClock } from "../placement/balance-clock.js";
-import type { ProbationNotice } from "../placement/hashed-probation.js";
 import { probationNoticeOf } from "../placement/hashed-probation.js";
 import { nextStep } from "../placement/move-step.js";
+import { OwnNotice } from "../placement/own-notice.js";
 import { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan, ShardState, Situation } from "../placement/plan.js";
 import { planOf } from "../placement/plan.js";
@@ -28,8 +24,8 @@ const SMALL_STORE_BYTES = MIB;
 const COPYING_BYTES = { forSafety: 16 * MIB, forBalance: MIB };
 /** The moves of other holders matter little to this one, so many of them share a plan. */
 const REPLAN_MS = 100;
+/** A store can grow a lot between two sweeps. */
 const NOTABLE_GROWTH = 1.03;
-const NO_NOTICE_TEXT = textOfNotice(NO_NOTICE);
 
 type Context = Pick<
   StoreContext,
@@ -57,14 +53,13 @@ export class Mover {
   readonly #copies: LocalCopies;
   readonly #held: ReadonlyMap<number, MovableShard>;
   readonly #targets: ShardTargets;
+  readonly #notice: OwnNotice;
   readonly #room: OwnRoom;
   readonly #balanceClock = new BalanceClock();
   #survey: Survey | undefined;
   #isPlanDue = true;
   #hasOtherNews = false;
   #measuredBytes = 0;
-  #notice = NO_NOTICE;
-  #probationNotice: ProbationNotice | undefined;
 
   constructor(
     context: Context,
@@ -76,6 +71,7 @@ export class Mover {
     this.#copies = copies;
     this.#held = held;
     this.#targets = targets;
+    this.#notice = new OwnNotice(context);
     this.#room = new OwnRoom(context);
     context.timers.on("plan", () => this.replan());
   }
@@ -96,7 +92,7 @@ export class Mover {
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
     const sizes = whole.map(({ copy }) => copy.bytes);
     this.#measuredBytes = this.#context.usage.recordBytes;
-    this.#announce(
+    this.#notice.change(
       { isNew: isNewMember(this.#context, now), room: this.#room.measure(sizes, now) },
       now,
     );
@@ -113,8 +109,8 @@ export class Mover {
     this.#isPlanDue = false;
     // Most members of a large cluster hold nothing.
     if (this.#held.size === 0 && directory.dialect.movesByCopy) {
-      this.#announceProbation(undefined, now);
-      return this.#announce({ silent: [], isMoving: false, successors: new Map() }, now);
+      this.#notice.setProbation(undefined, now);
+      return this.#notice.change({ silent: [], isMoving: false, successors: new Map() }, now);
     }
     const survey = this.#surveyAt(now);
     const { dueAtMs } = this.#balanceClock;
@@ -123,7 +119,7 @@ export class Mover {
     const plan = planOf(situation);
     if (situation.isBalancing && plan.every(({ reason }) => reason === undefined))
       this.#balanceClock.onBalanced();
-    this.#announce(this.#carryOut(plan, situation, survey), now);
+    this.#notice.change(this.#carryOut(plan, situation, survey), now);
   }
 
   #surveyAt(now: number): Survey {
@@ -131,13 +127,13 @@ export class Mover {
     const survey = surveyOf(this.#context, this.#survey, now);
     const sites = [...survey.sites.values()];
     this.#survey = survey;
-    this.#announce(
+    this.#notice.change(
       { silent: sites.filter(({ isSilent }) => isSilent).map(({ address }) => address) },
       now,
     );
     this.#balanceClock.onSites(sites, now);
     const isHashed = !directory.dialect.movesByCopy;
-    this.#announceProbation(
+    this.#notice.setProbation(
       isHashed ? probationNoticeOf(directory, survey.own, sites) : undefined,
       now,
     );
@@ -178,7 +174,7 @@ export class Mover {
     { shards }: Situation,
     { sites, own }: Survey,
   ): Partial<HolderNotice> {
-    const successors = new Map(this.#notice.successors);
+    const successors = new Map(this.#notice.current.successors);
     for (const shard of successors.keys()) if (!this.#held.has(shard)) successors.delete(shard);
     let copyingBytes = 0;
     for (const held of this.#held.values()) copyingBytes += copyingBytesOf(held);
@@ -206,24 +202,6 @@ export class Mover {
         backups.some((site) => !plan.sites.includes(site));
     }
     return { isMoving: isMoving || successors.size > 0, successors };
-  }
-
-  #announce(change: Partial<HolderNotice>, now: number): void {
-    const { registry, directory } = this.#context;
-    const before = textOfNotice(this.#notice);
-    this.#notice = { ...this.#notice, ...change };
-    const text = textOfNotice(this.#notice);
-    if (text === before) return;
-    if (text === NO_NOTICE_TEXT) registry.delete(NOTICES_TABLE, directory.name, now);
-    else registry.set(NOTICES_TABLE, directory.name, bytesOfText(text), now);
-  }
-
-  #announceProbation(notice: ProbationNotice | undefined, now: number): void {
-    const { registry, directory } = this.#context;
-    if (notice === this.#probationNotice) return;
-    this.#probationNotice = notice;
-    if (notice === undefined) registry.delete(PROBATION_TABLE, directory.name, now);
-    else registry.set(PROBATION_TABLE, directory.name, encodeFields([notice]), now);
   }
 }
 
