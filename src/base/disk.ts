@@ -1,6 +1,6 @@
 // The files of a data directory, real or simulated. Every method fails with the system's error.
 
-import { closeSync, constants, openSync, unlinkSync, writeSync } from "node:fs";
+import { closeSync, constants, openSync, renameSync, unlinkSync, writeSync } from "node:fs";
 import { readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { flushPath, readRegularChunks, renameFile, replaceRegularFile } from "./regular-file.js";
@@ -27,6 +27,7 @@ export interface Disk {
   /** Makes what a file has now survive a power cut. Without a name, the same for the directory's list of files. */
   sync(name?: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
+  renameNow(from: string, to: string): void;
   remove(name: string): Promise<void>;
   removeNow(name: string): void;
 }
@@ -56,6 +57,7 @@ export function realDisk(dir: string): Disk {
         ? flushPath(dir, "directory").catch(() => {})
         : flushPath(pathOf(name), "file"),
     rename: (from, to) => renameFile(pathOf(from), pathOf(to)),
+    renameNow: (from, to) => renameSync(pathOf(from), pathOf(to)),
     remove: (name) => unlink(pathOf(name)),
     removeNow: (name) => unlinkSync(pathOf(name)),
   };

@@ -23,6 +23,7 @@ export const LEGACY_BASE: MeshBase = {
     liveMembers: () => NO_MEMBERS,
     overlay: () => NO_MEMBERS,
     wallMs: (now) => now,
+    commonMs: (now) => now,
     neighbours: () => NO_NEIGHBOURS,
   },
   links: {

@@ -131,9 +131,10 @@ describe("the journal", () => {
       expect(files.bytes).toBeLessThan(3 * KEYS.length * value.length + 2 ** 24);
     }
     sim.slowDisk(sim.peer(0), 2_000);
-    while (files.files.size < 3) await write(0, value);
+    const segments = () => [...files.files].filter(([name]) => name.endsWith(".journal"));
+    while (segments().length < 2) await write(0, value);
     crashAll();
-    [...files.files.values()].at(-1).chunks.length = 3;
+    segments().at(-1)[1].chunks.length = 3;
     start(0);
     expect(await run(read(0))).toEqual([value]);
   });
@@ -155,14 +156,15 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("serves no old value once it is stale", async () => {
+  test("stays as an old copy once it is stale, which is reported", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
     crashAll();
     start(0);
-    expect(await run(read(0))).toEqual([undefined]);
-    expect(errors.join()).toMatch(/journal was stale/);
+    expect(await run(read(0))).toEqual([1]);
+    await sim.runForAsync(1_000);
+    expect(errors.join()).toMatch(/journal was stale.*from old copies/);
   });
 
   test("expires nothing for a step of the clock before the crash", async () => {
@@ -203,6 +205,142 @@ describe("the journal", () => {
   ])("with %o is %s", async (options, state) => {
     const { sim, shareOf } = await cluster(1, options);
     expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
+  });
+});
+
+describe("an old copy", () => {
+  test("stays on a leaver's disk, and its guesses yield to the changes that it has missed", async () => {
+    const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
+    await run(sim.peer(0).peer.leave());
+    await run(
+      Promise.all([stores[1].delete("k0"), stores[1].set("k1", 50), stores[1].set("n", 7)]),
+    );
+    await run(sim.peer(1).peer.leave());
+    const [store] = [start(0), start(2)];
+    const keys = ["k0", "k1", "k2", "n"];
+    const read = () => run(Promise.all(keys.map((key) => store.get(key))));
+    expect(await read()).toEqual([1, 1, 1, undefined]);
+    await run(
+      Promise.all([store.set("k0", 2), ...keys.slice(1).map((key) => store.increment(key))]),
+    );
+    start(1);
+    await sim.runForAsync(3_000);
+    expect(await read()).toEqual([undefined, 50, 2, 7]);
+    expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
+  });
+
+  test("is in no file that an earlier release would load it from", async () => {
+    const { sim, run, start, read } = await cluster(2, { shards: 2 });
+    for (const { peer } of sim.peers) await run(peer.leave());
+    start(0);
+    await sim.runForAsync(1_000);
+    await run(sim.peer(0).peer.leave());
+    expect([...sim.peer(0).files.files.keys()].join()).not.toMatch(/\.bin/);
+    start(0);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test("finds the latest deletes remembered, although nobody has counted as missing", async () => {
+    const { sim, run, stores, shareOf } = await cluster(1, { shards: 1 });
+    await run(stores[0].clear());
+    await sim.runForAsync(700_000);
+    expect(shareOf(0).bytes).toBeGreaterThan(0);
+  });
+});
+
+describe("a data directory", () => {
+  test("that is emptied under a running member is written again", async () => {
+    const { sim, run, start, read, crashAll } = await cluster(1);
+    sim.peer(0).files.files.clear();
+    await sim.runForAsync(10_000);
+    crashAll();
+    start(0);
+    expect(await run(read(0))).toEqual([1]);
+  });
+
+  test.each([
+    ["journal", /lacks its newest file/],
+    ["directory-id", /does not have the id/],
+  ])("that has lost its %s is reported", async (ending, message) => {
+    const { sim, run, start, crashAll, errors } = await cluster(1);
+    crashAll();
+    const { files } = sim.peer(0).files;
+    files.delete([...files.keys()].find((name) => name.endsWith(ending)));
+    await run(start(0).ready());
+    expect(errors).toEqual([expect.stringMatching(message)]);
+  });
+
+  test.each([
+    ["opens it", /./, 1, /a backup has been copied/],
+    ["reports one of an earlier release", /\.bin$/, 2, /older than the journal/],
+  ])("over which a backup is copied %s", async (_, copied, value, message) => {
+    const { sim, run, start, write, read, errors } = await cluster(1);
+    const stop = () => run(sim.peer(0).peer.leave());
+    await stop();
+    const backup = sim.peer(0).files.clone();
+    start(0);
+    await write(0, 2);
+    await stop();
+    for (const [name, file] of backup.files)
+      if (copied.test(name)) sim.peer(0).files.files.set(name, file);
+    start(0);
+    expect([await run(read(0)), errors]).toEqual([[value], [expect.stringMatching(message)]]);
+  });
+
+  test("and its clone wait for each other", async () => {
+    const { sim, run, start, write, read, crashAll, errors } = await cluster(2, { running: 1 });
+    start(1, {}, sim.peer(0));
+    await sim.runForAsync(3_000);
+    sim.crash(sim.peer(1));
+    await write(0, 2);
+    crashAll();
+    start(1);
+    sim.after(6_000, () => start(0));
+    expect([await run(read(1)), errors]).toEqual([[2], []]);
+  });
+});
+
+describe("a wrong clock", () => {
+  test.each([
+    [3, 7_200_000, /^$/],
+    [3, -7_200_000, /^$/],
+    [2, 7_200_000, /different clocks/],
+  ])("at one of %i members, by %i ms, changes no lifetime", async (count, errorMs, reports) => {
+    const { sim, run, start, read, crashAll, errors } = await cluster(count, { ttlMs: 600_000 });
+    crashAll();
+    await sim.runForAsync(580_000);
+    sim.jumpClock(sim.peer(1), errorMs);
+    for (const { index } of sim.peers) start(index);
+    expect(await run(read(0))).toEqual([1]);
+    await sim.runForAsync(21_000);
+    expect(await run(read(0))).toEqual([undefined]);
+    expect(errors.join()).toMatch(reports);
+  });
+
+  test.each([true, false])(
+    "that is behind lengthens no lifetime (journal: %s)",
+    async (journal) => {
+      const { sim, run, start, read } = await cluster(1, { ttlMs: 10_000, journal });
+      await run(sim.peer(0).peer.leave());
+      sim.jumpClock(sim.peer(0), -7_200_000);
+      start(0);
+      expect(await run(read(0))).toEqual([1]);
+      await sim.runForAsync(11_000);
+      expect(await run(read(0))).toEqual([undefined]);
+    },
+  );
+
+  test("that was ahead does not outrank later writes to a shard that opened empty", async () => {
+    const { sim, run, start, write, read } = await cluster(3, { running: 2 });
+    sim.jumpClock(sim.peer(2), 7_200_000);
+    start(2);
+    await sim.runForAsync(3_000);
+    await write(0, 2);
+    for (const peer of sim.peers.slice(1)) sim.crash(peer);
+    await write(0, 3);
+    for (const index of [1, 2]) start(index);
+    await sim.runForAsync(3_000);
+    expect(await run(read(0))).toEqual([3]);
   });
 });
 

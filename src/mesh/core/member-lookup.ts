@@ -28,6 +28,8 @@ export interface Membership {
   overlay(): Overlay;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;
+  /** The same by the median of our clock and those of linked members. */
+  commonMs(now: number): number;
   /** Our neighbours, whatever their capabilities. The set is replaced when they change. */
   neighbours(): ReadonlySet<string>;
 }

@@ -208,6 +208,7 @@ export class NativeEngine extends Engine {
       liveMembers: () => native.capabilities.live(),
       overlay: () => native.capabilities.requestOverlay(),
       wallMs: (now) => native.wallMs(now),
+      commonMs: (now) => native.commonMs(now),
       neighbours: () => native.capabilities.neighbours(),
       statusOf: (address) => {
         if (native.lists(address)) return "live";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownCode } from "../../base/core/thrown.js";
 import { readRegularFile, renameFile, replaceRegularFile } from "../../base/regular-file.js";
-import { DIRECTORY_ID_NAME } from "../../store/disk/store-folder.js";
+import { isKeptByStores } from "../../store/disk/file-names.js";
 import { lockDataDir } from "./data-dir-lock.js";
 import type { HeldSocket } from "./local-socket.js";
 
@@ -56,7 +56,7 @@ export class DataDir {
     }
     for (const name of await readdir(this.#dir)) {
       const isSnapshot = name.startsWith(`${SNAPSHOT_NAME}.`) && !name.startsWith(ASIDE_PREFIX);
-      const isTemporary = (isSnapshot && name !== DIRECTORY_ID_NAME) || TEMPORARY_NAME.test(name);
+      const isTemporary = (isSnapshot && !isKeptByStores(name)) || TEMPORARY_NAME.test(name);
       // A file that cannot be removed does no harm.
       if (isTemporary) await unlink(join(this.#dir, name)).catch(() => {});
     }

@@ -195,6 +195,7 @@ export class WorkerEngine {
       overlay: () => ask("overlay"),
       // The threads of a process share their monotonic clock.
       wallMs: (now) => ask("wallMs", 0) + now,
+      commonMs: (now) => ask("commonMs", 0) + now,
       neighbours: () => this.#neighbours,
     };
   }

@@ -194,6 +194,7 @@ export class WorkerHost {
       isListComplete,
       membership.neighbours(),
       membership.wallMs(0),
+      membership.commonMs(0),
     ];
     if (state.every((part, index) => part === this.#state[index])) return;
     this.#state = state;

@@ -57,6 +57,10 @@ export class SimDisk {
     this.#process = process;
     const fileOf = (name: string): SimFile => process.files.get(name) ?? fail("ENOENT");
     const removeNow = (name: string): void => void (process.files.delete(name) || fail("ENOENT"));
+    const renameNow = (from: string, to: string): void => {
+      process.files.set(to, fileOf(from));
+      removeNow(from);
+    };
     return {
       pathOf: (name) => name,
       list: async () => [...process.files.keys()],
@@ -71,7 +75,7 @@ export class SimDisk {
       create: (name) => {
         if (process.files.has(name)) fail("EEXIST");
         process.files.set(name, { chunks: [], syncedChunks: 0 });
-        return this.#growing(() => fileOf(name));
+        return this.#growing(() => process.files.get(name));
       },
       sync: async (name) => {
         const file = name === undefined ? undefined : fileOf(name);
@@ -80,20 +84,19 @@ export class SimDisk {
         if (file === undefined) this.#syncedFiles = listed;
         else file.syncedChunks = length;
       },
-      rename: async (from, to) => {
-        process.files.set(to, fileOf(from));
-        removeNow(from);
-      },
+      rename: async (from, to) => renameNow(from, to),
+      renameNow,
       remove: async (name) => removeNow(name),
       removeNow,
     };
   }
 
-  #growing(file: () => SimFile): GrowingFile {
+  /** As on a real disk, a write to a file that has been removed succeeds. */
+  #growing(file: () => SimFile | undefined): GrowingFile {
     return {
       append: (bytes) => {
         const written = this.isFull ? bytes.subarray(0, bytes.length >> 1) : bytes;
-        file().chunks.push(Buffer.from(written));
+        file()?.chunks.push(Buffer.from(written));
         if (this.isFull) fail("ENOSPC");
       },
       close: () => {},

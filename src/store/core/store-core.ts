@@ -16,6 +16,7 @@ import { MissingHolders } from "./cluster/missing-holders.js";
 import { RecoveryGate } from "./cluster/recovery-gate.js";
 import { OwnShortage } from "./cluster/shortage.js";
 import { Silence } from "./cluster/silence.js";
+import { StampClock } from "./cluster/stamp-clock.js";
 import type { StoreContext, StoreHost } from "./cluster/store-context.js";
 import { newId, stampAt } from "./cluster/store-context.js";
 import type { Usage } from "./copy/copy.js";
@@ -71,6 +72,7 @@ export class StoreCore {
       timers,
       silence: new Silence(host.mesh.links, timers, host.silenceMs),
       gate: this.gate,
+      stamps: new StampClock(host.mesh.membership),
       usage: this.usage,
       shortage: this.shortage,
       missing: this.missing,
@@ -156,6 +158,7 @@ export class StoreCore {
   update(now: number): void {
     this.#hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
+    this.copies.checkClock(now);
     if (this.shortage.hasNews) this.cache.onMemoryChecked();
     this.shortage.update(this.copies.all.size, now);
     this.handoff?.update(now);

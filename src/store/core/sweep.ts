@@ -9,7 +9,7 @@ const PERIOD_MS = 1_000;
 /** One sweep looks at about this many records. If more are due, the next follows sooner. */
 const SWEPT_RECORDS = 20_000;
 
-type Context = Pick<StoreContext, "shardCount" | "timers">;
+type Context = Pick<StoreContext, "shardCount" | "timers" | "stamps">;
 
 /** The sweeps of one store. */
 export class Sweep {
@@ -27,15 +27,16 @@ export class Sweep {
   }
 
   run(holder: Holder | undefined, now: number): void {
-    const { shardCount } = this.#context;
+    const { shardCount, stamps } = this.#context;
     let swept = 0;
     holder?.onSweep(now);
     for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
       this.#lastShard = (this.#lastShard + 1) % shardCount;
       const local = this.#copies.all.get(this.#lastShard);
       if (local === undefined) continue;
+      stamps.see(local.copy.highestStamp, now);
       local.copy.receipts.dropIdle(now);
-      swept += local.copy.records.expire(clockAt(now));
+      swept += local.copy.records.expire(local.copy.expiryClock(clockAt(now)));
       swept += holder ? holder.sweepShard(this.#lastShard, now) : forgetExpired(local, now);
     }
     if (swept >= SWEPT_RECORDS) this.schedule(now, PERIOD_MS / 10);

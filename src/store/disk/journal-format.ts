@@ -22,12 +22,16 @@ const LENGTH_MASK = 0x9e37_79b9;
 
 /** The members for which a restart waits, and those that were missing already. */
 export interface Roster {
+  /** The id under which they know this journal, if that is not the directory's. Otherwise 0. */
+  readonly ownId: number;
   readonly ids: readonly number[];
   readonly missing: readonly MissingHolder[];
 }
 
 export type JournalEntry =
   | CopyChange
+  /** A release that leaves an old copy. It is a `release` with one more field, so release 0.4.0 drops the copy. */
+  | { readonly type: "keep"; readonly shard: number }
   /** Begins each block: the time on the clock of its expiries, and in milliseconds since 1970. */
   | { readonly type: "clock"; readonly clockMs: number; readonly wallMs: number }
   /** Begins each segment: the id of the data directory, and the length of the whole blocks of the segment before. */
@@ -36,8 +40,10 @@ export type JournalEntry =
   | { readonly type: "complete" }
   | ({ readonly type: "roster" } & Roster);
 
+type FieldType = Exclude<JournalEntry["type"], "keep">;
+
 /** By field number, from 1. Records and receipts are `Store.Record` and `Store.Receipt`. */
-const TYPES: readonly JournalEntry["type"][] = [
+const TYPES: readonly FieldType[] = [
   "commit",
   "receipt",
   "clock",
@@ -69,7 +75,8 @@ export class BlockWriter {
       while (writer.length < BLOCK_HEAD_BYTES) writer.fixed32(0);
       this.#isOpen = true;
     }
-    const start = writer.open(8 * (TYPES.indexOf(entry.type) + 1) + 2);
+    const type = entry.type === "keep" ? "release" : entry.type;
+    const start = writer.open(8 * (TYPES.indexOf(type) + 1) + 2);
     writeEntry(writer, entry);
     writer.close(start);
   }
@@ -101,8 +108,11 @@ function writeEntry(writer: ByteWriter, entry: JournalEntry): void {
       writer.number(FIELD.first, entry.shard);
       return writeAll(writer, FIELD.summary, [entry.summary], writeSummary);
     case "release":
-      return writer.number(FIELD.first, entry.shard);
+    case "keep":
+      writer.number(FIELD.first, entry.shard);
+      return writer.flag(FIELD.second, entry.type === "keep");
     case "roster":
+      writer.number(FIELD.first, entry.ownId);
       writeAll(writer, FIELD.ids, entry.ids, (_, id) => writer.varint(id));
       return writeAll(writer, FIELD.missing, entry.missing, items.writeMissing);
     case "complete":
@@ -126,7 +136,7 @@ export function entriesIn(content: Uint8Array): JournalEntry[] {
   return entries;
 }
 
-function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number): JournalEntry {
+function readEntry(type: FieldType, reader: ByteReader, end: number): JournalEntry {
   if (type === "receipt") return { type, receipt: items.receiptOf(readItem(reader, end)) };
   if (type === "commit" || type === "put" || type === "remove" || type === "forget")
     return { type, record: items.recordOf(readItem(reader, end)) };
@@ -134,7 +144,7 @@ function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number):
   const [first, second] = [fields.safeInteger(FIELD.first), fields.safeInteger(FIELD.second)];
   if (type === "clock") return { type, clockMs: first, wallMs: second };
   if (type === "start") return { type, id: first, previousBytes: second };
-  if (type === "release") return { type, shard: first };
+  if (type === "release") return { type: second === 0 ? type : "keep", shard: first };
   if (type === "complete") return { type };
   if (type === "summary") {
     const summaryEnd = fields.begin(FIELD.summary) ?? end;
@@ -142,7 +152,7 @@ function readEntry(type: JournalEntry["type"], reader: ByteReader, end: number):
   }
   const ids: number[] = [];
   fields.each(FIELD.ids, () => ids.push(reader.number()) > 0);
-  return { type, ids, missing: readAll(fields, FIELD.missing, items.missingOf) };
+  return { type, ownId: first, ids, missing: readAll(fields, FIELD.missing, items.missingOf) };
 }
 
 /** Finds the blocks in the chunks of one segment. Whatever follows the last whole block is a torn tail. */

@@ -1,9 +1,9 @@
 // The files of one journal. Blocks are appended to the newest segment, and each names the length of the one before.
 
+import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk, GrowingFile } from "../../base/disk.js";
+import { isOldSegment, numberOf, oldNameOf, segmentName } from "./file-names.js";
 import { SEGMENT_HEADER } from "./journal-format.js";
-
-const NUMBER_DIGITS = 10;
 
 export interface Segment {
   readonly name: string;
@@ -17,26 +17,39 @@ export class JournalSegments {
   readonly #stem: string;
   /** Oldest first. */
   #segments: Segment[];
-  /** Files without a block. One is left when all segments are discarded, so that the next start reports the loss. */
-  #emptyNames: string[];
+  /** Files that are removed before the next is made. */
+  #uselessNames: string[];
+  /** The segments of a journal that could not go on. They stay until another has all copies. */
+  #oldNames: string[];
   readonly #unsynced: Set<Segment>;
   #isListSynced = false;
   #lastNumber: number;
   #file: GrowingFile | undefined;
 
-  /** `names` are all files of the journal, and `segments` those that it continues. */
+  /** `names` are all files of the journal, and `segments` those that have blocks. */
   constructor(disk: Disk, stem: string, names: readonly string[], segments: Segment[]) {
     this.#disk = disk;
     this.#stem = stem;
-    this.#segments = segments;
-    this.#emptyNames = names.filter((name) => !segments.some((each) => each.name === name));
+    this.#segments = segments.filter(({ name }) => !isOldSegment(name));
+    this.#oldNames = names.filter(isOldSegment);
+    this.#uselessNames = names.filter(
+      (name) => !isOldSegment(name) && !segments.some((each) => each.name === name),
+    );
     // The last process may have crashed before it synced them.
-    this.#unsynced = new Set(segments);
-    this.#lastNumber = Number(names.at(-1)?.split(".")[1] ?? 0);
+    this.#unsynced = new Set(this.#segments);
+    this.#lastNumber = numberOf(names.at(-1));
   }
 
   get count(): number {
     return this.#segments.length;
+  }
+
+  get names(): string[] {
+    return this.#segments.map(({ name }) => name);
+  }
+
+  get hasOld(): boolean {
+    return this.#oldNames.length > 0;
   }
 
   get bytes(): number {
@@ -57,7 +70,7 @@ export class JournalSegments {
     const bytes = Buffer.concat([SEGMENT_HEADER, block]);
     file.append(bytes);
     const segment = { name, bytes: bytes.length };
-    this.#emptyNames = [];
+    this.#uselessNames = [];
     this.#segments.push(segment);
     this.#unsynced.add(segment);
   }
@@ -86,18 +99,32 @@ export class JournalSegments {
 
   /** The newest segment must be complete and synced. Oldest first, so that what a crash leaves has no hole. */
   async removeOlder(): Promise<void> {
-    for (const older of this.#segments.slice(0, -1)) {
+    for (const name of [...this.#oldNames, ...this.names.slice(0, -1)]) {
       if (!this.isOpen) return;
-      await this.#disk.remove(older.name);
-      this.#segments = this.#segments.filter((segment) => segment !== older);
+      // The file is no longer needed, even if it cannot be removed.
+      this.#segments = this.#segments.filter((segment) => segment.name !== name);
+      this.#oldNames.push(name);
+      await this.#disk.remove(name).catch(unlessMissing);
+      this.#oldNames = this.#oldNames.filter((each) => each !== name);
     }
   }
 
-  /** Removes all segments at once, as far as the disk allows. Never throws. */
-  discard(): void {
+  /** Needs no free space. Oldest first, so that no earlier state can pass for the latest. Never throws. */
+  markAsOld(): void {
+    for (const { name } of this.#segments.splice(0)) {
+      const isRenamed = ignoreFailure(() => this.#disk.renameNow(name, oldNameOf(name)));
+      this.#oldNames.push(isRenamed ? oldNameOf(name) : name);
+    }
+  }
+
+  /** Ends all segments at once. They replace the old ones if they have all copies, and are removed otherwise. Never throws. */
+  abandon(hasAllCopies: boolean): void {
     this.close();
-    const names = this.#segments.splice(0).map(({ name }) => name);
-    this.#emptyNames.push(...names.reverse());
+    if (hasAllCopies) {
+      this.#uselessNames.push(...this.#oldNames.splice(0));
+      this.markAsOld();
+    } else this.#uselessNames.push(...this.#segments.splice(0).map(({ name }) => name));
+    // Release 0.4.0 sees only this empty segment, and reports the loss.
     ignoreFailure(() => this.#create());
     this.close();
     void this.#disk.sync();
@@ -110,15 +137,15 @@ export class JournalSegments {
   }
 
   #create(): { name: string; file: GrowingFile } {
-    this.#emptyNames = this.#emptyNames.filter(
+    this.#uselessNames = this.#uselessNames.filter(
       (name) => !ignoreFailure(() => this.#disk.removeNow(name)),
     );
     this.#lastNumber += 1;
-    const name = `${this.#stem}.${String(this.#lastNumber).padStart(NUMBER_DIGITS, "0")}.journal`;
+    const name = segmentName(this.#stem, this.#lastNumber);
     const file = this.#disk.create(name);
     this.close();
     this.#file = file;
-    this.#emptyNames.push(name);
+    this.#uselessNames.push(name);
     this.#isListSynced = false;
     return { name, file };
   }

@@ -49,11 +49,12 @@ class Rig {
   readonly saveId = vi.fn(async () => {});
   readonly onFailed = vi.fn();
   readonly onSlow = vi.fn();
-  readonly roster = { ids: [2], missing: [] };
+  readonly roster = { ownId: 0, ids: [2], missing: [] };
   readonly copy = new Copy(0, emptyUsage(), undefined);
   readonly segments: JournalSegments;
   readonly journal: Journal;
   appendMs = 0;
+  isRetiring = false;
 
   constructor({ isComplete = true, segmentCount = 1 } = {}) {
     const { clock, create, sync, remove, saveId, copy, onFailed, onSlow } = this;
@@ -63,7 +64,9 @@ class Rig {
     const disk = { ...this.#disk, create, sync, remove };
     this.segments = new JournalSegments(disk, "s", names, earlier);
     const parts = {
-      folder: { clock, saveId },
+      clock,
+      prepare: saveId,
+      isRetiring: () => this.isRetiring,
       segments: this.segments,
       id: 7,
       usage: copy.usage,
@@ -78,7 +81,12 @@ class Rig {
   }
 
   get files(): string[][] {
-    return Array.from(this.drive.files.values(), ({ chunks }) => outlineOf(chunks));
+    return this.filesNamed(".journal");
+  }
+
+  filesNamed(ending: string): string[][] {
+    const files = [...this.drive.files].filter(([name]) => name.endsWith(ending));
+    return files.map(([, { chunks }]) => outlineOf(chunks));
   }
 
   get newest() {
@@ -149,7 +157,7 @@ describe("a start", () => {
     expect(entriesOf(rig.newest.chunks)).toEqual([
       { type: "clock", clockMs: clockAt(0), wallMs: 1e12 },
       { type: "start", id: 7, previousBytes: 500 },
-      { type: "roster", ids: [2], missing: [] },
+      { type: "roster", ownId: 0, ids: [2], missing: [] },
     ]);
     expect([rig.synced, rig.journal.bytes]).toEqual([HEAD, 500 + rig.drive.bytes]);
   });
@@ -361,6 +369,19 @@ describe("a compaction", () => {
     expect(rig.files).toEqual([[...HEAD, "a", "b", ...rest, "complete"]]);
   });
 
+  test("gives way to a copy that a retiring member keeps, until it takes work again", async () => {
+    const rig = await opened("a", "b", "c");
+    rig.stepClock();
+    await rig.clock.step();
+    rig.isRetiring = true;
+    rig.copy.discard();
+    rig.journal.flush();
+    await rig.clock.advance(10_000);
+    expect(rig.files).toEqual([[], [...HEAD, ..."abc"], [...HEAD, "a", "b", "keep"]]);
+    rig.isRetiring = false;
+    expect(await rig.compactsAt(0)).toBe(true);
+  });
+
   test("removes the older files only after a sync that began after its last page", async () => {
     const rig = await opened("a", "b", "c");
     rig.write("d");
@@ -397,12 +418,26 @@ describe("a compaction", () => {
 });
 
 describe("when the disk fails", () => {
-  test("files that lack a change are gone when its flush returns, and nobody waits", async () => {
+  test("files that lack a change are old when its flush returns, and nobody waits", async () => {
     const rig = await opened("a");
     const calls = rig.awaitSync();
     rig.failWrite("b");
     expect([rig.files, calls.length, rig.awaitSync().length]).toEqual([[[]], 1, 1]);
     expect(rig.onFailed.mock.calls).toEqual([[expect.stringContaining("ENOSPC")]]);
+    expect(rig.filesNamed(".old")).toEqual([[], [...HEAD, "a"]]);
+    await rig.clock.advance(2_000 + MOMENT_MS);
+    expect(rig.filesNamed("")).toEqual([compacted("a", "b")]);
+  });
+
+  test("to sync, again and again, only the latest old files stay", async () => {
+    const rig = await opened();
+    rig.sync.mockImplementation(async (name) => name && failWith("EIO")());
+    for (const [index, key] of [..."abcd"].entries()) {
+      rig.write(key);
+      await rig.clock.advance(1_000 * 2 ** index + MOMENT_MS);
+    }
+    rig.write("e");
+    expect(rig.filesNamed(".old")).toEqual([compacted(..."abcd")]);
   });
 
   test.each(["sync", "create", "remove"] as const)(
@@ -473,14 +508,18 @@ describe("when the disk fails", () => {
     expect(journal.fault).toContain("EMFILE");
   });
 
-  test("three appends in a row of over 200 ms count too", async () => {
+  test.each([
+    ["count too if they block the process", [150, 150, 150, 150], 0, true],
+    ["do not count if they are rare", [150, 150, 150, 150], 2_000, false],
+    ["do not count if they may be pauses", [9_000, 9_000, 1, 9_000], 0, false],
+  ])("slow appends %s", async (_, durationsMs, gapMs, isFault) => {
     const rig = await opened();
-    for (const appendMs of [201, 201, 200, 201, 201, 201]) {
-      expect(rig.journal.fault).toBeUndefined();
+    for (const appendMs of durationsMs) {
       rig.appendMs = appendMs;
       rig.write("a");
+      await rig.clock.advance(gapMs);
     }
-    expect(rig.journal.fault).toContain("each write takes over 200 ms");
+    expect(/blocks the process/.test(rig.journal.fault)).toBe(isFault);
   });
 
   test("it is reported once, and the pauses between attempts double up to a minute", async () => {

@@ -1,8 +1,8 @@
 // Writes the changes of one store's copies to its journal: at once, with a sync each second, and with a compaction in
 // the background. A compaction writes all copies to a new segment, between the changes that go on.
 //
-// Invariant: the files replay to the copies as of the last flush. If the disk fails, they are removed before a change
-// that they lack is acknowledged, and the store goes on in memory.
+// Invariant: the files replay to the copies as of the last flush. If the disk fails, they are marked as old before a
+// change that they lack is acknowledged, and the store goes on in memory.
 
 import type { Clock } from "../../base/clock.js";
 import { assert } from "../../base/core/assert.js";
@@ -12,28 +12,30 @@ import type { Copy, Usage } from "../core/copy/copy.js";
 import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
 import { clockAt } from "../core/model/store-frames.js";
 import { sizeOf } from "../core/model/store-record.js";
+import { AppendPace } from "./append-pace.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { BlockWriter } from "./journal-format.js";
 import type { JournalSegments } from "./journal-segments.js";
-import type { StoreFolder } from "./store-folder.js";
 
 const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
-/** An append blocks the application. One slow one may be a pause of the process, so it takes several in a row. */
-const SLOW_APPEND = { ms: 200, count: 3 };
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
 /** One turn of a compaction writes a page, or several times what the store has written since the turn before. */
-const PAGE = { bytes: 64 * 1_024, timesWritten: 4 };
+const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 
 /** What a journal needs of its store. */
 export interface JournalParts {
-  readonly folder: StoreFolder;
+  readonly clock: Clock;
   readonly segments: JournalSegments;
   readonly id: number;
   readonly usage: Usage;
+  /** Writes the files that must precede a segment. */
+  prepare(): Promise<void>;
+  /** Whether this member gives its copies away, so that those which it releases stay as old ones. */
+  isRetiring(): boolean;
   copies(): Copy[];
   roster(): Roster;
   /** Calls into the core. */
@@ -54,6 +56,8 @@ export class Journal implements ChangeLog {
   #isSlow = false;
   /** Whether the files have all copies. */
   #isComplete: boolean;
+  /** The same, but perhaps as they were before a failure. */
+  #wasComplete: boolean;
   /** Whether a record has changed since the last flush. */
   #hasChanges = false;
   /** Only a sync that began after its last page may end it. */
@@ -67,14 +71,19 @@ export class Journal implements ChangeLog {
   /** Those that wait for the next sync, and for the one under way. */
   readonly #waiting: (() => void)[] = [];
   readonly #syncing: (() => void)[] = [];
-  #slowAppends = 0;
+  readonly #pace = new AppendPace();
+  /** The size of the files when an old copy was last kept. Undefined if they have none. */
+  #keptAtBytes: number | undefined;
+  /** Ends the wait of {@link open} for the last page of its compaction. */
+  #onWritten: (() => void) | undefined;
   #retries = 0;
   #isClosed = false;
 
   constructor(parts: JournalParts, isComplete: boolean) {
     this.#parts = parts;
     this.#isComplete = isComplete;
-    this.#clockOffsetMs = offsetOf(parts.folder.clock);
+    this.#wasComplete = isComplete;
+    this.#clockOffsetMs = offsetOf(parts.clock);
   }
 
   /** Why the journal does not keep its promise now. */
@@ -83,29 +92,59 @@ export class Journal implements ChangeLog {
     return this.#failure ?? (this.#isSlow ? slow : undefined);
   }
 
+  /** Whether the files have all copies, and every change. */
+  get isWhole(): boolean {
+    return this.#isComplete && this.#failure === undefined;
+  }
+
   get bytes(): number {
     return this.#parts.segments.bytes;
   }
 
-  /** Never rejects. */
-  async open(): Promise<void> {
-    const { folder, id, segments } = this.#parts;
+  /**
+   * `differs`: the copies are not what the files would replay to, so no change may follow before all are written. Never
+   * rejects.
+   */
+  async open(differs = false): Promise<void> {
+    const written = new Promise<void>((resolve) => {
+      if (differs) this.#onWritten = resolve;
+      else resolve();
+    });
     try {
-      await folder.saveId(id);
+      await this.#parts.prepare();
     } catch (error) {
       return this.#fail(thrownText(error));
     }
     if (this.#isClosed) return;
     // Each start adds a segment. A process that keeps crashing must still finish a compaction.
-    const hasManySegments = segments.count >= COMPACTED_AT.segments;
-    this.#isComplete &&= this.#failure === undefined && !hasManySegments;
+    const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
+    this.#isComplete &&= this.#failure === undefined && !hasManySegments && !differs;
     this.#beginSegment(!this.#isComplete);
+    await written;
     if (hasManySegments) await new Promise<void>((resolve) => this.whenSynced(resolve));
   }
 
   add(change: CopyChange): void {
     this.#hasChanges ||= change.type !== "summary" && change.type !== "receipt";
-    if (this.#parts.segments.isOpen) this.#write(change);
+    if (change.type === "release" && this.#parts.isRetiring()) this.keepAsOld(change.shard);
+    else if (this.#parts.segments.isOpen) this.#write(change);
+  }
+
+  /** Releases a copy, which the next start still loads. A compaction would drop it, and so gives way. */
+  keepAsOld(shard: number): void {
+    const { segments } = this.#parts;
+    if (!segments.isOpen) return;
+    this.#write({ type: this.#isComplete ? "keep" : "release", shard });
+    if (!this.#isComplete) return;
+    this.#keptAtBytes = segments.bytes;
+    this.#cancel("page");
+    if (typeof this.#compaction === "object") this.#compaction = undefined;
+  }
+
+  /** Appends to a file that is gone would still succeed. */
+  onFileRemoved(): void {
+    if (this.#parts.segments.isOpen) this.#fail("one of its files has been removed");
+    this.#abandon();
   }
 
   onRosterChanged(): void {
@@ -119,10 +158,7 @@ export class Journal implements ChangeLog {
   flush(): void {
     const { segments } = this.#parts;
     if (this.#block.bytes > 0) this.#append();
-    if (this.#hasChanges && !segments.isOpen && segments.count > 0 && !this.#isClosed) {
-      this.#isComplete = false;
-      segments.discard();
-    }
+    if (this.#hasChanges && !segments.isOpen) this.#abandon();
     this.#hasChanges = false;
     assert(this.#block.bytes === 0, "a flush leaves no change behind");
   }
@@ -138,12 +174,26 @@ export class Journal implements ChangeLog {
     this.#isClosed = true;
     for (const cancel of this.#timers.values()) cancel();
     this.#parts.segments.close();
+    this.#endOpening();
     this.#releaseAll();
+  }
+
+  #abandon(): void {
+    const { segments } = this.#parts;
+    if (segments.count === 0 || this.#isClosed) return;
+    segments.abandon(this.#wasComplete);
+    this.#isComplete = false;
+    this.#wasComplete = false;
+  }
+
+  #endOpening(): void {
+    this.#onWritten?.();
+    this.#onWritten = undefined;
   }
 
   #write(entry: JournalEntry): void {
     if (this.#block.bytes === 0) {
-      const { clock } = this.#parts.folder;
+      const { clock } = this.#parts;
       const wallMs = Math.max(0, Math.floor(clock.wallClockMs()));
       this.#block.add({ type: "clock", clockMs: clockAt(clock.now()), wallMs });
     }
@@ -151,30 +201,39 @@ export class Journal implements ChangeLog {
   }
 
   #append(): void {
-    const { folder, segments } = this.#parts;
+    const { clock, segments } = this.#parts;
     const block = this.#block.take();
-    const startMs = folder.clock.now();
+    const startMs = clock.now();
     try {
       segments.append(block);
     } catch (error) {
       return this.#fail(thrownText(error));
     }
     this.#bytesSincePage += block.length;
-    this.#slowAppends = folder.clock.now() - startMs > SLOW_APPEND.ms ? this.#slowAppends + 1 : 0;
-    if (this.#slowAppends >= SLOW_APPEND.count)
-      return this.#fail(`each write takes over ${SLOW_APPEND.ms} ms`);
+    const endMs = clock.now();
+    this.#pace.onAppended(block.length, startMs, endMs);
+    if (this.#pace.isTooSlow)
+      return this.#fail(
+        `each write blocks the process for about ${Math.round(endMs - startMs)} ms`,
+      );
     this.#syncSoon();
     this.#compactIfDue();
   }
 
   #compactIfDue(): void {
-    const { segments, usage, folder } = this.#parts;
     if (this.#compaction !== undefined || this.#timers.has("page")) return;
+    if (this.#isCompactionDue) this.#after("page", 0, () => this.#beginSegment(true));
+  }
+
+  get #isCompactionDue(): boolean {
+    const { segments, usage, clock, isRetiring } = this.#parts;
+    if (this.#keptAtBytes !== undefined)
+      return !isRetiring() || segments.bytes > this.#keptAtBytes + COMPACTED_AT.spareBytes;
     const dataBytes = this.#expansion * usage.recordBytes + usage.receiptBytes;
     const isLarge = segments.bytes > COMPACTED_AT.timesData * dataBytes + COMPACTED_AT.spareBytes;
     // A replay would take a step of the clock as time that has passed for the earlier lifetimes.
-    const hasClockStepped = Math.abs(offsetOf(folder.clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
-    if (isLarge || hasClockStepped) this.#after("page", 0, () => this.#beginSegment(true));
+    const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
+    return isLarge || hasClockStepped;
   }
 
   #beginSegment(isCompacting: boolean): void {
@@ -193,6 +252,7 @@ export class Journal implements ChangeLog {
     }
     this.#syncSoon();
     if (!isCompacting) return;
+    this.#keptAtBytes = undefined;
     this.#bytesSincePage = 0;
     this.#compaction = this.#rewrite(copies());
     this.#writePage(this.#compaction);
@@ -201,7 +261,7 @@ export class Journal implements ChangeLog {
   /** A copy that is made meanwhile has all its changes in the new segment anyway. */
   *#rewrite(copies: readonly Copy[]): Generator<void> {
     let [writtenBytes, countedBytes] = [0, 1];
-    this.#clockOffsetMs = offsetOf(this.#parts.folder.clock);
+    this.#clockOffsetMs = offsetOf(this.#parts.clock);
     for (const copy of copies) {
       for (const key of copy.records.keys()) {
         const record = copy.log === this ? copy.records.get(key) : undefined;
@@ -219,7 +279,8 @@ export class Journal implements ChangeLog {
   }
 
   #writePage(records: Iterator<void>): void {
-    const pageBytes = Math.max(PAGE.bytes, PAGE.timesWritten * this.#bytesSincePage);
+    const leastBytes = this.#onWritten ? PAGE.bytesAtStart : PAGE.bytes;
+    const pageBytes = Math.max(leastBytes, PAGE.timesWritten * this.#bytesSincePage);
     let isDone = false;
     while (!isDone && this.#block.bytes < pageBytes) isDone = records.next().done === true;
     this.flush();
@@ -229,7 +290,9 @@ export class Journal implements ChangeLog {
     assert(this.#parts.segments.isOpen, "a journal that has failed is not complete");
     this.#compaction = "written";
     this.#isComplete = true;
+    this.#wasComplete = true;
     this.#failure = undefined;
+    this.#endOpening();
     this.#after("sync", 0, () => void this.#sync());
   }
 
@@ -283,12 +346,14 @@ export class Journal implements ChangeLog {
   #fail(cause: string): void {
     if (this.#isClosed) return;
     const isNews = this.#failure === undefined;
-    this.#failure = `cannot be written (${cause}). The store goes on in memory, where a crash of all members would lose it: free or repair the disk`;
+    this.#failure = `cannot be written (${cause}). The store goes on in memory, where a crash of all members would lose its later writes: free or repair the disk`;
     if (isNews) this.#parts.onFailed(this.#failure);
     if (this.#block.bytes > 0) this.#block.take();
     this.#parts.segments.close();
     this.#compaction = undefined;
     this.#cancel("page");
+    if (this.#onWritten !== undefined) this.#abandon();
+    this.#endOpening();
     this.#retries += 1;
     this.#after("retry", backoffMs(this.#retries, RETRY_BACKOFF), () => void this.open());
     this.#releaseAll();
@@ -310,7 +375,7 @@ export class Journal implements ChangeLog {
       this.#timers.delete(timer);
       call();
     };
-    this.#timers.set(timer, this.#parts.folder.clock.setTimer(onTime, delayMs));
+    this.#timers.set(timer, this.#parts.clock.setTimer(onTime, delayMs));
   }
 
   /** Returns true if the timer was running. */

@@ -1,14 +1,18 @@
 // The copies that a member reads from its disk, before it lists them.
 
+import { mergeInto } from "../core/backup/local-copies.js";
 import type { Usage } from "../core/copy/copy.js";
 import { Copy } from "../core/copy/copy.js";
 import { HARMLESS_BYTES } from "../core/memory/memory-guard.js";
 import type { ChangeLog } from "../core/model/change-log.js";
+import { shift } from "../core/model/store-frames.js";
 
 /** The copies of one store. */
 export class LoadedCopies {
   readonly all = new Map<number, Copy>();
   readonly shardCount: number;
+  /** The copies that the journal has gone on without, until a whole one replaces them. */
+  readonly #old = new Map<number, Copy>();
   #isRead = false;
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
@@ -39,6 +43,47 @@ export class LoadedCopies {
   discard(shard: number): void {
     this.all.get(shard)?.discard();
     this.all.delete(shard);
+  }
+
+  /** Later changes of the shard begin a new copy. */
+  setAsOld(shard: number, now: number): void {
+    const [old, copy] = [this.#old.get(shard), this.all.get(shard)];
+    if (copy === undefined) return;
+    this.all.delete(shard);
+    copy.versions.markOld();
+    if (old === undefined) return void this.#old.set(shard, copy);
+    copy.onLoaded();
+    mergeInto(old, copy, now);
+  }
+
+  /** Without a shard, all old copies. */
+  dropOld(shard?: number): void {
+    for (const each of shard === undefined ? this.#old.keys() : [shard]) {
+      this.#old.get(each)?.discard();
+      this.#old.delete(each);
+    }
+  }
+
+  /** Makes the old copies count again, with the changes that followed them. Returns true if there were any. */
+  reviveOld(now: number): boolean {
+    const hasOld = this.#old.size > 0;
+    for (const [shard, old] of this.#old) {
+      this.setAsOld(shard, now);
+      this.all.set(shard, old);
+    }
+    this.#old.clear();
+    return hasOld;
+  }
+
+  shiftExpiries(byMs: number): void {
+    for (const copy of this.all.values()) {
+      for (const key of copy.records.keys()) {
+        const record = copy.records.get(key);
+        if (record === undefined) continue;
+        shift(record, byMs);
+        copy.put(record);
+      }
+    }
   }
 
   logTo(log: ChangeLog): void {

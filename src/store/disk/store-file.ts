@@ -58,20 +58,33 @@ export async function mergeStoreFile(
   const content = unsealed(FORMAT, file);
   if (typeof content === "string") throw new Error(content);
   let merge: Merge | undefined;
+  let isOutdated = false;
   for (const page of pagesIn(content, copies.shardCount)) {
     const copy = copies.of(page.shard);
     const now = clock.now();
-    const isInJournal = copy.versions.isComplete && copy.hasDigest(page.summary.digest);
-    if (page.isFirst) merge = isInJournal ? undefined : new Merge(copy, page.summary);
-    shiftFrame(page, clockAt(now) - Math.floor(clock.wallClockMs()));
+    if (page.isFirst) {
+      const isCurrent = copy.versions.isComplete && !copy.versions.isOld;
+      const summary = { ...page.summary, isRecovered: true };
+      merge = isCurrent && copy.hasDigest(summary.digest) ? undefined : new Merge(copy, summary);
+      isOutdated ||= isCurrent && merge !== undefined && copy.highestStamp > summary.highestStamp;
+    }
+    // If the clock has been set back, the time offline was still not negative.
+    shiftFrame(page, clockAt(now) - Math.max(page.clockMs, Math.floor(clock.wallClockMs())));
     merge?.add(page, now);
     copy.log?.flush();
     await clock.nextTurn?.();
   }
+  if (isOutdated)
+    throw new Error(
+      "is older than the journal, whose changes stand: to restore a backup, empty the directory first",
+    );
 }
 
 /** Throws if the content is malformed. */
-export function* pagesIn(content: Uint8Array, shardCount: number): Generator<Page> {
+export function* pagesIn(
+  content: Uint8Array,
+  shardCount: number,
+): Generator<Page & { clockMs: number }> {
   const reader = new ByteReader(content);
   while (reader.position < content.length) {
     if (reader.number() !== STORE_TAG) throw new Error("has an unknown field");

@@ -1,16 +1,10 @@
-// The part of a data directory that belongs to stores: the names of their files, and the id of the directory.
+// The part of a data directory that belongs to stores: their files, and the id of the directory.
 
-import { createHash } from "node:crypto";
 import type { Clock } from "../../base/clock.js";
 import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
-
-/**
- * Earlier releases take this name for a temporary file, and remove it at their start. So a journal with another id has
- * missed the writes of such a release.
- */
-export const DIRECTORY_ID_NAME = "snapshot.json.directory-id";
+import { DIRECTORY_ID_NAME, isSegment, stemOf } from "./file-names.js";
 
 /** The files of one store. */
 export interface StoreFileNames {
@@ -38,10 +32,8 @@ export class StoreFolder {
     this.#newId = () => environment.uniqueId();
   }
 
-  /** A hash, because a name may hold any text. A start under another cluster name leaves the files alone. */
   stemOf(store: string): string {
-    const hash = createHash("sha256").update(JSON.stringify([this.#cluster, store]));
-    return `store-${hash.digest("hex").slice(0, 16)}`;
+    return stemOf(this.#cluster, store);
   }
 
   /** Rejects if the directory exists, and cannot be read. */
@@ -50,9 +42,7 @@ export class StoreFolder {
     const names = (await this.disk.list().catch(unlessMissing)) ?? [];
     return {
       saved: names.find((name) => name === `${stem}.bin`),
-      segments: names
-        .filter((name) => name.startsWith(stem) && /\.\d+\.journal$/.test(name))
-        .sort(),
+      segments: names.filter((name) => name.startsWith(stem) && isSegment(name)).sort(),
     };
   }
 
@@ -71,6 +61,11 @@ export class StoreFolder {
         throw error;
       });
     return this.#idSaved;
+  }
+
+  /** The next {@link saveId} writes the file again. */
+  onIdRemoved(): void {
+    this.#idSaved = undefined;
   }
 
   /** Returns where the file is now. */

@@ -3,6 +3,7 @@
 // Invariant (the fence): a copy takes writes only from the holder that adopted it last, and a holder merges a copy
 // before it serves. So a write of an earlier holder is either in that merge, or is refused and never acknowledged.
 
+import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
@@ -25,6 +26,9 @@ import type {
 import { clockAt } from "../model/store-frames.js";
 import { ITEM_BYTES, type StoreRecord } from "../model/store-record.js";
 import { BackupFeed } from "./backup-feed.js";
+
+/** Clocks that differ by less count as equal. */
+const SAME_CLOCK_MS = 5_000;
 
 /** A copy, and whose it is. */
 export interface LocalCopy {
@@ -53,16 +57,35 @@ type Context = Pick<
   | "usage"
   | "shortage"
   | "missing"
+  | "wallClockMs"
 >;
+
+/** Merges two copies of this member, and discards the second. */
+export function mergeInto(copy: Copy, other: Copy, now: number): void {
+  const { summary } = other;
+  const merge = new Merge(copy, summary);
+  const source = { kind: "page", copy: other, summary: () => summary } as const;
+  for (const page of pagesOf(source, { ms: clockAt(now) })) merge.add(page, now);
+  other.discard();
+}
 
 /** The copies of one store at this member. */
 export class LocalCopies {
   readonly all = new Map<number, LocalCopy>();
   log: ChangeLog | undefined;
   readonly #context: Context;
+  /** While copies from the disk wait for their merge: the clock that gave them their lifetimes. */
+  #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
 
   constructor(context: Context) {
     this.#context = context;
+  }
+
+  /** False while this member leaves, drains or is cordoned. */
+  get takesWork(): boolean {
+    const { directory, mesh } = this.#context;
+    const { address } = mesh.membership;
+    return directory.holders.has(address) && Boolean(directory.candidates.get(address)?.weight);
   }
 
   of(shard: number): LocalCopy {
@@ -77,16 +100,35 @@ export class LocalCopies {
   /** Lists a copy from the disk. One that this member has inherited is merged into it. */
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
-    if (inherited !== undefined) {
-      const { summary } = inherited.copy;
-      const merge = new Merge(copy, summary);
-      const source = { kind: "page", copy: inherited.copy, summary: () => summary } as const;
-      for (const page of pagesOf(source, { ms: clockAt(now) })) merge.add(page, now);
-      inherited.copy.discard();
-    }
+    if (inherited !== undefined) mergeInto(copy, inherited.copy, now);
     const local = this.#add(copy);
     local.listed = inherited?.listed;
     this.#disown(local, now);
+  }
+
+  /** To be called when the files are read, by the present time of day. */
+  onLoading(now: number): void {
+    const offsetMs = this.#context.wallClockMs() - GENERATION_EPOCH_MS - now;
+    this.#loadClock = { offsetMs, isWrong: false };
+  }
+
+  /** Loaded copies take their lifetimes from others if their clock has been set since, or is not that of most members. */
+  checkClock(now: number): void {
+    const clock = this.#loadClock;
+    if (clock === undefined || this.all.size === 0) return;
+    const loaded = [...this.all.values()].filter(({ copy }) => copy.isRecovered);
+    if (loaded.length === 0) this.#loadClock = undefined;
+    const { mesh, wallClockMs } = this.#context;
+    const times = [mesh.membership.commonMs(now), wallClockMs() - GENERATION_EPOCH_MS];
+    const isWrong = times.some((ms) => Math.abs(clock.offsetMs + now - ms) > SAME_CLOCK_MS);
+    if (isWrong === clock.isWrong) return;
+    clock.isWrong = isWrong;
+    for (const local of loaded) {
+      if (isWrong) local.copy.onClockStepped();
+      else local.copy.onExpiriesChecked();
+      // Its holder must ask for its summary again.
+      if (!local.copy.isHeld) this.#disown(local, now);
+    }
   }
 
   /** Takes in a page of a copy that no holder takes. */
@@ -176,7 +218,8 @@ export class LocalCopies {
   onResync(channel: Channel, page: PageFrame, now: number): void {
     const local = this.#adopted(channel, page);
     if (local === undefined) return;
-    if (this.#refuses(channel, local, page.records.length > 0)) return this.#refuse(local);
+    const needsRoom = page.records.length > 0 || page.packed !== undefined;
+    if (this.#refuses(channel, local, needsRoom)) return this.#refuse(local);
     local.isCurrent = local.feed.onPage(page, now);
     this.announce(local, now);
   }

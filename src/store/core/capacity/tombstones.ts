@@ -2,7 +2,7 @@
 // can have such a change.
 //
 // Invariant: while a copy is missing, each shard keeps its latest deletes, however old they are and however full the
-// store is. A shard that does not serve forgets nothing.
+// store is. With journals that is always, because any disk may have a copy. A shard that does not serve forgets nothing.
 
 import type { Channel } from "../cluster/channel.js";
 import { DAY_MS } from "../cluster/missing-holders.js";
@@ -22,7 +22,7 @@ export interface OpenShard {
   readonly replicas: { readonly isServing: boolean; readonly isSettled: boolean } | undefined;
 }
 
-type Context = Pick<StoreContext, "shardCount" | "isPaused" | "missing">;
+type Context = Pick<StoreContext, "shardCount" | "isPaused" | "missing" | "directory">;
 
 /** The tombstones of one holder. Each method that forgets returns how many it has forgotten. */
 export class Tombstones {
@@ -40,8 +40,10 @@ export class Tombstones {
   /** The bytes of the deletes that do not yield to values. */
   reservedBytesOf(shard: OpenShard, now: number): number {
     const bytes = shard.copy.records.bytesOf("deleted");
-    if (bytes === 0 || this.#missingForMs(shard, now) === Infinity) return 0;
-    return Math.min(bytes, this.#shardReserveBytes);
+    if (bytes === 0) return 0;
+    const mayCopyReturn =
+      this.#context.directory.journals.size > 0 || this.#missingForMs(shard, now) !== Infinity;
+    return mayCopyReturn ? Math.min(bytes, this.#shardReserveBytes) : 0;
   }
 
   /** Forgets the tombstones that are no longer needed. */

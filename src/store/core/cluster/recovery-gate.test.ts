@@ -34,6 +34,8 @@ class Member {
     this.#journals = new Map(otherIds.map((id) => [`host-${id}`, JSON.stringify(fields(id))]));
     const membership = {
       address: "self",
+      generation: () => 1,
+      generationOf: () => 0,
       statusOf: (address: string) => this.#statuses.get(address),
       wallMs: (now: number) => WALL_MS + now,
     };

@@ -8,7 +8,7 @@ import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Copy } from "../copy/copy.js";
 import type { Gate, StoreContext, Verdict } from "./store-context.js";
-import { stampAt } from "./store-context.js";
+import { newId, stampAt } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
 const DEFAULT_RECOVERY_MS = 10_000;
@@ -39,6 +39,8 @@ type Context = Pick<
 
 /** The gate of one store at one member. */
 export class RecoveryGate implements Gate {
+  /** The id that this journal has taken because another had the same. */
+  drawnId: number | undefined;
   readonly #roster = new Set<number>();
   /** The roster of the last run, until this member has listed its copies. */
   #restored: readonly number[] = [];
@@ -133,6 +135,7 @@ export class RecoveryGate implements Gate {
     if (!this.#isDue && now < this.#waitEndsAtMs) return false;
     this.#isDue = false;
     const before = { roster: [...this.#roster].join(), inputs: this.#inputsOfVerdict };
+    const hasNewId = this.#replaceDuplicateId();
     const others = [...this.#others.values()];
     const present = new Set([this.#ownId ?? 0, ...others.map(({ id }) => id)]);
     for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
@@ -148,7 +151,23 @@ export class RecoveryGate implements Gate {
     this.#context.timers.set("recovery", this.#waitEndsAtMs);
     this.#announce(own, now);
     if (this.#inputsOfVerdict !== before.inputs) this.#onChanged();
-    return [...this.#roster].join() !== before.roster;
+    return hasNewId || [...this.#roster].join() !== before.roster;
+  }
+
+  /** Cloned directories share an id. The later process keeps it, because the other may be its own dead predecessor. */
+  #replaceDuplicateId(): boolean {
+    const { membership } = this.#context.mesh;
+    const isLater = (address: string): boolean => {
+      const leadMs = membership.generationOf(address) - membership.generation();
+      return leadMs === 0 ? address > membership.address : leadMs > 0;
+    };
+    const isTaken = [...this.#others].some(
+      ([address, { id }]) => id !== 0 && id === this.#ownId && isLater(address),
+    );
+    if (!isTaken) return false;
+    this.drawnId = newId(this.#context);
+    this.#ownId = this.drawnId;
+    return true;
   }
 
   get #waitEndsAtMs(): number {

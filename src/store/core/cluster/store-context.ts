@@ -9,6 +9,7 @@ import type { Timers } from "../model/timers.js";
 import type { Channel } from "./channel.js";
 import type { MissingHolders } from "./missing-holders.js";
 import type { Silence } from "./silence.js";
+import type { StampClock } from "./stamp-clock.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 /** The options of a store at this member. An heir has the defaults, until its application opens the store. */
@@ -73,6 +74,7 @@ export interface StoreContext extends StoreHost {
   readonly usage: Usage;
   readonly shortage: GuardedStore;
   readonly gate: Gate;
+  readonly stamps: StampClock;
   readonly missing: MissingHolders;
   /** The channel over the present link to a member, if there is one. */
   channelTo(address: string): Channel | undefined;

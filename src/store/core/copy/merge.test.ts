@@ -38,12 +38,12 @@ function recordsIn({ records }: Copy): StoreRecord[] {
 function merged(own: Side, { records = [], ...fields }: Side) {
   const copy = copyOf(own);
   const merge = new Merge(copy, summary(fields));
-  merge.add(page({ records, isLast: true }), 0);
+  merge.add(page({ summary: summary({ digest: 1, ...fields }), records, isLast: true }), 0);
   return { copy, merge, records: recordsIn(copy) };
 }
 
 /** The result must not depend on which copy merges the other. */
-function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], doubtedKeys = 0): void {
+function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {}): void {
   for (const [own, other] of [
     [a, b],
     [b, a],
@@ -51,7 +51,10 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], doubtedKeys 
     const { merge, records } = merged(own, other);
     const hasChanged = JSON.stringify(own.records ?? []) !== JSON.stringify(expected);
     expect(records).toEqual(expected);
-    expect(merge).toMatchObject({ doubtedKeys, hasChanged });
+    expect(merge).toMatchObject({
+      losses: { doubted: 0, tooOld: 0, undone: 0, ...losses },
+      hasChanged,
+    });
   }
 }
 
@@ -67,7 +70,7 @@ describe("a record that one copy lacks", () => {
   });
 
   test("goes, and counts as doubted, if a missed and forgotten delete may have been its own", () => {
-    expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], 1);
+    expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
   test("stays if it is later than that delete", () => {
@@ -113,16 +116,56 @@ describe("of two versions of a key", () => {
   });
 
   test("a value from an older copy refutes a guess that the key was absent", () => {
-    expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early]);
+    expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
+      undone: 1,
+    });
   });
 
   test.each([
-    ["a value from a copy of the same age", { records: [early], since: 5 }],
-    ["a tombstone", { records: [record(10, { kind: "deleted" })] }],
-    ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }],
-  ])("a guess prevails over %s", (_, other) => {
-    expectEitherWay(other, { records: [guess], since: 5 }, [guess]);
+    ["a value from a copy of the same age", { records: [early], since: 5 }, 0],
+    ["a tombstone", { records: [record(10, { kind: "deleted" })] }, 0],
+    ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }, 1],
+  ])("a guess prevails over %s", (_, other, undone) => {
+    expectEitherWay(other, { records: [guess], since: 5 }, [guess], { undone });
   });
+});
+
+describe("a write to an old value, in a copy that has forked at stamp 11", () => {
+  const fork = mark(11, 11);
+  const guess = record(50, { term: 3, guessedSince: 11 });
+  const forked = { records: [guess], marks: [mark(1, 10), fork] };
+
+  test.each([
+    ["a missed write", { records: [record(20)] }],
+    ["a missed delete", { records: [record(20, { kind: "deleted" })] }],
+    ["a later fork", { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] }],
+  ])("yields to %s", (_, other) => {
+    expectEitherWay(forked, other, other.records, { undone: 1 });
+  });
+
+  test("yields to a missed delete that is forgotten", () => {
+    expectEitherWay(forked, { marks: [mark(1, 20, 20)] }, [], { doubted: 1 });
+  });
+
+  test.each([
+    ["a missed touch", { records: [record(10, { touched: 20 })] }],
+    ["a missed write that has expired", { records: [record(20, { kind: "expired" })] }],
+    ["a write of the same fork", { records: [record(20)], marks: [fork] }],
+    ["a write of a copy that opened empty", { records: [record(20)], since: 15 }],
+  ])("prevails over %s", (_, other) => {
+    expectEitherWay(forked, other, [guess]);
+  });
+});
+
+test.each([
+  ["goes if it comes from a disk", { isRecovered: true }, {}, 1],
+  ["goes if it precedes its copy's fork", { marks: [mark(11, 11)] }, {}, 1],
+  ["stays if its copy has kept running", {}, {}, 0],
+  ["stays if the shard was lost since", { isRecovered: true }, { since: 15 }, 0],
+])("a value whose term the other copy may have dropped %s", (_, own, other, tooOld) => {
+  const records = [record(10)];
+  const expected = tooOld > 0 ? [] : records;
+  expectEitherWay({ records, ...own }, { foldedUntil: 20, ...other }, expected, { tooOld });
 });
 
 describe("a clear", () => {

@@ -1,7 +1,7 @@
 // Merges another copy into this member's, page by page. The other copy does not change meanwhile.
 //
-// Invariant: a copy's lack of a record removes it only if that copy has seen it, or has forgotten a later delete that
-// the other has missed. The version vector grows only with the last page, so a merge that breaks off proves nothing.
+// Invariant: a copy's lack of a record removes it only if that copy has seen it, or if the removal is counted as
+// a loss. The version vector grows only with the last page, so a merge that breaks off proves nothing.
 
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Receipt, Summary } from "../model/store-frames.js";
@@ -9,26 +9,34 @@ import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { asOf, compareVersions, prefixIn, sizeOf } from "../model/store-record.js";
 import type { Copy } from "./copy.js";
+import type { Side } from "./precedence.js";
+import { fateOf, sidesOf, winnerOf } from "./precedence.js";
 import { sizeOfReceipt } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 
 /** Expiries differ this much only by the time that records take to arrive. */
 const SAME_EXPIRY_MS = 100;
+const DISPUTED_EXPIRY_MS = 60_000;
 
-/** A record, and the version vector of the copy that has it. */
-interface Side {
-  readonly record: StoreRecord;
-  readonly versions: VersionVector;
+/** The keys that a merge has dropped or changed without proof that this was right. */
+export interface MergeLosses {
+  /** A forgotten delete may have been theirs. */
+  doubted: number;
+  /** They come from an old copy, and the other no longer remembers their terms. */
+  tooOld: number;
+  /** Their latest write was a guess, which the other copy refutes. */
+  undone: number;
+  /** Two disks disagree on their lifetimes. */
+  disputed: number;
 }
 
 /** One merge. */
 export class Merge {
   /** Whether a record of the copy has changed. */
   hasChanged = false;
-  /** The values that were dropped only because a forgotten delete may have been theirs. */
-  doubtedKeys = 0;
+  readonly losses: MergeLosses = { doubted: 0, tooOld: 0, undone: 0, disputed: 0 };
   readonly #copy: Copy;
-  readonly #summary: Summary;
+  #summary: Summary;
   readonly #source: VersionVector;
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
@@ -42,7 +50,9 @@ export class Merge {
     this.#source = VersionVector.from(summary);
   }
 
-  add({ records, receipts, isLast }: Page, now: number): void {
+  add({ summary, records, receipts, isLast }: Page, now: number): void {
+    // The answer to an adoption may lack the digest for another reason.
+    this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
     const bytesBefore = held.bytes;
@@ -61,25 +71,30 @@ export class Merge {
     if (isLast) this.#finish(clockAt(now));
   }
 
+  get #hasBetterLifetimes(): boolean {
+    return trustIn(this.#summary) > trustIn(this.#copy);
+  }
+
   #isKnown(record: StoreRecord): boolean {
     const own = this.#copy.records.get(record.key);
     if (own === undefined || compareVersions(own, record) !== 0) return false;
     this.#sharedKeys.add(record.key);
-    const { isDoubtful, isRecovered } = this.#copy;
-    const hasBetterClock = isDoubtful || (isRecovered && !this.#summary.isRecovered);
-    if (hasBetterClock && Math.abs(own.expiresAtMs - record.expiresAtMs) > SAME_EXPIRY_MS)
-      this.#copy.put(record);
+    const differenceMs = Math.abs(own.expiresAtMs - record.expiresAtMs);
+    if (differenceMs > SAME_EXPIRY_MS && this.#hasBetterLifetimes) this.#copy.put(record);
+    const areFromDisks = this.#copy.isRecovered && this.#summary.isRecovered;
+    const areValues = own.kind === "value" && record.kind === "value";
+    if (areFromDisks && areValues && differenceMs > DISPUTED_EXPIRY_MS) this.losses.disputed += 1;
     return true;
   }
 
   #takeHeldBack(now: number): void {
     const copy = this.#copy;
     const { records, receipts } = this.#heldBack;
-    const missedDelete = copy.versions.latestDeleteMissedBy(this.#source);
+    const sides = this.#sides();
     this.#heldBack = nothingHeldBack();
     for (const each of records) {
-      const record = asOf(each, clockAt(now));
-      if (!this.#isWanted(record, missedDelete, clockAt(now))) continue;
+      const record = this.#summary.isRecovered ? each : asOf(each, clockAt(now));
+      if (!this.#isWanted(record, sides, clockAt(now))) continue;
       copy.put(record);
       this.#sharedKeys.add(record.key);
       this.hasChanged = true;
@@ -88,38 +103,46 @@ export class Merge {
     copy.receipts.merge(receipts, now);
   }
 
-  #isWanted(record: StoreRecord, missedDelete: number, clockMs: number): boolean {
-    const { records, versions } = this.#copy;
-    const own = records.get(record.key, clockMs);
-    if (own !== undefined) this.#sharedKeys.add(record.key);
-    if (records.isCleared(record)) return false;
-    if (own === undefined || records.isCleared(own))
-      return this.#survivesLack(record, versions, missedDelete);
-    return prevails({ record, versions: this.#source }, { record: own, versions });
+  #sides(): [own: Side, source: Side] {
+    return sidesOf(this.#copy, { versions: this.#source, isRecovered: this.#summary.isRecovered });
   }
 
-  /** Whether a record stays although the copy with that version vector lacks its key. */
-  #survivesLack(record: StoreRecord, lacking: VersionVector, missedDelete: number): boolean {
-    if (lacking.hasDropped(record)) return false;
-    if (record.kind !== "value" || record.stamp > missedDelete) return true;
-    this.doubtedKeys += 1;
-    return false;
+  #isWanted(stored: StoreRecord, [ownSide, sourceSide]: [Side, Side], clockMs: number): boolean {
+    const { records } = this.#copy;
+    const record = asOf(stored, clockMs);
+    const own = records.get(record.key, clockMs);
+    if (own !== undefined) this.#sharedKeys.add(record.key);
+    if (records.isCleared(stored)) return false;
+    if (own === undefined || records.isCleared(own))
+      return this.#survivesLack(record, sourceSide, ownSide);
+    const winner = winnerOf({ record, side: sourceSide }, { record: own, side: ownSide });
+    if (winner.undoesGuess) this.losses.undone += 1;
+    return winner.record === record;
+  }
+
+  #survivesLack(record: StoreRecord, having: Side, lacking: Side): boolean {
+    const fate = fateOf({ record, side: having }, lacking);
+    if (fate === "doubted" || fate === "tooOld") this.losses[fate] += 1;
+    return fate === "kept";
   }
 
   #finish(clockMs: number): void {
     const copy = this.#copy;
-    const missedDelete = this.#source.latestDeleteMissedBy(copy.versions);
+    const sides = this.#sides();
     for (const key of copy.records.keys()) {
       const isShared = this.#sharedKeys.has(key);
       if (isShared && !this.#hasNewClear) continue;
       const own = copy.records.get(key, clockMs) as StoreRecord;
       const isCleared = copy.records.isCleared(own);
-      if (!isCleared && (isShared || this.#survivesLack(own, this.#source, missedDelete))) continue;
+      if (!isCleared && (isShared || this.#survivesLack(own, ...sides))) continue;
       copy.remove(own);
       this.hasChanged = true;
     }
+    if (this.#hasBetterLifetimes || !copy.versions.isComplete) {
+      if (this.#summary.digest === 0) copy.onClockStepped();
+      else copy.onExpiriesChecked();
+    }
     copy.absorb(this.#summary);
-    copy.onExpiriesChecked();
   }
 }
 
@@ -127,16 +150,7 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
   return { records: [], receipts: [], bytes: 0 };
 }
 
-/** Of two versions of a key, exactly one prevails, whichever copy merges the other. */
-function prevails(a: Side, b: Side): boolean {
-  const hasReplaced = a.versions.hasSeen(b.record);
-  if (hasReplaced !== b.versions.hasSeen(a.record)) return hasReplaced;
-  if (refutesGuess(a, b) !== refutesGuess(b, a)) return refutesGuess(a, b);
-  return compareVersions(a.record, b.record) > 0;
-}
-
-/** A copy that opened empty only guessed that a key was absent. A value from an older copy shows that it was not. */
-function refutesGuess({ record, versions }: Side, { record: guess }: Side): boolean {
-  const isFromOlderCopy = (record.guessedSince || versions.since) < guess.guessedSince;
-  return record.kind === "value" && isFromOlderCopy;
+/** Ranks the lifetimes of a copy. A doubtful one has no digest, and one from a disk depends on the time of day. */
+function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
+  return 2 * Number(!isRecovered) + Number(digest !== 0);
 }

@@ -11,6 +11,7 @@ import type { Answer, Call } from "../model/store-frames.js";
 import { clockAt, FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { keyOfPrefix, lastChangeOf, sizeOf, TOMBSTONE_MS } from "../model/store-record.js";
+import type { VersionVector } from "./version-vector.js";
 
 /** The first byte of a value in JSON. */
 export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
@@ -20,8 +21,7 @@ const UNNOTICED_GAIN_MS = 3_000;
 /** A shard with the writes that are not acknowledged yet. */
 export interface ShardView {
   readonly term: number;
-  /** The stamp at which the copy opened empty. */
-  readonly since: number;
+  readonly versions: VersionVector;
   read(key: string, clockMs: number): StoreRecord | undefined;
   keys(): string[];
   nextStamp(now: number): number;
@@ -181,7 +181,6 @@ function put(
   if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))
     return unchanged(answerOf(id, "full"));
   const reliesOnOld = name === "increment" || ifVersion !== undefined;
-  const isGuess = reliesOnOld && (found === undefined || found.guessedSince !== 0);
   const record: StoreRecord = {
     kind: "value",
     shard,
@@ -190,12 +189,25 @@ function put(
     touched: 0,
     used: 0,
     term: view.term,
-    guessedSince: isGuess ? view.since : 0,
+    guessedSince: guessOf(found, reliesOnOld, view.versions),
     value,
     expiresAtMs,
   };
   const answer = answerOf(id, "done", name === "increment" ? record : undefined);
   return { answer, records: [record] };
+}
+
+/** Even a plain write to a value from before a fork is a guess: a saved session must not undo a logout that was missed. */
+function guessOf(
+  found: StoreRecord | undefined,
+  reliesOnOld: boolean,
+  versions: VersionVector,
+): number {
+  const { latestFork, since } = versions;
+  const isUnchecked = found === undefined || found.stamp < latestFork;
+  if (found?.kind === "value" && isUnchecked) return latestFork;
+  if (found?.kind === "value" && versions.isFork(found.guessedSince)) return found.guessedSince;
+  return reliesOnOld && (isUnchecked || found.guessedSince !== 0) ? since : 0;
 }
 
 /** The tombstone of the prefix stops the keys that only other copies have. */

@@ -14,6 +14,7 @@ test("a new vector knows nothing, and learns nothing from a copy that was never 
     since: 0,
     floor: 0,
     wasLost: false,
+    isOld: false,
     foldedUntil: 0,
     marks: [],
   });
@@ -72,6 +73,7 @@ test("two vectors combine to the older origin and the higher marks, in either or
     expect(versions.summary).toEqual({
       ...older,
       isComplete: true,
+      isOld: false,
       floor: 3,
       marks: [mark(1, 9, 6)],
     });

@@ -1,6 +1,9 @@
 // What one copy has seen, which tells a record that it has dropped from one that it never had. This is the
 // observed-remove rule of dotted version vectors. A term is a run of changes by one holder, without a rollback.
 //
+// A copy that serves although it may have missed changes begins a fork. Its mark is that of a term without changes,
+// whose number is its own stamp. So every release passes it on, and the copies that lack it are not part of the fork.
+//
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
 import { assert } from "../../../base/core/assert.js";
@@ -29,6 +32,8 @@ export class VersionVector {
   #floor = 0;
   /** Terms that ended until this stamp may have been dropped from the table. */
   #foldedUntil = 0;
+  /** The stamp of its latest fork, or 0. */
+  latestFork = 0;
   /** By term. */
   readonly #marks = new Map<number, Mark>();
 
@@ -55,7 +60,8 @@ export class VersionVector {
   }
 
   /** Whether this copy has had every change that the other's marks cover. */
-  includes({ isComplete, since, marks }: VectorSummary): boolean {
+  includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
+    if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
     return marks.every(({ term, seen }) => seen <= this.#seenOf(term));
   }
@@ -81,6 +87,33 @@ export class VersionVector {
     return latest;
   }
 
+  /** Whether the record is from before the terms that this copy remembers. It has probably seen it, but cannot tell. */
+  hasFolded(record: RecordVersion): boolean {
+    if (record.term === NO_TERM || this.#marks.has(record.term)) return false;
+    return record.stamp > this.since && lastChangeOf(record) <= this.#foldedUntil;
+  }
+
+  isFork(stamp: number): boolean {
+    return stamp !== 0 && this.#seenOf(stamp) === stamp;
+  }
+
+  /** The stamp from which this copy has gone on without changes that the other may have; Infinity if it has not. */
+  forkFrom(other: VersionVector): number {
+    const fork = this.#firstForkUnknownTo(other);
+    const isOtherBetter = other.since <= this.since && other.#firstForkUnknownTo(this) > fork;
+    return isOtherBetter ? fork : Infinity;
+  }
+
+  /** The stamp must be just above those of the copy, so that the fork of an older copy has a lower one. */
+  beginFork(stamp: number): void {
+    this.isOld = false;
+    this.see(stamp, stamp);
+  }
+
+  markOld(): void {
+    this.isOld = this.isComplete;
+  }
+
   beginEmpty(since: number, wasLost: boolean): void {
     this.isComplete = true;
     this.since = since;
@@ -90,6 +123,7 @@ export class VersionVector {
   /** The copy must have had every earlier change of the term. */
   see(term: number, stamp: number): void {
     if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
+    if (term === stamp) this.latestFork = Math.max(this.latestFork, stamp);
   }
 
   raiseFloor(stamp: number): void {
@@ -105,6 +139,7 @@ export class VersionVector {
   /** To be called once this copy has merged all records of the other. */
   absorb(other: VectorSummary): void {
     if (!other.isComplete) return;
+    this.isOld = other.isOld && (this.isOld || !this.isComplete);
     if (other.since < this.since) this.beginEmpty(other.since, other.wasLost);
     this.raiseFloor(other.floor);
     this.#foldedUntil = Math.max(this.#foldedUntil, other.foldedUntil);
@@ -120,6 +155,11 @@ export class VersionVector {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
     const used = new Set(Array.from(values, ({ term }) => term));
     for (const mark of this.#oldMarks()) if (!used.has(mark.term)) this.#drop(mark);
+  }
+
+  #firstForkUnknownTo(other: VersionVector): number {
+    const terms = [...this.#marks.keys()];
+    return Math.min(...terms.filter((term) => this.isFork(term) && !other.isFork(term)));
   }
 
   #seenOf(term: number): number {
@@ -146,6 +186,7 @@ export class VersionVector {
 
   #drop(mark: Mark): void {
     this.#marks.delete(mark.term);
+    if (mark.term === this.latestFork) this.latestFork = 0;
     this.#foldedUntil = Math.max(this.#foldedUntil, endOf(mark));
   }
 }

@@ -275,9 +275,9 @@ export class Holder implements Waiter {
         this.readers.revokeShard(shard, changedAtMs);
         jobs.tokens.clear();
       },
-      onMerged: ({ doubtedKeys }) => {
+      onMerged: ({ losses }) => {
         this.eviction.onKeysAdded(held);
-        this.losses.onKeysDoubted(doubtedKeys);
+        this.losses.onMerged(losses);
       },
       onTakenOver: () => {
         this.takeovers += 1;

@@ -1,12 +1,35 @@
 // Counts and reports what a holder could not recover.
 //
-// Invariant: a shard that opens empty although this member has seen a whole copy of it is reported.
+// Invariant: a shard is reported if it opens empty although this member has seen a whole copy of it, or opens with a
+// copy that may have missed changes.
 
 import type { StoreContext } from "../cluster/store-context.js";
-import { stampAt } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
+import type { MergeLosses } from "../copy/merge.js";
 
-type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "report" | "missing">;
+type Context = Pick<StoreContext, "directory" | "shardCount" | "report" | "missing" | "stamps">;
+
+/** Each text follows a number of shards. */
+const SHARD_LOSSES = {
+  empty:
+    "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
+  unsure:
+    "opened at this member although members with a journal have not returned, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer",
+  old: "opened at this member from old copies, so keys may be missing or old. If some data directory has later copies, start a member with it",
+};
+/** Each text follows a number of keys. */
+const KEY_LOSSES: Record<keyof MergeLosses, string> = {
+  doubted:
+    "were dropped after a long split, because the other side may have deleted them and had no room or time left to remember. Heal splits within a day, and keep the store from filling up",
+  tooOld:
+    "of a returning data directory were dropped, because it is too old to tell whether they have been deleted since. Empty such a directory before you use it again",
+  undone:
+    "lost their latest writes, which were made without a copy that has now returned with other changes to them. Start all members together, and empty the data directories that are no longer wanted",
+  disputed:
+    "may expire too early or too late, because two members have started with different clocks, and no third decides. Set the clocks before the members start",
+};
+
+type Loss = keyof typeof SHARD_LOSSES | keyof MergeLosses;
 
 /** The losses at one holder. */
 export class Losses {
@@ -15,7 +38,7 @@ export class Losses {
   readonly #context: Context;
   /** The shards of which this member has seen a whole copy. */
   readonly #existing = new Set<number>();
-  #unreported = { shards: 0, keys: 0, unsure: 0 };
+  readonly #unreported = new Map<string, number>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -28,46 +51,62 @@ export class Losses {
     if (copies.some(({ state }) => state !== "partial")) this.#existing.add(shard);
   }
 
-  beginEmpty(copy: Copy, now: number): void {
-    const wasLost = this.#existing.has(copy.shard);
-    copy.raiseStamp(stampAt(this.#context, now));
-    copy.versions.beginEmpty(copy.highestStamp, wasLost);
+  /** The holder has merged all copies that it can get. `isUnsure`: members with a journal have not returned. */
+  onServing(copy: Copy, isUnsure: boolean, now: number): void {
+    const { isComplete, isOld } = copy.versions;
+    this.#context.stamps.see(copy.highestStamp, now);
+    if (!isComplete) return this.#beginEmpty(copy, now);
+    if (!isUnsure && !isOld) return;
+    if (!isUnsure) this.#onCopyMissing("old", now);
+    copy.raiseStamp(copy.highestStamp + 1);
+    copy.versions.beginFork(copy.highestStamp);
     copy.logSummary();
-    if (!wasLost) return;
-    this.shards += 1;
-    this.#unreported.shards += 1;
   }
 
-  /** The shard serves although members with a journal have not returned. Their copies count as missing. */
+  /** The shard serves although members with a journal have not returned. */
   onUnsure(shard: number, now: number): void {
     this.#existing.add(shard);
-    this.#unreported.unsure += 1;
-    this.#context.missing.onFailed("a journal", now);
+    this.#onCopyMissing("unsure", now);
   }
 
-  onKeysDoubted(count: number): void {
-    this.#unreported.keys += count;
+  onMerged({ doubted, tooOld, undone, disputed }: MergeLosses): void {
+    this.#count("doubted", doubted);
+    this.#count("tooOld", tooOld);
+    this.#count("undone", undone);
+    if (this.#context.directory.journals.size < 3) this.#count("disputed", disputed);
   }
 
   /** Reports the losses since the last call, together. */
   report(): void {
-    const { report, shardCount } = this.#context;
-    const { shards, keys, unsure } = this.#unreported;
-    this.#unreported = { shards: 0, keys: 0, unsure: 0 };
-    if (shards > 0)
-      report(
-        "STATE_LOST",
-        `${shards} of its ${shardCount} shards opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them`,
-      );
-    if (unsure > 0)
-      report(
-        "STATE_LOST",
-        `${unsure} of its ${shardCount} shards opened at this member although members with a journal have not returned, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer`,
-      );
-    if (keys > 0)
-      report(
-        "STATE_LOST",
-        `${keys} keys were dropped after a long split, because the other side may have deleted them and had no room or time left to remember. Heal splits within a day, and keep the store from filling up`,
-      );
+    if (this.#unreported.size === 0) return;
+    this.#reportEach(SHARD_LOSSES, `of its ${this.#context.shardCount} shards`);
+    this.#reportEach(KEY_LOSSES, "keys");
+    this.#unreported.clear();
+  }
+
+  #beginEmpty(copy: Copy, now: number): void {
+    const wasLost = this.#existing.has(copy.shard);
+    copy.raiseStamp(this.#context.stamps.at(now));
+    copy.versions.beginEmpty(copy.highestStamp, wasLost);
+    copy.logSummary();
+    if (!wasLost) return;
+    this.shards += 1;
+    this.#count("empty", 1);
+  }
+
+  #onCopyMissing(loss: Loss, now: number): void {
+    this.#count(loss, 1);
+    this.#context.missing.onFailed("a journal", now);
+  }
+
+  #count(loss: Loss, count: number): void {
+    if (count > 0) this.#unreported.set(loss, count + (this.#unreported.get(loss) ?? 0));
+  }
+
+  #reportEach(texts: Record<string, string>, unit: string): void {
+    for (const [loss, text] of Object.entries(texts)) {
+      const count = this.#unreported.get(loss);
+      if (count !== undefined) this.#context.report("STATE_LOST", `${count} ${unit} ${text}`);
+    }
   }
 }

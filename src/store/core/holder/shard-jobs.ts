@@ -9,10 +9,11 @@ import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import type { MemoryBudget } from "../capacity/memory-budget.js";
 import type { AckListener, Batch, Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { newId, stampAt } from "../cluster/store-context.js";
+import { newId } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
 import type { Effect, ShardView } from "../copy/operations.js";
 import { answerOf, execute, NO_RECORDS, read, recordsOf, unchanged } from "../copy/operations.js";
+import type { VersionVector } from "../copy/version-vector.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
 import type { Answer, Receipt, Summary } from "../model/store-frames.js";
@@ -24,7 +25,7 @@ import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";
 import { LoadTokens } from "./load-tokens.js";
 
-type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs">;
+type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs" | "stamps">;
 
 /** What the calls to a shard need from its holder. */
 export interface JobsParts extends WaitParts {
@@ -84,8 +85,8 @@ export class ShardJobs implements ShardView, AckListener {
     this.#stampOffset = this.term % 500;
   }
 
-  get since(): number {
-    return this.#copy.versions.since;
+  get versions(): VersionVector {
+    return this.#copy.versions;
   }
 
   get hasParked(): boolean {
@@ -230,7 +231,7 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   nextStamp(now: number): number {
-    const stamp = stampAt(this.#context, now) + this.#stampOffset;
+    const stamp = this.#context.stamps.at(now) + this.#stampOffset;
     this.#lastStamp = Math.max(stamp, this.#copy.highestStamp + 1);
     this.#copy.raiseStamp(this.#lastStamp);
     return this.#lastStamp;

@@ -399,7 +399,7 @@ export class ShardReplicas {
   #beginServing(now: number): void {
     const { copies, local, losses } = this.#parts;
     if (local.copy.versions.isComplete) this.#parts.onTakenOver();
-    else losses.beginEmpty(local.copy, now);
+    losses.onServing(local.copy, this.#gate === "passed", now);
     copies.onServing(local, now);
     // Merged later, the undone writes of a silent backup would come out of order.
     for (const replica of this.#replicas.values())

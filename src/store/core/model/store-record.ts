@@ -23,7 +23,10 @@ export interface StoreRecord {
   readonly used: number;
   /** The term in which it was last written or touched. */
   readonly term: number;
-  /** If the write relied on the key's absence: when its copy had opened empty. Otherwise 0. */
+  /**
+   * If the write replaced a value from before a fork: the stamp of that fork. If it relied on the key's absence: when
+   * its copy had opened empty. Otherwise 0.
+   */
   readonly guessedSince: number;
   /** Bytes as Latin-1 text, the first of which names the encoding. Only the kind `value` has it. */
   readonly value: string | undefined;

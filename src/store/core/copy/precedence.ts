@@ -1,0 +1,75 @@
+// What becomes of one key when two copies meet.
+//
+// Invariant: the result does not depend on which copy merges the other.
+
+import type { StoreRecord } from "../model/store-record.js";
+import { compareVersions, lastChangeOf } from "../model/store-record.js";
+import type { VersionVector } from "./version-vector.js";
+
+interface History {
+  readonly versions: VersionVector;
+  readonly isRecovered: boolean;
+}
+
+/** One copy, as it stands to the other. */
+export interface Side extends History {
+  /** The stamp from which it has served without the other's changes, or Infinity. */
+  readonly fork: number;
+  /** The stamp of the latest delete that it has missed and the other has forgotten, or 0. */
+  readonly missedDelete: number;
+}
+
+/** A record, and the copy that has it. */
+interface Version {
+  readonly record: StoreRecord;
+  readonly side: Side;
+}
+
+export function sidesOf(a: History, b: History): [Side, Side] {
+  const sideOf = ({ versions, isRecovered }: History, other: VersionVector): Side => ({
+    versions,
+    isRecovered,
+    fork: versions.forkFrom(other),
+    missedDelete: other.latestDeleteMissedBy(versions),
+  });
+  return [sideOf(a, b.versions), sideOf(b, a.versions)];
+}
+
+/** For a record whose key the other copy lacks. Only `kept` keeps it. */
+export function fateOf(version: Version, lacking: Side): "kept" | "dropped" | "tooOld" | "doubted" {
+  const { record, side } = version;
+  if (lacking.versions.hasDropped(record)) return "dropped";
+  const isBeforeFork = side.fork !== Infinity && lastChangeOf(record) < side.fork;
+  if ((side.isRecovered || isBeforeFork) && lacking.versions.hasFolded(record))
+    return record.kind === "value" ? "tooOld" : "dropped";
+  const knownAt = restsOnOldValue(version) ? side.fork : record.stamp;
+  return record.kind === "value" && knownAt <= side.missedDelete ? "doubted" : "kept";
+}
+
+/** For two versions of a key. */
+export function winnerOf(a: Version, b: Version): { record: StoreRecord; undoesGuess: boolean } {
+  const hasReplaced = a.side.versions.hasSeen(b.record);
+  if (hasReplaced !== b.side.versions.hasSeen(a.record))
+    return { record: hasReplaced ? a.record : b.record, undoesGuess: false };
+  const [later, earlier] = compareVersions(a.record, b.record) > 0 ? [a, b] : [b, a];
+  const undoesGuess = refutes(earlier, later) && !refutes(later, earlier);
+  return { record: undoesGuess ? earlier.record : later.record, undoesGuess };
+}
+
+/** Whether the version shows that the other was written on a wrong assumption about the key. */
+function refutes(version: Version, guess: Version): boolean {
+  const { record, side } = version;
+  const wasMissed = record.stamp >= guess.side.fork;
+  if (restsOnOldValue(guess)) return wasMissed && record.kind !== "expired";
+  if (record.kind !== "value" || absentSince(guess) === 0) return false;
+  return wasMissed || (absentSince(version) || side.versions.since) < absentSince(guess);
+}
+
+function restsOnOldValue({ record, side }: Version): boolean {
+  return record.guessedSince >= side.fork && side.versions.isFork(record.guessedSince);
+}
+
+/** If the write relied on the key's absence: when its copy had opened empty. Otherwise 0. */
+function absentSince({ record, side }: Version): number {
+  return side.versions.isFork(record.guessedSince) ? 0 : record.guessedSince;
+}

@@ -1,0 +1,198 @@
+// The journal of one store in a directory that belongs to its user, who may copy, restore or clean it. Loads the journal,
+// notices files that do not belong together, and writes missing ones again.
+
+import { DIRECTORY_ID_NAME, isOldSegment, numberOf } from "./file-names.js";
+import { Journal } from "./journal.js";
+import { JournalReplay } from "./journal-replay.js";
+import { JournalSegments } from "./journal-segments.js";
+import type { LoadedCopies } from "./loaded-copies.js";
+import { Manifest } from "./manifest.js";
+import type { SavedStore } from "./saved-store.js";
+import { localCopiesOf } from "./saved-store.js";
+import type { StoreFileNames, StoreFolder } from "./store-folder.js";
+
+const CHECK_PERIOD_MS = 5_000;
+
+/** The files of one journal, from the start of a member to its stop. */
+export class JournalKeeper {
+  journal: Journal | undefined;
+  readonly manifest: Manifest;
+  readonly #folder: StoreFolder;
+  readonly #store: SavedStore;
+  readonly #loaded: LoadedCopies;
+  #segments: JournalSegments | undefined;
+  #cancelCheck: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(folder: StoreFolder, store: SavedStore, loaded: LoadedCopies) {
+    this.#folder = folder;
+    this.#store = store;
+    this.#loaded = loaded;
+    this.manifest = new Manifest(folder.disk, folder.stemOf(store.name));
+  }
+
+  /** The files to load. Sets aside those that are later than a backup which has been copied over them. */
+  async findFiles(): Promise<StoreFileNames> {
+    await this.manifest.read();
+    const files = await this.#folder.filesOf(this.#store.name);
+    const { isStopped, newestNumber } = this.manifest;
+    const hasBackup = files.segments.some((name) => isCurrentSegment(name, newestNumber));
+    if (!isStopped || !hasBackup) return files;
+    const later = files.segments.filter(
+      (name) => numberOf(name) > newestNumber || isOldSegment(name),
+    );
+    if (later.length === 0) return files;
+    // The file of the last stop may be of either time, and the backup's journal has all its keys.
+    const places = await this.#keepAside([files.saved ?? [], later].flat());
+    this.#report(
+      `a backup has been copied over later files, which are kept as ${places}. It opens the backup, but other members may have the later changes`,
+    );
+    return { saved: undefined, segments: files.segments.filter((name) => !later.includes(name)) };
+  }
+
+  /** Reads the journal, and continues it if it `goesOn`. Returns the id under which the other members know it. */
+  async load(files: StoreFileNames, goesOn: boolean): Promise<number> {
+    const [folder, store] = [this.#folder, this.#store];
+    const { gate, missing } = store.core;
+    const names = files.segments;
+    const id = await folder.id();
+    const replay = new JournalReplay(folder, this.#loaded);
+    const hasEnd = numberOf(names.at(-1)) >= this.manifest.newestNumber;
+    if (names.length > 0) store.run((now) => gate.announceLoading(id, now));
+    await replay.run(names, id, hasEnd);
+    if (this.#isClosed) return id;
+    await this.#reportForeign(replay, files);
+    await this.#reportGaps(replay, names, hasEnd);
+    gate.restore(replay.roster.ids);
+    missing.onReported(replay.roster.missing, folder.clock.now());
+    if (goesOn && !this.#isClosed) await this.#continue(replay, names, id);
+    return replay.roster.ownId || id;
+  }
+
+  /** Earlier releases would take an old copy for a current one, so it is released. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelCheck?.();
+    for (const { shard, versions } of localCopiesOf(this.#store))
+      if (versions.isOld) this.journal?.keepAsOld(shard);
+    this.journal?.close();
+  }
+
+  /** The store goes on without a journal. */
+  end(): void {
+    this.close();
+    this.journal = undefined;
+  }
+
+  /** After {@link close}, with a journal that has every change: a copy of the directory is a backup from now on. */
+  async markStopped(): Promise<void> {
+    const segments = this.#segments;
+    if (segments === undefined || this.journal?.isWhole !== true || segments.hasOld) return;
+    const present = await this.#checkId();
+    if (segments.names.every((name) => present.includes(name)))
+      await this.manifest.write(numberOf(segments.names.at(-1)), "stopped");
+  }
+
+  async #continue(replay: JournalReplay, names: readonly string[], id: number): Promise<void> {
+    const [folder, store, manifest] = [this.#folder, this.#store, this.manifest];
+    const { gate, missing, usage } = store.core;
+    const isSound = replay.fault === undefined;
+    const stem = folder.stemOf(store.name);
+    const segments = new JournalSegments(folder.disk, stem, names, isSound ? replay.segments : []);
+    if (!replay.isComplete) segments.markAsOld();
+    const parts = {
+      clock: folder.clock,
+      id,
+      usage,
+      segments,
+      prepare: async () => {
+        await folder.saveId(id);
+        if (manifest.isStopped) await manifest.write(manifest.newestNumber, "running");
+      },
+      isRetiring: () => store.core.holder !== undefined && !store.core.copies.takesWork,
+      copies: () => [...this.#loaded.all.values(), ...localCopiesOf(store)],
+      roster: () => ({
+        ownId: gate.drawnId ?? replay.roster.ownId,
+        ids: gate.roster,
+        missing: missing.list(folder.clock.now()),
+      }),
+      run: (call: () => void) => store.run(call),
+      onFailed: (fault: string) => store.faults.onJournalFailed(fault),
+      onSlow: (fault: string) => store.logger.warn({}, `${store.subject}: its journal ${fault}`),
+    };
+    this.#segments = segments;
+    this.journal = new Journal(parts, isSound && replay.isComplete);
+    this.#loaded.logTo(this.journal);
+    await this.journal.open(replay.differs);
+    void this.#keepChecking(this.journal, segments);
+  }
+
+  async #keepChecking(journal: Journal, segments: JournalSegments): Promise<void> {
+    // The journal reports a disk that fails.
+    await this.#check(journal, segments).catch(() => {});
+    if (this.#isClosed) return;
+    const again = (): void => void this.#keepChecking(journal, segments);
+    this.#cancelCheck = this.#folder.clock.setTimer(again, CHECK_PERIOD_MS);
+  }
+
+  async #check(journal: Journal, segments: JournalSegments): Promise<void> {
+    const { manifest } = this;
+    const { names } = segments;
+    const present = await this.#checkId();
+    if (this.#isClosed || names.length === 0) return;
+    if (segments.names.some((name) => names.includes(name) && !present.includes(name)))
+      return journal.onFileRemoved();
+    const number = numberOf(names.at(-1));
+    if (number !== manifest.newestNumber || !present.includes(manifest.name))
+      await manifest.write(number, "running");
+  }
+
+  /** Writes the id again if it is missing. Returns the directory's files. */
+  async #checkId(): Promise<string[]> {
+    const folder = this.#folder;
+    const present = await folder.disk.list();
+    if (!present.includes(DIRECTORY_ID_NAME)) folder.onIdRemoved();
+    await folder.saveId(await folder.id());
+    return present;
+  }
+
+  async #reportForeign({ foreign }: JournalReplay, { saved }: StoreFileNames): Promise<void> {
+    if (foreign.length === 0) return;
+    const { logger, subject } = this.#store;
+    const message = `its journal does not have the id in ${DIRECTORY_ID_NAME}: that file was removed or replaced, or release 0.3.0 has used the directory. The journal is not loaded, and is kept as ${await this.#keepAside(foreign)}`;
+    const isAfterRollback = saved !== undefined && this.manifest.newestNumber === 0;
+    if (isAfterRollback) logger.warn({}, `${subject}: ${message}`);
+    else this.#report(`${message}. Other members may have its keys`);
+  }
+
+  async #reportGaps(replay: JournalReplay, all: readonly string[], hasEnd: boolean): Promise<void> {
+    const names = all.filter((name) => !replay.foreign.includes(name));
+    const report = (fault: string): void =>
+      this.#report(
+        `its journal ${fault}. Keys may be missing or old, unless other members have them`,
+      );
+    if (replay.fault !== undefined)
+      report(
+        `is not loaded whole (${replay.fault}), and is kept as ${await this.#keepAside(names)}`,
+      );
+    else if (!hasEnd) report("lacks its newest file, which has been removed");
+    else if (names.length > 0 && !replay.isComplete)
+      report(
+        "was stale when this member last ran, because the disk had failed, or has lost a file",
+      );
+  }
+
+  /** Returns where the files are now. */
+  async #keepAside(names: readonly string[]): Promise<string> {
+    const places = await Promise.all(names.map((name) => this.#folder.keepAside(name)));
+    return places.join(", ");
+  }
+
+  #report(message: string): void {
+    this.#store.faults.report("STATE_LOST", message);
+  }
+}
+
+function isCurrentSegment(name: string, number: number): boolean {
+  return numberOf(name) === number && !isOldSegment(name);
+}
