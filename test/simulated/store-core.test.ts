@@ -376,6 +376,7 @@ test("an heir that has refused a page does not take its copy for whole", () => {
   for (const refusesCopies of [false, true, false]) {
     heir.core.shortage.allowance = { ...heir.core.shortage.allowance, refusesCopies };
     expect(net.deliver(({ kind }) => kind === "keep")).toBe(true);
+    net.deliver(({ kind }) => kind === "ack");
   }
   net.settle();
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
