@@ -132,7 +132,7 @@ export class MoveReports {
       if (!hasOpened(name) && !mayReturn) this.#stores.delete(name);
       return;
     }
-    if (!directory.hasAllCopies(shardCountOf(directory)))
+    if (!directory.isAtRest(shardCountOf(directory)))
       return this.#checkAfter(QUIET_MS, name, store);
     const move = store.tracker.end(directory, shardCountOf(directory));
     if (move !== undefined) this.#report(directory, move);

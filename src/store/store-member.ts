@@ -53,6 +53,7 @@ export class StoreMember implements StoreState {
   /** Why the holders' options differ, while they do. */
   #optionsFault: string | undefined;
   #haveHoldersChanged = false;
+  #reviewedTakers: ReadonlySet<string> | undefined;
 
   constructor(context: MemberContext, directory: StoreDirectory, shardCount: number) {
     const { mesh, registry, environment, logger } = context;
@@ -193,9 +194,12 @@ export class StoreMember implements StoreState {
     const before = this.directory.noticeOf(address);
     this.directory.onNoticeChanged(address);
     const after = this.directory.noticeOf(address);
-    for (const shard of [...before.successors.keys(), ...after.successors.keys()])
+    for (const shard of [...before.successors.keys(), ...after.successors.keys()]) {
+      if (before.successors.get(shard) === after.successors.get(shard)) continue;
+      this.core.holder?.targets.onShardChanged(shard);
       this.#host?.onChanged(shard);
-    this.core.holder?.mover.replanSoon();
+    }
+    this.core.holder?.mover.planning.onNews();
     this.waits.lookSoon();
   }
 
@@ -247,10 +251,11 @@ export class StoreMember implements StoreState {
     const { holder, shortage } = this.core;
     this.#haveHoldersChanged = false;
     const own = textOfRules(this.rules);
-    const { holders } = this.directory;
+    const { holders, takers, excluded } = this.directory;
     shortage.setEvicting(isEvictionAgreed([...holders.values(), ...(holder ? [own] : [])]));
     if (holder === undefined) return;
-    holder.onMemberChanged();
+    if (this.#reviewedTakers !== takers || excluded.size > 0) holder.onMemberChanged();
+    this.#reviewedTakers = takers;
     const fault = optionsConflict(own, holders);
     if (fault && this.#optionsFault === undefined) this.faults.reportLater("INVALID_OPTION", fault);
     this.#optionsFault = fault;

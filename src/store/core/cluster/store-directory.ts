@@ -113,7 +113,10 @@ export class StoreDirectory {
   readonly #sources: DirectorySources;
   /** By address. */
   readonly #notices = new Map<string, HolderNotice>();
-  #takers: ReadonlySet<string> | undefined;
+  #takers: ReadonlySet<string> = new Set();
+  /** What the takers were found from. */
+  #weights = "";
+  #areTakersStale = true;
   /** The shard at which {@link hasAllCopies} last failed, and looks first. */
   #lackingShard = 0;
   #exclusion = NO_EXCLUSION;
@@ -146,10 +149,22 @@ export class StoreDirectory {
     return [...this.candidates.keys()].some((address) => this.weightOf(address) > 0);
   }
 
-  /** The members that would claim a shard. Those in their quiet period do so only if no other does. */
+  /**
+   * The members that would claim a shard. Those in their quiet period do so only if no other does. It is another
+   * object whenever a holder, a weight or the exclusion has changed.
+   */
   get takers(): ReadonlySet<string> {
-    if (this.#takers !== undefined) return this.#takers;
-    const { candidates, excluded } = this;
+    if (!this.#areTakersStale) return this.#takers;
+    this.#areTakersStale = false;
+    const { candidates, excluded, holders } = this;
+    const ofCandidates = Array.from(candidates, ([at, each]) => [
+      at,
+      each.weight,
+      each.reserveWeight,
+    ]);
+    const weights = [ofCandidates, [...holders.keys()], [...excluded]].join(";");
+    if (weights === this.#weights) return this.#takers;
+    this.#weights = weights;
     const all = [...candidates.keys()].filter((at) => this.weightOf(at) > 0 && !excluded.has(at));
     const healthy = all.filter((address) => candidates.get(address)?.weight !== 0);
     this.#takers = new Set(healthy.length > 0 ? healthy : all);
@@ -173,7 +188,7 @@ export class StoreDirectory {
   setExclusion(exclusion: Exclusion): boolean {
     const { dialect, excluded } = this.#exclusion;
     this.#exclusion = exclusion;
-    this.#takers = undefined;
+    this.#areTakersStale = true;
     return dialect !== exclusion.dialect || [...excluded].join() !== [...exclusion.excluded].join();
   }
 

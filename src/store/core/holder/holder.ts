@@ -98,8 +98,9 @@ export class Holder implements Waiter {
     const { directory, mesh } = this.#context;
     const claim = directory.claimOf(shard, mesh.membership.address);
     const held = this.#held.get(shard);
-    if (held !== undefined) this.mover.replan();
-    else this.mover.replanSoon();
+    this.targets.onShardChanged(shard);
+    if (held !== undefined) this.mover.onOwnShardChanged();
+    else this.mover.planning.onNews();
     this.#succession.onClaimChanged(shard);
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
@@ -114,15 +115,16 @@ export class Holder implements Waiter {
   }
 
   onCopiesChanged(shard: number): void {
+    this.targets.onShardChanged(shard);
     if (this.#open.has(shard)) this.#dirty.add(shard);
-    else this.mover.replanSoon();
+    else this.mover.planning.onNews();
     this.losses.onCopiesChanged(shard);
   }
 
   /** For a change of one member's link or silence, or without an address of any holder. */
   onMemberChanged(address?: string): void {
     this.#isReviewDue ||= address === undefined;
-    this.mover.replan();
+    this.mover.onMemberChanged();
     for (const [shard, { replicas }] of this.#open)
       if (address === undefined || replicas?.has(address) === true) this.#dirty.add(shard);
   }
@@ -189,7 +191,7 @@ export class Holder implements Waiter {
   update(now: number): void {
     if (this.#isReviewDue) this.budget.countHolders(now);
     this.#isReviewDue = false;
-    if (this.#dirty.size > 0) this.mover.replan();
+    if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
     this.mover.update(now);
     for (const shard of this.#dirty) {
       const held = this.#open.get(shard);

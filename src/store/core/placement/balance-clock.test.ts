@@ -4,10 +4,31 @@ import { BalanceClock } from "./balance-clock.js";
 test("holders that keep changing put the balance off for five minutes at most", () => {
   const clock = new BalanceClock();
   const dueAfterChangeAt = (seconds) => {
-    clock.onSites([{ address: `member ${seconds}` }], 1_000 * seconds);
-    return clock.dueAtMs / 1_000;
+    clock.onSites([{ address: `member ${seconds}`, unreachable: [] }], 1_000 * seconds);
+    let due = seconds;
+    while (clock.scopeAt(1_000 * due, false) !== "copies") due += 1;
+    return due;
   };
-  expect([0, 50, 280, 310].map(dueAfterChangeAt)).toEqual([60, 110, 300, 300]);
+  expect([0, 50, 280, 310].map(dueAfterChangeAt)).toEqual([60, 110, 300, 310]);
   clock.onBalanced();
   expect(dueAfterChangeAt(320)).toBe(380);
 });
+
+test.each([
+  ["three members", 3, [], 0],
+  ["a silent member", 3, ["other"], 5_000],
+  ["many members", 24, [], 7_500],
+])(
+  "the balance of a small store waits as long as it should with %s",
+  (_, length, unreachable, dueMs) => {
+    const clock = new BalanceClock();
+    clock.onSites(
+      Array.from({ length }, (_, address) => ({ address, unreachable })),
+      0,
+    );
+    expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual([
+      "nothing",
+      "copies",
+    ]);
+  },
+);

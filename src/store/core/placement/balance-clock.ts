@@ -1,30 +1,52 @@
-// Says when copies may move to even out the load. In a deploy, each step would undo the balance of the one before.
+// Says what may move only to even out the load. In a deploy, each step would undo the balance of the one before, and
+// in an overloaded cluster each move would make the next member fall silent.
 
+import type { Situation } from "./plan.js";
 import type { Site } from "./risks.js";
+import { FEW_HOLDERS } from "./sites.js";
 
 const QUIET_MS = 60_000;
 const LONGEST_WAIT_MS = 300_000;
+const AFTER_SILENCE_MS = 5_000;
+/** Every member hears of each move, so among many holders even a cheap balance lets a change pass first. */
+const SETTLING = { perHolderMs: 500, mostMs: 10_000 };
 
 /** The time for the balance of one store. */
 export class BalanceClock {
   #holders = "";
   #changedAtMs = 0;
   #firstChangedAtMs = Infinity;
+  #calmAtMs = 0;
 
-  get dueAtMs(): number {
+  get #dueAtMs(): number {
     return Math.min(this.#changedAtMs + QUIET_MS, this.#firstChangedAtMs + LONGEST_WAIT_MS);
+  }
+
+  /** With `isEager`, copies do not wait for the quiet minute. */
+  scopeAt(now: number, isEager: boolean): Situation["balances"] {
+    if (now >= this.#firstChangedAtMs + LONGEST_WAIT_MS) return "copies";
+    if (now < this.#calmAtMs) return "nothing";
+    return isEager || now >= this.#dueAtMs ? "copies" : "holders";
+  }
+
+  nextChangeAfter(now: number): number {
+    return Math.min(...[this.#calmAtMs, this.#dueAtMs].filter((atMs) => atMs > now));
   }
 
   /** The end of a probation counts as a change, because it frees copies to move. */
   onSites(sites: readonly Site[], now: number): void {
+    if (sites.some(({ isSilent, unreachable }) => isSilent || unreachable.length > 0))
+      this.#calmAtMs = Math.max(this.#calmAtMs, now + AFTER_SILENCE_MS);
     const holders = sites
       .map(({ address, status, isOnProbation }) => `${address} ${status} ${isOnProbation}`)
       .sort()
       .join();
     if (holders === this.#holders) return;
+    const settlingMs = (sites.length - FEW_HOLDERS) * SETTLING.perHolderMs;
     this.#holders = holders;
     this.#changedAtMs = now;
     this.#firstChangedAtMs = Math.min(this.#firstChangedAtMs, now);
+    this.#calmAtMs = Math.max(this.#calmAtMs, now + Math.min(SETTLING.mostMs, settlingMs));
   }
 
   onBalanced(): void {

@@ -68,7 +68,7 @@ test("a member that returns with its copies keeps its share without a balance", 
 test("shares follow the weights", () => {
   const sites = sitesOf([{}, {}, {}, { weight: 2 }]);
   const shards = range(20).map(() => shardAt(sites[0], sites[1]));
-  expect(loadsOf(planOf({ sites, shards, isBalancing: true }), sites)).toEqual([8, 8, 8, 16]);
+  expect(loadsOf(planOf({ sites, shards, balances: "copies" }), sites)).toEqual([8, 8, 8, 16]);
 });
 
 function randomSituation(random, traits) {
@@ -78,7 +78,7 @@ function randomSituation(random, traits) {
   );
   const some = sites.slice(0, pick([2, 3, 12]));
   const shards = range(32).map(() => shardAt(...range(pick([1, 2, 2, 3])).map(() => pick(some))));
-  return { sites, shards, isBalancing: true };
+  return { sites, shards, balances: "copies" };
 }
 
 /** Some holders are slower than others, so each round carries out only a part of the plan. */

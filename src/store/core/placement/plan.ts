@@ -20,8 +20,8 @@ export interface ShardState {
 export interface Situation {
   readonly sites: readonly Site[];
   readonly shards: readonly ShardState[];
-  /** Whether copies may move only to even out the load. */
-  readonly isBalancing: boolean;
+  /** What may move only to even out the load. `copies` includes `holders`. */
+  readonly balances: "nothing" | "holders" | "copies";
   /** Beside an older release, a hash names the holders. */
   readonly areHoldersFixed: boolean;
 }
@@ -90,7 +90,12 @@ class Planner {
     const options = draft.sites.map((site) => this.#optionOf(site, draft));
     const pairs = options.flatMap((a, index) => options.slice(0, index).map((b): Pair => [a, b]));
     const allowed = pairs.filter((pair) => this.#isAllowed(pair, draft));
-    this.#assignPair(draft, bestOf(allowed, draft.shard));
+    const best = bestOf(allowed, draft.shard) as Pair;
+    const unmoved = allowed.filter(
+      (pair) => hasHolder(pair, draft) && compareRisks(pair, best) === undefined,
+    );
+    const keepsHolder = this.#situation.balances === "nothing" && unmoved.length > 0;
+    this.#assignPair(draft, keepsHolder ? bestOf(unmoved, draft.shard) : best);
   }
 
   #addMissing(draft: Draft): void {
@@ -131,7 +136,7 @@ class Planner {
   #relieve(from: Site): boolean {
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
     const planned = own.filter(({ copies }) => !copies.has(from));
-    const movable = this.#situation.isBalancing ? [...planned, ...own] : planned;
+    const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
     if (movable.length === 0) return false;
     const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     takers.sort((a, b) => this.#loads.compare(a, b, 0));
@@ -169,7 +174,7 @@ class Planner {
       const next = leastOf(able, (a, b) => lagOf(a) - lagOf(b) || held.compare(a, b, draft.shard));
       if (next !== undefined) appoint(draft, next);
     }
-    if (drafts.some(({ reason }) => reason !== undefined)) return;
+    if (this.#situation.balances === "nothing" || drafts.some(({ reason }) => reason)) return;
     for (const draft of drafts) {
       const { holder, sites, copies } = draft;
       const other = sites.find((site) => site !== holder && copies.get(site) === "whole");
@@ -186,8 +191,8 @@ class Planner {
       .filter((pair) => this.#isAllowed(pair, draft));
   }
 
-  #isAllowed(pair: Pair, { holder }: Draft): boolean {
-    return !this.#situation.areHoldersFixed || pair.some(({ site }) => site === holder);
+  #isAllowed(pair: Pair, draft: Draft): boolean {
+    return !this.#situation.areHoldersFixed || hasHolder(pair, draft);
   }
 
   #pairOf(draft: Draft): Pair | undefined {
@@ -213,6 +218,10 @@ class Planner {
 
 /** By how long such a copy takes to become current. */
 const LAGS = ["whole", "partial", undefined] as const;
+
+function hasHolder(pair: Pair, { holder }: Draft): boolean {
+  return pair.some(({ site }) => site === holder);
+}
 
 function canServe({ mayHold, isSilent }: Site): boolean {
   return mayHold && !isSilent;

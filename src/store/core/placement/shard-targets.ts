@@ -20,6 +20,11 @@ export class ShardTargets implements Placement {
   /** Where the shards of a new store open, and among which members they were dealt out. */
   #dealt: { takers: ReadonlySet<string>; addresses: (string | undefined)[] } | undefined;
 
+  /** By shard. They hold for these takers and shortages. */
+  #known:
+    | { takers: unknown; shortages: unknown; targets: Map<number, string | undefined> }
+    | undefined;
+
   constructor(directory: StoreDirectory, shardCount: number) {
     this.#directory = directory;
     this.#shardCount = shardCount;
@@ -34,10 +39,24 @@ export class ShardTargets implements Placement {
     else this.arriving.delete(shard);
   }
 
+  /** A claim, a copy or the successor has changed. */
+  onShardChanged(shard: number): void {
+    this.#known?.targets.delete(shard);
+  }
+
   targetOf(shard: number): string | undefined {
-    const directory = this.#directory;
-    const { takers, dialect } = directory;
+    const { takers, shortages, dialect } = this.#directory;
     if (!dialect.movesByCopy || takers.size === 0) return undefined;
+    if (this.#known?.takers !== takers || this.#known.shortages !== shortages)
+      this.#known = { takers, shortages, targets: new Map() };
+    const { targets } = this.#known;
+    if (!targets.has(shard)) targets.set(shard, this.#find(shard));
+    return targets.get(shard);
+  }
+
+  #find(shard: number): string | undefined {
+    const directory = this.#directory;
+    const { takers } = directory;
     const copies = directory.copiesOf(shard);
     const claimant = this.#claimantOf(shard);
     if (isServed(copies.get(claimant))) {

@@ -13,6 +13,9 @@ const SAME_START_MS = 10_000;
 /** A member that has taken no work by this age is not about to. */
 const STARTING_MS = 60_000;
 
+/** Up to this many holders, all are neighbours, and a move costs the cluster little. */
+export const FEW_HOLDERS = 9;
+
 type Context = Pick<StoreContext, "mesh" | "directory" | "silence">;
 
 /** The holders at one moment. */
@@ -71,6 +74,17 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
     isJointStart: oldestMs < STARTING_MS && workers.every(([, ageMs]) => !isLate(ageMs)),
     validUntilMs: now + Math.ceil(Math.min(...spansMs.filter((spanMs) => spanMs > 0))),
   };
+}
+
+/** The addresses of the members that have come or gone, or whose ability to keep copies has changed. */
+export function changedSites(before: Survey, after: Survey): Set<string> {
+  const traits = ["status", "mayHold", "isSilent", "refusesCopies"] as const;
+  const addresses = before === after ? [] : [...before.sites.keys(), ...after.sites.keys()];
+  return new Set(
+    addresses.filter((at) =>
+      traits.some((trait) => before.sites.get(at)?.[trait] !== after.sites.get(at)?.[trait]),
+    ),
+  );
 }
 
 export function isNewMember({ mesh: { membership } }: Pick<Context, "mesh">, now: number): boolean {
