@@ -16,16 +16,15 @@ test("holders that keep changing put the balance off for five minutes at most", 
 
 test.each([
   ["three members", 3, [], 0],
-  ["a silent member", 3, ["other"], 5_000],
+  ["a member that was slow", 3, [1], 5_000],
   ["many members", 24, [], 7_500],
 ])(
   "the balance of a small store waits as long as it should with %s",
   (_, length, unreachable, dueMs) => {
     const clock = new BalanceClock();
-    clock.onSites(
-      Array.from({ length }, (_, address) => ({ address, unreachable })),
-      0,
-    );
+    const sites = Array.from({ length }, (_, address) => ({ address, unreachable: [] }));
+    clock.onSites(sites.with(0, { address: 0, unreachable }), 0);
+    clock.onSites(sites, 0);
     expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual([
       "nothing",
       "copies",

@@ -17,6 +17,7 @@ export class BalanceClock {
   #changedAtMs = 0;
   #firstChangedAtMs = Infinity;
   #calmAtMs = 0;
+  #silent: ReadonlySet<string> = new Set();
 
   get #dueAtMs(): number {
     return Math.min(this.#changedAtMs + QUIET_MS, this.#firstChangedAtMs + LONGEST_WAIT_MS);
@@ -35,8 +36,13 @@ export class BalanceClock {
 
   /** The end of a probation counts as a change, because it frees copies to move. */
   onSites(sites: readonly Site[], now: number): void {
-    if (sites.some(({ isSilent, unreachable }) => isSilent || unreachable.length > 0))
+    const silent = new Set(
+      sites.flatMap((site) => (site.isSilent ? site.address : site.unreachable)),
+    );
+    // A member that answers again was only slow, which is the sign of an overload.
+    if (sites.some(({ address }) => this.#silent.has(address) && !silent.has(address)))
       this.#calmAtMs = Math.max(this.#calmAtMs, now + AFTER_SILENCE_MS);
+    this.#silent = silent;
     const holders = sites
       .map(({ address, status, isOnProbation }) => `${address} ${status} ${isOnProbation}`)
       .sort()

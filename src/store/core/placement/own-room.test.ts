@@ -3,6 +3,15 @@ import { OwnRoom } from "./own-room.js";
 
 const MIB = 2 ** 20;
 
+test.each([
+  ["a full store of which it has the larger copies", 1.05, Infinity],
+  ["a store that is too large", 1.3, 44],
+])("the room in maxBytes for %s", (_, size, count) => {
+  const shortage = { allowance: { roomBytes: Infinity } };
+  const room = new OwnRoom({ shardCount: 64, rules: { maxBytes: 64 }, shortage });
+  expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);
+});
+
 test("room that is lost again soon after its return stays away twice as long", () => {
   const allowance = { roomBytes: 0 };
   const room = new OwnRoom({

@@ -40,8 +40,8 @@ export class OwnRoom {
     // The guard leaves that much even to a process that has no memory.
     const inMemory = roomBytes > HARMLESS_BYTES ? countIn(roomBytes) : 0;
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
-    // The copies that it lacks may be smaller. Probation needs room for all, even in a full store.
-    const fitsMaxBytes = ownBytes + USABLE_SHARE * (this.storeBytes - ownBytes) <= rules.maxBytes;
+    // The copies that it lacks may be much smaller. Probation needs room for all, even in a full store.
+    const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
     return {
       inMemory: this.#inMemory.follow(fitsMemory ? Infinity : inMemory, now),
       inMaxBytes: this.#inMaxBytes.follow(fitsMaxBytes ? Infinity : countIn(rules.maxBytes), now),
