@@ -15,6 +15,8 @@ const batches = Number(flags.batches);
 const serving = new Map<Child, string>();
 let [nextBatch, failedCalls, peakBytes] = [0, 0, 0];
 
+const leavesMs: number[] = [];
+
 async function add(): Promise<void> {
   const file = new URL("store-flood/replica.ts", import.meta.url);
   const replica = fork(file, [...serving.values()], { execArgv: ["--max-old-space-size=256"] });
@@ -26,7 +28,10 @@ async function replaceOldest(isPlanned: boolean): Promise<void> {
   const startMs = performance.now();
   serving.delete(oldest);
   peakBytes = Math.max(peakBytes, await oldest.call<number>("peakBytes"));
-  if (isPlanned) await oldest.call("leave");
+  if (isPlanned) {
+    await oldest.call("leave");
+    leavesMs.push(performance.now() - startMs);
+  }
   await oldest.stop();
   await add();
   console.error(
@@ -73,6 +78,7 @@ printColumns({
     "distinct rate-limit keys": nextBatch * BATCH.keys,
     "cache writes, MB": (nextBatch * BATCH.values * BATCH.valueBytes) / 1e6,
     "failed calls": failedCalls,
+    "the longest leave, s": Math.max(...leavesMs) / 1_000,
     [`lost sessions, of ${USERS}`]: lostSessions,
     "peak resident memory of a replica, MB": Math.max(peakBytes, ...peaks) / 1e6,
   },

@@ -4,16 +4,16 @@
 // every holder hears of it.
 
 import type { StoreContext } from "../cluster/store-context.js";
-import { Copy } from "../copy/copy.js";
+import type { Copy } from "../copy/copy.js";
 import { BalanceClock } from "../placement/balance-clock.js";
-import { OwnRoom } from "../placement/own-room.js";
+import type { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan, ShardState, Situation } from "../placement/plan.js";
 import { planOf } from "../placement/plan.js";
 import type { Site } from "../placement/risks.js";
-import { ShardTargets } from "../placement/shard-targets.js";
+import type { ShardTargets } from "../placement/shard-targets.js";
 import type { Survey } from "../placement/sites.js";
 import { changedSites, FEW_HOLDERS, surveyOf } from "../placement/sites.js";
-import { ShardReplicas } from "./shard-replicas.js";
+import type { ShardReplicas } from "./shard-replicas.js";
 
 /** Below this size, a store is balanced without the quiet minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
