@@ -15,9 +15,10 @@ import {
 } from "./faults/fault-plan.js";
 import { drawShape, type RunShape } from "./run-shape.js";
 import { Applications, type ApplicationsContext } from "./workloads/applications.js";
+import { playOperatorRun } from "./workloads/operator-run.js";
 import { ShardApplications } from "./workloads/shard-applications.js";
 import { StoreApplications } from "./workloads/store-applications.js";
-import { playStoreRun } from "./workloads/store-run.js";
+import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
 import { startConverged } from "./world/converged-start.js";
 import { type Costs, MEASURED_COSTS } from "./world/costs.js";
 import { addressOf } from "./world/host.js";
@@ -31,6 +32,7 @@ import { combinedHash } from "./world/trace.js";
 const MOST_PEERS_WITH_SHARDS = 12;
 /** A store run costs about a second. */
 const SEEDS_PER_STORE_RUN = 4;
+const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
 
 /** Identifies a run. Anything that is not given is drawn from the seed. */
 export interface RandomRunOptions {
@@ -126,8 +128,7 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     thrown = { atMs: sim.nowMs, error };
   }
   const hasPassed = thrown === undefined && checkers.violations.length === 0;
-  const hasStoreRun = options.hasStoreRun && seed % SEEDS_PER_STORE_RUN === 0;
-  const store = hasStoreRun && hasPassed ? await playStoreRun(seed) : undefined;
+  const store = options.hasStoreRun && hasPassed ? await playStoreRunOf(seed) : undefined;
   return {
     seed,
     peers: shape.peers,
@@ -144,6 +145,13 @@ export async function tryRandom(options: RandomRunOptions): Promise<RandomRunRes
     traceHash: store ? combinedHash([sim.traceHash, store.traceHash]) : sim.traceHash,
     steps: sim.steps,
   };
+}
+
+function playStoreRunOf(seed: number): Promise<StoreRunResult> | undefined {
+  if (seed % SEEDS_PER_STORE_RUN === 0) return playStoreRun(seed);
+  return seed % OPERATOR_RUNS.period === OPERATOR_RUNS.firstSeed
+    ? playOperatorRun(seed)
+    : undefined;
 }
 
 /** What a run is like, and when its faults end. */

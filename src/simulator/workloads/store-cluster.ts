@@ -1,5 +1,6 @@
 // The members of a store run: a few processes that hold one store, and spare machines.
 
+import type { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
 import type { Store } from "../../store/store.js";
 import type { StoreMember } from "../../store/store-member.js";
@@ -43,6 +44,8 @@ export class StoreCluster {
   readonly random: Random;
   readonly processes = new Map<SimPeer, StoreProcess>();
   readonly story: string[] = [];
+  /** How often a member has reported `STATE_LOST`. */
+  lossReports = 0;
   readonly #spares: SimPeer[];
   #failure: unknown;
 
@@ -92,7 +95,10 @@ export class StoreCluster {
     const others = seeds.filter((seed) => seed !== peer);
     this.sim.restart(peer, { seeds: others.map(({ address }) => address), disk });
     if (disk !== undefined) this.tell(`its disk: ${typeof disk === "string" ? disk : disk.name}`);
-    const onError = ({ message }: Error): void => this.tell(`${peer.name} reports: ${message}`);
+    const onError = ({ code, message }: GossipError): void => {
+      if (code === "STATE_LOST") this.lossReports += 1;
+      this.tell(`${peer.name} reports: ${message}`);
+    };
     const { stores } = peer.peer.runtime.features;
     const store = stores.open(NAME, { maxBytes: this.shape.maxBytes, onError }, this.shape.shards);
     this.processes.set(peer, { peer, store, member: stores.members.get(NAME) as StoreMember });
@@ -127,6 +133,14 @@ export class StoreCluster {
       if (this.sim.nowMs > endMs) throw new BrokenPromise(`after ${WAIT_MS} ms, ${found}`);
       await this.run(lookMs);
     }
+  }
+
+  /** Runs until the work has ended. */
+  async finish<Result>(work: Promise<Result>): Promise<Result> {
+    let isOver = false;
+    this.watch(work.then(() => (isOver = true)));
+    await this.runWhile(() => !isOver && "a call has not ended", 50);
+    return await work;
   }
 
   /** Why a further crash could lose keys, as an operator would see it. */

@@ -1,0 +1,86 @@
+// The keys of an operator's run, and the two rules that they must obey.
+
+import { randomIndex } from "../../base/core/random.js";
+import type { Store } from "../../store/store.js";
+import type { SimDisk } from "../world/sim-disk.js";
+import { BrokenPromise, StoreCluster } from "./store-cluster.js";
+import { HOUR_MS } from "./store-incidents.js";
+
+const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
+/** Longer than a run, and shorter than the error of a wrong clock. */
+export const LIFETIME_MS = 6 * HOUR_MS;
+/** A holder gathers its reports for a second. */
+const REPORT_MS = 1_500;
+
+/** The latest acknowledged write of each key. */
+export class OperatorKeys {
+  readonly #cluster: StoreCluster;
+  readonly #values = new Map<string, unknown>();
+  #lastValue = 0;
+
+  constructor(cluster: StoreCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Sets or deletes that share of the keys. */
+  async write(share = 0.3): Promise<void> {
+    const cluster = this.#cluster;
+    const store = someStoreOf(cluster);
+    const writes = KEYS.filter(() => cluster.random() < share).map((key) => {
+      this.#lastValue += 1;
+      const value = cluster.random() < 0.3 ? undefined : this.#lastValue;
+      this.#values.set(key, value);
+      return value ? store.set(key, value, { ttlMs: LIFETIME_MS }) : store.delete(key);
+    });
+    await cluster.finish(Promise.all(writes));
+  }
+
+  async expectExact(): Promise<void> {
+    const fault = await this.#firstFault();
+    if (fault !== undefined) throw new BrokenPromise(fault);
+  }
+
+  /** A key may be lost or outdated only if the number of reports has risen above `reportsBefore`. */
+  async expectExactOrReported(reportsBefore: number): Promise<void> {
+    const fault = await this.#firstFault();
+    if (fault === undefined) return;
+    await this.#cluster.run(REPORT_MS);
+    if (this.#cluster.lossReports === reportsBefore)
+      throw new BrokenPromise(`${fault}, and nobody has reported that`);
+  }
+
+  /** A key survives a planned stop wherever it would have survived a kill. */
+  async expectNoLess(afterStop: SimDisk, afterKill: SimDisk): Promise<void> {
+    const [stopped, killed] = [await this.#readAlone(afterStop), await this.#readAlone(afterKill)];
+    for (const [key, value] of this.#values) {
+      if (value !== undefined && killed.get(key) === value && stopped.get(key) !== value)
+        throw new BrokenPromise(`${key} is on the disk after a kill, but not after a planned stop`);
+    }
+  }
+
+  async #firstFault(): Promise<string | undefined> {
+    const found = await readAll(this.#cluster);
+    const key = KEYS.find((each) => found.get(each) !== this.#values.get(each));
+    return key && `${key} is ${found.get(key)}, and should be ${this.#values.get(key)}`;
+  }
+
+  /** Starts a copy of the disk in a world of its own. */
+  async #readAlone(disk: SimDisk): Promise<Map<string, unknown>> {
+    const { random, shape } = this.#cluster;
+    const world = new StoreCluster(randomIndex(2 ** 32, random), shape);
+    const peer = world.takeSpare();
+    peer.files = disk.clone();
+    world.start(peer);
+    return await readAll(world);
+  }
+}
+
+async function readAll(cluster: StoreCluster): Promise<Map<string, unknown>> {
+  const store = someStoreOf(cluster);
+  const reads = KEYS.map(async (key) => [key, await store.get(key)] as const);
+  return new Map(await cluster.finish(Promise.all(reads)));
+}
+
+function someStoreOf(cluster: StoreCluster): Store {
+  return cluster.pick([...cluster.processes.values()]).store;
+}

@@ -1,0 +1,89 @@
+// What people do to members and their data directories.
+
+import { SimDisk } from "../world/sim-disk.js";
+import type { SimPeer } from "../world/sim-peer.js";
+import { LIFETIME_MS, OperatorKeys } from "./operator-keys.js";
+import type { StoreCluster } from "./store-cluster.js";
+
+/** Longer than the tombstone of a delete stays. */
+const LONG_WAIT_MS = 900_000;
+const CHANGES = ["empty", "remove a file", "clone", "restore", "copy a backup over"] as const;
+type DirectoryChange = (typeof CHANGES)[number];
+
+/** The operator of one cluster. */
+export class Operator {
+  readonly cluster: StoreCluster;
+  readonly keys: OperatorKeys;
+  /** The machines that were scaled away, with their volumes. */
+  readonly retired: SimPeer[] = [];
+  readonly #backups = new Map<SimPeer, SimDisk[]>();
+  #hasSetClockWrong = false;
+
+  constructor(cluster: StoreCluster) {
+    this.cluster = cluster;
+    this.keys = new OperatorKeys(cluster);
+  }
+
+  async settle(): Promise<void> {
+    await this.cluster.runWhile(() => this.cluster.unrest());
+  }
+
+  /** The members pause through most of a long wait, so that it takes few steps. */
+  async wait(): Promise<void> {
+    const { cluster } = this;
+    const { sim } = cluster;
+    if (cluster.random() < 0.8) return await cluster.run(cluster.drawMs(15_000));
+    for (const peer of sim.running) sim.pause(peer);
+    await cluster.run(LONG_WAIT_MS);
+    for (const peer of sim.running) sim.resume(peer);
+    await cluster.run(6_000);
+  }
+
+  /** Stops or kills the members together, and makes backups before and after. */
+  async stop(peers: readonly SimPeer[]): Promise<void> {
+    const { cluster } = this;
+    const isPlanned = cluster.random() < 0.7;
+    const before = new Map(peers.map((peer) => [peer, this.#backUp(peer)]));
+    for (const peer of peers) cluster.sim[isPlanned ? "leave" : "crash"](peer);
+    await cluster.runWhile(() => peers.some(({ isRunning }) => isRunning) && "a leave goes on");
+    if (!isPlanned) return;
+    for (const [peer, afterKill] of before)
+      await this.keys.expectNoLess(this.#backUp(peer), afterKill);
+  }
+
+  /** For a member that is about to start. One clock of a run may be hours off, and is set right a little later. */
+  perhapsSetClockWrong(peer: SimPeer): void {
+    const { cluster } = this;
+    if (this.#hasSetClockWrong || cluster.random() < 0.6) return;
+    this.#hasSetClockWrong = true;
+    const errorMs = cluster.pick([-1.5, 1.5]) * LIFETIME_MS;
+    cluster.sim.jumpClock(peer, errorMs);
+    cluster.sim.after(cluster.drawMs(3_000), () => cluster.sim.jumpClock(peer, -errorMs));
+  }
+
+  /** For a stopped member. Returns what it has done. */
+  changeDirectory(peer: SimPeer, other: SimPeer): DirectoryChange {
+    const { cluster } = this;
+    const change = cluster.pick(CHANGES);
+    const backup = cluster.pick(this.#backups.get(peer) ?? []).clone();
+    cluster.tell(`the directory of ${peer.name}: ${change}`);
+    if (change === "empty") peer.files = new SimDisk();
+    else if (change === "remove a file") this.removeFile(peer);
+    else if (change === "clone") peer.files = other.files.clone();
+    else if (change === "restore") peer.files = backup;
+    else for (const [name, file] of backup.files) peer.files.files.set(name, file);
+    return change;
+  }
+
+  removeFile({ name, files: { files } }: SimPeer): void {
+    const file = this.cluster.pick([...files.keys()]);
+    this.cluster.tell(`removed at ${name}: ${file}`);
+    files.delete(file);
+  }
+
+  #backUp(peer: SimPeer): SimDisk {
+    const backup = peer.files.clone();
+    this.#backups.set(peer, [...(this.#backups.get(peer) ?? []), backup]);
+    return backup;
+  }
+}
