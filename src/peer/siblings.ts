@@ -31,15 +31,22 @@ export function mayMove({ listenRetryMs, advertiseAddress }: ResolvedOptions): b
  * there are workers, and that one is out of date.
  */
 export async function workerDirs(dataDir: string): Promise<string[]> {
-  const dirs = OFFSETS.map((offset) => (offset === 0 ? dataDir : join(dataDir, `w${offset}`)));
-  const names = await readdir(dataDir).catch(() => []);
-  const existing = new Set([dataDir, ...names.map((name) => join(dataDir, name))]);
   const savedAtMs = new Map<string, number>();
-  for (const dir of dirs.filter((each) => existing.has(each))) {
+  for (const dir of await existingWorkerDirs(dataDir)) {
     const { mtimeMs } = await stat(join(dir, SNAPSHOT_NAME)).catch(() => ({ mtimeMs: 0 }));
     savedAtMs.set(dir, mtimeMs);
   }
-  return dirs.sort((a, b) => (savedAtMs.get(b) ?? 0) - (savedAtMs.get(a) ?? 0));
+  return possibleDirs(dataDir).sort((a, b) => (savedAtMs.get(b) ?? 0) - (savedAtMs.get(a) ?? 0));
+}
+
+export async function existingWorkerDirs(dataDir: string): Promise<string[]> {
+  const names = await readdir(dataDir).catch(() => []);
+  const existing = new Set([dataDir, ...names.map((name) => join(dataDir, name))]);
+  return possibleDirs(dataDir).filter((dir) => existing.has(dir));
+}
+
+function possibleDirs(dataDir: string): string[] {
+  return OFFSETS.map((offset) => (offset === 0 ? dataDir : join(dataDir, `w${offset}`)));
 }
 
 /** The ports that the workers of one machine share. */

@@ -9,7 +9,7 @@ import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
-import { StoreFolder } from "../store/disk/store-folder.js";
+import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -21,8 +21,9 @@ import {
   resolveOptions,
 } from "./options/options.js";
 import { findOwnAddress } from "./options/own-address.js";
-import { mayMove, WorkerPorts, workerDirs } from "./siblings.js";
+import { existingWorkerDirs, mayMove, WorkerPorts, workerDirs } from "./siblings.js";
 import { CordonFile } from "./storage/cordon-file.js";
+import { isLocked } from "./storage/data-dir-lock.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
 
@@ -135,10 +136,7 @@ async function begin<Started extends StartablePeer>(
     keeper,
     cordonFile,
     mapFile,
-    storeFolder:
-      options.dataDir === undefined
-        ? undefined
-        : new StoreFolder(realDisk(options.dataDir), options.cluster, environment),
+    storeFolder: storeFolderOf({ options, environment }, isMovable ? resolved.dataDir : undefined),
     callbacks,
   });
   if (
@@ -150,6 +148,23 @@ async function begin<Started extends StartablePeer>(
   network.serveHealth(() => peer.health());
   if (options.waitForSeeds) await joined(peer, signal);
   return peer;
+}
+
+/** `sharedDir` is the data directory of all workers, if this process is one. */
+function storeFolderOf(
+  { options: { dataDir, cluster }, environment }: Pick<PeerSetup, "options" | "environment">,
+  sharedDir: string | undefined,
+): StoreFolder | undefined {
+  if (dataDir === undefined) return undefined;
+  if (sharedDir === undefined) return new StoreFolder(realDisk(dataDir), cluster, environment);
+  const siblingIn = async (dir: string): Promise<SiblingFolder> => ({
+    folder: new StoreFolder(realDisk(dir), cluster, environment),
+    isInUse: await isLocked(dir),
+  });
+  return new StoreFolder(realDisk(dataDir), cluster, environment, async () => {
+    const dirs = await existingWorkerDirs(sharedDir);
+    return await Promise.all(dirs.filter((dir) => dir !== dataDir).map(siblingIn));
+  });
 }
 
 /** Takes the first free place. It retries until `endAtMs`, because an exiting process may still hold one. */

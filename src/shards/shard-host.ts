@@ -48,6 +48,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   /** Another feature owns the group: it retires the host in a leave, and counts the open shards. */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
+  /** Whether it opens although this peer has not joined its cluster. */
+  readonly opensAlone?: () => boolean;
   report(error: GossipError): void;
 }
 
@@ -66,6 +68,7 @@ export class ShardHost<State = unknown> {
   readonly #stopped = new AbortController();
   readonly #closes = { started: 0, ended: 0 };
   readonly #placement: Placement | undefined;
+  readonly #opensAlone: (() => boolean) | undefined;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
   readonly #runFailures = new RunFailures();
@@ -86,6 +89,7 @@ export class ShardHost<State = unknown> {
     this.isInternal = hosted.isInternal === true;
     this.#context = context;
     this.#group = group;
+    this.#opensAlone = hosted.opensAlone;
     this.#placement = placement;
     this.#timeoutMs = hosted.timeoutMs;
     this.#hasState = hosted.close !== undefined && !group.startsWith("singleton/");
@@ -311,15 +315,22 @@ export class ShardHost<State = unknown> {
     return this.#waits.until(isReached, { signal }, () => "");
   }
 
+  #standing(): Standing {
+    const own = this.#context.standing();
+    const isAlone = !own.isJoined && this.#opensAlone?.() === true;
+    const standing = isAlone ? { ...own, isJoined: true, weight: own.weight || 1 } : own;
+    return this.#isRetired ? { ...standing, weight: 0 } : standing;
+  }
+
   #step(now: number): void {
     this.#isStepDue = false;
     if (this.#stopped.signal.aborted) return;
-    const { environment, standing, stallMs } = this.#context;
+    const { environment, stallMs } = this.#context;
     this.#noteStall(now);
     this.#steppedAt = { now, wallMs: environment.wallClockMs() };
     if (this.#placement?.excluded.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
     const isBroken = now < this.#aside.untilMs;
-    this.#claims.update({ ...standing(), ...(this.#isRetired && { weight: 0 }), isBroken }, now);
+    this.#claims.update({ ...this.#standing(), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
     const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
     this.nextAtMs = Math.min(

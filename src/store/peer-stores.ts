@@ -162,8 +162,11 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       shardCountOf: (directory) => this.#shardCountOf(directory),
     });
     context.mesh.add(this, storeCodec);
-    context.registry.core.observe(JOURNALS_TABLE, (name, owner, _value, now) => {
-      this.members.get(name)?.core.gate.onAnnouncement(owner, now);
+    context.registry.core.observe(JOURNALS_TABLE, (name, owner, value, now) => {
+      const member = this.members.get(name);
+      member?.core.gate.onAnnouncement(owner, now);
+      // An heir journals its copies once the member that did so has gone.
+      if (value === undefined && member?.role === "heir" && hasShare(member)) void member.load();
       void this.#offerJournal(name);
     });
   }

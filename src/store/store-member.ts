@@ -14,6 +14,7 @@ import { HOLDERS_TABLE, SHORT_TIMEOUTS_TABLE } from "./core/cluster/store-direct
 import { SHORT_TIMEOUT_MS } from "./core/model/store-frames.js";
 import { StoreCore } from "./core/store-core.js";
 import { StoreDisk } from "./disk/store-disk.js";
+import { waitForSeeds } from "./lone-start.js";
 import { StoreCaller } from "./store-caller.js";
 import { StoreFaults } from "./store-faults.js";
 import { giveCopiesAway, reportLastCopies } from "./store-leave.js";
@@ -46,6 +47,7 @@ export class StoreMember implements StoreState {
   /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
   role: "heir" | "caller" | "holder" = "heir";
   stage: StoreState["stage"] = "running";
+  opensAlone = false;
   readonly #context: MemberContext;
   readonly #disk: StoreDisk | undefined;
   #loading: Promise<void> | undefined;
@@ -265,11 +267,17 @@ export class StoreMember implements StoreState {
     await this.load();
     if (!this.rules.journal) disk.endJournal();
     this.#beginHolding();
+    if (disk.wasLastHolder) void this.#openAloneLater();
     if (!disk.isLoaded || (disk.journal && disk.journal.fault === undefined)) return;
     await this.ready({}).then(
       () => disk.removeOutdated(),
       () => {},
     );
+  }
+
+  async #openAloneLater(): Promise<void> {
+    this.opensAlone = await waitForSeeds(this, this.#context);
+    if (this.opensAlone) this.run(() => this.#host?.wake());
   }
 
   #beginHolding(): void {
@@ -284,7 +292,7 @@ export class StoreMember implements StoreState {
       this.directory.group,
       this.shardCount,
       { onError },
-      { open: () => {}, isInternal: true, placement: targets },
+      { open: () => {}, isInternal: true, opensAlone: () => this.opensAlone, placement: targets },
     );
   }
 

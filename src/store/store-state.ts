@@ -19,5 +19,7 @@ export interface StoreState {
   readonly stage: "running" | "flushing" | "stopped";
   /** It will hold shards once it has read its disk. */
   readonly isLoading: boolean;
+  /** It serves although its peer has not joined. */
+  readonly opensAlone: boolean;
   readonly awaitedJournals: number;
 }

@@ -440,6 +440,33 @@ describe("the recovery gate", () => {
     expect([await run(values), errors]).toEqual([[2], []]);
   });
 
+  test.each([
+    ["opens for the last holder", 0, [1]],
+    ["stays closed for an earlier one", 1, "NOT_READY"],
+  ])("%s if no seed answers", async (_, index, result) => {
+    const { sim, run, open, read } = await cluster(2, { shards: 2 });
+    for (const peer of sim.peers.toReversed()) {
+      sim.crash(peer);
+      await sim.runForAsync(3_000);
+    }
+    sim.restart(sim.peer(index), { seeds: [sim.peer(1 - index).address] });
+    const outcome = open(index)
+      .ready({ timeoutMs: 12_000 })
+      .then(() => read(index));
+    expect(await run(outcome.catch(({ code }) => code))).toEqual(result);
+  });
+
+  test("gets the journal that an heir has written", async () => {
+    const { sim, run, boot, start, read, crashAll } = await cluster(2, { running: 1, shards: 64 });
+    boot(1);
+    await sim.runForAsync(3_000);
+    await run(sim.peer(0).peer.leave());
+    await sim.runForAsync(1_000);
+    crashAll();
+    start(1);
+    expect(await run(read(1))).toEqual([1]);
+  });
+
   test("gets the journals of members that have not opened the store yet", async () => {
     const { run, boot, start, read, errors } = await afterCrashes();
     for (const index of [1, 2]) boot(index);

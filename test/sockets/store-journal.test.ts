@@ -1,16 +1,24 @@
 // A store's journal on a real disk, and what a start does with one that it cannot use.
 
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { Peer } from "gossip";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { testFolder } from "../support/folder.js";
 import { IS_WINDOWS } from "../support/platform.js";
 
 const ID_FILE = "snapshot.json.directory-id";
 
-async function open(dataDir, options = {}) {
-  const peer = await Peer.start({ address: "127.0.0.1:0", dataDir });
+async function open(dataDir, options = {}, seeds = []) {
+  const peer = await Peer.start({ address: "127.0.0.1:0", dataDir, seeds });
   const errors = [];
   onTestFinished(() => peer.stop());
   const store = peer.store("sessions", {
@@ -102,6 +110,27 @@ test("a journal stays while the process lacks file descriptors", async () => {
   await expect.poll(() => failures).toBeGreaterThan(1);
   expect([peer.storeStats()[0].own.journal, errors]).toEqual(["working", []]);
 });
+
+test("a worker reads the journal in an unused folder, which a late worker can still take", async () => {
+  vi.stubEnv("pm_id", "0");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const dataDir = testFolder();
+  const options = { recoveryMs: 60_000 };
+  const first = await open(dataDir);
+  const second = await open(dataDir, {}, [first.peer.address]);
+  await second.store.ready();
+  await first.peer.leave();
+  await second.store.set("a", 1);
+  await second.peer.leave();
+  // The outdated folder is taken first.
+  utimesSync(join(dataDir, "w1", "snapshot.json"), 1, 1);
+  const lone = await open(dataDir, options);
+  expect([await lone.read(["a"]), lone.errors]).toEqual([[1], []]);
+  await lone.store.delete("a");
+  const late = await open(dataDir, options, [lone.peer.address]);
+  await late.store.ready();
+  expect([await late.read(["a"]), filesIn(dataDir, /^w/)]).toEqual([[undefined], ["w1"]]);
+}, 60_000);
 
 test("a journal of format 1 opens whole", async () => {
   const { dataDir, file } = await crashed();

@@ -69,5 +69,5 @@ export function whyNotJoined(sources: HealthSources): string | undefined {
   if (fault !== undefined) return fault;
   if (members.others === "failed") return CUT_OFF;
   if (!join.isSeeking) return undefined;
-  return "it has met no member: check that one of its seeds runs and can be reached from here";
+  return "it has met no member: check that one of its seeds runs and can be reached from here. To go on alone, start it without seeds";
 }

@@ -28,11 +28,21 @@ export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> 
   return (await holdSocket(path)) ?? (await takeOver(path, join(dir, TURN_NAME)));
 }
 
-async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
+/** Whether a peer uses the directory now. */
+export async function isLocked(dir: string): Promise<boolean> {
+  const path = process.platform === "win32" ? await pipeOf(dir) : join(dir, LOCK_NAME);
+  return (await answerOf(path)) === "held";
+}
+
+async function pipeOf(dir: string): Promise<string> {
   // Links, short names and case give one directory many paths. Some virtual drives cannot resolve any.
   const realDir = await realpath(dir).catch(() => dir);
   const hash = createHash("sha256").update(realDir.toLowerCase()).digest("hex");
-  const path = `${PIPE_FOLDER}gossip-lock-${hash}`;
+  return `${PIPE_FOLDER}gossip-lock-${hash}`;
+}
+
+async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
+  const path = await pipeOf(dir);
   // Windows refuses a second listener, but Wine does not.
   return (await answerOf(path)) === "held" ? undefined : await holdSocket(path);
 }

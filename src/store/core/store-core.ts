@@ -128,7 +128,7 @@ export class StoreCore {
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
-    shiftFrame(frame, clockAt(now) - frame.clockMs);
+    shiftFrame(frame, channel.senderClock.offsetOf(frame.clockMs, clockAt(now)));
     this.#handle(channel, frame, now);
   }
 

@@ -17,6 +17,8 @@ const CHECK_PERIOD_MS = 5_000;
 export class JournalKeeper {
   journal: Journal | undefined;
   readonly manifest: Manifest;
+  /** Whether the journal has a current copy of every shard, and knows of no other journal. */
+  wasLastHolder = false;
   readonly #folder: StoreFolder;
   readonly #store: SavedStore;
   readonly #loaded: LoadedCopies;
@@ -63,6 +65,10 @@ export class JournalKeeper {
     if (this.#isClosed) return id;
     await this.#reportForeign(replay, files);
     await this.#reportGaps(replay, names, hasEnd);
+    const current = [...this.#loaded.all.values()].filter(
+      ({ versions }) => versions.isComplete && !versions.isOld,
+    );
+    this.wasLastHolder = replay.roster.ids.length === 0 && current.length === store.shardCount;
     gate.restore(replay.roster.ids);
     missing.onReported(replay.roster.missing, folder.clock.now());
     if (goesOn && !this.#isClosed) await this.#continue(replay, names, id);

@@ -15,6 +15,8 @@ export interface SavedStore {
     onJournalFailed(fault: string): void;
   };
   readonly shardCount: number;
+  /** 0 unless a shard is closed until they return. */
+  readonly awaitedJournals: number;
   /** Calls into the core. */
   run(call: (now: number) => void): void;
 }

@@ -11,6 +11,7 @@ import type { SavedStore } from "./saved-store.js";
 import { localCopiesOf } from "./saved-store.js";
 import { mergeStoreFile, writeStoreFile } from "./store-file.js";
 import type { StoreFolder } from "./store-folder.js";
+import { StrandedJournals } from "./stranded-journals.js";
 
 /** A save may take this long, and as long as a slow disk needs for its bytes. */
 const LEAST_SAVE_MS = 2_000;
@@ -24,6 +25,7 @@ export class StoreDisk {
   readonly #store: SavedStore;
   readonly #loaded: LoadedCopies;
   readonly #keeper: JournalKeeper;
+  readonly #stranded: StrandedJournals;
   #isClosed = false;
 
   constructor(folder: StoreFolder, store: SavedStore) {
@@ -31,10 +33,15 @@ export class StoreDisk {
     this.#store = store;
     this.#loaded = new LoadedCopies(store.core.usage, store.shardCount);
     this.#keeper = new JournalKeeper(folder, store, this.#loaded);
+    this.#stranded = new StrandedJournals(folder, store);
   }
 
   get journal(): Journal | undefined {
     return this.#keeper.journal;
+  }
+
+  get wasLastHolder(): boolean {
+    return this.#keeper.wasLastHolder;
   }
 
   /** Gives the core its copies of the last run. */
@@ -55,6 +62,7 @@ export class StoreDisk {
     await this.#handToCore();
     this.isLoaded = !this.#isClosed;
     this.#store.run((now) => core.gate.begin(announcedId, now));
+    if (announcedId !== 0) this.#stranded.watch();
   }
 
   /** For a store that is opened without a journal after this member has loaded one for the others. */
@@ -76,6 +84,7 @@ export class StoreDisk {
   /** The store must have stopped. The journal stays beside the file, which is also for a rollback to release 0.3.0. */
   close(): void {
     this.#isClosed = true;
+    this.#stranded.close();
     this.#keeper.close();
     if (!this.isLoaded) return;
     const { clock } = this.#folder;

@@ -14,10 +14,18 @@ export interface StoreFileNames {
   readonly segments: readonly string[];
 }
 
+/** The folder of another worker with the same `dataDir`. */
+export interface SiblingFolder {
+  readonly folder: StoreFolder;
+  readonly isInUse: boolean;
+}
+
 /** The stores' files in one data directory. */
 export class StoreFolder {
   readonly disk: Disk;
   readonly clock: Clock;
+  /** Undefined unless this process is a worker. */
+  readonly siblings: (() => Promise<SiblingFolder[]>) | undefined;
   readonly #cluster: string;
   readonly #newId: () => number;
   #id: Promise<number> | undefined;
@@ -25,7 +33,13 @@ export class StoreFolder {
   /** The removals and saves, in their order. */
   #work: Promise<unknown> = Promise.resolve();
 
-  constructor(disk: Disk, cluster: string, environment: Clock & { uniqueId(): number }) {
+  constructor(
+    disk: Disk,
+    cluster: string,
+    environment: Clock & { uniqueId(): number },
+    siblings?: () => Promise<SiblingFolder[]>,
+  ) {
+    this.siblings = siblings;
     this.disk = disk;
     this.clock = environment;
     this.#cluster = cluster;

@@ -106,6 +106,15 @@ export class LocalCopies {
     this.#disown(local, now);
   }
 
+  /** Merges and discards a copy from the disk of an absent member, unless this member's copy serves already. */
+  takeIn(copy: Copy, now: number): void {
+    const local = this.of(copy.shard);
+    if (local.isCurrent) return copy.discard();
+    mergeInto(local.copy, copy, now);
+    if (local.copy.isHeld) this.announce(local, now);
+    else this.#disown(local, now);
+  }
+
   /** To be called when the files are read, by the present time of day. */
   onLoading(now: number): void {
     const offsetMs = this.#context.wallClockMs() - GENERATION_EPOCH_MS - now;

@@ -22,6 +22,7 @@ import { FRAME_BYTES } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import { LinkPace } from "./link-pace.js";
+import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
@@ -76,6 +77,7 @@ export class Channel {
   readonly pace = new LinkPace();
   /** The calls that wait for their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
+  readonly senderClock = new SenderClock();
   isOver = false;
   /** Whether it is queued for {@link flushDue}. */
   #isDue = false;

@@ -11,7 +11,7 @@ import type { Gate, StoreContext, Verdict } from "./store-context.js";
 import { newId, stampAt } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
-const DEFAULT_RECOVERY_MS = 10_000;
+export const DEFAULT_RECOVERY_MS = 10_000;
 /** An entry of the registry names this many absent journals at most. */
 const MAX_ANNOUNCED = 200;
 
@@ -23,6 +23,8 @@ interface Announcement {
   readonly hasLostTwo: boolean;
   readonly awaited: readonly number[];
   readonly givenUp: readonly number[];
+  /** The journals of absent members that it has read, and whose copies it lists. */
+  readonly standsFor: readonly number[];
 }
 
 /** The wait of one member for absent journals. */
@@ -50,6 +52,7 @@ export class RecoveryGate implements Gate {
   readonly #others = new Map<string, Announcement>();
   readonly #failed = new Set<number>();
   readonly #givenUp = new Set<number>();
+  readonly #standsFor = new Set<number>();
   #awaited: ReadonlySet<number> = new Set();
   /** Undefined until this member has listed its copies. */
   #ownId: number | undefined;
@@ -73,6 +76,23 @@ export class RecoveryGate implements Gate {
 
   get roster(): number[] {
     return [...this.#restored, ...this.#roster];
+  }
+
+  isAwaited(id: number): boolean {
+    return this.#awaited.has(id);
+  }
+
+  /** Whether another member runs with that journal. */
+  isAnnounced(id: number): boolean {
+    return [...this.#others.values()].some((other) => other.id === id);
+  }
+
+  /** This member has listed the copies of an absent journal, and now waits for that journal's roster too. */
+  standIn(id: number, roster: readonly number[]): void {
+    this.#standsFor.add(id);
+    for (const each of roster) if (each !== this.#ownId) this.#roster.add(each);
+    this.#isStarting = true;
+    this.#isDue = true;
   }
 
   /** A replay may take seconds, in which a member without a journal must not open the shards empty. */
@@ -127,7 +147,7 @@ export class RecoveryGate implements Gate {
 
   /** A claim or a copy has changed, so each shard may have its copies again. */
   onShardsChanged(): void {
-    this.#isDue ||= this.#wait !== undefined || this.#givenUp.size > 0;
+    this.#isDue ||= this.#wait !== undefined || this.#givenUp.size + this.#standsFor.size > 0;
   }
 
   /** Returns true if the roster has changed. */
@@ -137,7 +157,7 @@ export class RecoveryGate implements Gate {
     const before = { roster: [...this.#roster].join(), inputs: this.#inputsOfVerdict };
     const hasNewId = this.#replaceDuplicateId();
     const others = [...this.#others.values()];
-    const present = new Set([this.#ownId ?? 0, ...others.map(({ id }) => id)]);
+    const present = this.#updatePresent(others);
     for (const { givenUp } of others) for (const id of givenUp) this.#givenUp.add(id);
     for (const id of present) this.#onPresent(id);
     const own = this.#updateWait(present, now);
@@ -188,6 +208,14 @@ export class RecoveryGate implements Gate {
     return [this.#awaited.size > 0, this.#hasLostTwo, this.#isSomeoneStarting].join();
   }
 
+  #updatePresent(others: readonly Announcement[]): Set<number> {
+    const { directory, shardCount } = this.#context;
+    if (this.#standsFor.size > 0 && !this.#isStarting && directory.hasAllCopies(shardCount))
+      this.#standsFor.clear();
+    const ofOthers = others.flatMap(({ id, standsFor }) => [id, ...standsFor]);
+    return new Set([this.#ownId ?? 0, ...this.#standsFor, ...ofOthers]);
+  }
+
   #onPresent(id: number): void {
     if (id !== 0 && id !== this.#ownId) this.#roster.add(id);
     this.#givenUp.delete(id);
@@ -224,6 +252,7 @@ export class RecoveryGate implements Gate {
     const told = this.#isStarting || hasLostTwo ? awaited : [];
     const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
     const lists = [told, givenUp].map((ids) => ids.slice(0, MAX_ANNOUNCED));
+    if (this.#standsFor.size > 0) lists.push([...this.#standsFor].slice(0, MAX_ANNOUNCED));
     const fields = [this.#ownId, hasLostTwo, ...lists];
     const text = this.#ownId === 0 && lists.flat().length === 0 ? "" : JSON.stringify(fields);
     if (text === this.#announced) return;
@@ -234,7 +263,7 @@ export class RecoveryGate implements Gate {
 }
 
 function announcementIn(text: string): Announcement {
-  const [id, hasLostTwo, awaited, givenUp] = fieldsIn(text);
+  const [id, hasLostTwo, awaited, givenUp, standsFor] = fieldsIn(text);
   const idsIn = (list: unknown): number[] =>
     Array.isArray(list) ? list.filter((each) => Number.isSafeInteger(each) && each > 0) : [];
   return {
@@ -242,5 +271,6 @@ function announcementIn(text: string): Announcement {
     hasLostTwo: hasLostTwo === true,
     awaited: idsIn(awaited),
     givenUp: idsIn(givenUp),
+    standsFor: idsIn(standsFor),
   };
 }

@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import { SenderClock } from "./sender-clock.js";
+
+test.each([
+  ["a pause of the receiver", [0, 100, 8_000, 9_000], [5, 9_000, 9_000, 9_007], [5, 5, 5, 7]],
+  ["a sleep of the sender", [0, 100, 1_100], [5, 3_100, 4_100], [5, 5, 3_000]],
+  ["an hour of drift", [0, 3_600_000], [5, 3_601_000], [5, 1_000]],
+])(
+  "frames are moved by the clocks' distance, and not by their wait: %s",
+  (_, sent, read, offsets) => {
+    const clock = new SenderClock();
+    expect(sent.map((ms, index) => clock.offsetOf(ms, read[index]))).toEqual(offsets);
+  },
+);

@@ -1,0 +1,81 @@
+// When fewer workers start than have stopped, shards wait for the journals in the unused folders. One worker reads those
+// in their place. It neither locks nor changes them, so a worker that is only late still starts with its folder.
+
+import { thrownText } from "../../base/core/thrown.js";
+import { numberOf } from "./file-names.js";
+import { JournalReplay } from "./journal-replay.js";
+import { LoadedCopies } from "./loaded-copies.js";
+import { Manifest } from "./manifest.js";
+import type { SavedStore } from "./saved-store.js";
+import type { StoreFolder } from "./store-folder.js";
+
+/** Workers that start together have taken their folders by then. */
+const LOOK_PERIOD_MS = 2_000;
+
+/** The journals of one store in the folders of this worker's siblings. */
+export class StrandedJournals {
+  readonly #folder: StoreFolder;
+  readonly #store: SavedStore;
+  /** The ids of those that have been read during the present wait. */
+  readonly #read = new Set<number>();
+  #cancel: (() => void) | undefined;
+  #isClosed = false;
+
+  constructor(folder: StoreFolder, store: SavedStore) {
+    this.#folder = folder;
+    this.#store = store;
+  }
+
+  watch(): void {
+    if (this.#isClosed || this.#folder.siblings === undefined) return;
+    const { logger, subject } = this.#store;
+    const look = async (): Promise<void> => {
+      await this.#look().catch((error) =>
+        logger.warn({}, `${subject}: another worker's folder cannot be read: ${thrownText(error)}`),
+      );
+      this.watch();
+    };
+    this.#cancel = this.#folder.clock.setTimer(() => void look(), LOOK_PERIOD_MS);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancel?.();
+  }
+
+  async #look(): Promise<void> {
+    const { gate } = this.#store.core;
+    if (this.#store.awaitedJournals === 0) return this.#read.clear();
+    const ownId = await this.#folder.id();
+    const found = (await this.#folder.siblings?.()) ?? [];
+    const siblings = await Promise.all(
+      found.map(async (each) => ({ ...each, id: await each.folder.id() })),
+    );
+    // Of the workers that have the store, the one with the lowest id reads.
+    if (siblings.some(({ id }) => id < ownId && gate.isAnnounced(id))) return;
+    for (const { folder, id, isInUse } of siblings) {
+      if (!isInUse && gate.isAwaited(id) && !this.#read.has(id)) await this.#takeIn(folder, id);
+    }
+  }
+
+  async #takeIn(folder: StoreFolder, id: number): Promise<void> {
+    const store = this.#store;
+    const loaded = new LoadedCopies(store.core.usage, store.shardCount);
+    const replay = new JournalReplay(folder, loaded);
+    const manifest = new Manifest(folder.disk, folder.stemOf(store.name));
+    this.#read.add(id);
+    await manifest.read();
+    const { segments } = await folder.filesOf(store.name);
+    await replay.run(segments, id, numberOf(segments.at(-1)) >= manifest.newestNumber);
+    for (const copy of loaded.all.values()) {
+      if (this.#isClosed) return;
+      copy.onLoaded();
+      store.run((now) => store.core.copies.takeIn(copy, now));
+      await folder.clock.nextTurn?.();
+    }
+    // Otherwise the wait ends as for an absent journal, with a report.
+    if (!replay.isComplete || this.#isClosed) return;
+    store.run(() => store.core.gate.standIn(id, replay.roster.ids));
+    store.logger.info({}, `${store.subject}: has read the journal in ${folder.disk.pathOf("")}`);
+  }
+}

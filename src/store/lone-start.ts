@@ -1,0 +1,21 @@
+// The member that was the last to run has every write in its journal. So it opens its store after a wait, although its
+// seeds do not answer.
+
+import { DEFAULT_RECOVERY_MS } from "./core/cluster/recovery-gate.js";
+import type { StoreState } from "./store-state.js";
+import type { StoresContext } from "./stores-context.js";
+
+type Context = Pick<StoresContext, "join" | "standing">;
+
+/** Resolves with true if the store should open alone, which it has then reported. */
+export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
+  const { join, standing } = context;
+  const timeoutMs = store.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;
+  await store.waits.until(() => join.hasJoined(), { timeoutMs }, String).catch(() => {});
+  if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;
+  store.faults.report(
+    "STATE_LOST",
+    "it opens alone, because no seed answers, and this member was the last to hold it. If other members run elsewhere, keys may be missing or old until they meet. If they are gone for good, remove them from the seeds",
+  );
+  return true;
+}
