@@ -61,6 +61,12 @@ test.each([
   expect(versions.includes(summary({ since: 3, ...fields }))).toBe(isIncluded);
 });
 
+test("a vector includes a recent old copy despite a term that it has dropped", () => {
+  const versions = vector({ foldedUntil: 5, marks: [mark(2, 7)] });
+  const includes = (...marks) => versions.includes(summary({ isOld: true, marks }));
+  expect([includes(mark(1, 5), mark(2, 6)), includes(mark(1, 5))]).toEqual([true, false]);
+});
+
 test("two vectors combine to the older origin and the higher marks, in either order", () => {
   const older = { since: 1, wasLost: true, floor: 2, foldedUntil: 4, marks: [mark(1, 9, 5)] };
   const younger = { since: 2, floor: 3, foldedUntil: 3, marks: [mark(1, 8, 6)] };

@@ -63,7 +63,10 @@ export class VersionVector {
   includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
     if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
-    return marks.every(({ term, seen }) => seen <= this.#seenOf(term));
+    // A leaver's recent copy would otherwise bring back the terms that were dropped since, at each deploy.
+    const isRecent = isOld && marks.some(({ seen }) => seen > this.#foldedUntil);
+    const ofUnknownTerm = isRecent ? this.#foldedUntil : 0;
+    return marks.every(({ term, seen }) => seen <= (this.#seenOf(term) || ofUnknownTerm));
   }
 
   /** For a key that the copy lacks: whether it has dropped that record. */
