@@ -1,0 +1,23 @@
+// An operator's run passes, and fails once one of its rules is broken.
+
+import { afterEach, expect, test, vi } from "vitest";
+import { playOperatorRun } from "../../../src/simulator/workloads/operator-run.js";
+import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
+import { Losses } from "../../../src/store/core/holder/losses.js";
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each([6, 9])("the operator's run of seed %i keeps every promise", async (seed) => {
+  const { violation, story } = await playOperatorRun(seed);
+  expect(violation, story.join("\n")).toBeUndefined();
+});
+
+test("it catches a leave that erases the member's disk", async () => {
+  vi.spyOn(LocalCopies.prototype, "takesWork", "get").mockReturnValue(true);
+  expect((await playOperatorRun(6)).violation?.message).toMatch(/not after a planned stop/);
+});
+
+test("it catches an old value that nobody reports", async () => {
+  vi.spyOn(Losses.prototype, "report").mockReturnValue();
+  expect((await playOperatorRun(6)).violation?.message).toMatch(/nobody has reported/);
+});
