@@ -66,6 +66,24 @@ test("a leaver's copies are sent once, and each shard has two whole copies throu
   expect(sent / 3e6).toBeCloseTo(1, 0);
 });
 
+test("when all old members go, each hands over only once its shards have a copy at a new one", async () => {
+  const { sim, store, run, join } = await grown(2, 2);
+  await run(fill(store, 300));
+  await run(Promise.all([join(2).ready(), join(3).ready()]));
+  const old = sim.peers.slice(0, 2);
+  for (const peer of old) {
+    sim.narrow(peer, 1_000);
+    peer.peer.cordon();
+  }
+  const { holder } = memberOf(old[0]).core;
+  const counts = new Set();
+  while (holder.shardCount > 0) {
+    counts.add(holder.shardCount);
+    await sim.runForAsync(200);
+  }
+  expect([...counts]).toEqual([SHARDS / 2]);
+});
+
 test("older members give copies to new ones before they would exceed maxBytes", async () => {
   const { sim, store, run, join } = await grown(1, 7, { maxBytes: 4 * MIB });
   await run(fill(store, 1_000, 3_000));

@@ -100,8 +100,8 @@ export class Mover {
 
   #carryOut({ survey, situation, shards: plans }: Plan): Partial<HolderNotice> {
     const { sites, own } = survey;
-    const successors = new Map(this.#notice.current.successors);
-    for (const shard of successors.keys()) if (!this.#held.has(shard)) successors.delete(shard);
+    const named = this.#notice.current.successors;
+    const successors = new Map([...named].filter(([shard]) => this.#held.has(shard)));
     let copyingBytes = 0;
     for (const held of this.#held.values()) copyingBytes += copyingBytesOf(held);
     let isMoving = false;
@@ -127,8 +127,11 @@ export class Mover {
         plan.holder !== own ||
         backups.some((site) => !plan.sites.includes(site));
     }
+    // A holder that has to go may run out of time. So second copies, which its successors send, wait for all first ones.
+    const mayName = own.mayHold || copyingBytes === 0;
+    const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);
-    return { silent, isMoving: isMoving || successors.size > 0, successors };
+    return { silent, isMoving: isMoving || successors.size > 0, successors: new Map(allowed) };
   }
 }
 

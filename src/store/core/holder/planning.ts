@@ -18,7 +18,7 @@ import type { ShardReplicas } from "./shard-replicas.js";
 /** Below this size, a store is balanced without the quiet minute. */
 const SMALL_STORE_BYTES = 1_024 * 1_024;
 /** Both the cost of a plan and the number of members that make one grow with the holders. */
-const PAUSE = { perPairMs: 5, mostMs: 5_000 };
+const PAUSE = { perPairMs: 15, mostMs: 5_000 };
 
 type Context = Pick<StoreContext, "mesh" | "directory" | "shardCount" | "silence" | "timers">;
 
