@@ -75,13 +75,14 @@ test("when all old members go, each hands over only once its shards have a copy 
     sim.narrow(peer, 1_000);
     peer.peer.cordon();
   }
-  const { holder } = memberOf(old[0]).core;
-  const counts = new Set();
-  while (holder.shardCount > 0) {
-    counts.add(holder.shardCount);
-    await sim.runForAsync(200);
-  }
-  expect([...counts]).toEqual([SHARDS / 2]);
+  const { core, directory } = memberOf(old[0]);
+  const held = range(SHARDS).filter((shard) => directory.holderOf(shard) === old[0].address);
+  while (core.holder.shardCount === held.length) await sim.runForAsync(50);
+  const isCopied = (shard) =>
+    sim.peers
+      .slice(2)
+      .some((peer) => memberOf(peer).core.copies.all.get(shard)?.copy.versions.isComplete);
+  expect(held.filter(isCopied)).toEqual(held);
 });
 
 test("older members give copies to new ones before they would exceed maxBytes", async () => {
@@ -99,12 +100,13 @@ test("older members give copies to new ones before they would exceed maxBytes", 
 test.each(["refuse", "evict"])(
   "a member without memory gives up its copies, and gets them back after a quiet minute (%s)",
   async (whenFull) => {
-    const { sim, store, run } = await cluster(3, { whenFull });
+    const { sim, store, run, sum } = await cluster(3, { whenFull });
     const container = limitMemory(sim.peer(2).peer, 200 * MIB);
     await run(fill(store, 600));
-    container.otherBytes = 190 * MIB;
+    container.otherBytes = 184 * MIB;
     await sim.runForAsync(5_000);
     expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
+    expect(sum("keys")).toBe(600);
     await run(fill(store, 100, 10_000, "later"));
     container.otherBytes = 0;
     await sim.runForAsync(50_000);

@@ -159,7 +159,10 @@ export class StoreCore {
     this.#hasInput = true;
     if (this.gate.update(now)) this.copies.log?.onRosterChanged();
     this.copies.checkClock(now);
-    if (this.shortage.hasNews) this.cache.onMemoryChecked();
+    if (this.shortage.hasNews) {
+      this.cache.onMemoryChecked();
+      this.holder?.mover.describeSelf(now);
+    }
     this.shortage.update(this.copies.all.size, now);
     this.handoff?.update(now);
     this.calls.update(now);

@@ -132,7 +132,7 @@ export class MemoryBudget {
   }
 
   /** The worst of this member's and the backups'. */
-  #shortageOf({ jobs }: OpenShard): Omit<Shortage, "refusesCopies"> {
+  #shortageOf({ jobs }: OpenShard): Shortage {
     const { directory, mesh } = this.#context;
     if (directory.shortages.size === 0) return NO_SHORTAGE;
     const all = [mesh.membership, ...jobs.backups].map(
@@ -141,6 +141,7 @@ export class MemoryBudget {
     return {
       maxCopyBytes: Math.min(...all.map(({ maxCopyBytes }) => maxCopyBytes)),
       refusesWrites: all.some(({ refusesWrites }) => refusesWrites),
+      refusesCopies: all.some(({ refusesCopies }) => refusesCopies),
     };
   }
 
@@ -158,12 +159,21 @@ export class MemoryBudget {
   }
 
   #shrinkShard(shard: OpenShard, now: number): void {
-    const { maxCopyBytes } = this.#shortageOf(shard);
+    const { maxCopyBytes, refusesCopies } = this.#shortageOf(shard);
     if (shard.copy.bytes <= maxCopyBytes || !this.#tombstones.mayForget(shard, now)) return;
+    if (!refusesCopies && this.#hasRoomElsewhere) return;
     const maxBytes = withSlack(maxCopyBytes) + this.#tombstones.reservedBytesOf(shard, now);
     const fits = (): boolean => shard.copy.bytes <= maxBytes;
     this.#dropTombstones([shard], fits, now);
     this.#evict([shard], fits, now);
+  }
+
+  /** Two members have memory for the whole store. The copies then move there, and need not shrink. */
+  get #hasRoomElsewhere(): boolean {
+    const { directory } = this.#context;
+    const hasRoom = (address: string): boolean =>
+      !directory.shortages.has(address) && directory.noticeOf(address).room.inMemory === Infinity;
+    return directory.dialect.movesByCopy && [...directory.takers].filter(hasRoom).length > 1;
   }
 
   #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {

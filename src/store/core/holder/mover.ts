@@ -13,9 +13,8 @@ import { isNewMember } from "../placement/sites.js";
 import type { MovableShard, Plan } from "./planning.js";
 import { Planning } from "./planning.js";
 
-const MIB = 1_024 * 1_024;
-/** A further copy begins while less than this is on its way. Writes to such a shard wait for two members. */
-const COPYING_BYTES = { forSafety: 16 * MIB, forBalance: MIB };
+/** Writes to a shard that is being copied wait for two members, so few are at a time, unless they are small. */
+const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
 /** A store can grow a lot between two sweeps. */
 const NOTABLE_GROWTH = 1.03;
 const NO_MOVES: Partial<HolderNotice> = { silent: [], isMoving: false, successors: new Map() };
@@ -72,7 +71,8 @@ export class Mover {
   describeSelf(now: number): void {
     const { isNearlyFull } = this.#room;
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
-    const sizes = whole.map(({ copy }) => copy.bytes);
+    // Deletes yield to values, or come on top of `maxBytes`.
+    const sizes = whole.map(({ copy }) => copy.bytes - copy.records.bytesOf("deleted"));
     this.#measuredBytes = this.#context.usage.recordBytes;
     this.#notice.change(
       { isNew: isNewMember(this.#context, now), room: this.#room.measure(sizes, now) },
@@ -89,6 +89,7 @@ export class Mover {
     if (usage.recordBytes > NOTABLE_GROWTH * this.#measuredBytes) this.describeSelf(now);
     if (!this.#isStepDue && !(needsPlan && this.planning.isDue(now))) return;
     this.#isStepDue = false;
+    if (!needsPlan) this.planning.onIdle();
     const plan = needsPlan ? this.planning.planAt(now) : undefined;
     const probation =
       plan && isHashed
@@ -102,24 +103,22 @@ export class Mover {
     const { sites, own } = survey;
     const named = this.#notice.current.successors;
     const successors = new Map([...named].filter(([shard]) => this.#held.has(shard)));
-    let copyingBytes = 0;
-    for (const held of this.#held.values()) copyingBytes += copyingBytesOf(held);
+    const copying = new Set([...this.#held.values()].filter(({ replicas }) => replicas?.isCopying));
     let isMoving = false;
     for (const [shard, held] of this.#held) {
       const { replicas } = held;
       if (replicas === undefined) continue;
       const plan = plans[shard] as ShardPlan;
-      const limit = COPYING_BYTES[plan.reason === "balance" ? "forBalance" : "forSafety"];
       const { backups, successor } = nextStep(plan, {
         own,
         copies: this.planning.stateOf(shard, survey).copies,
         backups: replicas.chosenBackups.flatMap((address) => sites.get(address) ?? []),
         isInSync: ({ address }) => replicas.isInSync(address),
-        mayCopy: copyingBytes < limit,
+        mayCopy: mayBeginCopy(copying, plan),
       });
-      copyingBytes -= copyingBytesOf(held);
       replicas.chooseBackups(backups.map(({ address }) => address));
-      copyingBytes += copyingBytesOf(held);
+      if (replicas.isCopying) copying.add(held);
+      else copying.delete(held);
       if (successor === undefined) successors.delete(shard);
       else successors.set(shard, successor.address);
       isMoving ||=
@@ -128,13 +127,14 @@ export class Mover {
         backups.some((site) => !plan.sites.includes(site));
     }
     // A holder that has to go may run out of time. So second copies, which its successors send, wait for all first ones.
-    const mayName = own.mayHold || copyingBytes === 0;
+    const mayName = own.mayHold || copying.size === 0;
     const allowed = [...successors].filter(([shard]) => mayName || named.has(shard));
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);
     return { silent, isMoving: isMoving || successors.size > 0, successors: new Map(allowed) };
   }
 }
 
-function copyingBytesOf({ copy, replicas }: MovableShard): number {
-  return replicas?.isCopying === true ? copy.bytes : 0;
+function mayBeginCopy(copying: ReadonlySet<MovableShard>, { reason }: ShardPlan): boolean {
+  if (copying.size < (reason === "balance" ? COPYING.forBalance : COPYING.forSafety)) return true;
+  return [...copying].reduce((sum, { copy }) => sum + copy.bytes, 0) < COPYING.orBytes;
 }

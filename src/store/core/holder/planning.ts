@@ -65,6 +65,11 @@ export class Planning {
     this.#hasNews = true;
   }
 
+  /** It holds nothing, so it owes no balance. */
+  onIdle(): void {
+    this.#balanceClock.onBalanced();
+  }
+
   onMemberChanged(): void {
     this.#hasNews = true;
     this.#hasNewsOfMembers = true;

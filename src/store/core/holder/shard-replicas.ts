@@ -228,7 +228,7 @@ export class ShardReplicas {
       const { address, stage, channel } = replica;
       const wasAdoptedByAnotherHolder = replica.onListing(listings.get(address), this.#holderEpoch);
       const hasSameLink = channel === channelTo(address);
-      const awaitsRelease = stage.name === "merged" && hasSameLink;
+      const awaitsRelease = (stage.name === "adopting" || stage.name === "merged") && hasSameLink;
       if (wasAdoptedByAnotherHolder) this.#expectNewerWrites(replica);
       if (!needed.has(address) && !awaitsRelease) this.#remove(replica);
       else if (wasAdoptedByAnotherHolder || !hasSameLink) this.#restart(replica);

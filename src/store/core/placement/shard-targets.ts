@@ -50,7 +50,9 @@ export class ShardTargets implements Placement {
     if (this.#known?.takers !== takers || this.#known.shortages !== shortages)
       this.#known = { takers, shortages, targets: new Map() };
     const { targets } = this.#known;
-    if (!targets.has(shard)) targets.set(shard, this.#find(shard));
+    // Which of two open claims counts also depends on their members' stalls.
+    if (!targets.has(shard) || this.#directory.claimsOf(shard).size > 1)
+      targets.set(shard, this.#find(shard));
     return targets.get(shard);
   }
 
