@@ -122,6 +122,8 @@ test("frames in any order and with any numbers end nothing, and work goes on wit
     sim.crash(sim.peer(2));
     // Calls that forged frames have held up end meanwhile. A forged head holds up its writer in that map.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
+    const calls = Promise.all(KEYS.map((key) => first.store.delete(`new ${key}`)));
+    await settle(sim, calls).catch(() => sim.runForAsync(MAX_TIMEOUT_MS));
     for (const member of [first, second]) member.map = member.peer.map("other");
     await settle(sim, Promise.all(KEYS.map((key) => use(first, `new ${key}`))));
     await sim.runForAsync(100);
@@ -143,14 +145,15 @@ test("a holder that floods its backup fills it only until its memory runs out", 
   }
   const { mesh } = members.find(({ peer }) => peer.storeStats()[0].own.heldShards > 0).peer.runtime;
   const writes = frames.flat().find(({ kind }) => kind === "writes");
+  let most = 0;
   for (let step = 0; step < 200; step += 1) {
     const large = { shard: step % SHARDS, key: `k${step}`, value: "x".repeat(500_000) };
     const frame = { ...writes, records: [{ ...writes.records[0], ...large, expiresAtMs: 0 }] };
     for (const { linkId } of mesh.context.links.all())
       mesh.run(() => mesh.context.send(linkId, frame));
     await sim.runForAsync(20);
+    most = Math.max(most, ...members.map(({ peer }) => peer.storeStats()[0].own.bytes));
   }
-  const most = Math.max(...members.map(({ peer }) => peer.storeStats()[0].own.bytes));
   expect(most).toBeGreaterThan(5_000_000);
   expect(most).toBeLessThan(15_000_000);
 });

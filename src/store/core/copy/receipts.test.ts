@@ -101,6 +101,18 @@ test("an idle caller's calls have ended up to its highest receipt, and it may ca
   expect(idsIn(receipts)).toEqual([8]);
 });
 
+test("a forged receipt holds up its caller only for a minute after a late call", () => {
+  const receipts = holding(receipt(2 ** 40));
+  receipts.dropIdle(60_000);
+  for (const now of [100_000, 159_999]) {
+    receipts.onLateCall(1, now);
+    receipts.dropIdle(now);
+    expect(receipts.hasEnded(1, 5)).toBe(true);
+  }
+  receipts.dropIdle(160_000);
+  expect(receipts.hasEnded(1, 5)).toBe(false);
+});
+
 test("only the latest 1,024 idle callers are remembered", () => {
   const receipts = holding(...Array.from({ length: 1_025 }, (_, caller) => receipt(1, { caller })));
   receipts.dropIdle(60_000);

@@ -48,6 +48,16 @@ export class Receipts {
     return id < (this.#accounts.get(caller)?.oldestId ?? this.#idle.get(caller) ?? 0);
   }
 
+  /**
+   * A call has come although it had ended. A link that has hung delivers the others within a timeout. A caller whose
+   * calls go on for longer is alive, and its receipts were forged.
+   */
+  onLateCall(caller: number, now: number): void {
+    const oldestId = this.#idle.get(caller);
+    if (oldestId === undefined || this.#accounts.has(caller)) return;
+    this.#accounts.set(caller, { oldestId, nextId: 0, usedAtMs: now, byId: new Map() });
+  }
+
   all(): Receipt[] {
     return [...this.#accounts.values()].flatMap(({ byId }) => [...byId.values()]);
   }

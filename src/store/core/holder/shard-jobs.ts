@@ -243,7 +243,10 @@ export class ShardJobs implements ShardView, AckListener {
 
   /** Whether the caller has given up, or repeats the call over another link. */
   #isAbandoned({ call, caller, channel, endsAtMs }: Job, now: number): boolean {
-    return now >= endsAtMs || channel.isOver || this.#copy.receipts.hasEnded(caller, call.id);
+    const { receipts } = this.#copy;
+    const hasEnded = receipts.hasEnded(caller, call.id);
+    if (hasEnded) receipts.onLateCall(caller, now);
+    return hasEnded || now >= endsAtMs || channel.isOver;
   }
 
   #runOrPark(job: Job, now: number): void {
