@@ -4,7 +4,7 @@ import { probationNoticeOf } from "./hashed-probation.js";
 import { surveyOf } from "./sites.js";
 
 /** Each member has an age in seconds, and perhaps a zone and a weight. */
-function survey(members) {
+function survey(members, wallMs = 0) {
   const candidates = new Map(
     Object.entries(members).map(([name, { weight = 1 }]) => [name, { weight }]),
   );
@@ -19,8 +19,7 @@ function survey(members) {
   const generationOf = (name) => -1_000 * members[name].age;
   const membership = {
     address: "own",
-    // This member's clock is far ahead, which must change nothing.
-    wallMs: () => 3_600_000,
+    wallMs: () => wallMs,
     generation: () => generationOf("own"),
     generationOf,
   };
@@ -35,10 +34,11 @@ test.each([
   ["if all have started together", [20, 12, 11], 1, []],
   ["if the oldest takes no work", [600, 60, 1], 0, ["own"]],
 ])("the members on probation %s", (_, [old, other, own], weight, expected) => {
-  const { sites } = survey({ old: { age: old, weight }, other: { age: other }, own: { age: own } });
-  expect(sites.filter((site) => site.isOnProbation).map(({ address }) => address)).toEqual(
-    expected,
-  );
+  const members = { old: { age: old, weight }, other: { age: other }, own: { age: own } };
+  for (const clockErrorMs of [-3_600_000, 0, 3_600_000]) {
+    const onProbation = survey(members, clockErrorMs).sites.filter((site) => site.isOnProbation);
+    expect(onProbation.map(({ address }) => address)).toEqual(expected);
+  }
 });
 
 test("beside an older release, a new member declines shards if only new members are in other zones", () => {

@@ -39,7 +39,8 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
   const own = mesh.membership.address;
   const ages = agesOf(context, now);
   const workers = [...ages].filter(([address]) => directory.weightOf(address) > 0);
-  const oldestMs = Math.max(0, ...workers.map(([, ageMs]) => ageMs));
+  // Ages are negative at a member whose clock is behind, but their differences are the same everywhere.
+  const oldestMs = Math.max(...workers.map(([, ageMs]) => ageMs));
   const isLate = (ageMs: number): boolean => ageMs < oldestMs - SAME_START_MS;
   const { takers } = directory;
   const sites = new Map<string, Site>();
