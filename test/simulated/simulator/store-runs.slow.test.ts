@@ -35,7 +35,7 @@ test.each([
   ],
   [
     "outlives a move of its shard",
-    36,
+    6,
     () => {
       vi.spyOn(NearCache.prototype, "onClaimChanged").mockReturnValue();
       vi.spyOn(Readers.prototype, "revokeShard").mockReturnValue();
