@@ -50,6 +50,36 @@ async function afterCrashes(peers = 3) {
   return world;
 }
 
+test("a boot with a fast clock ends no key at the next one", async () => {
+  const { sim, stores, run, start, crashAll, read } = await cluster(3);
+  await run(Promise.all(KEYS.map((key) => stores[0].touch(key, 3_600_000))));
+  crashAll();
+  sim.jumpClock(sim.peer(1), 7_200_000);
+  start(1);
+  await sim.runForAsync(500);
+  crashAll();
+  sim.jumpClock(sim.peer(1), -7_200_000);
+  for (const index of [0, 1, 2]) start(index);
+  expect(await run(read(0))).toEqual([1]);
+});
+
+test("an unacknowledged write in a late journal undoes no later write", async () => {
+  const { sim, stores, run, start, crashAll, write, read } = await cluster(3);
+  await sim.runForAsync(1_000);
+  for (const index of [0, 1]) {
+    for (const key of KEYS) stores[index].set(key, 2).catch(() => {});
+    await sim.runForAsync(0.1);
+    sim.pause(sim.peer(index));
+  }
+  await sim.runForAsync(20);
+  crashAll();
+  for (const index of [0, 1]) start(index);
+  await sim.runForAsync(15_000);
+  await write(0, 3);
+  await run(start(2).ready());
+  expect(await run(read(0))).toEqual([3]);
+});
+
 describe("the journal", () => {
   test("keeps values, deletes and lifetimes, and a lone holder waits for nobody", async () => {
     const { sim, stores, run, start, crashAll, errors } = await cluster(1);

@@ -1,8 +1,8 @@
 // Tells when a disk is too slow for a journal. An append blocks the process, and so every write of which this member has
 // a copy.
 
-/** An append to the page cache takes far less. */
-const SLOW = { ms: 10, bytesPerMs: 20_000 };
+/** All members may share a network disk that takes tens of milliseconds, and must keep their journals. */
+const SLOW = { ms: 100, bytesPerMs: 20_000 };
 /** Slow appends may block the process for this share of its time, and for `spareMs` beyond that. */
 const ALLOWED = { share: 0.1, spareMs: 500 };
 /** One slow append may be a pause of the process, so it takes at least three in a row. */

@@ -54,6 +54,8 @@ export class JournalReplay {
     // The clock has been set back, but the time offline was not negative.
     if (this.#blockAgeMs >= -CLOCK_SLACK_MS) return;
     this.#copies.shiftExpiries(this.#blockAgeMs);
+    // Some blocks may have had the right time, so any other copy knows the lifetimes better.
+    for (const copy of this.#copies.all.values()) copy.onClockStepped();
     this.differs = true;
   }
 

@@ -510,6 +510,7 @@ describe("when the disk fails", () => {
 
   test.each([
     ["count too if they block the process", [150, 150, 150, 150], 0, true],
+    ["do not count on an ordinary network disk", Array(100).fill(20), 0, false],
     ["do not count if they are rare", [150, 150, 150, 150], 2_000, false],
     ["do not count if they may be pauses", [9_000, 9_000, 1, 9_000], 0, false],
   ])("slow appends %s", async (_, durationsMs, gapMs, isFault) => {

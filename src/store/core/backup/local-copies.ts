@@ -76,6 +76,8 @@ export class LocalCopies {
   readonly #context: Context;
   /** While copies from the disk wait for their merge: the clock that gave them their lifetimes. */
   #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
+  /** The copies that were doubtful when they were read, whatever that clock turns out to be. */
+  readonly #doubtfulOnDisk = new WeakSet<Copy>();
 
   constructor(context: Context) {
     this.#context = context;
@@ -101,6 +103,7 @@ export class LocalCopies {
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
     if (inherited !== undefined) mergeInto(copy, inherited.copy, now);
+    if (copy.isDoubtful) this.#doubtfulOnDisk.add(copy);
     const local = this.#add(copy);
     local.listed = inherited?.listed;
     this.#disown(local, now);
@@ -133,7 +136,7 @@ export class LocalCopies {
     if (isWrong === clock.isWrong) return;
     clock.isWrong = isWrong;
     for (const local of loaded) {
-      if (isWrong) local.copy.onClockStepped();
+      if (isWrong || this.#doubtfulOnDisk.has(local.copy)) local.copy.onClockStepped();
       else local.copy.onExpiriesChecked();
       // Its holder must ask for its summary again.
       if (!local.copy.isHeld) this.#disown(local, now);

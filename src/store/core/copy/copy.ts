@@ -92,10 +92,12 @@ export class Copy {
     this.checkSeen();
   }
 
-  /** Finds out whether the marks cover all records. It visits each of them. */
+  /** Finds out whether the marks cover all records, or once did. It visits each of them. */
   checkSeen(): void {
     const { records, versions } = this;
-    this.#isAllSeen = records.everyVersion((version) => versions.hasSeen(version));
+    this.#isAllSeen = records.everyVersion(
+      (version) => versions.hasSeen(version) || versions.hasFolded(version),
+    );
   }
 
   onServing(): void {

@@ -56,7 +56,8 @@ export class Losses {
     const { isComplete, isOld } = copy.versions;
     this.#context.stamps.see(copy.highestStamp, now);
     if (!isComplete) return this.#beginEmpty(copy, now);
-    if (!isUnsure && !isOld) return;
+    // Any other copy probably has all acknowledged writes, and an unacknowledged one must not undo the later ones.
+    if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);
     copy.versions.beginFork(copy.highestStamp);
