@@ -65,18 +65,19 @@ test("a boot with a fast clock ends no key at the next one", async () => {
 
 test("an unacknowledged write in a late journal undoes no later write", async () => {
   const { sim, stores, run, start, crashAll, write, read } = await cluster(3);
-  await sim.runForAsync(1_000);
-  for (const index of [0, 1]) {
-    for (const key of KEYS) stores[index].set(key, 2).catch(() => {});
-    await sim.runForAsync(0.1);
-    sim.pause(sim.peer(index));
-  }
-  await sim.runForAsync(20);
+  const writeUntilCrash = (key, index) =>
+    stores[index % 3].set(key, 2).then(
+      () => writeUntilCrash(key, index),
+      () => {},
+    );
+  KEYS.forEach(writeUntilCrash);
+  await sim.runForAsync(28);
   crashAll();
   for (const index of [0, 1]) start(index);
   await sim.runForAsync(15_000);
   await write(0, 3);
-  await run(start(2).ready());
+  start(2);
+  await sim.runForAsync(5_000);
   expect(await run(read(0))).toEqual([3]);
 });
 
