@@ -198,6 +198,44 @@ describe("the journal", () => {
     expect(errors.join()).toMatch(/journal was stale.*from old copies/);
   });
 
+  test.each(["crash", "leave"])("that has filled its disk makes room before a %s", async (end) => {
+    const { sim, run, stores, start, write, shareOf } = await cluster(1);
+    const { files, peer } = sim.peer(0);
+    Object.defineProperty(files, "isFull", { get: () => files.bytes > 1_000_000 });
+    await write(0, "".padEnd(8_000));
+    while (shareOf(0).journal === "working") await run(stores[0].set("k0", "".padEnd(50_000)));
+    await run(stores[0].set("k0", 2));
+    if (end === "leave") await run(peer.leave());
+    else await sim.runForAsync(3_000).then(() => sim.crash(sim.peer(0)));
+    expect(await run(start(0).get("k0"))).toBe(2);
+  });
+
+  test("keeps even large old files if freed space cannot be used", async () => {
+    const { sim, run, start, write, read, crashAll } = await cluster(1);
+    for (const value of ["".padEnd(20_000), 2]) await write(0, value);
+    sim.fillDisk(sim.peer(0));
+    await write(0, 3);
+    await sim.runForAsync(10_000);
+    crashAll();
+    start(0);
+    expect(await run(read(0))).toEqual([2]);
+  });
+
+  test("leaves the file of the last stop as an old copy while it cannot be written", async () => {
+    const { sim, run, start, write, read, crashAll, errors } = await cluster(1, { journal: false });
+    await run(sim.peer(0).peer.leave());
+    sim.fillDisk(sim.peer(0));
+    await run(start(0, { journal: true }).ready());
+    await write(0, 2);
+    crashAll();
+    start(0, { journal: true });
+    expect(await run(read(0))).toEqual([1]);
+    sim.fillDisk(sim.peer(0), false);
+    await sim.runForAsync(10_000);
+    expect(errors.join()).toMatch(/from old copies/);
+    expect([...sim.peer(0).files.files.keys()].join()).not.toMatch(/\.(bin|old)/);
+  });
+
   test("expires nothing for a step of the clock before the crash", async () => {
     const { sim, run, start, read, crashAll } = await cluster(1, { ttlMs: 600_000 });
     sim.jumpClock(sim.peer(0), 7_200_000);

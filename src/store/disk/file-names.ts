@@ -19,9 +19,19 @@ export function manifestName(stem: string): string {
   return UNTIL_ROLLBACK + stem;
 }
 
+/** For the file of a stop that has missed changes since. Earlier releases remove it. */
+export function oldSavedName(stem: string): string {
+  return `${UNTIL_ROLLBACK}${stem}.old`;
+}
+
+/** Every release removes it at its start. */
+export function spareName(stem: string): string {
+  return `${UNTIL_ROLLBACK}${stem}.spare`;
+}
+
 /** Whether the file only looks like a temporary one. */
 export function isKeptByStores(name: string): boolean {
-  return name === DIRECTORY_ID_NAME || /^snapshot\.json\.store-[0-9a-f]{16}$/.test(name);
+  return name === DIRECTORY_ID_NAME || /^snapshot\.json\.store-[0-9a-f]{16}(\.old)?$/.test(name);
 }
 
 export function segmentName(stem: string, number: number): string {
@@ -37,7 +47,7 @@ export function oldNameOf(segment: string): string {
   return segment.replace(/journal$/, "old");
 }
 
-export function isOldSegment(name: string): boolean {
+export function isOldFile(name: string): boolean {
   return name.endsWith(".old");
 }
 

@@ -1,7 +1,7 @@
 // The journal of one store in a directory that belongs to its user, who may copy, restore or clean it. Loads the journal,
 // notices files that do not belong together, and writes missing ones again.
 
-import { DIRECTORY_ID_NAME, isOldSegment, numberOf } from "./file-names.js";
+import { DIRECTORY_ID_NAME, isOldFile, numberOf, oldSavedName } from "./file-names.js";
 import { Journal } from "./journal.js";
 import { JournalReplay } from "./journal-replay.js";
 import { JournalSegments } from "./journal-segments.js";
@@ -9,6 +9,7 @@ import type { LoadedCopies } from "./loaded-copies.js";
 import { Manifest } from "./manifest.js";
 import type { SavedStore } from "./saved-store.js";
 import { localCopiesOf } from "./saved-store.js";
+import { SpareSpace } from "./spare-space.js";
 import type { StoreFileNames, StoreFolder } from "./store-folder.js";
 
 const CHECK_PERIOD_MS = 5_000;
@@ -40,16 +41,14 @@ export class JournalKeeper {
     const { isStopped, newestNumber } = this.manifest;
     const hasBackup = files.segments.some((name) => isCurrentSegment(name, newestNumber));
     if (!isStopped || !hasBackup) return files;
-    const later = files.segments.filter(
-      (name) => numberOf(name) > newestNumber || isOldSegment(name),
-    );
+    const later = files.segments.filter((name) => numberOf(name) > newestNumber || isOldFile(name));
     if (later.length === 0) return files;
     // The file of the last stop may be of either time, and the backup's journal has all its keys.
-    const places = await this.#keepAside([files.saved ?? [], later].flat());
+    const places = await this.#keepAside([...files.saved, ...later]);
     this.#report(
       `a backup has been copied over later files, which are kept as ${places}. It opens the backup, but other members may have the later changes`,
     );
-    return { saved: undefined, segments: files.segments.filter((name) => !later.includes(name)) };
+    return { saved: [], segments: files.segments.filter((name) => !later.includes(name)) };
   }
 
   /** Reads the journal, and continues it if it `goesOn`. Returns the id under which the other members know it. */
@@ -84,10 +83,18 @@ export class JournalKeeper {
     this.journal?.close();
   }
 
+  /** The file of a stop stays as an old copy, until the journal works. */
+  async keepSaved(name: string, bytes: number): Promise<void> {
+    const oldName = oldSavedName(this.#folder.stemOf(this.#store.name));
+    this.#segments?.addOld(oldName, bytes);
+    if (name !== oldName) await this.#folder.disk.rename(name, oldName);
+  }
+
   /** The store goes on without a journal. */
   end(): void {
     this.close();
     this.journal = undefined;
+    this.#store.run(() => this.#store.core.gate.setQuick(false));
   }
 
   /** After {@link close}, with a journal that has every change: a copy of the directory is a backup from now on. */
@@ -111,11 +118,14 @@ export class JournalKeeper {
       id,
       usage,
       segments,
+      spare: new SpareSpace(folder.disk, stem),
       prepare: async () => {
         await folder.saveId(id);
         if (manifest.isStopped) await manifest.write(manifest.newestNumber, "running");
       },
       isRetiring: () => store.core.holder !== undefined && !store.core.copies.takesWork,
+      areOthersQuick: () => gate.areOthersQuick,
+      announce: (isQuick: boolean) => store.run(() => gate.setQuick(isQuick)),
       copies: () => [...this.#loaded.all.values(), ...localCopiesOf(store)],
       roster: () => ({
         ownId: gate.drawnId ?? replay.roster.ownId,
@@ -124,7 +134,7 @@ export class JournalKeeper {
       }),
       run: (call: () => void) => store.run(call),
       onFailed: (fault: string) => store.faults.onJournalFailed(fault),
-      onSlow: (fault: string) => store.logger.warn({}, `${store.subject}: its journal ${fault}`),
+      warn: (fault: string) => store.logger.warn({}, `${store.subject}: its journal ${fault}`),
     };
     this.#segments = segments;
     this.journal = new Journal(parts, isSound && replay.isComplete);
@@ -166,7 +176,7 @@ export class JournalKeeper {
     if (foreign.length === 0) return;
     const { logger, subject } = this.#store;
     const message = `its journal does not have the id in ${DIRECTORY_ID_NAME}: that file was removed or replaced, or release 0.3.0 has used the directory. The journal is not loaded, and is kept as ${await this.#keepAside(foreign)}`;
-    const isAfterRollback = saved !== undefined && this.manifest.newestNumber === 0;
+    const isAfterRollback = saved.length > 0 && this.manifest.newestNumber === 0;
     if (isAfterRollback) logger.warn({}, `${subject}: ${message}`);
     else this.#report(`${message}. Other members may have its keys`);
   }
@@ -200,5 +210,5 @@ export class JournalKeeper {
 }
 
 function isCurrentSegment(name: string, number: number): boolean {
-  return numberOf(name) === number && !isOldSegment(name);
+  return numberOf(name) === number && !isOldFile(name);
 }

@@ -6,7 +6,7 @@
 import { thrownText } from "../../base/core/thrown.js";
 import type { CopyChange } from "../core/model/change-log.js";
 import { clockAt, shift } from "../core/model/store-frames.js";
-import { isOldSegment } from "./file-names.js";
+import { isOldFile } from "./file-names.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { entriesIn, SegmentReader } from "./journal-format.js";
 import type { Segment } from "./journal-segments.js";
@@ -48,7 +48,7 @@ export class JournalReplay {
         this.#onDamage(name, thrownText(error));
       }
     }
-    const isStale = isOldSegment(this.segments.at(-1)?.name ?? "");
+    const isStale = isOldFile(this.segments.at(-1)?.name ?? "");
     if (isStale || !hasEnd || !this.isComplete) this.#onGap();
     this.differs = this.#copies.reviveOld(this.#folder.clock.now());
     // The clock has been set back, but the time offline was not negative.
@@ -81,7 +81,7 @@ export class JournalReplay {
     if (start === undefined) throw new Error("has no start");
     if (start.id !== id) return false;
     if (previous === undefined || start.previousBytes === previous.bytes) return true;
-    if (isOldSegment(previous.name)) this.#onGap();
+    if (isOldFile(previous.name)) this.#onGap();
     else this.#onDamage(name, "does not continue the segment before it");
     return true;
   }

@@ -2,7 +2,8 @@
 
 import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk, GrowingFile } from "../../base/disk.js";
-import { isOldSegment, numberOf, oldNameOf, segmentName } from "./file-names.js";
+import { succeeds } from "./disk-faults.js";
+import { isOldFile, numberOf, oldNameOf, segmentName } from "./file-names.js";
 import { SEGMENT_HEADER } from "./journal-format.js";
 
 export interface Segment {
@@ -19,8 +20,8 @@ export class JournalSegments {
   #segments: Segment[];
   /** Files that are removed before the next is made. */
   #uselessNames: string[];
-  /** The segments of a journal that could not go on. They stay until another has all copies. */
-  #oldNames: string[];
+  /** The sizes of the files that have missed changes, by name. They stay until a journal has all copies. */
+  readonly #old = new Map<string, number>();
   readonly #unsynced: Set<Segment>;
   #isListSynced = false;
   #lastNumber: number;
@@ -30,10 +31,11 @@ export class JournalSegments {
   constructor(disk: Disk, stem: string, names: readonly string[], segments: Segment[]) {
     this.#disk = disk;
     this.#stem = stem;
-    this.#segments = segments.filter(({ name }) => !isOldSegment(name));
-    this.#oldNames = names.filter(isOldSegment);
+    this.#segments = segments.filter(({ name }) => !isOldFile(name));
+    for (const name of names.filter(isOldFile))
+      this.addOld(name, segments.find((each) => each.name === name)?.bytes ?? 0);
     this.#uselessNames = names.filter(
-      (name) => !isOldSegment(name) && !segments.some((each) => each.name === name),
+      (name) => !isOldFile(name) && !segments.some((each) => each.name === name),
     );
     // The last process may have crashed before it synced them.
     this.#unsynced = new Set(this.#segments);
@@ -49,7 +51,11 @@ export class JournalSegments {
   }
 
   get hasOld(): boolean {
-    return this.#oldNames.length > 0;
+    return this.#old.size > 0;
+  }
+
+  get oldBytes(): number {
+    return [...this.#old.values()].reduce((sum, bytes) => sum + bytes, 0);
   }
 
   get bytes(): number {
@@ -99,21 +105,32 @@ export class JournalSegments {
 
   /** The newest segment must be complete and synced. Oldest first, so that what a crash leaves has no hole. */
   async removeOlder(): Promise<void> {
-    for (const name of [...this.#oldNames, ...this.names.slice(0, -1)]) {
+    for (const name of [...this.#old.keys(), ...this.names.slice(0, -1)]) {
       if (!this.isOpen) return;
       // The file is no longer needed, even if it cannot be removed.
       this.#segments = this.#segments.filter((segment) => segment.name !== name);
-      this.#oldNames.push(name);
+      this.addOld(name, 0);
       await this.#disk.remove(name).catch(unlessMissing);
-      this.#oldNames = this.#oldNames.filter((each) => each !== name);
+      this.#old.delete(name);
     }
+  }
+
+  addOld(name: string, bytes: number): void {
+    this.#old.set(name, bytes);
+  }
+
+  /** Never throws. */
+  removeOld(): void {
+    this.#uselessNames.push(...this.#old.keys());
+    this.#old.clear();
+    this.#removeUseless();
   }
 
   /** Needs no free space. Oldest first, so that no earlier state can pass for the latest. Never throws. */
   markAsOld(): void {
-    for (const { name } of this.#segments.splice(0)) {
-      const isRenamed = ignoreFailure(() => this.#disk.renameNow(name, oldNameOf(name)));
-      this.#oldNames.push(isRenamed ? oldNameOf(name) : name);
+    for (const { name, bytes } of this.#segments.splice(0)) {
+      const isRenamed = succeeds(() => this.#disk.renameNow(name, oldNameOf(name)));
+      this.addOld(isRenamed ? oldNameOf(name) : name, bytes);
     }
   }
 
@@ -121,25 +138,29 @@ export class JournalSegments {
   abandon(hasAllCopies: boolean): void {
     this.close();
     if (hasAllCopies) {
-      this.#uselessNames.push(...this.#oldNames.splice(0));
+      this.removeOld();
       this.markAsOld();
     } else this.#uselessNames.push(...this.#segments.splice(0).map(({ name }) => name));
     // Release 0.4.0 sees only this empty segment, and reports the loss.
-    ignoreFailure(() => this.#create());
+    succeeds(() => this.#create());
     this.close();
     void this.#disk.sync();
   }
 
   /** Never throws. */
   close(): void {
-    ignoreFailure(() => this.#file?.close());
+    succeeds(() => this.#file?.close());
     this.#file = undefined;
   }
 
-  #create(): { name: string; file: GrowingFile } {
+  #removeUseless(): void {
     this.#uselessNames = this.#uselessNames.filter(
-      (name) => !ignoreFailure(() => this.#disk.removeNow(name)),
+      (name) => !succeeds(() => this.#disk.removeNow(name)),
     );
+  }
+
+  #create(): { name: string; file: GrowingFile } {
+    this.#removeUseless();
     this.#lastNumber += 1;
     const name = segmentName(this.#stem, this.#lastNumber);
     const file = this.#disk.create(name);
@@ -148,15 +169,5 @@ export class JournalSegments {
     this.#uselessNames.push(name);
     this.#isListSynced = false;
     return { name, file };
-  }
-}
-
-/** Returns true if it has worked. The fault that led here has been reported. */
-function ignoreFailure(act: () => void): boolean {
-  try {
-    act();
-    return true;
-  } catch {
-    return false;
   }
 }

@@ -48,16 +48,17 @@ class Rig {
   readonly remove = vi.fn(this.#disk.remove);
   readonly saveId = vi.fn(async () => {});
   readonly onFailed = vi.fn();
-  readonly onSlow = vi.fn();
+  readonly warn = vi.fn();
   readonly roster = { ownId: 0, ids: [2], missing: [] };
   readonly copy = new Copy(0, emptyUsage(), undefined);
   readonly segments: JournalSegments;
   readonly journal: Journal;
   appendMs = 0;
   isRetiring = false;
+  areOthersQuick = true;
 
   constructor({ isComplete = true, segmentCount = 1 } = {}) {
-    const { clock, create, sync, remove, saveId, copy, onFailed, onSlow } = this;
+    const { clock, create, sync, remove, saveId, copy, onFailed, warn } = this;
     const names = Array.from({ length: segmentCount }, (_, index) => `s.${index}.journal`);
     for (const name of names) this.#disk.create(name);
     const earlier = names.map((name) => ({ name, bytes: 500 }));
@@ -68,13 +69,16 @@ class Rig {
       prepare: saveId,
       isRetiring: () => this.isRetiring,
       segments: this.segments,
+      spare: { growWith() {}, release() {}, canBeWritten: () => false },
+      areOthersQuick: () => this.areOthersQuick,
+      announce() {},
       id: 7,
       usage: copy.usage,
       copies: () => [copy],
       roster: () => this.roster,
       run: (call: () => void) => call(),
       onFailed,
-      onSlow,
+      warn,
     };
     this.journal = new Journal(parts, isComplete);
     copy.logTo(this.journal);
@@ -297,7 +301,7 @@ describe("a sync", () => {
     for (const key of ["a", "b"]) {
       rig.write(key);
       await rig.clock.advance(6_001);
-      expect(rig.onSlow.mock.calls).toEqual([[rig.journal.fault]]);
+      expect(rig.warn.mock.calls).toEqual([[rig.journal.fault]]);
     }
     expect(rig.journal.fault).toContain("over 3000 ms to sync");
     await rig.clock.advance(1_000);
@@ -380,6 +384,16 @@ describe("a compaction", () => {
     expect(rig.files).toEqual([[], [...HEAD, ..."abc"], [...HEAD, "a", "b", "keep"]]);
     rig.isRetiring = false;
     expect(await rig.compactsAt(0)).toBe(true);
+  });
+
+  test("drops the old copies of a busy member only if its hand-over is stuck, and warns", async () => {
+    const rig = await opened("a");
+    rig.isRetiring = true;
+    rig.copy.discard();
+    expect(await rig.compactsAt(Infinity)).toBe(false);
+    await rig.clock.advance(60_000);
+    expect(await rig.compactsAt(Infinity)).toBe(true);
+    expect(rig.warn.mock.calls).toEqual([[expect.stringContaining("drops the old copies")]]);
   });
 
   test("removes the older files only after a sync that began after its last page", async () => {
@@ -509,9 +523,10 @@ describe("when the disk fails", () => {
   });
 
   test.each([
-    ["count too if they block the process", [150, 150, 150, 150], 0, true],
+    ["count too if they block the process", Array(11).fill(150), 0, true],
+    ["count from the third on if they take over 200 ms", [201, 201, 201], 0, true],
     ["do not count on an ordinary network disk", Array(100).fill(20), 0, false],
-    ["do not count if they are rare", [150, 150, 150, 150], 2_000, false],
+    ["do not count if they are rare", Array(11).fill(150), 2_000, false],
     ["do not count if they may be pauses", [9_000, 9_000, 1, 9_000], 0, false],
   ])("slow appends %s", async (_, durationsMs, gapMs, isFault) => {
     const rig = await opened();
@@ -521,6 +536,25 @@ describe("when the disk fails", () => {
       await rig.clock.advance(gapMs);
     }
     expect(/blocks the process/.test(rig.journal.fault)).toBe(isFault);
+  });
+
+  test("a journal that has yielded to quicker ones goes on as soon as they do not", async () => {
+    const rig = await opened();
+    rig.appendMs = 150;
+    while (rig.journal.isWhole) rig.write("a");
+    rig.areOthersQuick = false;
+    rig.write("b");
+    await rig.clock.advance(500);
+    expect(rig.journal.isWhole).toBe(true);
+  });
+
+  test("during a hand-over, no retry replaces the files that have the released copies", async () => {
+    const rig = await opened("a");
+    rig.failWrite("b");
+    rig.isRetiring = true;
+    rig.copy.discard();
+    await rig.clock.advance(10_000);
+    expect(rig.filesNamed(".old")).toContainEqual([...HEAD, "a"]);
   });
 
   test("it is reported once, and the pauses between attempts double up to a minute", async () => {

@@ -7,19 +7,23 @@
 import type { Clock } from "../../base/clock.js";
 import { assert } from "../../base/core/assert.js";
 import { backoffMs } from "../../base/core/random.js";
-import { thrownCode, thrownText } from "../../base/core/thrown.js";
+import { thrownText } from "../../base/core/thrown.js";
 import type { Copy, Usage } from "../core/copy/copy.js";
 import type { ChangeLog, CopyChange } from "../core/model/change-log.js";
 import { clockAt } from "../core/model/store-frames.js";
 import { sizeOf } from "../core/model/store-record.js";
 import { AppendPace } from "./append-pace.js";
+import { lacksDescriptors, lacksSpace } from "./disk-faults.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { BlockWriter } from "./journal-format.js";
 import type { JournalSegments } from "./journal-segments.js";
+import type { SpareSpace } from "./spare-space.js";
 
 const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
+/** A hand-over that has released no copy for this long is stuck, and no longer holds up compactions. */
+const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
 const COMPACTED_AT = { timesData: 1.5, spareBytes: 8 * 1_024 * 1_024, segments: 5 };
@@ -30,18 +34,23 @@ const PAGE = { bytes: 64 * 1_024, bytesAtStart: 512 * 1_024, timesWritten: 4 };
 export interface JournalParts {
   readonly clock: Clock;
   readonly segments: JournalSegments;
+  readonly spare: Pick<SpareSpace, "growWith" | "release" | "canBeWritten">;
   readonly id: number;
   readonly usage: Usage;
   /** Writes the files that must precede a segment. */
   prepare(): Promise<void>;
   /** Whether this member gives its copies away, so that those which it releases stay as old ones. */
   isRetiring(): boolean;
+  /** Whether other holders exist, and each has a quick journal. */
+  areOthersQuick(): boolean;
+  /** Tells the others whether this journal works, and is quick. */
+  announce(isQuick: boolean): void;
   copies(): Copy[];
   roster(): Roster;
   /** Calls into the core. */
   run(call: () => void): void;
   onFailed(fault: string): void;
-  onSlow(fault: string): void;
+  warn(fault: string): void;
 }
 
 type Timer = "sync" | "slow" | "page" | "retry";
@@ -72,8 +81,11 @@ export class Journal implements ChangeLog {
   readonly #waiting: (() => void)[] = [];
   readonly #syncing: (() => void)[] = [];
   readonly #pace = new AppendPace();
-  /** The size of the files when an old copy was last kept. Undefined if they have none. */
-  #keptAtBytes: number | undefined;
+  #isAnnouncedQuick = false;
+  /** Whether it has stopped only because the other journals are quicker. */
+  #hasYielded = false;
+  /** When an old copy was last kept, and the size of the files then. Undefined if they have none. */
+  #kept: { atMs: number; bytes: number } | undefined;
   /** Ends the wait of {@link open} for the last page of its compaction. */
   #onWritten: (() => void) | undefined;
   #retries = 0;
@@ -113,13 +125,14 @@ export class Journal implements ChangeLog {
     try {
       await this.#parts.prepare();
     } catch (error) {
-      return this.#fail(thrownText(error));
+      return this.#onError(error);
     }
     if (this.#isClosed) return;
     // Each start adds a segment. A process that keeps crashing must still finish a compaction.
     const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
     this.#isComplete &&= this.#failure === undefined && !hasManySegments && !differs;
     this.#beginSegment(!this.#isComplete);
+    this.#announcePace();
     await written;
     if (hasManySegments) await new Promise<void>((resolve) => this.whenSynced(resolve));
   }
@@ -132,13 +145,27 @@ export class Journal implements ChangeLog {
 
   /** Releases a copy, which the next start still loads. A compaction would drop it, and so gives way. */
   keepAsOld(shard: number): void {
-    const { segments } = this.#parts;
+    const { segments, clock } = this.#parts;
+    const kept = { atMs: clock.now(), bytes: segments.bytes };
+    if (this.#isComplete || !segments.isOpen) this.#kept = kept;
     if (!segments.isOpen) return;
     this.#write({ type: this.#isComplete ? "keep" : "release", shard });
     if (!this.#isComplete) return;
-    this.#keptAtBytes = segments.bytes;
     this.#cancel("page");
     if (typeof this.#compaction === "object") this.#compaction = undefined;
+  }
+
+  /** Removes the old files if the copies in memory can then be written in their place. Returns true if it has. */
+  makeRoom(): boolean {
+    const { segments, spare } = this.#parts;
+    if (this.#wasComplete || !segments.hasOld || this.#isHandingOver) return false;
+    const wouldFit = segments.oldBytes + segments.bytes >= this.#dataBytes;
+    segments.abandon(false);
+    if (!wouldFit || !spare.canBeWritten()) return false;
+    segments.removeOld();
+    // It leaves an empty segment, from which a start learns of the loss.
+    segments.abandon(false);
+    return true;
   }
 
   /** Appends to a file that is gone would still succeed. */
@@ -159,6 +186,7 @@ export class Journal implements ChangeLog {
     const { segments } = this.#parts;
     if (this.#block.bytes > 0) this.#append();
     if (this.#hasChanges && !segments.isOpen) this.#abandon();
+    if (this.#hasYielded && !this.#parts.areOthersQuick()) this.#retryAfter(0);
     this.#hasChanges = false;
     assert(this.#block.bytes === 0, "a flush leaves no change behind");
   }
@@ -174,6 +202,7 @@ export class Journal implements ChangeLog {
     this.#isClosed = true;
     for (const cancel of this.#timers.values()) cancel();
     this.#parts.segments.close();
+    this.#parts.spare.release();
     this.#endOpening();
     this.#releaseAll();
   }
@@ -207,17 +236,39 @@ export class Journal implements ChangeLog {
     try {
       segments.append(block);
     } catch (error) {
-      return this.#fail(thrownText(error));
+      return this.#onError(error);
     }
     this.#bytesSincePage += block.length;
     const endMs = clock.now();
     this.#pace.onAppended(block.length, startMs, endMs);
-    if (this.#pace.isTooSlow)
-      return this.#fail(
-        `each write blocks the process for about ${Math.round(endMs - startMs)} ms`,
-      );
+    if (this.#pace.isUnusable || (this.#pace.isHindering && this.#parts.areOthersQuick())) {
+      this.#fail(`each write blocks the process for about ${Math.round(endMs - startMs)} ms`);
+      this.#hasYielded = !this.#pace.isUnusable;
+      return;
+    }
+    if (this.isWhole) this.#parts.spare.growWith(segments.bytes);
+    this.#announcePace();
     this.#syncSoon();
     this.#compactIfDue();
+  }
+
+  #announcePace(): void {
+    const isQuick = this.#failure === undefined && this.#pace.isQuick;
+    if (isQuick === this.#isAnnouncedQuick) return;
+    this.#isAnnouncedQuick = isQuick;
+    this.#parts.announce(isQuick);
+  }
+
+  /** About what a compaction writes. */
+  get #dataBytes(): number {
+    const { usage } = this.#parts;
+    return this.#expansion * usage.recordBytes + usage.receiptBytes;
+  }
+
+  /** Meanwhile the files have copies that memory lacks, so they are not written anew. */
+  get #isHandingOver(): boolean {
+    const { clock, isRetiring } = this.#parts;
+    return this.#kept !== undefined && isRetiring() && clock.now() < this.#kept.atMs + HAND_OVER_MS;
   }
 
   #compactIfDue(): void {
@@ -226,11 +277,12 @@ export class Journal implements ChangeLog {
   }
 
   get #isCompactionDue(): boolean {
-    const { segments, usage, clock, isRetiring } = this.#parts;
-    if (this.#keptAtBytes !== undefined)
-      return !isRetiring() || segments.bytes > this.#keptAtBytes + COMPACTED_AT.spareBytes;
-    const dataBytes = this.#expansion * usage.recordBytes + usage.receiptBytes;
-    const isLarge = segments.bytes > COMPACTED_AT.timesData * dataBytes + COMPACTED_AT.spareBytes;
+    const { segments, clock, isRetiring } = this.#parts;
+    if (this.#isHandingOver) return false;
+    if (this.#kept !== undefined)
+      return !isRetiring() || segments.bytes > this.#kept.bytes + COMPACTED_AT.spareBytes;
+    const isLarge =
+      segments.bytes > COMPACTED_AT.timesData * this.#dataBytes + COMPACTED_AT.spareBytes;
     // A replay would take a step of the clock as time that has passed for the earlier lifetimes.
     const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
     return isLarge || hasClockStepped;
@@ -248,11 +300,15 @@ export class Journal implements ChangeLog {
     } catch (error) {
       if (wasOpen && lacksDescriptors(error))
         return this.#after("page", SYNC_PERIOD_MS, () => this.#beginSegment(isCompacting));
-      return this.#fail(thrownText(error));
+      return this.#onError(error);
     }
     this.#syncSoon();
     if (!isCompacting) return;
-    this.#keptAtBytes = undefined;
+    if (this.#kept !== undefined && this.#parts.isRetiring())
+      this.#parts.warn(
+        "drops the old copies of the shards that this member has handed over, so a backup of its directory will lack them",
+      );
+    this.#kept = undefined;
     this.#bytesSincePage = 0;
     this.#compaction = this.#rewrite(copies());
     this.#writePage(this.#compaction);
@@ -292,6 +348,7 @@ export class Journal implements ChangeLog {
     this.#isComplete = true;
     this.#wasComplete = true;
     this.#failure = undefined;
+    this.#announcePace();
     this.#endOpening();
     this.#after("sync", 0, () => void this.#sync());
   }
@@ -314,7 +371,7 @@ export class Journal implements ChangeLog {
       if (this.#compaction === "syncing") await this.#endCompaction();
     } catch (error) {
       isPostponed = lacksDescriptors(error);
-      if (!isPostponed) this.#fail(thrownText(error));
+      if (!isPostponed) this.#onError(error);
     }
     this.#isSlow = !this.#cancel("slow");
     this.#isSyncing = false;
@@ -339,8 +396,24 @@ export class Journal implements ChangeLog {
   #onSlow(): void {
     const isNews = this.fault === undefined;
     this.#isSlow = true;
-    if (isNews) this.#parts.onSlow(this.fault ?? "");
+    if (isNews) this.#parts.warn(this.fault ?? "");
     this.#releaseAll();
+  }
+
+  /** Only a retry makes room, so that a program which fills the disk has had time to take the spare space. */
+  #onError(error: unknown): void {
+    const isRetry = this.#failure !== undefined && !this.#isClosed;
+    this.#fail(thrownText(error));
+    if (isRetry && lacksSpace(error) && this.makeRoom()) this.#retryAfter(0);
+  }
+
+  #retryAfter(delayMs: number): void {
+    this.#hasYielded = false;
+    this.#after("retry", delayMs, () => {
+      this.#hasYielded = false;
+      if (this.#isHandingOver) this.#retryAfter(RETRY_BACKOFF.baseMs);
+      else void this.open();
+    });
   }
 
   #fail(cause: string): void {
@@ -350,12 +423,14 @@ export class Journal implements ChangeLog {
     if (isNews) this.#parts.onFailed(this.#failure);
     if (this.#block.bytes > 0) this.#block.take();
     this.#parts.segments.close();
+    this.#parts.spare.release();
     this.#compaction = undefined;
     this.#cancel("page");
     if (this.#onWritten !== undefined) this.#abandon();
     this.#endOpening();
     this.#retries += 1;
-    this.#after("retry", backoffMs(this.#retries, RETRY_BACKOFF), () => void this.open());
+    this.#retryAfter(backoffMs(this.#retries, RETRY_BACKOFF));
+    this.#announcePace();
     this.#releaseAll();
   }
 
@@ -383,11 +458,6 @@ export class Journal implements ChangeLog {
     this.#timers.get(timer)?.();
     return this.#timers.delete(timer);
   }
-}
-
-/** A flood of connections passes, and appends go on meanwhile. */
-function lacksDescriptors(error: unknown): boolean {
-  return thrownCode(error) === "EMFILE" || thrownCode(error) === "ENFILE";
 }
 
 function offsetOf(clock: Clock): number {

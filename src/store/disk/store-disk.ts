@@ -4,6 +4,8 @@
 import { thrownText } from "../../base/core/thrown.js";
 import { readWhole } from "../../base/disk.js";
 import { withTimeout } from "../../base/timeouts.js";
+import { lacksSpace } from "./disk-faults.js";
+import { isOldFile } from "./file-names.js";
 import type { Journal } from "./journal.js";
 import { JournalKeeper } from "./journal-keeper.js";
 import { LoadedCopies } from "./loaded-copies.js";
@@ -26,6 +28,8 @@ export class StoreDisk {
   readonly #loaded: LoadedCopies;
   readonly #keeper: JournalKeeper;
   readonly #stranded: StrandedJournals;
+  /** The sizes of the stops' files that have been read, by name. */
+  readonly #savedBytes = new Map<string, number>();
   #isClosed = false;
 
   constructor(folder: StoreFolder, store: SavedStore) {
@@ -53,7 +57,7 @@ export class StoreDisk {
       const files = await this.#keeper.findFiles();
       if (hasJournal || files.segments.length > 0)
         announcedId = await this.#keeper.load(files, hasJournal);
-      if (files.saved !== undefined) await this.#loadSaved(files.saved);
+      for (const name of files.saved) await this.#loadSaved(name);
     } catch (error) {
       const message = `its files cannot be read (${thrownText(error)}), so it runs without them. Repair the data directory, and restart this member`;
       this.#store.faults.report("STATE_LOST", message);
@@ -70,14 +74,19 @@ export class StoreDisk {
     this.#keeper.end();
   }
 
-  /** Removes the files that a working journal would have replaced. Until the copies are backed up, a crash needs them. */
+  /**
+   * Removes the files that a working journal would have replaced, or makes them old if the journal has failed. Until the
+   * copies are backed up, a crash needs them.
+   */
   removeOutdated(): void {
     this.#folder.queue(async () => {
       const files = await this.#folder.filesOf(this.#store.name).catch(() => undefined);
-      const ofJournal = this.journal
-        ? []
-        : [this.#keeper.manifest.name, ...(files?.segments ?? [])];
-      await this.#remove([files?.saved ?? [], ofJournal].flat());
+      const { saved = [], segments = [] } = files ?? {};
+      if (this.journal === undefined)
+        return await this.#remove([...saved, this.#keeper.manifest.name, ...segments]);
+      if (this.journal.isWhole) return await this.#remove(saved);
+      for (const name of saved)
+        await this.#keeper.keepSaved(name, this.#savedBytes.get(name) ?? 0).catch(() => {});
     });
   }
 
@@ -99,7 +108,9 @@ export class StoreDisk {
   async #loadSaved(name: string): Promise<void> {
     const { disk, clock } = this.#folder;
     try {
-      await mergeStoreFile(await readWhole(disk, name), this.#loaded, clock);
+      const file = await readWhole(disk, name);
+      this.#savedBytes.set(name, file.length);
+      await mergeStoreFile(file, this.#loaded, clock, isOldFile(name));
     } catch (error) {
       if (this.#isClosed) return;
       const place = await this.#folder.keepAside(name);
@@ -148,6 +159,7 @@ export class StoreDisk {
     try {
       await withTimeout(clock, timeoutMs, undefined, write);
     } catch (error) {
+      if (lacksSpace(error) && this.journal?.makeRoom()) return await this.#save();
       const hasJournal = this.journal !== undefined && this.journal.fault === undefined;
       const loser = hasJournal ? "a rollback to release 0.3.0" : "a stop of all members";
       const message = `${disk.pathOf(file)} cannot be written (${thrownText(error)}), so ${loser} loses keys`;

@@ -54,6 +54,7 @@ export async function mergeStoreFile(
   file: Buffer,
   copies: LoadedCopies,
   clock: Clock,
+  isOld = false,
 ): Promise<void> {
   const content = unsealed(FORMAT, file);
   if (typeof content === "string") throw new Error(content);
@@ -64,7 +65,7 @@ export async function mergeStoreFile(
     const now = clock.now();
     if (page.isFirst) {
       const isCurrent = copy.versions.isComplete && !copy.versions.isOld;
-      const summary = { ...page.summary, isRecovered: true };
+      const summary = { ...page.summary, isRecovered: true, isOld };
       merge = isCurrent && copy.hasDigest(summary.digest) ? undefined : new Merge(copy, summary);
       isOutdated ||= isCurrent && merge !== undefined && copy.highestStamp > summary.highestStamp;
     }
@@ -74,7 +75,7 @@ export async function mergeStoreFile(
     copy.log?.flush();
     await clock.nextTurn?.();
   }
-  if (isOutdated)
+  if (isOutdated && !isOld)
     throw new Error(
       "is older than the journal, whose changes stand: to restore a backup, empty the directory first",
     );

@@ -4,12 +4,12 @@ import type { Clock } from "../../base/clock.js";
 import { unlessMissing } from "../../base/core/thrown.js";
 import type { Disk } from "../../base/disk.js";
 import { readWhole } from "../../base/disk.js";
-import { DIRECTORY_ID_NAME, isSegment, stemOf } from "./file-names.js";
+import { DIRECTORY_ID_NAME, isSegment, oldSavedName, stemOf } from "./file-names.js";
 
 /** The files of one store. */
 export interface StoreFileNames {
-  /** What a stop has saved, if it is there. */
-  readonly saved: string | undefined;
+  /** What stops have saved: the old file first, and then that of the last stop. */
+  readonly saved: readonly string[];
   /** The segments of its journal, in their order. */
   readonly segments: readonly string[];
 }
@@ -55,7 +55,7 @@ export class StoreFolder {
     const stem = this.stemOf(store);
     const names = (await this.disk.list().catch(unlessMissing)) ?? [];
     return {
-      saved: names.find((name) => name === `${stem}.bin`),
+      saved: [oldSavedName(stem), `${stem}.bin`].filter((name) => names.includes(name)),
       segments: names.filter((name) => name.startsWith(stem) && isSegment(name)).sort(),
     };
   }

@@ -7,6 +7,7 @@
 import { assert } from "../../../base/core/assert.js";
 import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
+import { SAME_EXPIRY_MS } from "../copy/merge.js";
 import { VersionVector } from "../copy/version-vector.js";
 import type { PageFrame, Receipt, RecordName, Summary } from "../model/store-frames.js";
 import { clockAt, hashOf } from "../model/store-frames.js";
@@ -15,8 +16,6 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 
 /** A value expires at the backup later than at its holder, by the time that it took to arrive. */
 const EXPIRY_LAG_MS = 5_000;
-/** Expiries differ this much only by the time that a page takes to arrive. */
-const SAME_EXPIRY_MS = 100;
 
 /** A resync under way. */
 interface Resync {

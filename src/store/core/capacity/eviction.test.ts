@@ -7,7 +7,7 @@ test("sorts small shards together, and pauses after a large one", () => {
   const context = {
     timers,
     rules: { whenFull: "evict" },
-    mesh: { membership: { wallMs: () => 0 } },
+    stamps: { at: () => 0 },
   };
   const eviction = new Eviction(context, undefined);
   const sortByUse = vi.fn();

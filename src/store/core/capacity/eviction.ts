@@ -5,7 +5,6 @@
 import { assert } from "../../../base/core/assert.js";
 import type { Readers } from "../cache/readers.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { stampAt } from "../cluster/store-context.js";
 import { hashOf, MAX_USES } from "../model/store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 
@@ -20,7 +19,7 @@ const STAMPS_IN_MS = 1_000;
 /** After a take-over of large shards, this many values are sorted between pauses. */
 const SORTED = { values: 10_000, everyMs: 50 };
 
-type Context = Pick<StoreContext, "mesh" | "rules" | "timers" | "shortage">;
+type Context = Pick<StoreContext, "stamps" | "rules" | "timers" | "shortage">;
 
 /** The uses and evictions at one holder. */
 export class Eviction {
@@ -95,7 +94,7 @@ export class Eviction {
     const record = shard?.copy.records.oldest;
     if (shard === undefined || record === undefined) return false;
     const wasCached = this.#readers.revoke(hashOf(record.key), now);
-    const mayHaveHits = wasCached && oldestUse > stampAt(this.#context, now) - UNREPORTED_HITS;
+    const mayHaveHits = wasCached && oldestUse > this.#context.stamps.at(now) - UNREPORTED_HITS;
     if (!mayHaveHits && shard.jobs.forget(record)) this.count += 1;
     else this.onRead(shard, record.key, now);
     return true;
@@ -103,7 +102,7 @@ export class Eviction {
 
   /** Later than the writes of this millisecond, and than the uses before it. */
   #nextUse(now: number): number {
-    const stamp = stampAt(this.#context, now) + STAMPS_IN_MS;
+    const stamp = this.#context.stamps.at(now) + STAMPS_IN_MS;
     this.#lastUse = Math.max(stamp, this.#lastUse + 1);
     return this.#lastUse;
   }

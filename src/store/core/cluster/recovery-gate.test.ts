@@ -2,6 +2,7 @@ import { describe, expect, test, vi } from "vitest";
 import { decodeFields } from "../../../base/core/json-fields.js";
 import { Timers } from "../model/timers.js";
 import { RecoveryGate } from "./recovery-gate.js";
+import { StampClock } from "./stamp-clock.js";
 
 const WALL_MS = 1_000_000;
 const RUNNING = { isRecovered: false, versions: { isComplete: true, since: 1, wasLost: false } };
@@ -14,7 +15,7 @@ function openedEmpty(agoMs: number, wasLost = false) {
 
 /** The fields of an announcement, in their order on the wire. */
 function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } = {}) {
-  return [id, hasLostTwo, awaited, givenUp];
+  return [id, hasLostTwo, awaited, givenUp, [], false];
 }
 
 /** A gate and its surroundings. Each event is followed by an update, whose result it returns. */
@@ -41,11 +42,17 @@ class Member {
     };
     const context = {
       mesh: { membership },
+      stamps: new StampClock(membership),
       registry: {
         set: (_table, _key, bytes) => this.announced.push(decodeFields(bytes)),
         delete: () => this.announced.push("withdrawn"),
       },
-      directory: { name: "s", journals: this.#journals, hasAllCopies: () => this.#hasAllCopies },
+      directory: {
+        name: "s",
+        holders: this.#journals,
+        journals: this.#journals,
+        hasAllCopies: () => this.#hasAllCopies,
+      },
       shardCount: 1,
       rules: this.rules,
       timers: this.timers,
@@ -316,4 +323,16 @@ describe("announcements", () => {
     member.hear(announcement, address);
     expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
   });
+});
+
+test.each([
+  [[], false],
+  [[true, true], true],
+  [[true, false], false],
+  [[true, undefined], false],
+])("beside holders whose journals are quick (%j), a slow one may yield: %s", (others, mayYield) => {
+  const member = new Member().begin(1);
+  for (const [index, isQuick] of others.entries())
+    member.hear([2 + index, false, [], [], [], isQuick]);
+  expect(member.gate.areOthersQuick).toBe(mayYield);
 });

@@ -25,6 +25,8 @@ interface Announcement {
   readonly givenUp: readonly number[];
   /** The journals of absent members that it has read, and whose copies it lists. */
   readonly standsFor: readonly number[];
+  /** Its journal works, and its appends are quick. Release 0.4.0 never says so. */
+  readonly isQuick: boolean;
 }
 
 /** The wait of one member for absent journals. */
@@ -59,6 +61,7 @@ export class RecoveryGate implements Gate {
   /** It has started with a roster, and still waits for it. */
   #isStarting = false;
   #hasLostTwo = false;
+  #isQuick = false;
   #wait: Wait | undefined;
   #announced = "";
   #isDue = false;
@@ -76,6 +79,18 @@ export class RecoveryGate implements Gate {
 
   get roster(): number[] {
     return [...this.#restored, ...this.#roster];
+  }
+
+  /** Whether other holders exist, and each has a quick journal. Then every write reaches a disk without ours. */
+  get areOthersQuick(): boolean {
+    const { directory, mesh } = this.#context;
+    const others = [...directory.holders.keys()].filter((each) => each !== mesh.membership.address);
+    return others.length > 0 && others.every((address) => this.#others.get(address)?.isQuick);
+  }
+
+  setQuick(isQuick: boolean): void {
+    this.#isQuick = isQuick;
+    this.#isDue = true;
   }
 
   isAwaited(id: number): boolean {
@@ -99,7 +114,12 @@ export class RecoveryGate implements Gate {
   announceLoading(id: number, now: number): void {
     const { registry, directory } = this.#context;
     this.#announced = "loading";
-    registry.set(JOURNALS_TABLE, directory.name, encodeFields([0, false, [id], []]), now);
+    registry.set(
+      JOURNALS_TABLE,
+      directory.name,
+      encodeFields([0, false, [id], [], [], false]),
+      now,
+    );
   }
 
   restore(roster: readonly number[]): void {
@@ -251,9 +271,8 @@ export class RecoveryGate implements Gate {
     const hasLostTwo = this.#failed.size > 1;
     const told = this.#isStarting || hasLostTwo ? awaited : [];
     const givenUp = [...this.#givenUp].filter((id) => this.#roster.has(id));
-    const lists = [told, givenUp].map((ids) => ids.slice(0, MAX_ANNOUNCED));
-    if (this.#standsFor.size > 0) lists.push([...this.#standsFor].slice(0, MAX_ANNOUNCED));
-    const fields = [this.#ownId, hasLostTwo, ...lists];
+    const lists = [told, givenUp, [...this.#standsFor]].map((ids) => ids.slice(0, MAX_ANNOUNCED));
+    const fields = [this.#ownId, hasLostTwo, ...lists, this.#isQuick];
     const text = this.#ownId === 0 && lists.flat().length === 0 ? "" : JSON.stringify(fields);
     if (text === this.#announced) return;
     this.#announced = text;
@@ -263,7 +282,7 @@ export class RecoveryGate implements Gate {
 }
 
 function announcementIn(text: string): Announcement {
-  const [id, hasLostTwo, awaited, givenUp, standsFor] = fieldsIn(text);
+  const [id, hasLostTwo, awaited, givenUp, standsFor, isQuick] = fieldsIn(text);
   const idsIn = (list: unknown): number[] =>
     Array.isArray(list) ? list.filter((each) => Number.isSafeInteger(each) && each > 0) : [];
   return {
@@ -272,5 +291,6 @@ function announcementIn(text: string): Announcement {
     awaited: idsIn(awaited),
     givenUp: idsIn(givenUp),
     standsFor: idsIn(standsFor),
+    isQuick: isQuick === true,
   };
 }

@@ -124,6 +124,7 @@ describe("of two versions of a key", () => {
   test.each([
     ["a value from a copy of the same age", { records: [early], since: 5 }, 0],
     ["a tombstone", { records: [record(10, { kind: "deleted" })] }, 0],
+    ["a value from an old copy", { records: [early], isOld: true }, 0],
     ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }, 1],
   ])("a guess prevails over %s", (_, other, undone) => {
     expectEitherWay(other, { records: [guess], since: 5 }, [guess], { undone });
@@ -166,6 +167,18 @@ test.each([
   const records = [record(10)];
   const expected = tooOld > 0 ? [] : records;
   expectEitherWay({ records, ...own }, { foldedUntil: 20, ...other }, expected, { tooOld });
+});
+
+test("a value of a dropped term goes without a report if the copies share a later term", () => {
+  const marks = [mark(2, 30)];
+  const returning = { records: [record(10)], isRecovered: true, marks };
+  expectEitherWay(returning, { foldedUntil: 20, marks }, []);
+});
+
+test("a tombstone of a dropped term does not make a holder pull a loaded copy", () => {
+  const copy = copyOf({ records: [record(10, { kind: "deleted" })], foldedUntil: 20 });
+  copy.onLoaded();
+  expect(copy.summary.isAllSeen).toBe(true);
 });
 
 describe("a clear", () => {

@@ -15,7 +15,7 @@ import { sizeOfReceipt } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 
 /** Expiries differ this much only by the time that records take to arrive. */
-const SAME_EXPIRY_MS = 100;
+export const SAME_EXPIRY_MS = 100;
 const DISPUTED_EXPIRY_MS = 60_000;
 
 /** The keys that a merge has dropped or changed without proof that this was right. */

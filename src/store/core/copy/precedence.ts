@@ -17,6 +17,8 @@ export interface Side extends History {
   readonly fork: number;
   /** The stamp of the latest delete that it has missed and the other has forgotten, or 0. */
   readonly missedDelete: number;
+  /** Whether it was with the other after the terms that the other has dropped. */
+  readonly isRecent: boolean;
 }
 
 /** A record, and the copy that has it. */
@@ -31,6 +33,7 @@ export function sidesOf(a: History, b: History): [Side, Side] {
     isRecovered,
     fork: versions.forkFrom(other),
     missedDelete: other.latestDeleteMissedBy(versions),
+    isRecent: other.sharesRecentTerm(versions),
   });
   return [sideOf(a, b.versions), sideOf(b, a.versions)];
 }
@@ -41,7 +44,7 @@ export function fateOf(version: Version, lacking: Side): "kept" | "dropped" | "t
   if (lacking.versions.hasDropped(record)) return "dropped";
   const isBeforeFork = side.fork !== Infinity && lastChangeOf(record) < side.fork;
   if ((side.isRecovered || isBeforeFork) && lacking.versions.hasFolded(record))
-    return record.kind === "value" ? "tooOld" : "dropped";
+    return record.kind === "value" && !side.isRecent ? "tooOld" : "dropped";
   const knownAt = restsOnOldValue(version) ? side.fork : record.stamp;
   return record.kind === "value" && knownAt <= side.missedDelete ? "doubted" : "kept";
 }
@@ -62,7 +65,9 @@ function refutes(version: Version, guess: Version): boolean {
   const wasMissed = record.stamp >= guess.side.fork;
   if (restsOnOldValue(guess)) return wasMissed && record.kind !== "expired";
   if (record.kind !== "value" || absentSince(guess) === 0) return false;
-  return wasMissed || (absentSince(version) || side.versions.since) < absentSince(guess);
+  if (wasMissed) return true;
+  // The key of an old copy may have been deleted long before the other opened empty.
+  return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 
 function restsOnOldValue({ record, side }: Version): boolean {

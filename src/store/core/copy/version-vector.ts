@@ -96,6 +96,13 @@ export class VersionVector {
     return record.stamp > this.since && lastChangeOf(record) <= this.#foldedUntil;
   }
 
+  /** Whether the copies were together after the terms that this one has dropped. It has then seen their records. */
+  sharesRecentTerm(other: VersionVector): boolean {
+    return [...other.#marks.values()].some(
+      ({ term, seen }) => seen > this.#foldedUntil && this.#marks.has(term),
+    );
+  }
+
   isFork(stamp: number): boolean {
     return stamp !== 0 && this.#seenOf(stamp) === stamp;
   }
