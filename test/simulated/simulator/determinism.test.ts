@@ -129,7 +129,7 @@ describe("golden hashes", { timeout: 120_000 }, () => {
         "8c66f57b988e0c16 after 4049 steps, suspicion: seed 2",
         "72ab63defbcea6a6 after 10744 steps, suspicion: seed 3",
         "190810fe011ee83e after 114706 steps, suspicion: seed 17",
-        "2787b0f5189b357a after 37066 steps, suspicion: seed 119",
+        "595b1ebbcc6ec57b after 35926 steps, suspicion: seed 119",
         "6ccb6d3c99ae97d8 after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
