@@ -139,7 +139,7 @@ export class InboundStream implements Holder {
     const before = this.#reader.unfinishedBytes;
     this.#turns.begin();
     const fault = this.#reader.push(chunk);
-    this.#turns.end(this.#stream);
+    this.#turns.end(this.#stream, chunk.length);
     if (this.#reader.unfinishedBytes !== before) this.#count();
     if (fault === undefined) return;
     this.#isUnreadable = true;

@@ -19,11 +19,11 @@ class Stream {
 }
 
 /** Simulates a read from the stream that takes `durationMs`. */
-function read(turns: ReadingTurns, stream: Stream, durationMs: number): void {
+function read(turns: ReadingTurns, stream: Stream, durationMs: number, bytes = 16_384): void {
   turns.begin();
   const endsAtMs = monotonicMs() + durationMs;
   while (monotonicMs() < endsAtMs);
-  turns.end(stream);
+  turns.end(stream, bytes);
 }
 
 test("a link that used up its turn is paused until the next one", async () => {
@@ -35,6 +35,15 @@ test("a link that used up its turn is paused until the next one", async () => {
   expect(stream.isPaused).toBe(true);
   await nextTurn();
   expect(stream.isPaused).toBe(false);
+});
+
+test("a link reads many small chunks before it is paused, however long the first one took", () => {
+  const turns = new ReadingTurns();
+  const stream = new Stream();
+  read(turns, new Stream(), 10);
+  let chunks = 0;
+  for (; !stream.isPaused; chunks += 1) read(turns, stream, 0, 40);
+  expect(chunks).toBe(64);
 });
 
 test("only a few links are paused at once, and the others continue", async () => {

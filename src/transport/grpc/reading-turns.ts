@@ -8,6 +8,12 @@ const READING_TURN_MS = 10;
 /** Maximum number of paused streams. Their input is buffered in the chunks in which it arrives. */
 const MAX_WAITING_STREAMS = 4;
 
+/**
+ * A stream reads this much between two pauses. On a starved machine any chunk may use up a turn, and a link that got
+ * only one small chunk in each would fall behind without end.
+ */
+const QUANTUM = { bytes: 16_000, leastPerChunk: 250 };
+
 interface Stream {
   pause(): unknown;
   resume(): unknown;
@@ -16,6 +22,7 @@ interface Stream {
 /** The turns of one server. */
 export class ReadingTurns {
   readonly #waiting = new Set<Stream>();
+  readonly #bytesSincePause = new WeakMap<Stream, number>();
   /** Oldest first. Each job belongs to a call that is charged to the unfinished bytes, which bounds the set. */
   readonly #jobs = new Set<() => void>();
   #isNextAsked = false;
@@ -33,9 +40,13 @@ export class ReadingTurns {
   }
 
   /** Call after reading a chunk. Pauses the stream if the turn's budget is spent. */
-  end(stream: Stream): void {
+  end(stream: Stream, chunkBytes: number): void {
     this.#charge();
     if (!this.#isSpent || this.#waiting.size >= MAX_WAITING_STREAMS) return;
+    const bytes =
+      (this.#bytesSincePause.get(stream) ?? 0) + Math.max(QUANTUM.leastPerChunk, chunkBytes);
+    if (bytes < QUANTUM.bytes) return void this.#bytesSincePause.set(stream, bytes);
+    this.#bytesSincePause.delete(stream);
     this.#waiting.add(stream);
     stream.pause();
     this.#askForNext();
