@@ -8,6 +8,7 @@ import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
 import {
   afterTurns,
+  atTurnEnd,
   callSurely,
   clearTimeout,
   MAX_TIMER_MS,
@@ -53,6 +54,7 @@ export function realEnvironment(
     suggested: new Map(),
     callSurely,
     defer: nextTick,
+    atTurnEnd,
     nextTurn,
     afterInput: afterTurns,
     lookup(name, onEnd) {
