@@ -1,9 +1,11 @@
 // The application of the suite `application` in real processes: a rolling deploy, a kill -9 and a pause.
 //
 //   --members 24
+//   --revision REV   measures that revision in place of this build
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { buildRevision, ROOT } from "../scripts/revision.js";
 import { type Child, fork } from "../test/support/child.js";
 import { type Figures, printColumns } from "./support/report.js";
 
@@ -15,7 +17,10 @@ const WAVES = 4;
 const PAUSE_MS = 8_000;
 const AFTERMATH_MS = 5_000;
 
-const { values } = parseArgs({ options: { members: { type: "string", default: "24" } } });
+const { values } = parseArgs({
+  options: { members: { type: "string", default: "24" }, revision: { type: "string" } },
+});
+const root = values.revision ? (await buildRevision(values.revision)).source : ROOT;
 const indices = Array.from({ length: Number(values.members) }, (_, index) => index);
 /** The members that get calls, as a load balancer would know them. */
 const serving = new Map<number, Child>();
@@ -25,7 +30,7 @@ const written: [store: string, key: string][] = [];
 let tally = { calls: 0, failed: 0, longestMs: 0, reports: 0 };
 
 async function start(index: number): Promise<void> {
-  const child = fork(new URL("application-processes/member.mjs", import.meta.url));
+  const child = fork(new URL("application-processes/member.mjs", import.meta.url), [root]);
   child.messages.each((report) => {
     tally.reports += 1;
     console.error(`member ${index} reports ${report}`);

@@ -1,8 +1,10 @@
 // One process of the application, with default options. It is plain JavaScript, so that it starts quickly.
 
 import { once } from "node:events";
-import { Peer } from "gossip";
-import { shutDownOnSignal } from "gossip/http";
+
+const [root] = process.argv.slice(2);
+const { Peer } = await import(`${root}/dist/index.js`);
+const { shutDownOnSignal } = await import(`${root}/dist/adapters/http.js`);
 
 let stores;
 let news;

@@ -10,6 +10,8 @@ export interface Placement {
   readonly arriving: ReadonlySet<number>;
   /** The member that should hold the shard. Undefined leaves that to the hash. */
   targetOf(shard: number): string | undefined;
+  /** The member to which the holder wants to hand the shard. */
+  successorOf(holder: string, shard: number): string | undefined;
   /** Whether the hash should pass over the member. It gets the shard only if all others decline too. */
   declines(address: string, shard: number): boolean;
   /** Whether the member could serve the shard without a transfer. */

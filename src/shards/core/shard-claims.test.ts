@@ -17,7 +17,7 @@ const STATE = Uint8Array.of(1);
 const NEXT = { address: "next", id: 1 };
 
 /** A member that has claimed the shard, and waits for the confirmation. */
-function claimant() {
+function claimant(placement?) {
   const observers = new Map();
   const confirmations = [];
   const directory = new ShardDirectory(
@@ -37,6 +37,7 @@ function claimant() {
     group: GROUP,
     count: 1,
     directory,
+    placement,
     timeoutMs: 1_000,
     isMerging: false,
     registry: {
@@ -75,7 +76,7 @@ function holder() {
 function giver() {
   const member = holder();
   member.other("next", 1e6, { state: "wanted" });
-  expect(member.claims.offer(0, NEXT, 0)).toBe("closing");
+  expect(member.claims.offer(0, NEXT, 0)).toBe("pending");
   member.claims.onClosed(0, STATE, 0);
   expect(member.claims.offer(0, NEXT, 0)).toMatchObject({ state: STATE });
   member.claims.onGiven(0, NEXT);
@@ -131,7 +132,7 @@ test("after a stall a holder neither serves nor hands over until it has checked 
   other("next", 1e6, { state: "wanted" });
   expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([true, "refused"]);
   confirm();
-  expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "closing"]);
+  expect([claims.isPaused(0), claims.offer(0, NEXT, 0)]).toEqual([false, "pending"]);
 });
 
 test("a holder pauses beside a better copy, and closes only once that claim is confirmed", () => {
@@ -160,4 +161,27 @@ test("state that was given to one claim goes to no other, and its loss is report
   expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
   other("next", 0);
   expect(onStateLost).toHaveBeenCalledOnce();
+});
+
+const naming = (successor) => ({
+  targetOf: () => "own",
+  successorOf: () => successor,
+  hasData: () => true,
+});
+
+test("a named successor needs no confirmation, unless it sees a third claim", () => {
+  const member = claimant(naming("own"));
+  member.other("third", 1, { state: "wanted" });
+  member.other("holder", 1, { state: "open" });
+  expect(member.fetch).not.toHaveBeenCalled();
+  member.other("third", 1);
+  expect(member.fetch).toHaveBeenCalledOnce();
+});
+
+test("the request of a named successor waits for its claim, while the shard stays open", () => {
+  const { claims, confirm } = claimant(naming("next"));
+  confirm();
+  claims.onOpened(0, 0);
+  expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
+  expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });

@@ -4,7 +4,9 @@
 // (a) it sees no other claim, or (b) the holder has closed the shard and handed it to this claim. Of two confirmed
 // claims at least one sees the other, and a holder keeps its claim until its successor holds the shard.
 //
-// The next holder claims first and then fetches the state, so a shard stays open while the claim is confirmed.
+// The next holder claims first and then fetches the state, so a shard stays open while the claim is confirmed. A
+// successor that the holder has named, and that sees no third claim, needs no confirmation: a third member would see
+// its claim while confirming its own.
 
 import { Pace } from "./pace.js";
 import type { ShardCandidate, Standing } from "./shard-candidate.js";
@@ -174,11 +176,12 @@ export class ShardClaims {
   }
 
   /** A member asks for the state of a shard. The first request closes the shard. */
-  offer(shard: number, to: ClaimRef, now: number): Parcel | "closing" | "refused" {
+  offer(shard: number, to: ClaimRef, now: number): Parcel | "pending" | "refused" {
     const slot = this.#slots.all.get(shard);
-    if (slot === undefined || !this.#isNext(slot, to)) return "refused";
+    if (slot === undefined) return "refused";
+    if (!this.#isNext(slot, to)) return this.#isExpected(slot, to) ? "pending" : "refused";
     if (slot.stage === "open" || slot.stage === "failed") this.#slots.close(slot, "move", now);
-    if (slot.stage === "closing") return "closing";
+    if (slot.stage === "closing") return "pending";
     return (slot.stage === "closed" ? slot.parcel : undefined) ?? "refused";
   }
 
@@ -261,8 +264,11 @@ export class ShardClaims {
     const { shard } = slot;
     const slots = this.#slots;
     if (!this.#isTarget(shard)) return slots.release(slot, now);
-    if (!slots.isConfirmed(slot, slot.round)) return;
     const others = slots.othersOf(shard);
+    if (!this.#isNamedByOnlyClaimant(shard)) {
+      slot.round ??= this.#candidate.nextRound();
+      if (!slots.isConfirmed(slot, slot.round)) return;
+    }
     if (others.length === 0) return this.#takeOver(slot, now);
     const holders = others.filter(
       ([address, { state }]) => state !== "wanted" && this.#candidate.hasSameCount(address),
@@ -281,6 +287,13 @@ export class ShardClaims {
     slot.fetchedAtMs = now;
     slot.origin = claim.origin ?? { atMs: 0, isMajority: false };
     slot.source = { address, id: claim.id, cancel: this.#context.fetch(shard, address, slot.id) };
+  }
+
+  #isNamedByOnlyClaimant(shard: number): boolean {
+    const { address, placement } = this.#context;
+    const [other, third] = this.#slots.othersOf(shard);
+    if (other === undefined || third !== undefined || this.isStalled) return false;
+    return placement?.successorOf(other[0], shard) === address;
   }
 
   /** Opens a shard that nobody else claims, unless its last holder may only be paused. */
@@ -368,6 +381,13 @@ export class ShardClaims {
 
   #isWanted(shard: number, by: ClaimRef): boolean {
     return this.#slots.claimOf(shard, by)?.state === "wanted";
+  }
+
+  /** The request of a named successor may overtake its claim. */
+  #isExpected({ shard, stage }: Slot, to: ClaimRef): boolean {
+    const { address, placement } = this.#context;
+    const isNamed = placement?.successorOf(address, shard) === to.address;
+    return isNamed && stage === "open" && this.#slots.claimOf(shard, to) === undefined;
   }
 
   /** Whether a claim may have the state of this shard. */

@@ -28,7 +28,7 @@ export interface Slot {
   readonly id: number;
   stage: "wanted" | "fetching" | "opening" | "open" | "failed" | "closing" | "closed";
   /** The confirmation after which the claim counts. */
-  round: number;
+  round?: number;
   /** The confirmation after which a rival's claim is real, and not a stale view of an earlier holder. */
   rivalRound?: number | undefined;
   parcel?: Parcel | undefined;

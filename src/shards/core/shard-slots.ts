@@ -53,8 +53,7 @@ export class ShardSlots {
 
   claim(shard: number, now: number): void {
     this.#lastId += 1;
-    const round = this.candidate.nextRound();
-    const slot: Slot = { shard, id: this.#lastId, stage: "wanted", round, retries: 0 };
+    const slot: Slot = { shard, id: this.#lastId, stage: "wanted", retries: 0 };
     this.all.set(shard, slot);
     this.enter(slot, "wanted", now);
   }

@@ -25,6 +25,8 @@ import { LinkPace } from "./link-pace.js";
 import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
+/** A leave has a deadline, so calls then queue behind this many times as many records. */
+const HURRY = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
@@ -61,6 +63,7 @@ export interface ChannelContext {
   readonly dialect: Dialect;
   hasRoom(): boolean;
   givesWay(): boolean;
+  isHurried(): boolean;
   send(body: FrameBody, now: number, bytes: number): void;
   /** The channel has something to send. It says so once, until {@link Channel.flushDue}. */
   onDue(channel: Channel): void;
@@ -118,7 +121,7 @@ export class Channel {
    * one full page under way at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
-    const bytes = Math.max(pageBytes, workBytes);
+    const bytes = Math.max(pageBytes, this.#context.isHurried() ? workBytes / HURRY : workBytes);
     if (this.#context.givesWay()) return bytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES);
     return Math.max(bytes, Math.ceil((pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
   }

@@ -33,6 +33,7 @@ export class Channels {
       dialect: OWN_DIALECT,
       hasRoom: () => true,
       givesWay: () => false,
+      isHurried: () => false,
       send: context.onOwnFrame,
       onDue: (channel) => this.#due.push(channel),
       afterInput: (call) => call(),
@@ -92,6 +93,7 @@ export class Channels {
       dialect,
       hasRoom: () => mesh.hasRoom(linkId),
       givesWay,
+      isHurried: () => dialect.movesByCopy && directory.hasLeaver,
       send: (body, now, bytes) => {
         const clockMs = clockAt(now);
         if ("isLast" in body) this.pageBytes += bytes;

@@ -144,6 +144,10 @@ export class StoreDirectory {
     return this.#sources.shards.candidatesOf(this.group);
   }
 
+  get hasLeaver(): boolean {
+    return this.candidates.size > this.holders.size;
+  }
+
   /** Whether some member would take a shard. */
   get hasTaker(): boolean {
     return [...this.candidates.keys()].some((address) => this.weightOf(address) > 0);

@@ -15,7 +15,7 @@ import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
 /** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
-const WINDOW_BYTES_OF = { record: 1_400, packed: 400, name: 50 };
+const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
 /** A value that expires this soon is sent, because the receiver may have dropped it before its name arrives. */
 const EXPIRES_SOON_MS = 5_000;
@@ -126,11 +126,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
 
 /** In bytes of the window. */
 function workOf({ names = [], packed, records }: Page): number {
-  return (
-    names.length * WINDOW_BYTES_OF.name +
-    (packed?.count ?? 0) * WINDOW_BYTES_OF.packed +
-    records.length * WINDOW_BYTES_OF.record
-  );
+  const recordCount = records.length + (packed?.count ?? 0);
+  return names.length * WINDOW_BYTES_OF.name + recordCount * WINDOW_BYTES_OF.record;
 }
 
 function sizeOfPage({ names = [], packed, records, receipts }: Page): number {

@@ -42,7 +42,7 @@ export interface Plan {
   readonly situation: Situation;
   readonly shards: readonly ShardPlan[];
   /** The shards that were open here. */
-  readonly epochs: ReadonlySet<ShardReplicas | undefined>;
+  readonly epochs: WeakSet<ShardReplicas>;
 }
 
 /** The plans of one holder. */
@@ -86,11 +86,13 @@ export class Planning {
 
   planAt(now: number): Plan {
     const plan = this.#plan;
-    if (plan !== undefined && !this.isDue(now) && this.#holdsForOwnShards(plan, now)) return plan;
-    this.#hasNews = false;
+    const fresh = this.#hasNewsOfMembers ? surveyOf(this.#context, plan?.survey, now) : undefined;
     this.#hasNewsOfMembers = false;
+    if (plan && !this.isDue(now) && this.#holdsForOwnShards(plan, fresh ?? plan.survey))
+      return plan;
+    this.#hasNews = false;
     this.#madeAtMs = now;
-    this.#plan = this.#make(surveyOf(this.#context, plan?.survey, now), now);
+    this.#plan = this.#make(fresh ?? surveyOf(this.#context, plan?.survey, now), now);
     return this.#plan;
   }
 
@@ -127,15 +129,13 @@ export class Planning {
     const shards = planOf(situation);
     if (situation.balances === "copies" && !shards.some(({ reason }) => reason)) clock.onBalanced();
     timers.set("plan", Math.min(survey.validUntilMs, clock.nextChangeAfter(now)));
-    const epochs = new Set(Array.from(held.values(), ({ replicas }) => replicas));
+    const epochs = new WeakSet([...held.values()].flatMap(({ replicas }) => replicas ?? []));
     return { survey, situation, shards, epochs };
   }
 
-  #holdsForOwnShards(plan: Plan, now: number): boolean {
+  #holdsForOwnShards(plan: Plan, survey: Survey): boolean {
     const { directory } = this.#context;
-    const survey = this.#hasNewsOfMembers ? surveyOf(this.#context, plan.survey, now) : plan.survey;
     const changed = changedSites(plan.survey, survey);
-    this.#hasNewsOfMembers = false;
     // Among few holders, each concerns nearly every shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
     for (const [shard, { replicas }] of this.#parts.held) {

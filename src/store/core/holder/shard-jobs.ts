@@ -141,6 +141,8 @@ export class ShardJobs implements ShardView, AckListener {
   }
 
   run(now: number): void {
+    // A write may have waited only for a backup that has gone.
+    this.onAck(now);
     for (let job = this.#waiting.shift(); job !== undefined; job = this.#waiting.shift()) {
       if (this.#isAbandoned(job, now)) this.#parts.callBudget.remove(job);
       else this.#runOrPark(job, now);
@@ -164,12 +166,13 @@ export class ShardJobs implements ShardView, AckListener {
       this.#parts.callBudget.remove(job);
   }
 
-  /** Sends the unacknowledged writes again. Without a backup they run anew, because their callers may have gone. */
+  /** Sends the unacknowledged writes to each new backup. Without any they run anew, because their callers may have gone. */
   setBackups(backups: readonly Channel[], isAlone: boolean): void {
+    const before = this.backups;
     this.backups = backups;
     this.#isAlone = isAlone;
     if (isAlone && this.hasPending) this.rollBack();
-    for (const pending of this.#pending) this.#replicate(pending, pending.records);
+    for (const pending of this.#pending) this.#replicate(pending, pending.records, before);
   }
 
   /**
@@ -341,10 +344,16 @@ export class ShardJobs implements ShardView, AckListener {
     this.#replicate(pending, isShort ? pending.records.map(withoutValue) : pending.records);
   }
 
-  #replicate(pending: PendingJob, records: readonly StoreRecord[]): void {
+  #replicate(
+    pending: PendingJob,
+    records: readonly StoreRecord[],
+    sentTo?: readonly Channel[],
+  ): void {
     const { job, receipt, readReceipt } = pending;
     if (receipt === undefined) return;
     pending.batches = this.backups.map((backup) => {
+      const sent = sentTo && pending.batches[sentTo.indexOf(backup)];
+      if (sent !== undefined) return sent;
       if (readReceipt !== undefined) backup.addWrite(undefined, readReceipt);
       for (let index = 0; index < records.length - 1; index += 1) backup.addWrite(records[index]);
       const batch = backup.addWrite(records.at(-1), receipt);

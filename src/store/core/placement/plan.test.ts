@@ -71,6 +71,20 @@ test("shares follow the weights", () => {
   expect(loadsOf(planOf({ sites, shards, balances: "copies" }), sites)).toEqual([8, 8, 8, 16]);
 });
 
+test("a member's shards have their backups at different members, which share its crash", () => {
+  const sites = sitesOf([{}, {}, {}]);
+  let shards = range(64).map(() => shardAt(sites[0]));
+  for (const count of [2, 2, 3, 3]) {
+    const plan = planOf({ sites: sites.slice(0, count), shards, balances: "copies" });
+    shards = plan.map((shard) => shardAt(shard.holder, ...shard.sites));
+  }
+  for (const site of sites) {
+    const held = shards.filter(({ holder }) => holder === site);
+    const counts = sites.map((other) => held.filter(({ copies }) => copies.has(other)).length);
+    expect(Math.min(...counts)).toBeGreaterThan(5);
+  }
+});
+
 function randomSituation(random, traits) {
   const pick = (items) => items[Math.floor(random() * items.length)];
   const sites = sitesOf(

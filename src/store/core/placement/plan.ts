@@ -134,11 +134,13 @@ class Planner {
 
   /** Moves one copy to the emptiest member that can take one. A copy that is only planned costs nothing to move. */
   #relieve(from: Site): boolean {
+    const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
+    if (takers.length === 0) return false;
     const own = this.#drafts.filter(({ sites }) => sites.includes(from));
+    // In the order of the shards, a member would share all that it holds with one other, which a crash then leaves them to.
+    own.sort((a, b) => lotOf(from, a.shard) - lotOf(from, b.shard));
     const planned = own.filter(({ copies }) => !copies.has(from));
     const movable = this.#situation.balances === "copies" ? [...planned, ...own] : planned;
-    if (movable.length === 0) return false;
-    const takers = this.#staying.filter((to) => this.#loads.isUneven(from, to));
     takers.sort((a, b) => this.#loads.compare(a, b, 0));
     return takers.some((to) => movable.some((draft) => this.#tryMove(draft, from, to)));
   }

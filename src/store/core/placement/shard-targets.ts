@@ -62,7 +62,7 @@ export class ShardTargets implements Placement {
     const copies = directory.copiesOf(shard);
     const claimant = this.#claimantOf(shard);
     if (isServed(copies.get(claimant))) {
-      const successor = directory.noticeOf(claimant).successors.get(shard);
+      const successor = this.successorOf(claimant, shard);
       return successor !== undefined && takers.has(successor) ? successor : claimant;
     }
     const whole = [...copies].filter(([at, { state }]) => state !== "partial" && takers.has(at));
@@ -75,6 +75,10 @@ export class ShardTargets implements Placement {
       return opener;
     const fetcher = best ?? (takers.has(claimant) ? claimant : this.#dealtTo(shard));
     return fetcher === undefined || directory.lacksRoom(fetcher, shard) ? undefined : fetcher;
+  }
+
+  successorOf(holder: string, shard: number): string | undefined {
+    return this.#directory.noticeOf(holder).successors.get(shard);
   }
 
   declines(address: string, shard: number): boolean {
