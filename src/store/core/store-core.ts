@@ -66,13 +66,14 @@ export class StoreCore {
     };
     this.shortage = new OwnShortage(host, this.usage);
     this.missing = new MissingHolders(host.directory);
-    this.gate = new RecoveryGate({ ...host, timers }, () => this.holder?.onMemberChanged());
+    const stamps = new StampClock(host.mesh.membership);
+    this.gate = new RecoveryGate({ ...host, timers, stamps }, () => this.holder?.onMemberChanged());
     this.#context = {
       ...host,
       timers,
       silence: new Silence(host.mesh.links, timers, host.silenceMs),
       gate: this.gate,
-      stamps: new StampClock(host.mesh.membership),
+      stamps,
       usage: this.usage,
       shortage: this.shortage,
       missing: this.missing,
@@ -264,6 +265,6 @@ export class StoreCore {
   #onUsed(key: string, now: number): void {
     const shard = shardOf(hashOf(key), this.#context.shardCount);
     if (this.holder?.onUsed({ name: "get", shard, key }, now) === true) return;
-    this.copies.all.get(shard)?.copy.records.use(key, stampAt(this.#context, now));
+    this.copies.all.get(shard)?.copy.records.use(key, this.#context.stamps.at(now));
   }
 }

@@ -8,7 +8,7 @@ import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Copy } from "../copy/copy.js";
 import type { Gate, StoreContext, Verdict } from "./store-context.js";
-import { newId, stampAt } from "./store-context.js";
+import { newId } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
 export const DEFAULT_RECOVERY_MS = 10_000;
@@ -38,7 +38,7 @@ interface Wait {
 
 type Context = Pick<
   StoreContext,
-  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers"
+  "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers" | "stamps"
 >;
 
 /** The gate of one store at one member. */
@@ -142,7 +142,7 @@ export class RecoveryGate implements Gate {
     if (this.#awaited.size + this.#givenUp.size === 0) return "open";
     const { isComplete, since, wasLost } = copy.versions;
     // A member without its disk may have started first, and taken itself for a new cluster.
-    const isNew = !wasLost && since > stampAt(this.#context, now) - 1_000 * DEFAULT_RECOVERY_MS;
+    const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * DEFAULT_RECOVERY_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
     if (hasAllWrites && !mayHaveOpenedEarly) return "open";
