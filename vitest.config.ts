@@ -58,6 +58,8 @@ export default defineConfig({
     globalSetup: "./scripts/test-codecs.ts",
     setupFiles: "./test/support/setup.ts",
     pool: "forks",
+    // Transforming the library takes longer than most files' tests.
+    experimental: { fsModuleCache: true },
     // Most tests wait for sockets and timers rather than for a core. Projects inherit this value, so
     // it would override the flag.
     ...(!process.argv.some((flag) => /^--max-?workers/i.test(flag)) && {
