@@ -2,6 +2,7 @@
 // and the newest. A version is a number ("22", "24.1.0"), "newest", or "lowest": the lowest of each range
 // that `engines` in package.json names. With `--file PATH`, which can be given often, only the tests there
 // are run. `--simulations` runs the slow simulations instead, and `--smoke` the smoke tests, which need no Vitest.
+// `--skip PATTERN` leaves out the tests with such titles.
 //
 // The versions come from npm's node-<platform>-<arch> packages, which carry the program itself and
 // need no install script. They are kept in .cache/node.
@@ -41,11 +42,13 @@ const { values, positionals: asked } = parseArgs({
   options: {
     file: { type: "string", multiple: true, default: [] },
     simulations: { type: "boolean" },
+    skip: { type: "string" },
     smoke: { type: "boolean" },
   },
   allowPositionals: true,
 });
 const projects = values.simulations ? SIMULATIONS : PROJECTS;
+const filters = values.skip ? [...values.file, "-t", `^(?!.*(${values.skip}))`] : values.file;
 const failed: string[] = [];
 try {
   const wanted = asked.length > 0 ? asked : ["22", "24", "newest"];
@@ -53,7 +56,7 @@ try {
     const release = await findRelease(version);
     const program = await install(release);
     console.log(`\nThe tests on Node ${release}:`);
-    if (!runTests(program, values.smoke ? SMOKE : [...VITEST, ...projects, ...values.file])) {
+    if (!runTests(program, values.smoke ? SMOKE : [...VITEST, ...projects, ...filters])) {
       failed.push(release);
     }
   }
