@@ -1,9 +1,15 @@
 // The files of a data directory, real or simulated. Every method fails with the system's error.
 
 import { closeSync, constants, openSync, renameSync, unlinkSync, writeSync } from "node:fs";
-import { readdir, unlink } from "node:fs/promises";
+import { lstat, readdir, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { flushPath, readRegularChunks, renameFile, replaceRegularFile } from "./regular-file.js";
+import {
+  appendRegularFile,
+  flushPath,
+  readRegularChunks,
+  renameFile,
+  replaceRegularFile,
+} from "./regular-file.js";
 
 const FILE_MODE = 0o600;
 
@@ -19,9 +25,13 @@ export interface Disk {
   /** For messages. */
   pathOf(name: string): string;
   list(): Promise<string[]>;
+  sizeOf(name: string): Promise<number>;
+  /** Anything but a regular file fails without a code, with a phrase that follows its name. */
   read(name: string): AsyncIterable<Uint8Array>;
   /** Atomic, and flushed. If `beforeReplacing` throws, the old file stays. */
   replace(name: string, content: Iterable<Uint8Array>, beforeReplacing?: () => void): Promise<void>;
+  /** Flushed, and does not block the process. It creates a missing file. If it fails, a part may be written. */
+  append(name: string, content: Iterable<Uint8Array>): Promise<void>;
   /** Fails if the file exists. */
   create(name: string): GrowingFile;
   /** Makes what a file has now survive a power cut. Without a name, the same for the directory's list of files. */
@@ -37,10 +47,12 @@ export function realDisk(dir: string): Disk {
   return {
     pathOf,
     list: () => readdir(dir),
+    sizeOf: async (name) => (await lstat(pathOf(name))).size,
     read: (name) => readRegularChunks(pathOf(name)),
     async replace(name, content, beforeReplacing) {
       await replaceRegularFile(pathOf(name), content, FILE_MODE, beforeReplacing);
     },
+    append: (name, content) => appendRegularFile(pathOf(name), content, FILE_MODE),
     create(name) {
       const { O_WRONLY, O_CREAT, O_EXCL } = constants;
       const descriptor = openSync(pathOf(name), O_WRONLY | O_CREAT | O_EXCL, FILE_MODE);

@@ -1,29 +1,16 @@
 // Keeps the maps in the data directory. Changes go to a journal, which is folded into the map file when it has
 // outgrown that, and at the stop. Errors are logged and counted, and do not stop the peer.
 
-import { copyFile, readdir, unlink } from "node:fs/promises";
-import { join } from "node:path";
-import { thrownCode, thrownText, unlessMissing } from "../base/core/thrown.js";
-import type { KindLogger } from "../base/logger.js";
-import {
-  appendRegularFile,
-  type FileReading,
-  readRegularFile,
-  renameFile,
-  replaceRegularFile,
-} from "../base/regular-file.js";
-import type { Environment } from "../transport/host/environment.js";
+import { thrownText, unlessMissing } from "../base/core/thrown.js";
 import type { MapDelta, MapHead } from "./core/map-frames.js";
 import type { MapStore } from "./core/map-store.js";
 import type { MapTable } from "./core/map-table.js";
-import { type MapReading, readJournal, readMaps, writeMaps, writeRecord } from "./map-format.js";
+import { writeMaps, writeRecord } from "./map-format.js";
+import type { JournalBase, MapFileContext } from "./map-loader.js";
+import { FILE_NAME, JOURNAL_NAME, MapLoader } from "./map-loader.js";
 
-const NAME = "maps.bin";
-const JOURNAL_NAME = "maps.journal";
-const ASIDE_NAME = /^maps\.bin\.aside-\d+$/;
-const FILE_MODE = 0o600;
-/** The most that Node reads into one buffer. */
-const MAX_FILE_BYTES = 2 ** 31 - 1;
+/** Without changes, the files are checked this often. */
+const CHECK_PERIOD_MS = 5_000;
 /** One write covers all changes of this time. */
 const SAVE_DELAY_MS = 1_000;
 /** A smaller journal is never folded before the stop. */
@@ -33,41 +20,34 @@ const STALL_MS = 2_000;
 const FLUSHED_BYTES_PER_MS = 2_000;
 const LOOK_MS = 250;
 
-type Clock = Pick<Environment, "now" | "setTimer">;
-
 /** The map file in one data directory, which has to be this peer's. */
 export class MapFile {
   faults = 0;
   /** The latest fault, until a save succeeds. */
   fault: string | undefined;
-  readonly #dataDir: string;
-  readonly #file: string;
-  readonly #journal: string;
-  readonly #cluster: string;
-  readonly #logger: KindLogger;
+  readonly #context: MapFileContext;
+  #reading: Promise<void> | undefined;
   #loaded: readonly MapDelta[] = [];
-  #kept: { readonly store: MapStore; readonly clock: Clock } | undefined;
+  #store: MapStore | undefined;
   /** False if the file holds something that this peer could neither load nor set aside. */
   #mayReplace = true;
-  /** Whether the journal was written beside another map file, so that both together may have holes. */
-  #isMismatched = false;
-  /** The map file that the journal may continue; undefined if the next save must fold. */
-  #base: { readonly checksum: Uint8Array; readonly bytes: number } | undefined;
+  /** Undefined if the next save must fold. */
+  #base: JournalBase | undefined;
+  /** Whether the map file alone lacks something, apart from the changes that wait for a save. */
+  #isBehind = false;
   #journalBytes = 0;
+  #journalAside: string | undefined;
   /** All that was handed to the disk. */
   #writtenBytes = 0;
   readonly #changed = new Set<MapTable>();
   readonly #savedHeads = new WeakMap<MapTable, readonly MapHead[]>();
   #isClosed = false;
   #cancelTimer: (() => void) | undefined;
+  #cancelCheck: (() => void) | undefined;
   #writing: Promise<void> | undefined;
 
-  constructor(dataDir: string, options: { cluster: string; logger: KindLogger }) {
-    this.#dataDir = dataDir;
-    this.#file = join(dataDir, NAME);
-    this.#journal = join(dataDir, JOURNAL_NAME);
-    this.#cluster = options.cluster;
-    this.#logger = options.logger;
+  constructor(context: MapFileContext) {
+    this.#context = context;
   }
 
   /** Whether {@link read} has found maps that are not loaded yet. */
@@ -76,53 +56,53 @@ export class MapFile {
   }
 
   /** Reads what an earlier boot left. Never rejects. */
-  async read(): Promise<void> {
-    try {
-      const names = await readdir(this.#dataDir);
-      let reading = await this.#readMaps(this.#file);
-      if (reading?.type === "unfit") {
-        const suffix = `.aside-${Date.now()}`;
-        await this.#move("", suffix);
-        this.#report(
-          `${reading.fault}. It is kept as ${this.#file}${suffix}; the maps come from other members`,
-        );
-      }
-      if (reading === undefined || (reading.type === "unfit" && reading.isForeign)) {
-        reading = await this.#takeBack(names);
-      }
-      if (reading?.type === "maps") await this.#load(reading);
-    } catch (error) {
-      // A missing directory is reported where it is made.
-      if (["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "")) return;
-      this.#leaveAlone(`cannot be read (${thrownText(error)})`);
+  read(): Promise<void> {
+    const loader = new MapLoader(this.#context, (fault) => this.#report(fault));
+    this.#reading = loader.load().then((saved) => {
+      this.#reading = undefined;
+      this.#loaded = saved.maps;
+      this.#base = saved.base;
+      this.#isBehind = saved.hasJournal === true;
+      this.#journalAside = saved.journalAside;
+      if (saved.failure !== undefined) this.#leaveAlone(`cannot be read (${saved.failure})`);
+    });
+    return this.#reading;
+  }
+
+  /** Hands the maps to `load`, which says whether all fit, and saves the store from then on. */
+  keep(store: MapStore, load: (maps: readonly MapDelta[]) => boolean): void {
+    if (this.#isClosed) return;
+    // A simulated start cannot wait for the reading.
+    if (this.#reading !== undefined) return void this.#reading.then(() => this.keep(store, load));
+    for (const table of store.tables.values()) this.#changed.add(table);
+    if (this.hasMaps && !load(this.#loaded))
+      this.#leaveAlone("holds more than limits.maxMapBytes allows");
+    for (const table of store.tables.values()) {
+      if (!this.#changed.has(table)) this.#markSaved(table);
     }
-  }
-
-  /** Loads the maps into the store, and saves the store from now on. */
-  keep(store: MapStore, clock: Clock): void {
-    const refused = this.#loaded.filter((map) => store.apply(map, clock.now()) === undefined);
-    if (refused.length > 0) this.#leaveAlone("holds more than limits.maxMapBytes allows");
-    const tables = [...store.tables.values()];
-    // The time of day has decided what is left of a map with a lifetime.
-    for (const table of this.#isMismatched ? tables : store.expiring())
-      table.unsureBeforeMs = clock.now();
-    for (const table of tables) this.#savedHeads.set(table, table.heads(clock.now()));
     this.#loaded = [];
-    this.#kept = { store, clock };
+    this.#store = store;
+    this.#planSave();
   }
 
-  onChange(table: MapTable): void {
-    if (this.#kept === undefined || this.#isClosed) return;
+  onChange(table: MapTable, key: string): void {
+    if (this.#store === undefined || this.#isClosed || !this.#mayReplace) return;
+    // An unsure table may get an entry back that its saved heads cover already.
+    const entry = table.unsureBeforeMs === undefined ? undefined : table.entries.get(key);
+    const covers = ({ writer, seq }: MapHead): boolean =>
+      writer === entry?.writer && seq >= entry.seq;
+    if (entry && this.#savedHeads.get(table)?.some(covers)) this.#savedHeads.delete(table);
     this.#changed.add(table);
-    this.#saveSoon();
+    this.#planSave();
   }
 
   /** Saves a last time, for as long as that makes progress. Never rejects. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTimer?.();
-    const clock = this.#kept?.clock;
-    if (clock === undefined) return;
+    this.#cancelCheck?.();
+    const clock = this.#context.environment;
+    if (this.#store === undefined) return;
     const firstBytes = this.#writtenBytes;
     const stalled = new Promise<void>((resolve) => {
       const look = (bytes: number, stalledMs: number): void => {
@@ -140,121 +120,133 @@ export class MapFile {
     this.#mayReplace = false;
   }
 
-  async #readMaps(path: string): Promise<MapReading | undefined> {
-    const found = await readIfThere(path);
-    return found?.type === "read" ? readMaps(found.bytes, this.#cluster) : found;
+  #planSave(): void {
+    if (this.#writing !== undefined || this.#isClosed || !this.#mayReplace) return;
+    const { environment } = this.#context;
+    const isFoldDue = this.#isBehind && this.#base === undefined && this.fault !== undefined;
+    if (this.#changed.size > 0 || isFoldDue)
+      this.#cancelTimer ??= environment.setTimer(() => this.#beginSave(), SAVE_DELAY_MS);
+    else if (this.#base !== undefined || this.#isBehind)
+      this.#cancelCheck = environment.setTimer(() => this.#beginSave(), CHECK_PERIOD_MS);
   }
 
-  /** Takes back the latest file of this cluster that a start under another name has set aside. */
-  async #takeBack(names: readonly string[]): Promise<MapReading | undefined> {
-    for (const name of names
-      .filter((each) => ASIDE_NAME.test(each))
-      .sort()
-      .reverse()) {
-      const reading = await this.#readMaps(join(this.#dataDir, name)).catch(() => undefined);
-      if (reading?.type !== "maps") continue;
-      await this.#move(name.slice(NAME.length), "");
-      this.#logger.info({ file: this.#file }, `${this.#file} is restored from ${name}`);
-      return reading;
-    }
-    return undefined;
+  #beginSave(): void {
+    this.#cancelCheck?.();
+    this.#cancelTimer?.();
+    this.#cancelTimer = undefined;
+    const maxJournalBytes = Math.max(MIN_FOLDED_BYTES, this.#base?.byteLength ?? 0);
+    this.#writing = this.#save(maxJournalBytes).then(() => {
+      this.#writing = undefined;
+      this.#planSave();
+    });
   }
 
-  /** Changes the suffix of the map file and of its journal. */
-  async #move(from: string, to: string): Promise<void> {
-    await renameFile(this.#file + from, this.#file + to);
-    await renameFile(this.#journal + from, this.#journal + to).catch(unlessMissing);
-  }
-
-  async #load({ maps, checksum, byteLength }: MapReading & { type: "maps" }): Promise<void> {
-    this.#loaded = maps;
-    const found = await readIfThere(this.#journal);
-    // Nothing may follow a torn record, so the first save after a crash folds.
-    this.#base = found === undefined ? { checksum, bytes: byteLength } : undefined;
-    if (found === undefined) return;
-    if (found.type === "unfit") throw new Error(`its journal ${found.fault}`);
-    const journal = readJournal(found.bytes, this.#cluster);
-    this.#loaded = [...maps, ...journal.maps];
-    this.#journalBytes = Math.max(1, found.bytes.length);
-    this.#isMismatched = journal.follows?.equals(checksum) === false;
-    if (journal.fault === undefined) return;
-    const aside = `${this.#journal}.aside-${Date.now()}`;
-    await copyFile(this.#journal, aside);
-    this.#report(
-      `has a journal that ${journal.fault}. It is read up to there, and kept as ${aside}`,
-    );
-  }
-
-  #saveSoon(): void {
-    if (this.#writing !== undefined || this.#isClosed || this.#changed.size === 0) return;
-    this.#cancelTimer ??= this.#kept?.clock.setTimer(() => {
-      this.#cancelTimer = undefined;
-      const maxBytes = Math.max(MIN_FOLDED_BYTES, this.#base?.bytes ?? 0);
-      this.#writing = this.#save(this.#journalBytes > maxBytes).then(() => {
-        this.#writing = undefined;
-        this.#saveSoon();
-      });
-    }, SAVE_DELAY_MS);
-  }
-
-  /** The journal comes first, because the process may be killed before a long fold ends. */
   async #saveLast(): Promise<void> {
     await this.#writing;
-    if (this.#changed.size + this.#journalBytes === 0) return;
-    if (this.#base !== undefined) await this.#save(false);
-    await this.#save(true);
+    await this.#save(Number.NEGATIVE_INFINITY);
   }
 
-  async #save(mustFold: boolean): Promise<void> {
-    if (this.#kept === undefined || !this.#mayReplace) return;
-    const { store, clock } = this.#kept;
-    const base = mustFold ? undefined : this.#base;
-    const changed = [...this.#changed];
-    this.#changed.clear();
-    const maps = (base === undefined ? [...store.tables.values()] : changed).flatMap((table) => {
-      const { id, heads, entries } = table.since(
-        (base && this.#savedHeads.get(table)) ?? [],
-        clock.now(),
-      );
-      this.#savedHeads.set(table, table.heads(clock.now()));
-      return heads.length === 0
-        ? []
-        : { id, heads: heads.map((head) => ({ ...head, keptMs: 0 })), entries };
-    });
+  /** The journal comes first, because a fold may find no room, or the process may be killed before it ends. */
+  async #save(maxJournalBytes: number): Promise<void> {
+    await this.#attempt(() => this.#saveChanges());
+    const mustFold = this.#base === undefined || this.#journalBytes > maxJournalBytes;
+    if (this.#isBehind && mustFold) await this.#attempt(() => this.#fold());
+  }
+
+  async #attempt(write: () => Promise<void>): Promise<void> {
     try {
-      if (base === undefined) await this.#fold(maps);
-      else if (maps.length > 0) await this.#append(maps, base.checksum);
-      this.fault = undefined;
+      if (this.#mayReplace) await write();
     } catch (error) {
-      this.#base = undefined;
-      for (const table of changed) this.#changed.add(table);
-      this.#report(`cannot be written (${thrownText(error)}): a full stop would lose changes`);
+      this.#isBehind = true;
+      this.#report(`cannot be written (${thrownText(error)}): a full stop may lose changes`);
     }
   }
 
-  async #append(maps: readonly MapDelta[], checksum: Uint8Array): Promise<void> {
-    const record = writeRecord(
-      maps,
-      this.#cluster,
-      this.#journalBytes === 0 ? checksum : undefined,
+  /** Leaves no base unless the files have all changes. */
+  async #saveChanges(): Promise<void> {
+    const base = this.#base;
+    this.#base = undefined;
+    this.#isBehind ||= this.#changed.size > 0;
+    if (base === undefined) return;
+    const isFileIntact = await this.#checkFile(FILE_NAME, base.byteLength);
+    const isJournalIntact = await this.#checkFile(JOURNAL_NAME, this.#journalBytes);
+    if (!isFileIntact || !isJournalIntact) return;
+    const maps = [...this.#changed].flatMap((table) =>
+      this.#since(table, this.#savedHeads.get(table) ?? []),
     );
+    for (const table of this.#changed) this.#markSaved(table);
+    if (maps.length > 0) await this.#append(maps, base);
+    this.#base = base;
+  }
+
+  /** Returns false if somebody has removed or replaced the file. */
+  async #checkFile(name: string, byteLength: number): Promise<boolean> {
+    const { disk, environment } = this.#context;
+    const found = await disk.sizeOf(name).catch(unlessMissing);
+    if ((found ?? 0) === byteLength) return true;
+    this.#isBehind = true;
+    this.#checkWanted();
+    // No start takes a file of this name back.
+    const aside = `${name}.aside-${Math.floor(environment.wallClockMs())}-changed`;
+    if (found !== undefined) await disk.rename(name, aside);
+    const fate = found === undefined ? "removed" : `changed, and is kept as ${aside}`;
+    this.#report(`is written anew: while this peer ran, ${name} was ${fate}`);
+    return false;
+  }
+
+  async #append(maps: readonly MapDelta[], { checksum }: JournalBase): Promise<void> {
+    const { disk, cluster } = this.#context;
+    const isFirst = this.#journalBytes === 0;
+    const record = writeRecord(maps, cluster, isFirst ? checksum : undefined);
     const chunks = this.#counted(record, ({ length }) => {
       this.#journalBytes += length;
     });
-    await appendRegularFile(this.#journal, chunks, FILE_MODE);
+    this.#isBehind = true;
+    this.#checkWanted();
+    await disk.append(JOURNAL_NAME, chunks);
+    if (isFirst) await disk.sync();
+    this.fault = undefined;
   }
 
-  async #fold(maps: readonly MapDelta[]): Promise<void> {
-    const base = { checksum: new Uint8Array(0) as Uint8Array, bytes: 0 };
-    const chunks = this.#counted(writeMaps(maps, this.#cluster), (chunk) => {
+  async #fold(): Promise<void> {
+    const { disk, cluster } = this.#context;
+    const tables = [...(this.#store?.tables.values() ?? [])];
+    const maps = tables.flatMap((table) => this.#since(table, []));
+    // With a base, the journal goes on from its own heads if this fails.
+    if (this.#base === undefined) for (const table of this.#changed) this.#markSaved(table);
+    const base = { checksum: new Uint8Array(0) as Uint8Array, byteLength: 0 };
+    const chunks = this.#counted(writeMaps(maps, cluster), (chunk) => {
       base.checksum = chunk;
-      base.bytes += chunk.length;
+      base.byteLength += chunk.length;
     });
-    await replaceRegularFile(this.#file, chunks, FILE_MODE, () => this.#checkWanted());
+    await disk.replace(FILE_NAME, chunks, () => this.#checkWanted());
+    this.#base = undefined;
+    // Otherwise a power cut could bring the old map file back, without its journal.
+    await disk.sync();
     this.#checkWanted();
-    await unlink(this.#journal).catch(unlessMissing);
+    await this.#dropJournal();
     this.#base = base;
+    this.#isBehind = false;
+    this.fault = undefined;
+  }
+
+  async #dropJournal(): Promise<void> {
+    const { disk } = this.#context;
+    if (this.#journalAside === undefined) await disk.remove(JOURNAL_NAME).catch(unlessMissing);
+    else await disk.rename(JOURNAL_NAME, this.#journalAside).catch(unlessMissing);
+    this.#journalAside = undefined;
     this.#journalBytes = 0;
+  }
+
+  #since(table: MapTable, saved: readonly MapHead[]): MapDelta[] {
+    const { id, heads, entries } = table.since(saved, this.#context.environment.now());
+    if (heads.length === 0) return [];
+    return [{ id, heads: heads.map((head) => ({ ...head, keptMs: 0 })), entries }];
+  }
+
+  #markSaved(table: MapTable): void {
+    this.#savedHeads.set(table, table.heads(this.#context.environment.now()));
+    this.#changed.delete(table);
   }
 
   *#counted(
@@ -279,14 +271,9 @@ export class MapFile {
   }
 
   #report(fault: string): void {
+    const file = this.#context.disk.pathOf(FILE_NAME);
     this.faults += 1;
-    this.fault = `${this.#file} ${fault}`;
-    this.#logger.warn({ file: this.#file }, `${this.#file} ${fault}`, "the map file");
+    this.fault = `${file} ${fault}`;
+    this.#context.logger.warn({ file }, this.fault, "the map file");
   }
-}
-
-function readIfThere(path: string): Promise<FileReading | undefined> {
-  return readRegularFile(path, { maxBytes: MAX_FILE_BYTES, followsLinks: false }).catch(
-    unlessMissing,
-  );
 }

@@ -18,6 +18,9 @@ import { MAP_TAG, readMapFrame, writeMapFrame } from "./map-codec.js";
 
 const FORMAT: FileFormat = { magic: "GOSSIPMAPS", version: 1, noun: "a map file" };
 const JOURNAL_HEADER = Buffer.from("GOSSIPJRNL\x01\0\0\0");
+const RECORD_START = Buffer.from("\x0e\0\0\0GOSSIPMAPS");
+/** The chunk with the checksum, and the empty one. */
+const RECORD_END_BYTES = 4 + CHECKSUM_BYTES + 4;
 const CLUSTER_TAG = 0x0a;
 
 /** The maps of a file, or why it cannot be used, in words that follow the file's name. */
@@ -104,12 +107,13 @@ export function* writeRecord(
 export function readJournal(file: Buffer, cluster: string): JournalReading {
   const maps: MapDelta[] = [];
   const start = JOURNAL_HEADER.length + CHECKSUM_BYTES;
-  if (file.length < start) return { maps };
-  if (!JOURNAL_HEADER.equals(file.subarray(0, JOURNAL_HEADER.length))) {
+  if (!JOURNAL_HEADER.subarray(0, file.length).equals(file.subarray(0, JOURNAL_HEADER.length))) {
     return { maps, fault: "is not a journal of format 1" };
   }
+  if (file.length < start) return { maps };
   const follows = file.subarray(JOURNAL_HEADER.length, start);
   const chunks: Buffer[] = [];
+  let readBytes = start;
   for (let at = start; at + 4 <= file.length; ) {
     const end = at + 4 + file.readUInt32LE(at);
     if (end > at + 4) chunks.push(file.subarray(at + 4, end));
@@ -119,10 +123,19 @@ export function readJournal(file: Buffer, cluster: string): JournalReading {
       if (record.type === "unfit")
         return { maps, follows, fault: `ends with a record that ${record.fault}` };
       for (const map of record.maps) maps.push(map);
+      readBytes = end;
     }
     at = end;
   }
-  return { maps, follows };
+  if (isCutShort(file.subarray(readBytes))) return { maps, follows };
+  return { maps, follows, fault: "has a record with a damaged length" };
+}
+
+/** A damaged length also points beyond the file. But then another record follows, or this one has its end. */
+function isCutShort(rest: Buffer): boolean {
+  if (rest.includes(RECORD_START, 1)) return false;
+  const end = rest.subarray(-RECORD_END_BYTES);
+  return end.length < RECORD_END_BYTES || end.readUInt32LE() !== CHECKSUM_BYTES;
 }
 
 function readFields(reader: ByteReader): { owner: string; maps: MapDelta[] } {

@@ -74,7 +74,7 @@ export class PeerMaps implements Feature {
       watchers: () => (this.#isStopped ? undefined : this.#watchers),
       observers: new PrefixObservers(),
     };
-    file?.keep(maps.store, environment);
+    file?.keep(maps.store, (saved) => maps.load(saved, environment.now()));
   }
 
   get figures(): MapFigures {
@@ -160,7 +160,7 @@ export class PeerMaps implements Feature {
     const { file, logger } = this.#context;
     return {
       onChanged: (table, key) => {
-        file?.onChange(table);
+        file?.onChange(table, key);
         this.#parts.observers.forEach(table.text, key, (observer) =>
           observer(key, table.entries.get(key)?.value !== undefined),
         );

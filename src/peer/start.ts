@@ -89,7 +89,7 @@ async function begin<Started extends StartablePeer>(
   newPeer: (setup: PeerSetup) => Started,
 ): Promise<Started> {
   let options = await withOwnAddress(resolved);
-  const { logger, signal } = options;
+  const { cluster, logger, signal } = options;
   const isMovable = mayMove(options);
   const ports = isMovable ? WorkerPorts.of(options) : undefined;
   const network = await (options.detector === "worker"
@@ -107,7 +107,7 @@ async function begin<Started extends StartablePeer>(
         beginning = await keeper.open();
         options = { ...options, dataDir };
         cordonFile = new CordonFile(dataDir, logger);
-        mapFile = new MapFile(dataDir, options);
+        mapFile = new MapFile({ disk: realDisk(dataDir), cluster, logger, environment });
       });
     }
     await cordonFile?.read();

@@ -12,7 +12,9 @@ import type {
   ServiceFacts,
   ServiceFrames,
 } from "../../mesh/core/service.js";
+import { BootClock } from "./boot-clock.js";
 import {
+  type MapDelta,
   type MapEntry,
   type MapFrame,
   type MapId,
@@ -55,6 +57,7 @@ export class Maps implements Service<MapFrame> {
   #pruneAtMs = 0;
   #pagesTaken = 0;
   #isAwaited = false;
+  #boot: BootClock | undefined;
 
   readonly frames: ServiceFrames<MapFrame> = {
     "map-heads": this.#handler((link, { id, heads }) => link.onOffer(id, heads)),
@@ -95,9 +98,7 @@ export class Maps implements Service<MapFrame> {
       ...this.#links.facts,
       "member-blocked": onChange,
       "member-dead": onChange,
-      "clock-stepped": ({ byMs }, now) => {
-        if (this.store.expiring().length > 0) this.#sleep.onJump(byMs, now);
-      },
+      "clock-stepped": ({ byMs }, now) => this.#onClockStep(byMs, now),
     };
     const { maxMapBytes } = limits;
     this.store = new MapStore({ maxMapBytes, process, wallMs }, listener);
@@ -111,6 +112,17 @@ export class Maps implements Service<MapFrame> {
       { onDoubt, onSlept: (forMs, beforeMs) => this.store.onSlept(forMs, beforeMs) },
       limits.maxMembers,
     );
+  }
+
+  /** Merges the maps of an earlier boot. Returns false if some do not fit. */
+  load(saved: readonly MapDelta[], now: number): boolean {
+    const expiring = saved.filter(({ id }) => id.lifetimeMs > 0);
+    if (expiring.length > 0) {
+      this.#boot = new BootClock(expiring, this.#wallMs(now), now);
+      // A map that the clock has emptied must not be forgotten before that.
+      this.#pruneAtMs = this.#boot.untilMs;
+    }
+    return this.#merge(saved, now);
   }
 
   /** The generation of each other live member that has maps. */
@@ -188,6 +200,7 @@ export class Maps implements Service<MapFrame> {
     this.#pushWrites(now);
     if (now >= this.#pruneAtMs) {
       this.#pruneAtMs = now + PRUNE_PERIOD_MS;
+      this.#boot = undefined;
       this.store.prune(now);
       for (const link of this.#links.used.values()) link.prune();
     }
@@ -195,7 +208,11 @@ export class Maps implements Service<MapFrame> {
       this.#announceAtMs = NEVER;
       for (const link of this.#links.used.values()) link.announce();
     }
-    this.#nextAtMs = Math.min(this.#announceAtMs, this.store.expire(now));
+    this.#nextAtMs = Math.min(
+      this.#announceAtMs,
+      this.store.expire(now),
+      this.#boot?.untilMs ?? NEVER,
+    );
     const isBusy = (text: string): boolean => this.#links.isFetching(text, now);
     for (const link of this.#links.used.values()) {
       link.fetchMore(isBusy, now);
@@ -237,8 +254,34 @@ export class Maps implements Service<MapFrame> {
 
   #send(linkId: number, frame: MapFrame, now: number): void {
     if (frame.id.lifetimeMs === 0) return this.#context.send(linkId, frame);
-    const { unsureBeforeMs } = this.store.get(frame.id) ?? {};
+    const unsureBeforeMs = Math.max(
+      this.store.get(frame.id)?.unsureBeforeMs ?? Number.NEGATIVE_INFINITY,
+      this.#boot?.tooYoungBeforeMs ?? Number.NEGATIVE_INFINITY,
+    );
     this.#context.send(linkId, { ...frame, clockMs: now, unsureBeforeMs });
+  }
+
+  #onClockStep(byMs: number, now: number): void {
+    const tables = this.store.expiring();
+    if (tables.length === 0) return;
+    const redated = this.#boot?.onStep(byMs, this.#wallMs(now), now) ?? [];
+    // A correction is no sleep.
+    if (redated.length === 0 || byMs < 0) this.#sleep.onJump(byMs, now);
+    // The former time of day may have dropped entries that came without their ages.
+    for (const table of tables) {
+      table.unsureBeforeMs ??= Number.NEGATIVE_INFINITY;
+      this.#recheck(table);
+    }
+    if (redated.length > 0) this.#merge(redated, now);
+  }
+
+  #merge(saved: readonly MapDelta[], now: number): boolean {
+    const refused = saved.filter((delta) => this.store.apply(delta, now) === undefined);
+    // The time of day has decided what is left of a map with a lifetime.
+    for (const table of this.store.expiring()) table.unsureBeforeMs = now;
+    for (const link of this.#links.used.values()) this.#announceAll(link, now);
+    this.#nextAtMs = now;
+    return refused.length === 0;
   }
 
   #recheck(table: MapTable): void {
@@ -258,9 +301,13 @@ export class Maps implements Service<MapFrame> {
       onRefused: ({ name }) => this.#context.reject("maps-full", name),
       onProgress: () => this.#listener.onProgress(),
     });
+    this.#announceAll(link, now);
+    return link;
+  }
+
+  #announceAll(link: MapLink, now: number): void {
     for (const table of this.store.tables.values()) link.announceLater(table, table.heads(now));
     this.#announceAtMs = now;
-    return link;
   }
 
   #pushWrites(now: number): void {

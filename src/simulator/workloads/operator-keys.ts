@@ -1,9 +1,7 @@
 // The keys of an operator's run, and the two rules that they must obey.
 
-import { randomIndex } from "../../base/core/random.js";
 import type { Store } from "../../store/store.js";
-import type { SimDisk } from "../world/sim-disk.js";
-import { BrokenPromise, StoreCluster } from "./store-cluster.js";
+import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
 import { HOUR_MS } from "./store-incidents.js";
 
 const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
@@ -23,7 +21,7 @@ export class OperatorKeys {
   }
 
   /** Sets or deletes that share of the keys. */
-  async write(share = 0.3): Promise<void> {
+  async write(share: number): Promise<void> {
     const cluster = this.#cluster;
     const store = someStoreOf(cluster);
     const writes = KEYS.filter(() => cluster.random() < share).map((key) => {
@@ -50,8 +48,8 @@ export class OperatorKeys {
   }
 
   /** A key survives a planned stop wherever it would have survived a kill. */
-  async expectNoLess(afterStop: SimDisk, afterKill: SimDisk): Promise<void> {
-    const [stopped, killed] = [await this.#readAlone(afterStop), await this.#readAlone(afterKill)];
+  async expectNoLess(afterStop: StoreCluster, afterKill: StoreCluster): Promise<void> {
+    const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];
     for (const [key, value] of this.#values) {
       if (value !== undefined && killed.get(key) === value && stopped.get(key) !== value)
         throw new BrokenPromise(`${key} is on the disk after a kill, but not after a planned stop`);
@@ -62,16 +60,6 @@ export class OperatorKeys {
     const found = await readAll(this.#cluster);
     const key = KEYS.find((each) => found.get(each) !== this.#values.get(each));
     return key && `${key} is ${found.get(key)}, and should be ${this.#values.get(key)}`;
-  }
-
-  /** Starts a copy of the disk in a world of its own. */
-  async #readAlone(disk: SimDisk): Promise<Map<string, unknown>> {
-    const { random, shape } = this.#cluster;
-    const world = new StoreCluster(randomIndex(2 ** 32, random), shape);
-    const peer = world.takeSpare();
-    peer.files = disk.clone();
-    world.start(peer);
-    return await readAll(world);
   }
 }
 

@@ -1,5 +1,5 @@
-// An operator's run: a store with journals goes through stops, restores, full disks and wrong clocks. A cluster that keeps
-// running must stay exact, whatever disk joins it. After an outage, each lost or outdated key must be reported.
+// An operator's run: maps and a store with journals go through stops, restores, full disks and wrong clocks. A cluster that keeps
+// running must stay exact, whatever disk joins it. After an outage, each lost or outdated key of the store must be reported.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -43,14 +43,15 @@ async function play(operator: Operator): Promise<void> {
   cluster.tell(`an operator's run: ${JSON.stringify(cluster.shape)}`);
   for (let count = 0; count < cluster.shape.members; count += 1) cluster.start(cluster.takeSpare());
   await operator.settle();
-  await keys.write(1);
+  await operator.write(1);
   for (let count = 0; count < TASK_COUNT; count += 1) {
     const [name, task] = cluster.pick(Object.entries(TASKS));
     cluster.tell(`task: ${name}`);
     await task(operator);
     await operator.settle();
     await keys.expectExact();
-    await keys.write();
+    await operator.maps.expectExact();
+    await operator.write();
   }
 }
 
@@ -65,7 +66,7 @@ async function scaleDown(operator: Operator): Promise<void> {
   await operator.stop([peer]);
   operator.retired.push(peer);
   await operator.settle();
-  await operator.keys.write();
+  await operator.write();
   await operator.wait();
 }
 
@@ -75,8 +76,10 @@ async function scaleUp(operator: Operator): Promise<void> {
   if (peer === undefined) return cluster.start(cluster.takeSpare());
   if (cluster.random() < 0.6) operator.changeDirectory(peer, cluster.shuffled()[0]);
   operator.perhapsSetClockWrong(peer);
+  const damaged = operator.maps.perhapsDamageFile(peer);
   cluster.start(peer);
   await cluster.run(3_000);
+  if (damaged !== undefined) operator.maps.expectKeptAside(peer, damaged);
 }
 
 /** Files vanish under running members, and then all reboot. */
@@ -115,23 +118,24 @@ async function stopInTurn(operator: Operator): Promise<void> {
     if (peer !== others.at(-1) && cluster.random() < 0.4) continue;
     await operator.settle();
     if (!isRestored) await keys.expectExactOrReported(reportsBefore);
-    if (writesEarly) await keys.write();
+    if (writesEarly) await operator.write();
     await operator.wait();
   }
   if (!hasFilledDisk && changes.length === 0 && !writesEarly) return;
   // The application makes its keys again.
   await operator.settle();
-  await keys.write(1);
+  await operator.maps.expectAgreement();
+  await operator.write(1);
 }
 
 /** Returns true if a disk was full. */
 async function stopEach(operator: Operator, peers: readonly SimPeer[]): Promise<boolean> {
-  const { cluster, keys } = operator;
+  const { cluster } = operator;
   const full = peers.filter(() => cluster.random() < 0.2);
   for (const peer of full) cluster.tell(`the disk of ${peer.name} is full`);
   for (const peer of full) cluster.sim.fillDisk(peer);
   for (const peer of peers) {
-    await keys.write();
+    await operator.write();
     await operator.stop([peer]);
     await operator.wait();
   }

@@ -1,9 +1,11 @@
 // What people do to members and their data directories.
 
+import { randomIndex } from "../../base/core/random.js";
 import { SimDisk } from "../world/sim-disk.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import { LIFETIME_MS, OperatorKeys } from "./operator-keys.js";
-import type { StoreCluster } from "./store-cluster.js";
+import { isMapFile, OperatorMaps } from "./operator-maps.js";
+import { StoreCluster } from "./store-cluster.js";
 
 /** Longer than the tombstone of a delete stays. */
 const LONG_WAIT_MS = 900_000;
@@ -14,6 +16,7 @@ type DirectoryChange = (typeof CHANGES)[number];
 export class Operator {
   readonly cluster: StoreCluster;
   readonly keys: OperatorKeys;
+  readonly maps: OperatorMaps;
   /** The machines that were scaled away, with their volumes. */
   readonly retired: SimPeer[] = [];
   readonly #backups = new Map<SimPeer, SimDisk[]>();
@@ -22,6 +25,13 @@ export class Operator {
   constructor(cluster: StoreCluster) {
     this.cluster = cluster;
     this.keys = new OperatorKeys(cluster);
+    this.maps = new OperatorMaps(cluster);
+  }
+
+  /** Sets or deletes that share of all keys. The store comes last, so that a kill can follow its writes at once. */
+  async write(share = 0.3): Promise<void> {
+    await this.maps.write(share);
+    await this.keys.write(share);
   }
 
   async settle(): Promise<void> {
@@ -43,12 +53,16 @@ export class Operator {
   async stop(peers: readonly SimPeer[]): Promise<void> {
     const { cluster } = this;
     const isPlanned = cluster.random() < 0.7;
+    if (isPlanned) await this.maps.writeUnsaved(peers);
     const before = new Map(peers.map((peer) => [peer, this.#backUp(peer)]));
     for (const peer of peers) cluster.sim[isPlanned ? "leave" : "crash"](peer);
     await cluster.runWhile(() => peers.some(({ isRunning }) => isRunning) && "a leave goes on");
     if (!isPlanned) return;
-    for (const [peer, afterKill] of before)
-      await this.keys.expectNoLess(this.#backUp(peer), afterKill);
+    for (const [peer, disk] of before) {
+      const [afterStop, afterKill] = [this.#startAlone(this.#backUp(peer)), this.#startAlone(disk)];
+      await this.keys.expectNoLess(afterStop, afterKill);
+      this.maps.expectKeptByStop(peer, afterStop, afterKill);
+    }
   }
 
   /** For a member that is about to start. One clock of a run may be hours off, and is set right a little later. */
@@ -75,10 +89,24 @@ export class Operator {
     return change;
   }
 
-  removeFile({ name, files: { files } }: SimPeer): void {
-    const file = this.cluster.pick([...files.keys()]);
+  /** Removes one file of the store, and one of the maps. */
+  removeFile(peer: SimPeer): void {
+    const { name } = peer;
+    const { files } = peer.files;
+    this.maps.removeFile(peer);
+    const file = this.cluster.pick([...files.keys()].filter((each) => !isMapFile(each)));
     this.cluster.tell(`removed at ${name}: ${file}`);
     files.delete(file);
+  }
+
+  /** Starts a copy of the disk in a world of its own. */
+  #startAlone(disk: SimDisk): StoreCluster {
+    const { random, shape } = this.cluster;
+    const world = new StoreCluster(randomIndex(2 ** 32, random), shape);
+    const peer = world.takeSpare();
+    peer.files = disk.clone();
+    world.start(peer);
+    return world;
   }
 
   #backUp(peer: SimPeer): SimDisk {

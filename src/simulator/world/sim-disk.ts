@@ -3,10 +3,20 @@
 import type { Random } from "../../base/core/random.js";
 import type { Disk, GrowingFile } from "../../base/disk.js";
 
+type After = (call: () => void, delayMs: number) => void;
+
 /** Its chunks never change, so copies of a disk share them. */
 interface SimFile {
   readonly chunks: Uint8Array[];
   syncedChunks: number;
+}
+
+/** The process that uses a disk. */
+interface DiskUser {
+  files: Map<string, SimFile>;
+  /** Each ends a sync that is under way. */
+  readonly syncs: Set<() => void>;
+  isStopping: boolean;
 }
 
 /** The files of one machine. */
@@ -18,11 +28,10 @@ export class SimDisk {
   files = new Map<string, SimFile>();
   /** The directory as it was last synced. */
   #syncedFiles = new Map<string, SimFile>();
-  #process: { files: Map<string, SimFile> } | undefined;
+  #process: DiskUser | undefined;
 
   get bytes(): number {
-    const chunks = [...this.files.values()].flatMap((file) => file.chunks);
-    return chunks.reduce((sum, { length }) => sum + length, 0);
+    return [...this.files.values()].reduce((sum, file) => sum + sizeOf(file), 0);
   }
 
   clone(): SimDisk {
@@ -31,6 +40,13 @@ export class SimDisk {
       disk.files.set(name, { chunks: [...chunks], syncedChunks: chunks.length });
     disk.#syncedFiles = new Map(disk.files);
     return disk;
+  }
+
+  /** A planned stop waits for the disk. It takes no virtual time, so neither do its syncs. */
+  onStop(): void {
+    if (this.#process === undefined) return;
+    this.#process.isStopping = true;
+    for (const endSync of this.#process.syncs) endSync();
   }
 
   /** What a dead process still does goes to a copy. */
@@ -51,9 +67,9 @@ export class SimDisk {
   }
 
   /** The disk as a new process sees it. `after` calls back only while that process lives. */
-  attach(after: (call: () => void, delayMs: number) => void): Disk {
+  attach(after: After): Disk {
     this.detach();
-    const process = { files: this.files };
+    const process: DiskUser = { files: this.files, syncs: new Set(), isStopping: false };
     this.#process = process;
     const fileOf = (name: string): SimFile => process.files.get(name) ?? fail("ENOENT");
     const removeNow = (name: string): void => void (process.files.delete(name) || fail("ENOENT"));
@@ -61,9 +77,17 @@ export class SimDisk {
       process.files.set(to, fileOf(from));
       removeNow(from);
     };
+    const sync = async (name?: string): Promise<void> => {
+      const file = name === undefined ? undefined : fileOf(name);
+      const [listed, length] = [new Map(process.files), file?.chunks.length ?? 0];
+      await this.#syncTime(process, after);
+      if (file !== undefined) file.syncedChunks = length;
+      else if (this.#process === process) this.#syncedFiles = listed;
+    };
     return {
       pathOf: (name) => name,
       list: async () => [...process.files.keys()],
+      sizeOf: async (name) => sizeOf(fileOf(name)),
       async *read(name) {
         yield Buffer.concat(fileOf(name).chunks);
       },
@@ -77,18 +101,28 @@ export class SimDisk {
         process.files.set(name, { chunks: [], syncedChunks: 0 });
         return this.#growing(() => process.files.get(name));
       },
-      sync: async (name) => {
-        const file = name === undefined ? undefined : fileOf(name);
-        const [listed, length] = [new Map(process.files), file?.chunks.length ?? 0];
-        await new Promise<void>((resolve) => after(resolve, this.syncMs));
-        if (file === undefined) this.#syncedFiles = listed;
-        else file.syncedChunks = length;
+      append: async (name, content) => {
+        if (!process.files.has(name)) process.files.set(name, { chunks: [], syncedChunks: 0 });
+        this.#growing(() => fileOf(name)).append(Buffer.concat([...content]));
+        await sync(name);
       },
+      sync,
       rename: async (from, to) => renameNow(from, to),
       renameNow,
       remove: async (name) => removeNow(name),
       removeNow,
     };
+  }
+
+  #syncTime({ syncs, isStopping }: DiskUser, after: After): Promise<void> {
+    return new Promise((resolve) => {
+      if (isStopping) return resolve();
+      syncs.add(resolve);
+      after(() => {
+        syncs.delete(resolve);
+        resolve();
+      }, this.syncMs);
+    });
   }
 
   /** As on a real disk, a write to a file that has been removed succeeds. */
@@ -102,6 +136,10 @@ export class SimDisk {
       close: () => {},
     };
   }
+}
+
+function sizeOf({ chunks }: SimFile): number {
+  return chunks.reduce((sum, { length }) => sum + length, 0);
 }
 
 function fail(code: string): never {

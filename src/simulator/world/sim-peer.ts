@@ -10,6 +10,7 @@ import { UNLIMITED_MEMORY } from "../../base/process-memory.js";
 import type { LegacyCore } from "../../legacy/core/legacy-core.js";
 import type { SharedPeers } from "../../legacy/core/shared-peers.js";
 import type { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
+import { MapFile } from "../../maps/map-file.js";
 import type { NativeCodec } from "../../membership/codec/native-dialect.js";
 import { beginningOf, type Snapshot } from "../../membership/core/discovery/snapshot.js";
 import type { Node } from "../../membership/core/node.js";
@@ -20,8 +21,12 @@ import type { TableChange } from "../../membership/core/table/membership-table.j
 import type { SharedMembers } from "../../membership/core/table/shared-members.js";
 import { type HistoryStep, withDeprecatedFields } from "../../peer/deprecated.js";
 import { LegacyEngine } from "../../peer/engine/legacy-engine.js";
-import type { PeerParts } from "../../peer/network/peer-setup.js";
-import { type PeerOptions, resolveOptions } from "../../peer/options/options.js";
+import type { PeerParts, PeerSetup } from "../../peer/network/peer-setup.js";
+import {
+  type PeerOptions,
+  type ResolvedOptions,
+  resolveOptions,
+} from "../../peer/options/options.js";
 import { Peer } from "../../peer/peer.js";
 import { StoreFolder } from "../../store/disk/store-folder.js";
 import type { HeldLog } from "../../topics/core/log-table.js";
@@ -96,7 +101,7 @@ export class SimPeer {
   #snapshot: Snapshot | undefined;
   #formerSnapshot: Snapshot | undefined;
   /**
-   * The files of its stores.
+   * The files of its stores and maps.
    *
    * @internal
    */
@@ -303,10 +308,7 @@ export class SimPeer {
       nativeCodec,
       base,
       nativeBase,
-      storeFolder:
-        options.dataDir === undefined
-          ? undefined
-          : new StoreFolder(this.files.attach(environment.setTimer), resolved.cluster, environment),
+      ...this.#openFiles(resolved, environment),
       beginning: beginningOf(this.#snapshot, environment.wallClockMs()),
       observer: {
         onRecordChange: (change) =>
@@ -387,6 +389,7 @@ export class SimPeer {
   /** The application has stopped its peer: for others that is the end of the process. */
   #onStopped(life: number): void {
     if (this.host.life !== life) return;
+    this.files.onStop();
     this.#context.tellEach((each) => each.onEnd?.(this));
     this.#endConnections();
     this.host.endProcess();
@@ -396,6 +399,17 @@ export class SimPeer {
   get #disk(): Snapshot | undefined {
     if (this.#context.options.dataDir === undefined || !this.host.hasProcess) return this.#snapshot;
     return this.#parts?.engine.snapshot();
+  }
+
+  #openFiles(
+    { dataDir, cluster, logger }: ResolvedOptions,
+    environment: Environment,
+  ): Pick<PeerSetup, "mapFile" | "storeFolder"> {
+    if (dataDir === undefined) return {};
+    const disk = this.files.attach(environment.setTimer);
+    const mapFile = new MapFile({ disk, cluster, logger, environment });
+    void mapFile.read();
+    return { mapFile, storeFolder: new StoreFolder(disk, cluster, environment) };
   }
 
   #diskOf(disk: Exclude<ProcessStart["disk"], undefined>): Snapshot | undefined {

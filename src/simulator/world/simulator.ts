@@ -166,13 +166,13 @@ export class Simulator {
     peer.host.endProcess();
   }
 
-  /** Like {@link killHost}, and its `dataDir` loses some or all of what its stores had not synced. */
+  /** Like {@link killHost}, and its `dataDir` loses some or all of what its stores and maps had not synced. */
   cutPower(peer: SimPeer): void {
     this.killHost(peer);
     peer.files.cutPower(forkRandom(peer.index, `power cut at ${this.nowMs}`));
   }
 
-  /** Makes the writes of its stores to `dataDir` fail, or work again. */
+  /** Makes the writes of its stores and maps to `dataDir` fail, or work again. */
   fillDisk(peer: SimPeer, isFull = true): void {
     peer.files.isFull = isFull;
   }

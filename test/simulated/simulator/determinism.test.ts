@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "26c99012716623fb after 13563 steps, suspicion: seed 1",
+        "2c25b311ff0cf48a after 13574 steps, suspicion: seed 1",
         "8c66f57b988e0c16 after 4049 steps, suspicion: seed 2",
         "72ab63defbcea6a6 after 10744 steps, suspicion: seed 3",
-        "190810fe011ee83e after 114706 steps, suspicion: seed 17",
-        "43bfc93bf6b2bd70 after 35852 steps, suspicion: seed 119",
+        "fa5094bd918c401d after 115204 steps, suspicion: seed 17",
+        "d4ecab3ebe64e275 after 36562 steps, suspicion: seed 119",
         "6ccb6d3c99ae97d8 after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",

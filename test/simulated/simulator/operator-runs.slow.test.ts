@@ -1,6 +1,7 @@
 // An operator's run passes, and fails once one of its rules is broken.
 
 import { afterEach, expect, test, vi } from "vitest";
+import { MapFile } from "../../../src/maps/map-file.js";
 import { playOperatorRun } from "../../../src/simulator/workloads/operator-run.js";
 import { LocalCopies } from "../../../src/store/core/backup/local-copies.js";
 import { Losses } from "../../../src/store/core/holder/losses.js";
@@ -15,6 +16,11 @@ test.each([6, 9])("the operator's run of seed %i keeps every promise", async (se
 test("it catches a leave that erases the member's disk", async () => {
   vi.spyOn(LocalCopies.prototype, "takesWork", "get").mockReturnValue(true);
   expect((await playOperatorRun(6)).violation?.message).toMatch(/not after a planned stop/);
+});
+
+test("it catches a stop that does not save the maps", async () => {
+  vi.spyOn(MapFile.prototype, "close").mockResolvedValue();
+  expect((await playOperatorRun(6)).violation?.message).toMatch(/has lost the map key/);
 });
 
 test("it catches an old value that nobody reports", async () => {

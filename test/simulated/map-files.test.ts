@@ -1,0 +1,177 @@
+// The files of maps under the faults of disks, clocks and operators.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+
+const HOUR_MS = 3_600_000;
+const EXPIRING = { expireAfterMs: HOUR_MS };
+
+/** Each peer has the key "folded" in its map file, and "journaled" in its journal. */
+async function saved(peers = 1, mapOptions = {}) {
+  const sim = new Simulator({ seed: 1, peers, options: { dataDir: "disk" } });
+  const peer = sim.peer(0);
+  const map = (at = peer) => at.peer.map("flags", mapOptions);
+  const set = async (key, waitMs = 1_500) => {
+    map().set(key, Uint8Array.of(1));
+    await sim.runForAsync(waitMs);
+  };
+  /** Returns the keys after the start. */
+  const restart = async (at = peer) => {
+    sim.restart(at);
+    await sim.runForAsync(100);
+    return map(at).keys();
+  };
+  const stop = async () => {
+    void peer.peer.stop();
+    await sim.runForAsync(100);
+  };
+  const read = (name) => Buffer.concat(peer.files.files.get(name).chunks);
+  const write = (name, bytes) => peer.files.files.set(name, { chunks: [bytes], syncedChunks: 1 });
+  const asides = () => [...peer.files.files.keys()].filter((name) => /aside/.test(name)).map(read);
+  const faults = () => peer.peer.stats().mapFileFaults;
+  await sim.runForAsync(1_000);
+  await set("folded");
+  await set("journaled");
+  return { sim, peer, map, set, restart, stop, read, write, asides, faults };
+}
+
+test("what was saved survives power cuts", async () => {
+  const { sim, peer, set, restart } = await saved();
+  for (let round = 1; round <= 8; round += 1) {
+    sim.cutPower(peer);
+    expect(await restart()).toHaveLength(2 * round);
+    await set(`folded-${round}`);
+    await set(`journaled-${round}`);
+  }
+});
+
+test("a stop waits for a slow disk, and leaves only the map file", async () => {
+  const { sim, peer, set, stop, restart } = await saved();
+  sim.slowDisk(peer, 1_000);
+  await set("under way");
+  await set("waiting", 0);
+  await stop();
+  expect([...peer.files.files.keys()]).toEqual(["maps.bin"]);
+  expect(await restart()).toHaveLength(4);
+});
+
+test("a full disk is reported, and gets the changes once it has room", async () => {
+  const { sim, peer, set, restart, faults } = await saved();
+  sim.fillDisk(peer);
+  await set("late");
+  expect(faults()).toBeGreaterThan(0);
+  sim.fillDisk(peer, false);
+  await sim.runForAsync(1_500);
+  expect(await restart()).toEqual(["folded", "journaled", "late"]);
+});
+
+test.each(["maps.bin", "maps.journal"])("an idle peer makes up for a removed %s", async (name) => {
+  const { sim, peer, restart, faults } = await saved();
+  peer.files.files.delete(name);
+  await sim.runForAsync(6_000);
+  expect(faults()).toBe(1);
+  expect(await restart()).toEqual(["folded", "journaled"]);
+});
+
+test("a journal that is copied over a running peer's is kept aside, and costs no key", async () => {
+  const { set, restart, read, write, asides } = await saved();
+  const backup = read("maps.journal");
+  await set("later");
+  write("maps.journal", backup);
+  await set("latest");
+  expect(await restart()).toHaveLength(4);
+  expect(asides()).toEqual([backup]);
+});
+
+test("a journal without its map file is read and reported, and a member supplies the rest even after a restart", async () => {
+  const { sim, peer, map, restart, stop, faults } = await saved(2);
+  for (const each of sim.peers) sim.crash(each);
+  peer.files.files.delete("maps.bin");
+  expect([await restart(), faults()]).toEqual([["journaled"], 1]);
+  await stop();
+  for (const each of sim.peers) await restart(each);
+  await sim.runForAsync(3_000);
+  expect(map().keys()).toEqual(["folded", "journaled"]);
+});
+
+test("a journal that a kill has left behind its fold is no fault", async () => {
+  const { stop, restart, read, write, faults } = await saved();
+  const journal = read("maps.journal");
+  await stop();
+  write("maps.journal", journal);
+  expect([await restart(), faults()]).toEqual([["folded", "journaled"], 0]);
+});
+
+test("a journal with a damaged length is kept aside, even on a full disk", async () => {
+  const { sim, peer, set, restart, read, write, asides } = await saved();
+  const journal = read("maps.journal");
+  journal[journal.indexOf("GOSSIPMAPS") - 1] = 1;
+  write("maps.journal", journal);
+  sim.fillDisk(peer);
+  await restart();
+  sim.fillDisk(peer, false);
+  await set("late");
+  expect([await restart(), asides()]).toEqual([["folded", "late"], [journal]]);
+});
+
+test("a file that is kept aside overwrites no other, even if each boot has the same time", async () => {
+  const { sim, peer, stop, restart, write, asides } = await saved();
+  for (const text of ["first", "second"]) {
+    await stop();
+    write("maps.bin", Buffer.from(text));
+    sim.jumpClock(peer, -200);
+    await restart();
+  }
+  expect(asides().map(String)).toEqual(["first", "second"]);
+});
+
+test.each([500, 150_000])(
+  "a member whose clock is ahead for %i ms of a joint start gets its keys back, and saves them",
+  async (wrongMs) => {
+    const { sim, peer, map, set, restart } = await saved(2, EXPIRING);
+    sim.fillDisk(peer);
+    await set("missed");
+    for (const each of sim.peers) sim.crash(each);
+    sim.fillDisk(peer, false);
+    sim.jumpClock(peer, 2 * HOUR_MS);
+    for (const each of sim.peers) await restart(each);
+    await sim.runForAsync(wrongMs);
+    sim.jumpClock(peer, -2 * HOUR_MS);
+    await sim.runForAsync(5_000);
+    expect(map().keys()).toEqual(["folded", "journaled", "missed"]);
+    sim.crash(sim.peer(1));
+    expect(await restart()).toEqual(["folded", "journaled", "missed"]);
+  },
+);
+
+test("a lone peer whose clock is set back after a boot gets its keys back, and saves them", async () => {
+  const { sim, peer, stop, restart } = await saved(1, EXPIRING);
+  sim.jumpClock(peer, 2 * HOUR_MS);
+  await restart();
+  sim.jumpClock(peer, -2 * HOUR_MS);
+  await sim.runForAsync(6_000);
+  await stop();
+  expect(await restart()).toEqual(["folded", "journaled"]);
+});
+
+test("a member that boots with its clock behind revives no expired key", async () => {
+  const { sim, peer, map, restart } = await saved(2, { expireAfterMs: 60_000 });
+  sim.crash(peer);
+  await sim.runForAsync(500_000);
+  map(sim.peer(1)).set("new", Uint8Array.of(1));
+  sim.jumpClock(peer, -HOUR_MS);
+  await restart();
+  await sim.runForAsync(2_000);
+  sim.jumpClock(peer, HOUR_MS);
+  await sim.runForAsync(15_000);
+  expect(sim.peers.map((each) => map(each).keys())).toEqual([["new"], ["new"]]);
+});
+
+test("maps that a simulation loads after the join still spread", async () => {
+  const { sim, peer, map } = await saved(2);
+  sim.restart(peer);
+  sim.restart(sim.peer(1), { disk: "lost" });
+  sim.runFor(10_000);
+  await sim.runForAsync(1_000);
+  expect(map(sim.peer(1)).keys()).toEqual(["folded", "journaled"]);
+});
