@@ -1,6 +1,6 @@
 // What survives when several members fail together: the journal, the recovery gate, probation and heirs.
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
 
@@ -201,10 +201,13 @@ describe("the journal", () => {
   test.each(["crash", "leave"])("that has filled its disk makes room before a %s", async (end) => {
     const { sim, run, stores, start, write, shareOf } = await cluster(1);
     const { files, peer } = sim.peer(0);
-    Object.defineProperty(files, "isFull", { get: () => files.bytes > 1_000_000 });
+    const isFull = vi.fn(() => files.bytes > 1_000_000);
+    Object.defineProperty(files, "isFull", { get: isFull });
     await write(0, "".padEnd(8_000));
     while (shareOf(0).journal === "working") await run(stores[0].set("k0", "".padEnd(50_000)));
     await run(stores[0].set("k0", 2));
+    // The next file does not fit beside the old ones.
+    isFull.mockReturnValueOnce(true);
     if (end === "leave") await run(peer.leave());
     else await sim.runForAsync(3_000).then(() => sim.crash(sim.peer(0)));
     expect(await run(start(0).get("k0"))).toBe(2);

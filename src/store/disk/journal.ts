@@ -17,6 +17,7 @@ import { lacksDescriptors, lacksSpace } from "./disk-faults.js";
 import type { JournalEntry, Roster } from "./journal-format.js";
 import { BlockWriter } from "./journal-format.js";
 import type { JournalSegments } from "./journal-segments.js";
+import { JournalTimers } from "./journal-timers.js";
 import type { SpareSpace } from "./spare-space.js";
 
 const SYNC_PERIOD_MS = 1_000;
@@ -53,13 +54,11 @@ export interface JournalParts {
   warn(fault: string): void;
 }
 
-type Timer = "sync" | "slow" | "page" | "retry";
-
 /** The journal of one store at one member. */
 export class Journal implements ChangeLog {
   readonly #parts: JournalParts;
   readonly #block = new BlockWriter();
-  readonly #timers = new Map<Timer, () => void>();
+  readonly #timers: JournalTimers;
   /** Why the files lack changes, until they are written anew. */
   #failure: string | undefined;
   #isSlow = false;
@@ -93,6 +92,7 @@ export class Journal implements ChangeLog {
 
   constructor(parts: JournalParts, isComplete: boolean) {
     this.#parts = parts;
+    this.#timers = new JournalTimers(parts.clock);
     this.#isComplete = isComplete;
     this.#wasComplete = isComplete;
     this.#clockOffsetMs = offsetOf(parts.clock);
@@ -151,7 +151,7 @@ export class Journal implements ChangeLog {
     if (!segments.isOpen) return;
     this.#write({ type: this.#isComplete ? "keep" : "release", shard });
     if (!this.#isComplete) return;
-    this.#cancel("page");
+    this.#timers.cancel("page");
     if (typeof this.#compaction === "object") this.#compaction = undefined;
   }
 
@@ -194,13 +194,13 @@ export class Journal implements ChangeLog {
   whenSynced(call: () => void): void {
     if (this.fault !== undefined || this.#isClosed) return call();
     this.#waiting.push(call);
-    this.#after("sync", 0, () => void this.#sync());
+    this.#timers.set("sync", 0, () => void this.#sync());
   }
 
   close(): void {
     this.flush();
     this.#isClosed = true;
-    for (const cancel of this.#timers.values()) cancel();
+    this.#timers.close();
     this.#parts.segments.close();
     this.#parts.spare.release();
     this.#endOpening();
@@ -273,7 +273,7 @@ export class Journal implements ChangeLog {
 
   #compactIfDue(): void {
     if (this.#compaction !== undefined || this.#timers.has("page")) return;
-    if (this.#isCompactionDue) this.#after("page", 0, () => this.#beginSegment(true));
+    if (this.#isCompactionDue) this.#timers.set("page", 0, () => this.#beginSegment(true));
   }
 
   get #isCompactionDue(): boolean {
@@ -299,7 +299,7 @@ export class Journal implements ChangeLog {
       segments.begin(this.#block.take());
     } catch (error) {
       if (wasOpen && lacksDescriptors(error))
-        return this.#after("page", SYNC_PERIOD_MS, () => this.#beginSegment(isCompacting));
+        return this.#timers.set("page", SYNC_PERIOD_MS, () => this.#beginSegment(isCompacting));
       return this.#onError(error);
     }
     this.#syncSoon();
@@ -342,7 +342,7 @@ export class Journal implements ChangeLog {
     this.flush();
     this.#bytesSincePage = 0;
     if (this.#compaction !== records) return;
-    if (!isDone) return this.#after("page", 0, () => this.#writePage(records));
+    if (!isDone) return this.#timers.set("page", 0, () => this.#writePage(records));
     assert(this.#parts.segments.isOpen, "a journal that has failed is not complete");
     this.#compaction = "written";
     this.#isComplete = true;
@@ -350,11 +350,12 @@ export class Journal implements ChangeLog {
     this.#failure = undefined;
     this.#announcePace();
     this.#endOpening();
-    this.#after("sync", 0, () => void this.#sync());
+    this.#timers.set("sync", 0, () => void this.#sync());
   }
 
   #syncSoon(): void {
-    if (!this.#timers.has("sync")) this.#after("sync", SYNC_PERIOD_MS, () => void this.#sync());
+    if (!this.#timers.has("sync"))
+      this.#timers.set("sync", SYNC_PERIOD_MS, () => void this.#sync());
   }
 
   async #sync(): Promise<void> {
@@ -365,7 +366,7 @@ export class Journal implements ChangeLog {
     let isPostponed = false;
     this.#isSyncing = true;
     if (this.#isComplete) this.#syncing.push(...this.#waiting.splice(0));
-    this.#after("slow", SLOW_SYNC_MS, () => this.#onSlow());
+    this.#timers.set("slow", SLOW_SYNC_MS, () => this.#onSlow());
     try {
       await segments.sync();
       if (this.#compaction === "syncing") await this.#endCompaction();
@@ -373,11 +374,11 @@ export class Journal implements ChangeLog {
       isPostponed = lacksDescriptors(error);
       if (!isPostponed) this.#onError(error);
     }
-    this.#isSlow = !this.#cancel("slow");
+    this.#isSlow = !this.#timers.cancel("slow");
     this.#isSyncing = false;
     if (isPostponed) return this.#syncSoon();
     this.#release(this.#syncing);
-    if (this.#isSyncAwaited) this.#after("sync", 0, () => void this.#sync());
+    if (this.#isSyncAwaited) this.#timers.set("sync", 0, () => void this.#sync());
     else if (this.#isSlow) this.#syncSoon();
   }
 
@@ -409,7 +410,7 @@ export class Journal implements ChangeLog {
 
   #retryAfter(delayMs: number): void {
     this.#hasYielded = false;
-    this.#after("retry", delayMs, () => {
+    this.#timers.set("retry", delayMs, () => {
       this.#hasYielded = false;
       if (this.#isHandingOver) this.#retryAfter(RETRY_BACKOFF.baseMs);
       else void this.open();
@@ -425,7 +426,7 @@ export class Journal implements ChangeLog {
     this.#parts.segments.close();
     this.#parts.spare.release();
     this.#compaction = undefined;
-    this.#cancel("page");
+    this.#timers.cancel("page");
     if (this.#onWritten !== undefined) this.#abandon();
     this.#endOpening();
     this.#retries += 1;
@@ -441,22 +442,6 @@ export class Journal implements ChangeLog {
 
   #release(calls: (() => void)[]): void {
     for (const call of calls.splice(0)) this.#parts.run(call);
-  }
-
-  #after(timer: Timer, delayMs: number, call: () => void): void {
-    this.#cancel(timer);
-    if (this.#isClosed) return;
-    const onTime = (): void => {
-      this.#timers.delete(timer);
-      call();
-    };
-    this.#timers.set(timer, this.#parts.clock.setTimer(onTime, delayMs));
-  }
-
-  /** Returns true if the timer was running. */
-  #cancel(timer: Timer): boolean {
-    this.#timers.get(timer)?.();
-    return this.#timers.delete(timer);
   }
 }
 

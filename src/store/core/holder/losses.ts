@@ -15,7 +15,7 @@ const SHARD_LOSSES = {
     "opened empty at this member, because all members with a copy have failed or cannot be reached. Their keys are lost, unless one of those members returns with them",
   unsure:
     "opened at this member although members with a journal have not returned or are still reading it, so keys may be missing or old. Start those members with their data directories, and raise recoveryMs if they need longer",
-  old: "opened at this member from old copies, so keys may be missing or old. If some data directory has later copies, start a member with it",
+  old: "opened at this member from old copies, so keys may be missing or old. Unless you have restored a backup, start the members whose data directories have later copies",
 };
 /** Each text follows a number of keys. */
 const KEY_LOSSES: Record<keyof MergeLosses, string> = {
