@@ -12,8 +12,6 @@ export interface Clock {
   callSurely?(onTime: () => void): () => void;
   /** Calls at the end of the current tick. Without it, a timer of 0 ms is used. */
   defer?: ((callback: () => void) => void) | undefined;
-  /** Calls once this turn of the event loop has read all links. Absent where input comes one piece at a time. */
-  atTurnEnd?: ((callback: () => void) => void) | undefined;
   /** Resolves in the next turn of the event loop. Without it, a timer of 0 ms is used. */
   nextTurn?: (() => Promise<void>) | undefined;
   /** Calls once the input that is pending has been read. Without it, a timer of 0 ms is used. */

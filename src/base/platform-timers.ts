@@ -44,15 +44,12 @@ export function callSurely(onTime: () => void): () => void {
   return cancel;
 }
 
-/** Calls once this turn of the event loop has read its input. Beside fake timers it tries both, and may call twice. */
-export function atTurnEnd(callback: () => void): void {
-  setImmediate(callback);
-  if (globalThis.setImmediate !== setImmediate) globalThis.setImmediate(callback);
-}
-
 /** Resolves on the next turn of the event loop, even if the captured timers no longer fire. */
 export function nextTurn(): Promise<void> {
-  return new Promise(atTurnEnd);
+  return new Promise((resolve) => {
+    setImmediate(resolve);
+    if (globalThis.setImmediate !== setImmediate) globalThis.setImmediate(resolve);
+  });
 }
 
 /** An idle event loop makes these turns in microseconds. A busy one is given no longer than the time. */

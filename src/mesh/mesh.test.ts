@@ -17,15 +17,14 @@ const ENVIRONMENT = {
   ...realEnvironment(UNREACHABLE_TRANSPORT),
   setTimer: () => () => {},
   defer: undefined,
-  atTurnEnd: undefined,
 };
 
 /** A mesh with requests and one link. Its handler gives the longest answer. */
-function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes, environment = ENVIRONMENT) {
+function meshOn(links, maxUnsentBytes = DEFAULT_LIMITS.maxUnsentBytes) {
   const { membership } = new LoneMessagesCore().core.context;
   const open = { ...LEGACY_BASE.links, isOpen: () => true, ...links };
   const base = { membership, process: 1, maxUnsentBytes, links: open };
-  const mesh = new Mesh(base, environment, DEFAULT_LIMITS);
+  const mesh = new Mesh(base, ENVIRONMENT, DEFAULT_LIMITS);
   const payload = { encoding: "bytes", data: new Uint8Array(DEFAULT_LIMITS.maxPayloadBytes) };
   const requests = new RequestsCore(mesh.context, {
     onServe: ({ serveId }) =>
@@ -117,20 +116,4 @@ test("a service that times out alone wakes no other, unless that is due too", ()
   for (const now of [5, 10]) core.onTimeout(now);
   expect(alone.onTimeout.mock.calls).toEqual([[5], [10]]);
   expect(other.onTimeout.mock.calls).toEqual([[10]]);
-});
-
-test("the frames and calls of one turn share a step", () => {
-  const atTurnEnd = vi.fn();
-  const defer = vi.fn();
-  const { mesh } = meshOn({}, undefined, { ...ENVIRONMENT, atTurnEnd, defer });
-  const service = { update: vi.fn() };
-  mesh.add(service);
-  for (const linkId of [1, 2]) {
-    mesh.onData(linkId, Uint8Array.of(9));
-    mesh.run(() => {});
-    mesh.drainData();
-  }
-  expect([defer, service.update].flatMap(({ mock }) => mock.calls)).toEqual([]);
-  for (const [step] of atTurnEnd.mock.calls) step();
-  expect(service.update).toHaveBeenCalledOnce();
 });

@@ -70,7 +70,7 @@ export class Mesh implements MessageSide {
     });
     this.#wakeUp = new WakeUpTimer(environment, () => {
       this.#core.onTimeout(environment.now());
-      this.#drainNow();
+      this.#settle();
     });
   }
 
@@ -87,7 +87,7 @@ export class Mesh implements MessageSide {
   }
 
   /**
-   * Calls a service with the present time. Its effects are carried out after this tick, so that what the
+   * Calls a service with the present time. Its effects are carried out at the end of this tick, so that what the
    * application does in one tick travels together. A frequent call names its `service`, to spare the others an update.
    */
   run<Result>(call: (now: number) => Result, service?: AnyService): Result {
@@ -145,10 +145,7 @@ export class Mesh implements MessageSide {
     this.#core.onLinkOver(linkId, this.#environment.now());
   }
 
-  /** All frames of one turn share a step. So the busier a member is, the less each frame costs it. */
   onData(linkId: number, data: Uint8Array): void {
-    const { atTurnEnd } = this.#environment;
-    if (atTurnEnd !== undefined) this.#drainSoon(atTurnEnd);
     this.#streams.onData(linkId, data);
   }
 
@@ -169,8 +166,10 @@ export class Mesh implements MessageSide {
     this.#settle();
   }
 
+  /** The frames of one read share a step, so their replies share a frame. */
   drainData(): void {
-    if (this.#environment.atTurnEnd === undefined) this.#settle();
+    if (this.#environment.defer === undefined) this.#settle();
+    else this.#drainSoon();
   }
 
   #settle(): void {
@@ -239,11 +238,11 @@ export class Mesh implements MessageSide {
     }
   }
 
-  #drainSoon(schedule = this.#environment.defer): void {
+  #drainSoon(): void {
     if (this.#isDrainDue) return;
     this.#isDrainDue = true;
-    if (schedule === undefined) this.#environment.setTimer(this.#drainNow, 0);
-    else schedule(this.#drainNow);
+    if (this.#environment.defer === undefined) this.#environment.setTimer(this.#drainNow, 0);
+    else this.#environment.defer(this.#drainNow);
   }
 
   readonly #drainNow = (): void => {

@@ -57,8 +57,6 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   #lastInboundId = 0;
   /** The mesh has given the core an input, whose effects wait until the mesh has ended its step. */
   #isDrainDue = false;
-  /** Whether all effects since the last drain were messages. Undefined if there was none. */
-  #hadOnlyMessages: boolean | undefined;
 
   constructor(options: NativeDriverOptions) {
     super(options.core, options);
@@ -105,10 +103,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
 
   protected override onSettled(): void {
     this.#isDrainDue = false;
-    const hadOnlyMessages = this.#hadOnlyMessages;
-    this.#hadOnlyMessages = undefined;
-    if (hadOnlyMessages === true) this.messages.drainData();
-    else this.messages.drain();
+    this.messages.drain();
     this.#options.legacy.onNativeStep();
   }
 
@@ -119,7 +114,6 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
   }
 
   protected carryOut(effect: NodeEffect): void {
-    this.#hadOnlyMessages = this.#hadOnlyMessages !== false && effect.type === "messages";
     switch (effect.type) {
       case "open-link":
         this.#openLink(effect);

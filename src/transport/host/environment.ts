@@ -8,7 +8,6 @@ import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
 import {
   afterTurns,
-  atTurnEnd,
   callSurely,
   clearTimeout,
   MAX_TIMER_MS,
@@ -54,7 +53,6 @@ export function realEnvironment(
     suggested: new Map(),
     callSurely,
     defer: nextTick,
-    atTurnEnd,
     nextTurn,
     afterInput: afterTurns,
     lookup(name, onEnd) {

@@ -31,9 +31,11 @@ export class FaultBarrier {
         cancel = inner.setTimer(run, delayMs);
         return () => cancel();
       },
-      defer: this.#scheduler(inner.defer),
-      atTurnEnd: this.#scheduler(inner.atTurnEnd),
-      afterInput: this.#scheduler(inner.afterInput),
+      defer:
+        inner.defer && ((call) => inner.defer?.(() => this.#attempt("a scheduled step", call))),
+      afterInput:
+        inner.afterInput &&
+        ((call) => inner.afterInput?.(() => this.#attempt("a scheduled step", call))),
       lookup: (name, onEnd) => {
         inner.lookup(name, (...found) =>
           this.#attempt(`the look-up of ${name}`, () => onEnd(...found)),
@@ -65,10 +67,6 @@ export class FaultBarrier {
       if (!this.#attempt("a link to us", take)) link.close();
       return listener;
     };
-  }
-
-  #scheduler(schedule: Environment["defer"]): Environment["defer"] {
-    return schedule && ((call) => schedule(() => this.#attempt("a scheduled step", call)));
   }
 
   #transport(inner: Transport): Transport {
