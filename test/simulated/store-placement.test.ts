@@ -115,3 +115,17 @@ test.each(["refuse", "evict"])(
     expect(copyCounts(sim)[2]).toBe(10);
   },
 );
+
+test("a holder on a slow line copies to few members at once, so none looks silent", async () => {
+  const { sim, store, run, join } = await grown(1, 6);
+  await run(fill(store, 300));
+  await run(join(1).ready());
+  await run(Promise.all(range(5).map((index) => join(2 + index).ready())));
+  const { directory } = memberOf(sim.peer(0));
+  sim.narrow(sim.peer(0), 500);
+  sim.leave(sim.peer(0));
+  while (sim.peer(0).isRunning) {
+    expect(directory.noticeOf(sim.peer(0).address).silent).toEqual([]);
+    await sim.runForAsync(50);
+  }
+});

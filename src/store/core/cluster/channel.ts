@@ -25,8 +25,6 @@ import { LinkPace } from "./link-pace.js";
 import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
-/** A leave has a deadline, so calls then queue behind this many times as many records. */
-const HURRY = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
@@ -63,6 +61,7 @@ export interface ChannelContext {
   readonly dialect: Dialect;
   hasRoom(): boolean;
   givesWay(): boolean;
+  /** A leave has a deadline, so its transfers come before the latency of calls. */
   isHurried(): boolean;
   send(body: FrameBody, now: number, bytes: number): void;
   /** The channel has something to send. It says so once, until {@link Channel.flushDue}. */
@@ -121,7 +120,7 @@ export class Channel {
    * one full page under way at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
-    const bytes = Math.max(pageBytes, this.#context.isHurried() ? workBytes / HURRY : workBytes);
+    const bytes = this.#context.isHurried() ? pageBytes : Math.max(pageBytes, workBytes);
     if (this.#context.givesWay()) return bytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES);
     return Math.max(bytes, Math.ceil((pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
   }

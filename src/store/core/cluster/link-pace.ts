@@ -26,6 +26,11 @@ export class LinkPace {
     return Math.max(LEAST_BYTES, Math.max(...this.#rates) * (this.#leastRoundTripMs + QUEUE_MS));
   }
 
+  /** Whether it has been seen to carry more than the least window. */
+  get isFast(): boolean {
+    return this.windowBytes > LEAST_BYTES;
+  }
+
   onAck(bytes: number, sentAtMs: number, now: number): void {
     this.#leastRoundTripMs = Math.min(this.#leastRoundTripMs, now - sentAtMs);
     this.#sampleBytes += bytes;

@@ -15,6 +15,8 @@ import { Planning } from "./planning.js";
 
 /** Writes to a shard that is being copied wait for two members, so few are at a time, unless they are small. */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
+/** All links of a member may share one slow line, on which a long queue would make every backup look silent. */
+const COPYING_SLOWLY = { forSafety: 1, forBalance: 1, orBytes: 96_000 };
 /** A store can grow a lot between two sweeps. */
 const NOTABLE_GROWTH = 1.03;
 const NO_MOVES: Partial<HolderNotice> = { silent: [], isMoving: false, successors: new Map() };
@@ -30,6 +32,7 @@ type Context = Pick<
   | "silence"
   | "timers"
   | "usage"
+  | "channelTo"
 >;
 
 /** The moves of one holder. */
@@ -114,7 +117,7 @@ export class Mover {
         copies: this.planning.stateOf(shard, survey).copies,
         backups: replicas.chosenBackups.flatMap((address) => sites.get(address) ?? []),
         isInSync: ({ address }) => replicas.isInSync(address),
-        mayCopy: mayBeginCopy(copying, plan),
+        mayCopy: () => this.#mayBeginCopy(copying, plan),
       });
       replicas.chooseBackups(backups.map(({ address }) => address));
       if (replicas.isCopying) copying.add(held);
@@ -132,9 +135,14 @@ export class Mover {
     const silent = situation.sites.filter(({ isSilent }) => isSilent).map(({ address }) => address);
     return { silent, isMoving: isMoving || successors.size > 0, successors: new Map(allowed) };
   }
-}
 
-function mayBeginCopy(copying: ReadonlySet<MovableShard>, { reason }: ShardPlan): boolean {
-  if (copying.size < (reason === "balance" ? COPYING.forBalance : COPYING.forSafety)) return true;
-  return [...copying].reduce((sum, { copy }) => sum + copy.bytes, 0) < COPYING.orBytes;
+  #mayBeginCopy(copying: ReadonlySet<MovableShard>, { reason }: ShardPlan): boolean {
+    const shards = [...copying];
+    const areLinksFast = shards
+      .flatMap(({ replicas }) => replicas?.receivers ?? [])
+      .every((address) => this.#context.channelTo(address)?.pace.isFast);
+    const { forBalance, forSafety, orBytes } = areLinksFast ? COPYING : COPYING_SLOWLY;
+    if (shards.length < (reason === "balance" ? forBalance : forSafety)) return true;
+    return shards.reduce((sum, { copy }) => sum + copy.bytes, 0) < orBytes;
+  }
 }

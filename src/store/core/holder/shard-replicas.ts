@@ -87,15 +87,16 @@ export class ShardReplicas {
     return this.#chosen ?? [];
   }
 
-  /** Whether a backup that takes its copy is not in sync yet. */
-  get isCopying(): boolean {
+  /** The backups that take their copies, and are not in sync yet. */
+  get receivers(): string[] {
     const { directory } = this.#parts.context;
-    return (
-      this.isServing &&
-      this.chosenBackups.some(
-        (address) => !this.isInSync(address) && !directory.lacksRoom(address, this.#shard),
-      )
+    return this.chosenBackups.filter(
+      (address) => !this.isInSync(address) && !directory.lacksRoom(address, this.#shard),
     );
+  }
+
+  get isCopying(): boolean {
+    return this.isServing && this.receivers.length > 0;
   }
 
   isInSync(address: string): boolean {

@@ -13,7 +13,7 @@ export interface Progress {
   readonly backups: readonly Site[];
   isInSync(site: Site): boolean;
   /** Whether a further copy may begin now. A missing backup does not wait for that. */
-  readonly mayCopy: boolean;
+  mayCopy(): boolean;
 }
 
 /** What the holder should do now. */
@@ -39,7 +39,8 @@ export function nextStep(plan: ShardPlan, progress: Progress): Step {
   if ([...kept, ...needed].every(isInSync))
     return { backups: needed, successor: plan.holder === own ? undefined : plan.holder };
   const added = needed.filter(
-    (site) => !site.isSilent && (copies.get(site) === "whole" || (mayCopy && !site.refusesCopies)),
+    (site) =>
+      !site.isSilent && (copies.get(site) === "whole" || (!site.refusesCopies && mayCopy())),
   );
   return { backups: [...new Set([...kept, ...added])] };
 }
