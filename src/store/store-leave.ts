@@ -26,13 +26,21 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
 /** For a member without a disk that has left. */
 export function reportLastCopies(store: StoreState, logger: Logger): void {
   const { directory, core, faults, subject } = store;
-  const lost = shardsWithKeys(store).filter((shard) => directory.copiesOf(shard).size === 1);
+  const lost = shardsWithKeys(store).filter((shard) => !hasOtherCopy(store, shard));
   if (lost.length === 0 || (core.handoff?.heirCount ?? 0) > 0) return;
   const message = `the keys of ${lost.length} shards are lost, because this member has left with their last copies. Give it a dataDir`;
   // The last member of a cluster is expected to take its memory along.
   const isLastMember = directory.holders.size === 0 && core.handoff === undefined;
   if (isLastMember) logger.warn({ code: "STATE_LOST" }, `${subject}: ${message}`);
   else faults.report("STATE_LOST", message);
+}
+
+/** A copy that is still on its way saves nothing. */
+function hasOtherCopy({ directory, core }: StoreState, shard: number): boolean {
+  const own = core.channels.own.address;
+  return [...directory.copiesOf(shard)].some(
+    ([at, { state }]) => at !== own && state !== "partial",
+  );
 }
 
 function shardsWithKeys({ core }: StoreState): number[] {

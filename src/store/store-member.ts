@@ -55,6 +55,7 @@ export class StoreMember implements StoreState {
   /** Why the holders' options differ, while they do. */
   #optionsFault: string | undefined;
   #haveHoldersChanged = false;
+  #isLeaving = false;
   #reviewedTakers: ReadonlySet<string> | undefined;
 
   constructor(context: MemberContext, directory: StoreDirectory, shardCount: number) {
@@ -227,6 +228,7 @@ export class StoreMember implements StoreState {
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
   async handOver(): Promise<void> {
+    this.#isLeaving = true;
     if (this.#host === undefined) return;
     this.#context.registry.delete(HOLDERS_TABLE, this.name);
     await this.#host.retire();
@@ -239,7 +241,7 @@ export class StoreMember implements StoreState {
   }
 
   stop(): void {
-    const wasLeaving = this.stage === "flushing";
+    const wasLeaving = this.#isLeaving || this.stage === "flushing";
     this.stage = "stopped";
     this.waits.stop();
     this.loads.stop();

@@ -112,7 +112,7 @@ test.each(["refuse", "evict"])(
     await sim.runForAsync(50_000);
     expect(copyCounts(sim)[2]).toBe(0);
     await sim.runForAsync(15_000);
-    expect(copyCounts(sim)[2]).toBe(10);
+    expect(copyCounts(sim).sort()).toEqual([10, 11, 11]);
   },
 );
 
@@ -128,4 +128,17 @@ test("a holder on a slow line copies to few members at once, so none looks silen
     expect(directory.noticeOf(sim.peer(0).address).silent).toEqual([]);
     await sim.runForAsync(50);
   }
+});
+
+test("a leave that is cut short reports each shard whose only whole copy it had", async () => {
+  const { sim, store, run, join, errors } = await grown(1, 1);
+  await run(fill(store, 300));
+  const { peer } = sim.peer(0);
+  sim.narrow(sim.peer(0), 20);
+  join(1);
+  await sim.runForAsync(2_000);
+  sim.leave(sim.peer(0));
+  await sim.runForAsync(1_000);
+  await run(peer.stop());
+  expect(errors[0]?.message).toContain(`the keys of ${SHARDS} shards are lost`);
 });
