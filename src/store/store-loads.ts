@@ -1,9 +1,11 @@
-// `getOrSet`: the calls of this process take turns at a key, and one of them at a time asks the holder for its token.
+// `getOrSet`: the calls of this process take turns at a key, and ask the holder for a token to load it. One runs at a
+// time until a loader fails: no other call may get that error, so each must then run its own.
 
 import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { pause, withTimeout } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
+import { parallelLoadsAfter } from "./core/holder/key-tokens.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import type { StoreCaller } from "./store-caller.js";
@@ -26,13 +28,23 @@ export interface Load {
 }
 
 interface Waiter extends Load {
+  /** Rises with each call. */
+  readonly id: number;
   readonly givesUpAtMs: number;
   resolve(text: string): void;
   reject(error: unknown): void;
 }
 
-/** A value, and the number of waiters that began before it was known to be current. */
-type Result = readonly [text: string, waiterCount: number];
+/** The calls to one key. */
+interface KeyCalls {
+  readonly key: string;
+  /** The calls that neither ask nor load, the oldest first. */
+  readonly waiters: LinkedQueue<Waiter>;
+  isAsking: boolean;
+  runningLoads: number;
+  /** Since the latest value. */
+  failures: number;
+}
 
 type LoadingStore = StoreState & { readonly caller: StoreCaller };
 
@@ -40,8 +52,9 @@ type LoadingStore = StoreState & { readonly caller: StoreCaller };
 export class StoreLoads {
   readonly #environment: Environment;
   readonly #store: LoadingStore;
-  readonly #waiters = new Map<string, LinkedQueue<Waiter>>();
+  readonly #calls = new Map<string, KeyCalls>();
   readonly #stopped = new AbortController();
+  #lastId = 0;
 
   constructor(environment: Environment, store: LoadingStore) {
     this.#environment = environment;
@@ -53,9 +66,17 @@ export class StoreLoads {
     const waitMs = AWAITED_LOADS * load.timeoutMs + this.#store.rules.timeoutMs;
     const givesUpAtMs = this.#environment.now() + waitMs;
     return new Promise((resolve, reject) => {
-      const waiters = this.#waiters.get(key) ?? new LinkedQueue();
-      waiters.push({ ...load, givesUpAtMs, resolve, reject });
-      if (!this.#waiters.has(key)) void this.#serve(key, waiters);
+      const calls = this.#calls.get(key) ?? {
+        key,
+        waiters: new LinkedQueue(),
+        isAsking: false,
+        runningLoads: 0,
+        failures: 0,
+      };
+      this.#calls.set(key, calls);
+      this.#lastId += 1;
+      calls.waiters.push({ ...load, id: this.#lastId, givesUpAtMs, resolve, reject });
+      void this.#serve(calls);
     });
   }
 
@@ -63,60 +84,78 @@ export class StoreLoads {
     this.#stopped.abort(stopped());
   }
 
-  async #serve(key: string, waiters: LinkedQueue<Waiter>): Promise<void> {
-    this.#waiters.set(key, waiters);
-    for (let first = waiters.first; first !== undefined; first = waiters.first) {
-      try {
-        const [text, count] = await this.#getOrLoad(first, waiters);
-        for (let left = count; left > 0; left -= 1) waiters.shift()?.resolve(text);
-      } catch (error) {
-        waiters.shift()?.reject(error);
-      }
+  /** More calls ask at once while the holder refuses none, so that its distance does not limit their rate. */
+  async #serve(calls: KeyCalls): Promise<void> {
+    if (calls.isAsking) return;
+    calls.isAsking = true;
+    let servedAtMs = this.#environment.now();
+    let askers = takeAskers(calls, 1);
+    while (askers.length > 0) {
+      const isServed = await Promise.all(askers.map((waiter) => this.#ask(waiter, calls)));
+      const refused = askers.filter((_, index) => !isServed[index]);
+      for (const waiter of refused.toReversed()) calls.waiters.unshift(waiter);
+      if (refused.length < askers.length) servedAtMs = this.#environment.now();
+      if (refused.length > 0) await this.#pause(servedAtMs);
+      askers = takeAskers(calls, refused.length > 0 ? 1 : 2 * askers.length);
     }
-    this.#waiters.delete(key);
+    calls.isAsking = false;
+    if (calls.runningLoads === 0) this.#calls.delete(calls.key);
   }
 
-  async #getOrLoad(waiter: Waiter, waiters: LinkedQueue<Waiter>): Promise<Result> {
-    const environment = this.#environment;
-    const startMs = environment.now();
-    const fill = { ...waiter.operation, name: "fill", ifVersion: environment.uniqueId() } as const;
-    const reserve = {
-      ...fill,
-      name: "reserve",
-      ttlMs: waiter.timeoutMs + TOKEN_MARGIN_MS,
-    } as const;
-    while (environment.now() < waiter.givesUpAtMs) {
-      const { size } = waiters;
-      const answer = await this.#send(reserve);
-      if (answer === undefined) return await this.#loadWithoutToken(waiter, waiters);
-      if (answer.value !== undefined) return [answer.value, size];
-      if (answer.outcome === "absent") return await this.#load(waiter, waiters, fill);
-      const { share, leastMs, mostMs } = ASK_AGAIN;
-      const pauseMs = Math.min(mostMs, leastMs + share * (environment.now() - startMs));
-      await pause(environment, pauseMs, this.#stopped.signal);
+  #pause(sinceMs: number): Promise<void> {
+    const { share, leastMs, mostMs } = ASK_AGAIN;
+    const pauseMs = Math.min(mostMs, leastMs + share * (this.#environment.now() - sinceMs));
+    return pause(this.#environment, pauseMs, this.#stopped.signal);
+  }
+
+  /** Ends the call, or starts its load. Returns false if it must wait. */
+  async #ask(waiter: Waiter, calls: KeyCalls): Promise<boolean> {
+    try {
+      if (this.#environment.now() >= waiter.givesUpAtMs)
+        throw this.#timedOut("other calls have been loading the key for too long");
+      const lastId = this.#lastId;
+      const [answer, write] = await this.#reserve(waiter);
+      if (answer?.value !== undefined) shareValue(answer.value, waiter, calls, lastId);
+      else if (answer?.outcome === "absent") void this.#load(waiter, calls, write);
+      else return false;
+    } catch (error) {
+      waiter.reject(error);
     }
-    throw this.#timedOut("other calls have been loading the key for too long");
+    return true;
   }
 
-  /** Holders of release 0.3.0 have no tokens. */
-  async #loadWithoutToken(waiter: Waiter, waiters: LinkedQueue<Waiter>): Promise<Result> {
-    const { size } = waiters;
-    const answer = await this.#send(waiter.operation);
-    if (answer?.value !== undefined) return [answer.value, size];
-    return await this.#load(waiter, waiters, { ...waiter.operation, name: "set", ifVersion: 0 });
+  /** The holder's answer, and the write that would store the loaded value. */
+  async #reserve({ operation, timeoutMs }: Waiter): Promise<[Answer | undefined, Operation]> {
+    const fill = { ...operation, name: "fill", ifVersion: this.#environment.uniqueId() } as const;
+    const ttlMs = timeoutMs + TOKEN_MARGIN_MS;
+    const answer = await this.#send({ ...fill, name: "reserve", ttlMs });
+    if (answer !== undefined) return [answer, fill];
+    // Holders of release 0.3.0 have no tokens.
+    return [await this.#send(operation), { ...operation, name: "set", ifVersion: 0 }];
   }
 
-  /** A value that a write has overtaken goes only to the calls that began before its load. */
-  async #load(waiter: Waiter, waiters: LinkedQueue<Waiter>, write: Operation): Promise<Result> {
-    const countBefore = waiters.size;
-    const value = await this.#run(waiter).catch((error: unknown) => {
-      // If this fails too, the token runs out.
+  async #load(waiter: Waiter, calls: KeyCalls, write: Operation): Promise<void> {
+    calls.runningLoads += 1;
+    try {
+      const lastIdBefore = this.#lastId;
+      const value = await this.#run(waiter);
+      const lastIdAfter = this.#lastId;
+      const answer = await this.#send({ ...write, value }).catch((error: unknown) => {
+        // The calls that would have shared the value need not load it only to be refused too.
+        if (error instanceof GossipError && error.code === "STORE_FULL")
+          for (const other of takeUpTo(calls, lastIdAfter)) other.reject(error);
+        throw error;
+      });
+      // A value that a write has overtaken goes only to the calls that began before its load.
+      shareValue(value, waiter, calls, answer?.outcome === "done" ? lastIdAfter : lastIdBefore);
+    } catch (error) {
+      // Gives the token back. If that fails too, the token runs out.
       if (write.name === "fill") this.#send(write).catch(() => {});
-      throw error;
-    });
-    const countAfter = waiters.size;
-    const answer = await this.#send({ ...write, value });
-    return [value, answer?.outcome === "done" ? countAfter : countBefore];
+      calls.failures += 1;
+      waiter.reject(error);
+    }
+    calls.runningLoads -= 1;
+    void this.#serve(calls);
   }
 
   async #run({ run, timeoutMs }: Waiter): Promise<string> {
@@ -150,4 +189,24 @@ export class StoreLoads {
     const message = `${this.#store.subject}: getOrSet failed, because ${cause}. Check what the loader waits for, or raise loadTimeoutMs`;
     return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
   }
+}
+
+/** Removes the oldest waiters, as far as their loads could start. */
+function takeAskers({ waiters, failures, runningLoads }: KeyCalls, most: number): Waiter[] {
+  const length = Math.min(most, parallelLoadsAfter(failures) - runningLoads);
+  return Array.from({ length }).flatMap(() => waiters.shift() ?? []);
+}
+
+function* takeUpTo({ waiters }: KeyCalls, lastId: number): Generator<Waiter> {
+  for (let first = waiters.first; first && first.id <= lastId; first = waiters.first) {
+    waiters.shift();
+    yield first;
+  }
+}
+
+/** `lastId` is the last call that began before the value was known to be current. */
+function shareValue(text: string, waiter: Waiter, calls: KeyCalls, lastId: number): void {
+  calls.failures = 0;
+  waiter.resolve(text);
+  for (const other of takeUpTo(calls, lastId)) other.resolve(text);
 }

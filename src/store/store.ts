@@ -147,7 +147,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /**
    * The value of a key. If it is absent, one call in the whole cluster loads and stores it, and the others wait.
-   * A write or a delete during the load keeps the loaded value from being stored.
+   * A write or a delete during the load keeps the loaded value from being stored. While loads fail, several run at once.
    *
    * @throws Whatever this call's loader throws. REQUEST_FAILED after `loadTimeoutMs`.
    */

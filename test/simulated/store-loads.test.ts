@@ -52,6 +52,58 @@ test.each([
   },
 );
 
+/** A loader that fails after 100 ms. */
+function failing(sim) {
+  const loads = { running: 0, most: 0 };
+  const load = async () => {
+    loads.running += 1;
+    loads.most = Math.max(loads.most, loads.running);
+    await after(sim, 100);
+    loads.running -= 1;
+    throw new Error("no such row");
+  };
+  return { loads, load };
+}
+
+test("failing loads run in parallel up to a bound, and a key that has recovered loads once", async () => {
+  const { sim, stores, run } = await cluster(3);
+  const { loads, load } = failing(sim);
+  const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));
+  const results = await run(Promise.allSettled(burst(load)));
+  expect([loads.most, new Set(results.map(({ reason }) => reason)).size]).toEqual([100, 450]);
+  await sim.runForAsync(1_100);
+  const healthy = vi.fn(() => after(sim, 100, 1));
+  await run(Promise.all(burst(healthy)));
+  expect(healthy).toHaveBeenCalledOnce();
+});
+
+test("after a failure, one other member gets the next turn", async () => {
+  const { sim, stores, store, run } = await cluster(3);
+  const [sick, healthy] = [vi.fn(failing(sim).load), vi.fn(() => after(sim, 100, 1))];
+  const calls = range(5).map(() => store.getOrSet("k", sick));
+  await sim.runForAsync(50);
+  calls.push(...stores.slice(1).map((each) => each.getOrSet("k", healthy)));
+  await run(Promise.allSettled(calls));
+  expect([sick.mock.calls.length, healthy.mock.calls.length]).toEqual([1, 1]);
+});
+
+test("a healthy member does not wait for one whose loads keep hanging", async () => {
+  const { sim, stores, store, run } = await cluster(2);
+  const onFailed = vi.fn();
+  for (const _ of range(9)) store.getOrSet("k", hang, { loadTimeoutMs: 500 }).catch(onFailed);
+  await sim.runForAsync(1_100);
+  expect(await run(stores[1].getOrSet("k", () => 1))).toBe(1);
+  expect(onFailed).toHaveBeenCalledTimes(2);
+});
+
+test("a full store refuses the calls that share a load together", async () => {
+  const { sim, stores, run } = await cluster(2, { maxBytes: 1_000 });
+  const load = vi.fn(() => after(sim, 100, "x".repeat(2_000)));
+  const call = (index) => stores[index % 2].getOrSet("k", load).catch(({ code }) => code);
+  expect(new Set(await run(Promise.all(range(20).map(call))))).toEqual(new Set(["STORE_FULL"]));
+  expect(load).toHaveBeenCalledTimes(2);
+});
+
 test("the loads of a member that dies are passed on at once", async () => {
   const { sim, stores, store, run } = await cluster(3);
   for (const index of range(9)) stores[2].getOrSet(`k${index}`, hang);

@@ -38,6 +38,16 @@ export class LinkedQueue<Value> {
     return node;
   }
 
+  /** Puts a value before all others. */
+  unshift(value: Value): void {
+    const node = new QueueNode(value, undefined);
+    node.next = this.#first;
+    if (this.#first === undefined) this.#last = node;
+    else this.#first.previous = node;
+    this.#first = node;
+    this.size += 1;
+  }
+
   /** Removes the first value. */
   shift(): Value | undefined {
     const node = this.#first;

@@ -1,56 +1,71 @@
 // Who may load the absent keys of one shard, for `getOrSet`.
 //
-// Invariant: a key has at most one token. Each write voids it, so a slow load cannot undo an invalidation.
+// Invariant: each write voids all tokens of its key, so a slow load cannot undo an invalidation.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 import type { Operation } from "../model/operation.js";
 import { OPERATIONS } from "../model/operation.js";
+import { KeyTokens, type Token } from "./key-tokens.js";
 
-/** Further loads wait. */
-const MAX_TOKENS = 4_096;
-
-interface Token {
-  /** Its caller draws it, so that a repeated call finds its own. */
-  readonly id: number | undefined;
-  readonly address: string;
-  readonly generation: number;
-  readonly endsAtMs: number;
-}
+/** The loads of further keys wait. */
+const MAX_KEYS = 4_096;
 
 /** The tokens of one shard at its holder. They do not move with the shard. */
 export class LoadTokens {
   readonly #membership: Membership;
-  readonly #tokens = new Map<string, Token>();
+  readonly #keys = new Map<string, KeyTokens>();
 
   constructor(membership: Membership) {
     this.#membership = membership;
   }
 
-  /** Returns false while another caller loads the key. */
+  /** Returns false while it is the turn of other callers. */
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
-    const other = this.#tokens.get(key);
-    if (other !== undefined && !this.#isOver(other, now)) return other.id === id;
-    if (other === undefined && this.#tokens.size >= MAX_TOKENS) return false;
+    this.#expire(key, now);
+    if (!this.#keys.has(key) && this.#keys.size >= MAX_KEYS) return false;
+    const tokens = this.#keys.get(key) ?? new KeyTokens();
+    this.#keys.set(key, tokens);
+    if (tokens.find(id) !== undefined) return true;
     const generation = this.#membership.generationOf(address);
-    this.#tokens.set(key, { id, address, generation, endsAtMs: now + ttlMs });
-    return true;
+    return tokens.add({ id, address, generation, endsAtMs: now + ttlMs }, now);
   }
 
-  /** Voids the tokens that a write concerns. Returns false for a `fill` without its token. */
-  onWrite({ name, key, ifVersion }: Operation): boolean {
-    if (name === "fill") return this.#tokens.get(key)?.id === ifVersion && this.#tokens.delete(key);
-    if (this.#tokens.size === 0 || !OPERATIONS[name].changesValue) return true;
+  /** False for a `fill` without its token. */
+  allows({ name, key, ifVersion }: Operation): boolean {
+    return name !== "fill" || this.#keys.get(key)?.find(ifVersion) !== undefined;
+  }
+
+  /** Voids the tokens that a write concerns. A `fill` that stored nothing is a failed load, and ends only its own. */
+  onWrite({ name, key, ifVersion }: Operation, hasStored: boolean, now: number): void {
+    if (this.#keys.size === 0 || !OPERATIONS[name].changesValue) return;
     if (OPERATIONS[name].isScan) this.clear(key);
-    else this.#tokens.delete(key);
-    return true;
+    else if (name === "fill" && !hasStored) this.#onFailed(key, ifVersion, now);
+    else this.#keys.delete(key);
   }
 
   clear(prefix = ""): void {
-    for (const key of this.#tokens.keys()) if (key.startsWith(prefix)) this.#tokens.delete(key);
+    for (const key of this.#keys.keys()) if (key.startsWith(prefix)) this.#keys.delete(key);
   }
 
   sweep(now: number): void {
-    for (const [key, token] of this.#tokens) if (this.#isOver(token, now)) this.#tokens.delete(key);
+    for (const key of this.#keys.keys()) this.#expire(key, now);
+  }
+
+  #expire(key: string, now: number): void {
+    const tokens = this.#keys.get(key);
+    if (tokens === undefined) return;
+    for (const token of tokens.running)
+      if (this.#isOver(token, now)) this.#onFailed(key, token.id, now);
+    if (tokens.isIdle(now)) this.#keys.delete(key);
+  }
+
+  #onFailed(key: string, id: number | undefined, now: number): void {
+    const tokens = this.#keys.get(key);
+    const token = tokens?.find(id);
+    if (tokens === undefined || token === undefined) return;
+    tokens.onFailed(token, now);
+    // Past failures must not use up the room for loads.
+    if (tokens.running.length === 0 && this.#keys.size > MAX_KEYS / 2) this.#keys.delete(key);
   }
 
   #isOver({ address, generation, endsAtMs }: Token, now: number): boolean {

@@ -310,8 +310,10 @@ export class ShardJobs implements ShardView, AckListener {
       this.#copy.isHeld && this.#copy.versions.isComplete,
       "a write runs on a whole, open copy",
     );
-    const mayRun = this.tokens.onWrite(call.operation);
-    return mayRun ? execute(call, this, now) : unchanged(answerOf(call.id, "absent"));
+    if (!this.tokens.allows(call.operation)) return unchanged(answerOf(call.id, "absent"));
+    const effect = execute(call, this, now);
+    this.tokens.onWrite(call.operation, effect.records.length > 0, now);
+    return effect;
   }
 
   /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
