@@ -65,7 +65,10 @@ export interface LifetimeOptions {
 
 /** Options of {@link Store.set}. */
 export interface StoreSetOptions extends LifetimeOptions {
-  /** Writes only if the key still has this version. 0 means that it is absent. */
+  /**
+   * Writes only if the key still has this version. 0 means that it is absent. In a network split a write may succeed
+   * on each side, even with `minMembers`.
+   */
   readonly ifVersion?: number | undefined;
 }
 
@@ -247,7 +250,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return this.#member.caller.call(() => this.#operation("delete", key), isDone);
   }
 
-  /** Deletes a key only if it still has the version that {@link entry} gave. Otherwise it resolves with false. */
+  /**
+   * Deletes a key only if it still has the version that {@link entry} gave. Otherwise it resolves with false.
+   * In a network split it may succeed on each side, even with `minMembers`.
+   */
   deleteIf(key: string, version: number): Promise<boolean> {
     return this.#member.caller.call(() => {
       checkVersion("the version", version);
@@ -255,7 +261,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     }, isDone);
   }
 
-  /** Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value. */
+  /**
+   * Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value.
+   * In a network split one on each side may get it, even with `minMembers`.
+   */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
     return this.#member.caller.call(
       () => this.#operation("take", key),
