@@ -4,8 +4,15 @@ import { EventEmitter } from "node:events";
 import type { Store, StoreEntry } from "../store/store.js";
 import type { PeerOrPromise } from "./common/starting-peer.js";
 import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
+import {
+  changesMaxAge,
+  expiryOf,
+  SeenExpiries,
+  TOLERANCE_MS,
+  ttlOf,
+} from "./sessions/session-lifetimes.js";
 import { SessionSaves } from "./sessions/session-saves.js";
-import { type SessionRead, SessionTouches, TOLERANCE_MS } from "./sessions/session-touches.js";
+import { type SessionRead, SessionTouches } from "./sessions/session-touches.js";
 import { openStore, reporter, type StoreAdapterOptions } from "./stores/adapter-store.js";
 import { DEFAULT_STORES } from "./stores/default-stores.js";
 import { callBack, fittingKey } from "./stores/store-keys.js";
@@ -33,6 +40,7 @@ export class SessionStore extends EventEmitter {
   readonly #defaultTtlMs: number;
   /** The reads behind the results of `get`, and behind the host's sessions until they are saved. */
   readonly #reads = new WeakMap<object, SessionRead>();
+  readonly #expiries = new SeenExpiries();
   #classes: SessionClasses | undefined;
 
   /** @internal */
@@ -51,15 +59,22 @@ export class SessionStore extends EventEmitter {
     const key = fittingKey(id);
     const onEntry = (entry: StoreEntry<HostObject> | undefined): HostObject => {
       if (entry?.value?.cookie) this.#reads.set(entry.value, { key, entry, atMs: Date.now() });
-      return sessionOf(entry);
+      const session = sessionOf(entry);
+      this.#expiries.note(session);
+      return session;
     };
     return callBack(this.store.recentEntry(key, EXPIRY_LAG_MS).then(onEntry), callback);
   }
 
-  /** Saves a session until its cookie expires. */
+  /** Saves a session until its cookie expires. With an unchanged cookie, it keeps the time that touches have added. */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#reads.delete(session);
-    const save = async (): Promise<void> => void (await this.#save(id, copyOf(session)));
+    const save = async (): Promise<void> => {
+      const isUnchanged = this.#expiries.isUnchanged(session);
+      this.#expiries.note(session);
+      if (isUnchanged) await this.#saveKeepingTouches(id, copyOf(session));
+      else await this.#save(id, copyOf(session));
+    };
     return callBack(save(), callback);
   }
 
@@ -76,6 +91,7 @@ export class SessionStore extends EventEmitter {
 
   /** Extends a session. It never brings back one that has ended. A routine touch by express-session is sent within a second. */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
+    this.#expiries.note(session);
     if (callback === undefined || !this.#defer(id, session))
       return callBack(this.#touchNow(id, session), callback);
     // After a synchronous callback the host sends its response in one write instead of two.
@@ -149,6 +165,7 @@ export class SessionStore extends EventEmitter {
     cookie.originalMaxAge = originalMaxAge;
     const session: HostObject = new Session(request, data);
     session.cookie = cookie;
+    if (this.#expiries.isUnchanged(data)) this.#expiries.note(session);
     const read = this.#reads.get(data);
     if (read !== undefined) this.#reads.set(session, read);
     request.session = session;
@@ -160,7 +177,7 @@ export class SessionStore extends EventEmitter {
     // An application that passes a result of `get` may rely on the effect.
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
-    return !changesMaxAge(read.entry, session) && this.#touches.defer(read, ttlMs);
+    return !changesMaxAge(read.entry.value, session) && this.#touches.defer(read, ttlMs);
   }
 
   async #touchNow(id: string, session: HostObject): Promise<void> {
@@ -168,11 +185,29 @@ export class SessionStore extends EventEmitter {
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     if (ttlMs <= 0) return void (await this.store.delete(key));
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
-    if (entry === undefined || !changesMaxAge(entry, session)) return;
-    // A new version voids the deferred touches of all members, which would restore the usual lifetime.
+    if (entry === undefined || !changesMaxAge(entry.value, session)) return;
+    // A new version with another expiry voids the deferred touches of all members, which would restore the usual lifetime.
     await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
       if (error.code !== "STORE_FULL") throw error;
     });
+  }
+
+  /** The write does not wait for the read, or it could overtake a logout. */
+  async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
+    const key = fittingKey(id);
+    const expiresAt = expiryOf(session);
+    const hasExpired = expiresAt <= Date.now();
+    this.#touches.sendNow(key);
+    const [before] = await Promise.all([
+      this.store.entry(key),
+      hasExpired || this.#save(id, session),
+    ]);
+    const ttlMs = (before?.expiresAt ?? 0) - Date.now();
+    const isExtended = ttlMs > Math.max(0, expiresAt + TOLERANCE_MS - Date.now());
+    if (before === undefined || !isExtended || changesMaxAge(before.value, session)) {
+      if (hasExpired) await this.store.delete(key);
+    } else if (hasExpired) await this.store.set(key, session, { ttlMs, ifVersion: before.version });
+    else await this.#touches.repeat(key, { value: session, expiresAt }, ttlMs);
   }
 
   /** Deletes the session instead if its cookie has expired. */
@@ -194,17 +229,6 @@ export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions =
   const touches = new SessionTouches(peer, store, reporter(peer, options));
   const { ttlMs = DEFAULT_STORES.sessions.ttlMs } = options;
   return new SessionStore(store, touches, ttlMs ?? Infinity);
-}
-
-/** The time until the cookie expires, if it does. */
-function ttlOf(session: HostObject): number | undefined {
-  const ttlMs = new Date(session?.cookie?.expires || Number.NaN).getTime() - Date.now();
-  return Number.isNaN(ttlMs) ? undefined : ttlMs;
-}
-
-/** express-session saves no session whose only change is to its cookie: it touches it. */
-function changesMaxAge({ value }: StoreEntry<HostObject>, session: HostObject): boolean {
-  return Math.abs(session?.cookie?.originalMaxAge - value?.cookie?.originalMaxAge) > TOLERANCE_MS;
 }
 
 /** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */

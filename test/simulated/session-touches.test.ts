@@ -79,6 +79,29 @@ test.each([
   expect(await secondsLeft()).toBe(seconds);
 });
 
+test.each([
+  ["here", 0, 120],
+  ["there", 0, 120],
+  ["there", 2_000, 120],
+  ["there", 101_000, 20],
+])("a save %s, %i ms after a request, keeps its touch", async (where, delayMs, seconds) => {
+  const all = await replicas();
+  const held = await all.load(all[where]);
+  end(await all.load());
+  await all.sim.runForAsync(delayMs);
+  await all.run(all[where].set("id", Object.assign(held, { isOnline: true })));
+  expect(await all.secondsLeft()).toBe(seconds);
+  expect((await all.load()).isOnline).toBe(true);
+});
+
+test("a save alone extends no session, and overtakes no logout", async () => {
+  const { here, run, load, secondsLeft } = await replicas();
+  await run(here.set("id", await load()));
+  expect(await secondsLeft()).toBe(100);
+  await run(Promise.all([here.set("id", await load()), here.destroy("id")]));
+  expect(await secondsLeft()).toBeUndefined();
+});
+
 test("a request that has saved its session early still extends it", async () => {
   const { run, load, secondsLeft } = await replicas();
   const loaded = await load();

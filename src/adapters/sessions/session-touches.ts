@@ -1,10 +1,11 @@
 // The touches that no response waits for. Each names the version that its request has read, so it yields to a
-// later save or logout at any member.
+// later logout or change of the lifetime at any member. After any other save it is repeated.
 
 import type { Peer } from "../../peer/peer.js";
 import type { Store, StoreEntry } from "../../store/store.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
+import { changesMaxAge, TOLERANCE_MS } from "./session-lifetimes.js";
 
 const DELAY_MS = 900;
 /** A larger batch would hold up the requests behind it. */
@@ -13,8 +14,17 @@ const MAX_BATCH = 1_000;
 const MIN_LEFT_MS = 30_000;
 /** A longer request may have missed a save, and would lose its extension. */
 const MAX_READ_AGE_MS = 1_000;
-/** Lifetimes that differ by less are the same: the host computes them from the clock. */
-export const TOLERANCE_MS = 250;
+/** A save that keeps an expiry still moves it by its own time in transit. */
+const SAVE_DRIFT_MS = 1_000;
+/** Each save that comes between a read and its touch costs one. */
+const MAX_REPEATS = 8;
+
+interface Touch {
+  readonly entry: StoreEntry<unknown>;
+  readonly ttlMs: number;
+}
+
+type Lifetime = Omit<StoreEntry<unknown>, "version">;
 
 /** A session as a request has read it. */
 export interface SessionRead {
@@ -27,7 +37,7 @@ export interface SessionRead {
 export class SessionTouches {
   readonly #store: Store;
   readonly #report: Report;
-  readonly #batch = new Map<string, { readonly ttlMs: number; readonly ifVersion: number }>();
+  readonly #batch = new Map<string, Touch>();
   #peer: Peer | undefined;
   #cancelTimer = (): void => {};
 
@@ -47,27 +57,56 @@ export class SessionTouches {
     if (runtime.shutdown.aborted || runtime.isStopping) return false;
     if (this.#batch.size >= MAX_BATCH) this.#send();
     if (this.#batch.size === 0) {
+      this.#cancelTimer();
       this.#cancelTimer = environment.setTimer(this.#send, DELAY_MS);
       runtime.beforeEnd.add(this.#send);
     }
-    const ifVersion = read.entry.version;
-    if (ifVersion >= (this.#batch.get(read.key)?.ifVersion ?? 0))
-      this.#batch.set(read.key, { ttlMs, ifVersion });
+    const { key, entry } = read;
+    if (entry.version >= (this.#batch.get(key)?.entry.version ?? 0))
+      this.#batch.set(key, { entry, ttlMs });
     return true;
+  }
+
+  /** Sends a session's touch ahead of its save, because a peer that leaves could not repeat it. */
+  sendNow(key: string): void {
+    const touch = this.#batch.get(key);
+    this.#batch.delete(key);
+    if (touch !== undefined) this.#touch(key, touch).catch(this.#onFailed);
+  }
+
+  /** Extends a session that has been saved, if it still has the lifetime from before the touch. */
+  async repeat(key: string, untouched: Lifetime, ttlMs: number): Promise<void> {
+    const expiresAt = Date.now() + ttlMs;
+    for (let left = MAX_REPEATS; left > 0; left -= 1) {
+      const entry = await this.#store.entry(key);
+      const leftMs = expiresAt - Date.now();
+      if (entry === undefined || leftMs <= 0 || !isSameLifetime(entry, untouched)) return;
+      if (await this.#store.touch(key, leftMs, { ifVersion: entry.version })) return;
+    }
+  }
+
+  async #touch(key: string, { entry, ttlMs }: Touch): Promise<void> {
+    const isDone = await this.#store.touch(key, ttlMs, { ifVersion: entry.version });
+    if (!isDone) await this.repeat(key, entry, ttlMs);
   }
 
   /** Lifetimes count from now, so a late batch never shortens what another member has extended. */
   readonly #send = (): void => {
     this.#cancelTimer();
     this.#peer?.runtime.beforeEnd.delete(this.#send);
-    const touches = Array.from(this.#batch, ([key, { ttlMs, ifVersion }]) =>
-      this.#store.touch(key, ttlMs, { ifVersion }),
-    );
+    const touches = Array.from(this.#batch, ([key, touch]) => this.#touch(key, touch));
     this.#batch.clear();
-    Promise.all(touches).catch((error) => {
-      if (!this.#peer?.runtime.isStopping) this.#report("a session was not extended", error);
-    });
+    Promise.all(touches).catch(this.#onFailed);
   };
+
+  readonly #onFailed = (error: unknown): void => {
+    if (!this.#peer?.runtime.isStopping) this.#report("a session was not extended", error);
+  };
+}
+
+function isSameLifetime(a: Lifetime, b: Lifetime): boolean {
+  const driftMs = Math.abs((a.expiresAt ?? 0) - (b.expiresAt ?? 0));
+  return driftMs <= SAVE_DRIFT_MS && !changesMaxAge(a.value, b.value);
 }
 
 /** A crash loses the touch, which must leave the session at least half of its lifetime. */
