@@ -1,9 +1,8 @@
 // The memory of this process, and one without limits for simulations.
 
-import { readFileSync } from "node:fs";
-import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
-import type { HeapUse, Memory, MemoryPage, MemoryUse } from "./core/memory.js";
+import type { HeapUse, Memory, MemoryPage } from "./core/memory.js";
+import { ownLimit, sharedLimits } from "./memory-limits.js";
 
 /** ES2024, which Node.js 20 has. */
 type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
@@ -11,15 +10,6 @@ type ResizableBuffer = ArrayBuffer & { resize(bytes: number): void };
 const NO_LIMIT: HeapUse = { usedBytes: 0, youngBytes: 0, limitBytes: Infinity };
 /** Without a flag, about this much of the heap's limit is for the old generation. */
 const OLD_SHARE = 0.9;
-/** Versions 2 and 1, as a container sees them. Cached files are left out, because the kernel drops them in time. */
-const CONTROL_GROUPS = [
-  { folder: "/sys/fs/cgroup", limit: "memory.max", used: /^(?:anon|shmem) (\d+)$/gm },
-  {
-    folder: "/sys/fs/cgroup/memory",
-    limit: "memory.limit_in_bytes",
-    used: /^total_(?:rss|shmem) (\d+)$/gm,
-  },
-];
 
 class Page implements MemoryPage {
   readonly bytes: Buffer;
@@ -61,7 +51,8 @@ export const PROCESS_MEMORY: Memory = {
     return new Page(buffer, () => buffer.resize(0));
   },
   heap: () => unlessDenied(heapUse) ?? NO_LIMIT,
-  resident: () => unlessDenied(residentUse) ?? NO_LIMIT,
+  resident: (givenBytes) => unlessDenied(() => ownLimit(givenBytes)) ?? NO_LIMIT,
+  shared: () => unlessDenied(sharedLimits) ?? [],
 };
 
 function heapUse(): HeapUse {
@@ -81,25 +72,6 @@ function heapUse(): HeapUse {
     youngBytes,
     limitBytes: Math.min(wholeBytes, Number(megabytes) * 2 ** 20 || OLD_SHARE * wholeBytes),
   };
-}
-
-function residentUse(): MemoryUse {
-  const machineBytes = totalmem();
-  const limitBytes = Math.min(process.constrainedMemory?.() || Infinity, machineBytes);
-  const groupBytes = limitBytes < machineBytes ? controlGroupBytes(limitBytes) : undefined;
-  return { usedBytes: groupBytes ?? process.memoryUsage.rss(), limitBytes };
-}
-
-/** The processes of a container share its limit, as the workers of PM2 do. */
-function controlGroupBytes(limitBytes: number): number | undefined {
-  for (const { folder, limit, used } of CONTROL_GROUPS) {
-    const read = (name: string): string =>
-      unlessDenied(() => readFileSync(`${folder}/${name}`, "latin1")) ?? "";
-    if (Number(read(limit)) !== limitBytes) continue;
-    const parts = Array.from(read("memory.stat").matchAll(used), ([, bytes]) => Number(bytes));
-    if (parts.length > 0) return parts.reduce((a, b) => a + b);
-  }
-  return undefined;
 }
 
 /** A sandbox may hide these figures, and a process without free descriptors cannot read them. */

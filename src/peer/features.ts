@@ -26,6 +26,7 @@ export interface FeatureHost
     Pick<GroupsContext, "stallMs" | "standing">,
     Pick<StoresContext, "storeFolder" | "metadataOf" | "workers" | "hasMinMembersWithout"> {
   readonly mapFile: MapFile | undefined;
+  readonly memoryLimitBytes: number | undefined;
   readonly values: ValuesContext;
 }
 
@@ -46,7 +47,7 @@ export function newFeatures(host: FeatureHost) {
     maps,
     presence,
     shards,
-    stores: new PeerStores({ ...context, shards }),
+    stores: new PeerStores({ ...context, shards }, host.memoryLimitBytes),
   } satisfies Record<string, Feature>;
 }
 

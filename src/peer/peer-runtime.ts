@@ -259,6 +259,7 @@ export class PeerRuntime {
       callbacks,
       mapFile,
       storeFolder: this.setup.storeFolder,
+      memoryLimitBytes: options.memoryLimitBytes,
       workers: () =>
         [...this.members.live().values()].filter(isWorker).map((member) => member.address),
       metadataOf: (member, key) =>

@@ -129,8 +129,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     },
   };
 
-  constructor(context: StoresContext) {
-    const guard = new MemoryGuard(context.environment.memory ?? UNLIMITED_MEMORY);
+  constructor(context: StoresContext, memoryLimitBytes: number | undefined) {
+    const guard = new MemoryGuard(context.environment.memory ?? UNLIMITED_MEMORY, memoryLimitBytes);
     const blockedMembers = new BlockedMembers({
       mesh: context.mesh.context,
       registry: context.registry.core,
@@ -335,7 +335,11 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   #observe(): void {
     this.#context.requests.handlers.add(STORES_QUESTION, {}, () =>
-      Array.from(this.members.values(), (member) => ({ name: member.name, ...shareOf(member) })),
+      Array.from(this.members.values(), (member) => ({
+        name: member.name,
+        ...shareOf(member),
+        memoryLimit: this.#context.guard.describeLimit(member.core.shortage),
+      })),
     );
     const { core: registry } = this.#context.registry;
     const memberOf = (group?: string): StoreMember | undefined =>

@@ -69,6 +69,22 @@ describe("near the container's limit", () => {
   });
 });
 
+test.each([
+  ["shrinks a cache", { whenFull: "evict" }, true],
+  ["leaves other stores alone", {}, false],
+  [
+    "yields to memoryLimitBytes",
+    { whenFull: "evict", peerOptions: { memoryLimitBytes: 1e9 } },
+    false,
+  ],
+])("a shared limit that is reached %s, and refuses nothing", async (_, options, evicts) => {
+  const all = await cluster(2, options);
+  for (const { peer } of all.sim.peers)
+    peer.runtime.setup.environment.memory.shared = () => [{ usedBytes: 1e9, limitBytes: 1e9 }];
+  expect(await fill(all, "a", 60)).toHaveLength(60);
+  expect([all.sum("evictions") > 0, all.errors]).toEqual([evicts, []]);
+});
+
 test("near the heap's limit, calls are refused only while many others wait", async () => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;

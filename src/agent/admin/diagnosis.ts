@@ -13,7 +13,7 @@ import { type DiagnoseResponse, DiagnoseResponseSchema } from "../gen/gossip/adm
 import { type Examination, findingsOf } from "./findings.js";
 import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./member-reports.js";
 import { listStores } from "./store-list.js";
-import { roomFindings, workFindings } from "./work-findings.js";
+import { memoryLimitsOf, roomFindings, workFindings } from "./work-findings.js";
 
 const MAX_AT_ONCE = 128;
 const TIMEOUT_MS = 12_000;
@@ -73,6 +73,7 @@ export class Diagnosis {
       findings,
       members: live.length,
       examined: examined.size,
+      memoryLimits: memoryLimitsOf(stores),
     });
   }
 

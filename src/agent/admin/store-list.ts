@@ -19,6 +19,7 @@ const SHARE = v.object({
   ...v.entriesFromList([...SUMMED, "heldShards", "maxBytes"], NUMBER),
   ...v.entriesFromList(["writes", "journalBytes", "awaitedJournals"], v.optional(NUMBER, 0)),
   ...v.entriesFromList(["isEvicting", "isShortOfMemory"], v.optional(v.boolean(), false)),
+  memoryLimit: v.optional(v.pipe(v.string(), v.maxLength(5_000)), ""),
   fullness: v.optional(NUMBER),
   journal: v.optional(v.pipe(v.string(), v.maxLength(20)), "off"),
 });

@@ -4,6 +4,7 @@ import { type Peer, stoppedShards } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type Finding, NEARLY_FULL } from "./findings.js";
 
+const NAMED_MEMBERS = 3;
 const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
 
 /** By subject, so that two looks can tell a lasting fault from a move. */
@@ -50,8 +51,9 @@ export function* roomFindings(
     return { severity: "warning", check, address, name, problem, remedy };
   };
   const short = stores.flatMap(({ shares }) => shares.filter((share) => share.shortOfMemory));
-  for (const address of new Set(short.map((share) => share.address))) {
-    const problem = "it is short of memory, so its stores evict keys or refuse writes";
+  for (const [address, { memoryLimit }] of new Map(short.map((share) => [share.address, share]))) {
+    const limit = memoryLimit ? `; its limit is ${memoryLimit}` : "";
+    const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
     const remedy = "raise the limit of its heap or its container, lower maxBytes, or add holders";
     yield warning("memory", address, problem, remedy);
   }
@@ -62,4 +64,16 @@ export function* roomFindings(
     const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
     yield warning("store", fullest.address, problem, remedy);
   }
+}
+
+/** Each memory limit that bounds a store, with its first few members. */
+export function memoryLimitsOf(stores: readonly StoreSummary[]): string[] {
+  const members = new Map<string, Set<string>>();
+  for (const { memoryLimit, address } of stores.flatMap(({ shares }) => shares))
+    if (memoryLimit)
+      members.set(memoryLimit, (members.get(memoryLimit) ?? new Set<string>()).add(address));
+  return Array.from(members, ([limit, all]) => {
+    const rest = all.size > NAMED_MEMBERS ? ` and ${all.size - NAMED_MEMBERS} more` : "";
+    return `${limit} at ${[...all].slice(0, NAMED_MEMBERS).join(", ")}${rest}`;
+  });
 }

@@ -6,6 +6,12 @@ export interface MemoryUse {
   readonly limitBytes: number;
 }
 
+/** A limit on resident memory. */
+export interface MemoryLimit extends MemoryUse {
+  /** What sets it, in words for an operator. */
+  readonly source?: string;
+}
+
 /** The old generation of the JavaScript heap. */
 export interface HeapUse extends MemoryUse {
   /** The young generation, whose survivors will need room in the old one. */
@@ -27,6 +33,8 @@ export interface Memory {
   readonly pageBytes: number;
   allocate(bytes: number): MemoryPage;
   heap(): HeapUse;
-  /** The container, or without one this process on its machine. */
-  resident(): MemoryUse;
+  /** The container, or without one this process on its machine. A given limit applies to this process. */
+  resident(givenBytes?: number): MemoryLimit;
+  /** The limits that this process shares with others. */
+  shared?(): MemoryLimit[];
 }

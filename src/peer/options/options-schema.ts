@@ -80,6 +80,7 @@ const SEED = v.custom<string | SeedSource>(
 );
 const RETENTION = milliseconds(1_000, MAX_TIMER_MS);
 const MEMBERS_FAULT = "must be a whole number from 1 to 1000000";
+const MEMORY_FAULT = "must be a number of bytes, at least 1048576";
 const NETWORK_FAULT = "must be IP addresses or networks like 10.0.0.0/8";
 
 /** What {@link PeerOptions} may hold. */
@@ -170,6 +171,9 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ),
   lookup: v.optional(
     v.custom<Lookup>((value) => typeof value === "function", "must be a function"),
+  ),
+  memoryLimitBytes: v.optional(
+    v.pipe(v.number(MEMORY_FAULT), v.finite(MEMORY_FAULT), v.minValue(1_048_576, MEMORY_FAULT)),
   ),
   limits: v.optional(v.strictObject(limitEntries)),
   logger: v.optional(

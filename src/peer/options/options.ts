@@ -189,6 +189,11 @@ export interface PeerOptions extends DeprecatedOptions {
    * peer.
    */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * The resident memory that this process may take, near which its stores evict or refuse. Default: the limits of its
+   * control groups and its machine. At least 1 MiB.
+   */
+  readonly memoryLimitBytes?: number | undefined;
   /** Overrides of {@link DEFAULT_LIMITS}. */
   readonly limits?: Partial<Limits> | undefined;
   /** A logger with pino's `debug`, `info`, `warn` and `error`. Default: no logging. */
@@ -225,6 +230,7 @@ export interface ResolvedOptions {
   readonly listenRetryMs: number | undefined;
   readonly signal: AbortSignal | undefined;
   readonly lookup: Lookup | undefined;
+  readonly memoryLimitBytes: number | undefined;
   readonly limits: ResolvedLimits;
   readonly logger: KindLogger;
 }
@@ -272,6 +278,7 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     listenRetryMs: options.listenRetryMs,
     signal: options.signal,
     lookup: options.lookup,
+    memoryLimitBytes: options.memoryLimitBytes,
     limits,
     logger: options.logger ?? SILENT_LOGGER,
   };

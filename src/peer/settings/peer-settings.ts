@@ -181,6 +181,10 @@ export const PEER_SETTINGS = {
     },
     NOT_EMPTY,
   ),
+  memoryLimitBytes: count({
+    flag: "--memory-limit-bytes <n>",
+    description: "the process's memory near which stores evict or refuse (default: detected)",
+  }),
   limits: pairs(
     { flag: "--limit <name=number>", description: "a limit, as listed in docs/API.md" },
     wholeNumber(0),
@@ -235,6 +239,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     minMembers: settings.minMembers,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,
+    memoryLimitBytes: settings.memoryLimitBytes,
     limits: settings.limits,
   };
   const given = Object.entries(options).filter(([, value]) => value !== undefined);

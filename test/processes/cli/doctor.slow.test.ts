@@ -39,6 +39,14 @@ test("it finds nothing in a healthy cluster of 30", async () => {
   expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([]);
 });
 
+test("it names the memory limit that bounds a store", async () => {
+  const peer = await startPeer({ memoryLimitBytes: 2 ** 33 });
+  await peer.store("s").ready();
+  const admin = await serve(peer, { isReadOnly: true });
+  const { stdout } = await gossip(["doctor", "--admin", new URL(admin.url).host]);
+  expect(stdout).toContain(`memory limit: 8192 MiB (memoryLimitBytes) at ${peer.address}`);
+});
+
 test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer and a sick member", async () => {
   const peer = await startPeer({ probeTimeoutMs: 5_000, pingPeriodMs: 1_000 });
   const seeds = [peer.address];

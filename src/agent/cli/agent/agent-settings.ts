@@ -215,5 +215,6 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   dataDir: "dataDir",
   minMembers: "minMembers",
   ownerId: "ownerId",
+  memoryLimitBytes: "memoryLimitBytes",
   limits: "limits",
 };

@@ -38,12 +38,17 @@ shards, singletons, stores and maps that have stopped, are full or have lost sta
   });
 }
 
-function show({ findings, members, examined }: DiagnoseResponse, { header }: ClientFlags): void {
+function show(
+  { findings, members, examined, memoryLimits }: DiagnoseResponse,
+  { header }: ClientFlags,
+): void {
   for (const { severity, check, address, name, problem, remedy } of findings) {
     const who = name === "" ? address : `${address} (${name})`;
     console.log(printable(`${severity.padEnd(8)}  ${check}  ${who}: ${problem}`));
     console.log(printable(`          remedy: ${remedy}`));
   }
+  if (!header) return;
+  for (const limit of memoryLimits) console.log(printable(`memory limit: ${limit}`));
   const verdict = findings.length === 0 ? ", and found nothing" : "";
-  if (header) console.log(`examined ${examined} of ${members} live members${verdict}`);
+  console.log(`examined ${examined} of ${members} live members${verdict}`);
 }

@@ -2,8 +2,9 @@
 // and unused space all count.
 //
 // Invariant: it acts only near a limit. Evicting stores shrink first, then writes are refused, and then transfers.
+// A shared limit, which other programs may have filled, only shrinks evicting stores.
 
-import type { HeapUse, Memory } from "../../../base/core/memory.js";
+import type { HeapUse, Memory, MemoryLimit } from "../../../base/core/memory.js";
 
 const MIB = 1_024 * 1_024;
 /** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
@@ -47,6 +48,12 @@ export interface GuardedStore {
   allowance: Allowance;
 }
 
+interface Limits {
+  readonly own: MemoryLimit;
+  /** Of its own and the shared ones, the limit with the least free memory. */
+  readonly tightest: MemoryLimit;
+}
+
 /** The guard of all stores of one peer. */
 export class MemoryGuard {
   readonly memory: Memory;
@@ -63,9 +70,18 @@ export class MemoryGuard {
   #lookedAtMs = 0;
   #isWatching = false;
   #hasKeptCopies = false;
+  /** Replaces the limits that the system reports. */
+  readonly #givenBytes: number | undefined;
 
-  constructor(memory: Memory) {
+  constructor(memory: Memory, givenBytes?: number) {
     this.memory = memory;
+    this.#givenBytes = givenBytes;
+  }
+
+  /** Names the limit that bounds a store. Empty if there is none. */
+  describeLimit({ evicts }: GuardedStore): string {
+    const { limitBytes, source } = this.#readLimits(evicts).tightest;
+    return source === undefined ? "" : `${Math.round(limitBytes / MIB)} MiB (${source})`;
   }
 
   get refusesCalls(): boolean {
@@ -94,28 +110,36 @@ export class MemoryGuard {
     this.#look();
   }
 
+  #readLimits(hasCaches: boolean): Limits {
+    const own = this.memory.resident(this.#givenBytes);
+    const shared = hasCaches && this.#givenBytes === undefined ? this.memory.shared?.() : undefined;
+    const tightest = shared?.reduce((a, b) => (freeOf(b) < freeOf(a) ? b : a), own) ?? own;
+    return { own, tightest };
+  }
+
   #look(): void {
     const stores = [...this.stores];
     const heap = this.memory.heap();
-    const { usedBytes, limitBytes } = this.memory.resident();
-    const storeBytes = sumOf(stores.map(({ bytes }) => bytes));
-    const share = Math.min(STEP.mostBytes, STEP.ofLimit * limitBytes, STEP.ofStores * storeBytes);
-    const step = Math.max(STEP.leastBytes, share);
-    const freeBytes = limitBytes - usedBytes + sumOf(stores.map((store) => store.freeBytes));
-    const roomAbove = (steps: number): number => freeBytes - steps * step;
     const caches = stores.filter(({ evicts }) => evicts).map(({ bytes }) => bytes);
-    const cacheBytes = Math.max(HARMLESS_BYTES, levelOf(caches, roomAbove(HEADROOM.evict)));
+    const { own, tightest } = this.#readLimits(caches.length > 0);
+    const storeBytes = sumOf(stores.map(({ bytes }) => bytes));
+    const reusableBytes = sumOf(stores.map(({ freeBytes }) => freeBytes));
+    const roomAbove = (steps: number, limit = own): number =>
+      freeOf(limit) + reusableBytes - steps * stepOf(limit, storeBytes);
+    const cacheRoomAbove = (steps: number): number =>
+      Math.min(roomAbove(steps), roomAbove(steps, tightest));
+    const cacheBytes = Math.max(HARMLESS_BYTES, levelOf(caches, cacheRoomAbove(HEADROOM.evict)));
     const evictableBytes = sumOf(caches.map((bytes) => Math.max(0, bytes - HARMLESS_BYTES)));
     const writeRoom = roomAbove(HEADROOM.refuseWrites) + evictableBytes;
     const copyRoom = roomAbove(HEADROOM.refuseCopies) + evictableBytes;
-    const isNear = roomAbove(HEADROOM.announce) < 0;
+    const isNear = cacheRoomAbove(HEADROOM.announce) < 0;
     this.#unseenBytes = 0;
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
     this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
-    this.#maxCallBytes = maxCallBytesOf(heap, freeBytes);
+    this.#maxCallBytes = maxCallBytesOf(heap, roomAbove(0));
     // A member that has given up all its copies must notice when it has room again.
     this.#hasKeptCopies ||= storeBytes > 0;
-    this.#isWatching = this.isHeapShort || (limitBytes < Infinity && this.#hasKeptCopies);
+    this.#isWatching = this.isHeapShort || (tightest.limitBytes < Infinity && this.#hasKeptCopies);
     for (const store of stores) {
       const { bytes, evicts } = store;
       const maxBytes = evicts ? cacheBytes : Math.max(HARMLESS_BYTES, bytes + writeRoom);
@@ -128,6 +152,15 @@ export class MemoryGuard {
       };
     }
   }
+}
+
+function freeOf({ limitBytes, usedBytes }: MemoryLimit): number {
+  return limitBytes - usedBytes;
+}
+
+function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
+  const share = Math.min(STEP.mostBytes, STEP.ofLimit * limitBytes, STEP.ofStores * storeBytes);
+  return Math.max(STEP.leastBytes, share);
 }
 
 /** How much the pending calls may take. In the container they need room twice more, for their frames and their records. */
