@@ -29,6 +29,7 @@ const KINDS = [
   "registry-changes",
   "registry-confirm",
   "registry-acks",
+  "registry-ahead",
 ] as const;
 const REGISTRY = {
   kind: 0x08,
@@ -62,10 +63,8 @@ function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
     writer.number(HEAD.seq, seq);
     writer.close(head);
   }
-  if (frame.type === "registry-changes") {
-    writeChanges(writer, frame.changes);
-    writer.number(REGISTRY.from, frame.from);
-  }
+  if ("changes" in frame) writeChanges(writer, frame.changes);
+  if ("from" in frame) writer.number(REGISTRY.from, frame.from);
   if ("offset" in frame) writer.number(REGISTRY.offset, frame.offset);
   if ("hasMore" in frame) writer.flag(REGISTRY.hasMore, frame.hasMore);
   if ("asker" in frame) writer.text(REGISTRY.asker, frame.asker);
@@ -121,8 +120,10 @@ function readRegistryFrame(
   if (type === "registry-confirm") {
     return { type, head, round, isRelayed: fields.flag(REGISTRY.isRelayed) };
   }
+  const hasMore = fields.flag(REGISTRY.hasMore);
+  if (type === "registry-ahead") return { type, head, round, changes, hasMore };
   const from = fields.safeInteger(REGISTRY.from);
-  return { type, head, from, offset, changes, hasMore: fields.flag(REGISTRY.hasMore) };
+  return { type, head, from, offset, changes, hasMore };
 }
 
 function readHeads(fields: NativeFields): Head[] {

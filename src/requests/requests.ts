@@ -11,6 +11,7 @@ import { decodeHeaders, encodeHeaders, type MessageHeaders } from "../base/value
 import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { MemberFilter } from "../membership/member-filter.js";
+import type { Message } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
 import type { RequestOwnership } from "./core/message.js";
 import { MAX_REQUEST_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from "./core/message-timing.js";
@@ -158,7 +159,13 @@ export class Requests implements Feature {
   constructor(context: HandlersContext) {
     const { mesh } = context;
     this.#context = context;
-    this.#core = new RequestsCore(mesh.context, {
+    const send = (linkId: number, frame: Message & { readonly asker?: string }): void => {
+      // Only a request that we relay names its asker.
+      context.registry.core.sendAhead(linkId, frame.asker || undefined);
+      mesh.context.send(linkId, frame);
+    };
+    const coreContext = { ...mesh.context, send };
+    this.#core = new RequestsCore(coreContext, {
       onServe: (served) => this.handlers.onServe(served),
       onAbort: (serveId, reason) => this.handlers.onAbort(serveId, reason),
       onReply: (id, reply) => this.#onReply(id, reply),

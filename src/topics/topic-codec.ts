@@ -196,6 +196,7 @@ function readDirectRun(
     missed,
     lostAgeMs: ageOf(fields, tags.DIRECT_RUN.lostAgeMs),
     batch: batches.at(-1),
+    isContinued: fields.flag(tags.DIRECT_RUN.isContinued) || undefined,
     bornAgeMs: ageOf(fields, tags.DIRECT_RUN.bornAgeMs) || undefined,
     origin: batches.length === 0 && origin !== "" ? origin : undefined,
   };

@@ -50,6 +50,7 @@ export const DIRECT_RUN = {
   lostAgeMs: 0x30,
   bornAgeMs: 0x38,
   batch: 0x6a,
+  isContinued: 0x70,
 } as const;
 export const TOPIC_CHECK = { heads: 0x0a, id: 0x10 } as const;
 export const TOPIC_CONFIRM = { id: 0x08 } as const;

@@ -91,6 +91,7 @@ function writeDirectRun(writer: ByteWriter, run: DirectRun): void {
   writer.number(tags.DIRECT_RUN.lostAgeMs, Math.floor(run.lostAgeMs));
   writer.number(tags.DIRECT_RUN.bornAgeMs, Math.floor(run.bornAgeMs ?? 0));
   if (run.batch !== undefined) writeBatch(writer, tags.DIRECT_RUN.batch, run.batch);
+  writer.flag(tags.DIRECT_RUN.isContinued, run.isContinued === true);
   writer.close(start);
 }
 

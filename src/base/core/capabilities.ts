@@ -23,6 +23,8 @@ export const CAPABILITIES = {
   storeMoves: 16_384,
   /** Changes of the registry that carry their siblings. */
   registryBundles: 32_768,
+  /** Subscriptions that travel ahead of messages and requests, and groups of batches. */
+  topicOrder: 65_536,
 } as const;
 /** All capabilities of this version. */
 export const OWN_CAPABILITIES = Object.values<number>(CAPABILITIES).reduce((sum, bit) => sum | bit);

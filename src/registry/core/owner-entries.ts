@@ -33,9 +33,13 @@ export class OwnerEntries {
     this.head = { owner, generation, seq: 0 };
   }
 
+  get({ table, key }: Omit<Change, "value">): string | undefined {
+    return this.#tables.get(table)?.get(key);
+  }
+
   /** The number of bytes by which a change would grow the entries. */
   growthBy(change: Change): number {
-    const value = this.#tables.get(change.table)?.get(change.key);
+    const value = this.get(change);
     const before = value === undefined ? 0 : sizeOf({ ...change, value });
     return (change.value === undefined ? 0 : sizeOf(change)) - before;
   }

@@ -6,13 +6,13 @@ import { unbundled } from "./bundles.js";
 import { type Delta, latestOf, OwnerEntries } from "./owner-entries.js";
 import type { RegistryContext } from "./registry-context.js";
 import {
+  type Change,
   type ChangesFrame,
   type Head,
   MAX_OWNER_BYTES,
   MAX_REGISTRY_BYTES,
   sizeOf,
 } from "./registry-frames.js";
-import type { RegistryIndex } from "./registry-index.js";
 import type { Fetch, RegistryLink, RegistryLinks } from "./registry-links.js";
 
 /** Fetches under way on one link. With the page size, this bounds the first pages that wait on it. */
@@ -26,8 +26,8 @@ export interface CopiesParts {
   /** By owner. Our own entries are among them, and are left alone here. */
   readonly copies: Map<string, OwnerEntries>;
   readonly links: RegistryLinks;
-  readonly index: RegistryIndex;
   readonly batching: Batching;
+  onChanged(owner: string, changes: readonly Change[], now: number): void;
 }
 
 /** The copies of other members' entries. */
@@ -99,7 +99,7 @@ export class RegistryCopies {
   }
 
   drop(owner: string, now: number): void {
-    const { copies, links, index } = this.#parts;
+    const { copies, links, onChanged } = this.#parts;
     const copy = copies.get(owner);
     this.#refusedUntilMs.delete(owner);
     this.#recheck(owner);
@@ -107,7 +107,7 @@ export class RegistryCopies {
     copies.delete(owner);
     this.#byteLength -= copy.byteLength;
     links.announce(owner, false, now);
-    index.apply(owner, copy.changesTo([]), now);
+    onChanged(owner, copy.changesTo([]), now);
   }
 
   nextAtMs(): number {
@@ -180,7 +180,7 @@ export class RegistryCopies {
   }
 
   #apply(source: RegistryLink, { head, from, changes: given }: Delta, now: number): void {
-    const { copies, links, index } = this.#parts;
+    const { copies, links, onChanged } = this.#parts;
     const { owner } = head;
     const copy = copies.get(owner) ?? new OwnerEntries(owner, head.generation);
     if (from > copy.head.seq || head.seq <= copy.head.seq) return;
@@ -195,7 +195,7 @@ export class RegistryCopies {
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
     links.announce(owner, source.address !== owner || !links.reachesAll, now);
-    index.apply(owner, made, now);
+    onChanged(owner, made, now);
   }
 
   #refuse(owner: string, now: number): void {

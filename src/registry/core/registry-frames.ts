@@ -54,6 +54,16 @@ export interface AcksFrame {
   readonly heads: readonly Head[];
 }
 
+/** One page of recent subscriptions. They count until the receiver's copy has reached `head`. */
+export interface AheadFrame {
+  readonly type: "registry-ahead";
+  readonly head: Head;
+  /** The number of subscriptions that the owner had made by then. */
+  readonly round: number;
+  readonly changes: readonly Change[];
+  readonly hasMore: boolean;
+}
+
 /** A message of the registry. */
 export type RegistryFrame =
   /** The copies that the sender holds, or those of them that have changed. */
@@ -61,6 +71,7 @@ export type RegistryFrame =
   /** Asks for the changes after `head`. With an offset, it acknowledges the pages before that. */
   | { readonly type: "registry-fetch"; readonly head: Head; readonly offset: number }
   | ChangesFrame
+  | AheadFrame
   | ConfirmFrame
   | AcksFrame;
 

@@ -17,6 +17,7 @@ import type {
 import { Batching } from "./batching.js";
 import { Confirmations, type OnConfirmed, type Waiter } from "./confirmations.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
+import { RecentSubscriptions } from "./recent-subscriptions.js";
 import type { RegistryContext } from "./registry-context.js";
 import { RegistryCopies } from "./registry-copies.js";
 import {
@@ -44,6 +45,8 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly #links: RegistryLinks;
   readonly #copies: RegistryCopies;
   readonly #confirmations: Confirmations;
+  readonly #recent: RecentSubscriptions;
+  readonly #readyLinks: ServiceContext["links"];
   readonly #batching = new Batching();
   #unsent: Change[] = [];
   #writtenAtMs = 0;
@@ -67,6 +70,11 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#confirmations.onConfirm(linkId, frame);
     }),
     "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
+    // It comes over any link, which need not carry the registry from then on.
+    "registry-ahead": (_, frame, now) => {
+      this.#activate(now);
+      this.#recent.onAhead(frame, now);
+    },
   };
 
   readonly facts: ServiceFacts;
@@ -91,14 +99,17 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       context,
       copies,
       links,
-      index: this,
       batching: this.#batching,
+      onChanged: (owner, changes, now) => this.#recent.onCopyChanged(owner, changes, now),
     });
+    const hasReached = (head: Head): boolean => this.#copies.hasReached(head);
+    this.#recent = new RecentSubscriptions({ context, copies, index: this, hasReached });
+    this.#readyLinks = mesh.links;
     this.#confirmations = new Confirmations({
       context,
       links,
       batching: this.#batching,
-      hasReached: (head) => this.#copies.hasReached(head),
+      hasReached,
       commit: () => this.#commit(),
     });
     this.facts = { ...links.facts, "member-blocked": () => this.#confirmations.recheck() };
@@ -138,6 +149,18 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     return this.#confirmations.add({ onDone, spares, ignores }, now);
   }
 
+  /** To be called before a frame that must not overtake the subscriptions of its first sender, by default this peer. */
+  sendAhead(linkId: number, sender = this.#context.address): void {
+    const link = this.#readyLinks.get(linkId);
+    if (link !== undefined) this.#recent.send(link, sender);
+  }
+
+  /** Whether replication has brought a member's entries. Before that, only those that came ahead are known. */
+  hasCopyOf(owner: string): boolean {
+    const generation = this.#context.members.generations.get(owner) ?? 0;
+    return this.#copies.hasReached({ owner, generation, seq: 1 });
+  }
+
   /** To be called when a confirmation ignores other members than before. */
   recheck(): void {
     this.#confirmations.recheck();
@@ -161,6 +184,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       Math.max(sendAtMs, this.#batching.nextAtMs),
       this.#links.nextAtMs(),
       this.#copies.nextAtMs(),
+      this.#recent.nextAtMs,
     );
   }
 
@@ -168,6 +192,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (!this.#isActive) return;
     this.#followMembers(now);
     this.#links.onTimeout();
+    this.#recent.onTimeout(now);
     this.#copies.onTimeout(now);
     if (now >= this.#ownAtMs) this.#sendBatch(true, now);
   }
@@ -214,7 +239,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#batching.onActive(owner, now);
   }
 
-  /** Every frame activates the registry and its link. */
+  /** A frame of replication activates the registry and its link. */
   #handler<Frame>(handle: (link: RegistryLink, frame: Frame, now: number) => void) {
     return ({ linkId }: ReadyLink, frame: Frame, now: number): void => {
       this.#activate(now);
@@ -243,6 +268,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     }
     if (!hasChanged) return;
     this.#confirmations.recheck();
+    this.#recent.onMembersChanged(now);
     this.#copies.onMembersChanged(now);
   }
 
@@ -250,6 +276,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (!this.#own.write(change)) return;
     this.#context.updateAll();
     if (!this.#isActive) this.#activate(now);
+    this.#recent.onWritten(change, this.#own.head.seq + 1, now);
     if (this.#unsent.push(change) === 1) this.#writtenAtMs = now;
     if (this.#unsent.length >= MAX_UNSENT) this.#commit();
     this.apply(this.#context.address, [change], now);

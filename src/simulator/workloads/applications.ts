@@ -6,6 +6,7 @@ import { type Random, randomIndex } from "../../base/core/random.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
 import type { HandlerRemoval } from "../../requests/handlers.js";
 import { Audiences } from "../checkers/audiences.js";
+import { SubscriptionOrder } from "../checkers/message-order.js";
 import { keyOf, OwnerAccount } from "../checkers/owners.js";
 import { QuestionAccount } from "../checkers/questions.js";
 import { SubscriberAccount } from "../checkers/subscribers.js";
@@ -74,6 +75,7 @@ export class Applications implements StepObserver {
   readonly #context: ApplicationsContext;
   readonly #questions: QuestionAccount;
   readonly #owners: OwnerAccount;
+  readonly #order: SubscriptionOrder;
   readonly #chat: ChatRooms;
   readonly #state: SharedState;
   readonly #bursts: RequestBursts;
@@ -90,7 +92,8 @@ export class Applications implements StepObserver {
       work: () => this.#work(),
       audienceOf: (caller) => this.#audiences.begin(caller, [...this.#applications.keys()]),
     };
-    this.#chat = new ChatRooms(shared);
+    this.#order = new SubscriptionOrder(sim, violate);
+    this.#chat = new ChatRooms(shared, this.#order);
     this.#state = new SharedState(shared);
     this.#questions = new QuestionAccount((message, observer) => {
       violate("questions", message, { observer });
@@ -122,8 +125,9 @@ export class Applications implements StepObserver {
   }
 
   onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
-    if (type === "member-failed" || type === "member-left")
-      this.#audiences.onRemoved(observer, member.address);
+    if (type !== "member-failed" && type !== "member-left") return;
+    this.#order.onRemoved(member.address);
+    this.#audiences.onRemoved(observer, member.address);
   }
 
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
@@ -258,6 +262,7 @@ export class Applications implements StepObserver {
 
   #handle({ address, peer }: SimPeer): HandlerRemoval {
     return peer.handle(QUESTION, { concurrency: 2, maxWaiting: 4 }, (task) => {
+      this.#order.onReceived(peer, `question-${numberOf(task)}`);
       return this.#answer(address, numberOf(task));
     });
   }
@@ -295,6 +300,8 @@ export class Applications implements StepObserver {
     this.#asked += 1;
     const number = this.#asked;
     this.#questions.onAsked(number, address, members);
+    // Only some, because all processes ask at rest.
+    if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
     const giving = new AbortController();
     if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
     const replies = peer.ask(name, Buffer.from(String(number)), {

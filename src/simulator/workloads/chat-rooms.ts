@@ -4,6 +4,7 @@
 import { randomIndex } from "../../base/core/random.js";
 import type { StandardSchema } from "../../base/values/standard-schema.js";
 import type { Subscription } from "../../topics/subscription.js";
+import { PublisherOrder, type SubscriptionOrder } from "../checkers/message-order.js";
 import { SubscriberAccount } from "../checkers/subscribers.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import { settle } from "../world/simulator.js";
@@ -32,8 +33,11 @@ interface Server {
 export class ChatRooms {
   readonly #context: WorkloadContext;
   readonly #servers = new Map<SimPeer, Server>();
+  readonly #order: SubscriptionOrder;
+  #talks = 0;
 
-  constructor(context: WorkloadContext) {
+  constructor(context: WorkloadContext, order: SubscriptionOrder) {
+    this.#order = order;
     this.#context = context;
   }
 
@@ -56,16 +60,22 @@ export class ChatRooms {
   }
 
   /**
-   * Sends a burst with headers. After a `flush`, each subscriber that got the first message must have all. At rest,
-   * which `onSent` marks, every subscriber must.
+   * Sends a burst with headers, partly to the other room. After a `flush`, each subscriber that got the first message
+   * must have all of that room. At rest, which `onSent` marks, every subscriber must.
    */
   async talk(process: SimPeer, onSent?: () => void): Promise<boolean> {
     const { random, violate, audienceOf } = this.#context;
     const { peer, address } = process;
     const room = peer.topic(ROOMS[randomIndex(ROOMS.length, random)] ?? "", { retain: false });
     const [audience, ids] = [audienceOf(process), [] as string[]];
-    const send = async (left: number) =>
-      ids.push(await room.send(Uint8Array.of(left), { headers: { left: String(left) } }));
+    const otherRoom = peer.topic(ROOMS.find((name) => name !== room.name) ?? "", { retain: false });
+    const talk = `talk-${++this.#talks}`;
+    const send = async (left: number): Promise<void> => {
+      const topic = left % 3 === 1 ? otherRoom : room;
+      const id = await topic.send(Uint8Array.of(left), { headers: { left: String(left), talk } });
+      if (topic === room) ids.push(id);
+    };
+    this.#order.subscribe(peer, talk);
     const { undelivered } = peer.stats().rejected;
     const isFlushed = await succeeds(async () => {
       await send(0);
@@ -160,18 +170,22 @@ export class ChatRooms {
   }
 
   async #read(
-    { address }: SimPeer,
+    { address, peer }: SimPeer,
     events: Subscription<Uint8Array>,
     accounts: ReadonlyMap<string, SubscriberAccount>,
     pause: () => Promise<void>,
   ): Promise<void> {
+    const order = new PublisherOrder();
     for await (const event of events) {
+      this.#order.onReceived(peer, event.headers?.["talk"] ?? "");
       const account = accounts.get(event.topic);
       const hasOtherHeaders =
         event.headers !== undefined && event.headers["left"] !== String(event.value?.[0]);
       const wrong =
         account === undefined ? "reads a room that it did not join" : account.onEvent(event);
-      const fault = hasOtherHeaders ? "was given the headers of another message" : wrong;
+      const fault = hasOtherHeaders
+        ? "was given the headers of another message"
+        : (wrong ?? order.onEvent(event));
       if (fault !== undefined)
         this.#context.violate("messages", `${address} ${fault} (${event.topic})`, {
           observer: address,

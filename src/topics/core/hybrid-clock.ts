@@ -10,6 +10,11 @@ export class HybridClock {
   /** Always even. */
   #latest = 0;
 
+  /** The highest time that the next {@link tick} can give. */
+  get maxNext(): number {
+    return this.#latest + 3;
+  }
+
   /** Moves the clock up to the time of day, in milliseconds since 2024. */
   advance(wallMs: number): void {
     this.#latest = Math.max(this.#latest, Math.floor(wallMs) * STEPS_PER_MS);

@@ -1,5 +1,6 @@
 // The subscribers of this peer: where each begins, which messages it gets, and when its positions expire.
 
+import type { LogBatch } from "./batch-groups.js";
 import type { HeldLog } from "./log-table.js";
 import type { PartsContext } from "./parts-context.js";
 import { type QueuedPosition, SubscriberQueue } from "./subscriber-queue.js";
@@ -90,6 +91,22 @@ export class LocalSubscribers {
     for (const reader of this.index.match(log.topic)) {
       for (const update of updates) reader.onUpdate(log, update, now);
     }
+  }
+
+  /** Delivers batches of one publisher, each of another topic. */
+  deliverGroup(batches: readonly LogBatch[], now: number): void {
+    if (this.#readers.size === 0) return;
+    const groups = new Map<SubscriberQueue, LogBatch[]>();
+    for (const each of batches) {
+      for (const reader of this.index.match(each.log.topic)) {
+        if (groups.get(reader)?.push(each) === undefined) groups.set(reader, [each]);
+      }
+    }
+    for (const [reader, group] of groups) reader.onGroup(group, now);
+  }
+
+  isReadByPattern(topic: string): boolean {
+    return this.index.match(topic).some(({ positions }) => positions.selector.isPattern);
   }
 
   /** Only the publisher had its latest messages without retention, so nobody can count those that are lost. */

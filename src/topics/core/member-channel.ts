@@ -23,7 +23,12 @@ interface Missed {
 
 /** What a channel carries beside checks. */
 export type DirectItem =
-  | { readonly type: "batch"; readonly log: LogId; readonly batch: Batch }
+  | {
+      readonly type: "batch";
+      readonly log: LogId;
+      readonly batch: Batch;
+      readonly isContinued: boolean;
+    }
   | { readonly type: "query"; readonly topic: string }
   | Missed;
 
@@ -174,6 +179,7 @@ export class MemberChannel {
       if (item.type === "query") queries.push(item.topic);
       else runs.push(runOf(item, now));
     }
+    this.#context.registry.sendAhead(linkId);
     this.#context.send(linkId, { type: "topic-direct", runs, queries });
     return bytes;
   }
@@ -229,5 +235,14 @@ export function runOf(item: Exclude<DirectItem, { type: "query" }>, now: number)
     };
   }
   const batch = { entries: item.batch, ageMs: Math.max(0, now - item.batch.publishedAtMs) };
-  return { topic, generation, first: item.batch.first, missed: 0, lostAgeMs: 0, batch };
+  const { isContinued } = item;
+  return {
+    topic,
+    generation,
+    first: item.batch.first,
+    missed: 0,
+    lostAgeMs: 0,
+    batch,
+    isContinued,
+  };
 }

@@ -3,12 +3,12 @@
 // Back-pressure goes by what the receivers of a message owe, so a slow member holds up only the topics that it reads.
 
 import { ONCE_SUPPLIED } from "../../mesh/core/confirmation.js";
+import type { LogBatch } from "./batch-groups.js";
 import type { HeldLog } from "./log-table.js";
 import type { DirectItem, MemberChannel } from "./member-channel.js";
 import { MemberChannels } from "./member-channels.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
 import type { PartsContext } from "./parts-context.js";
-import type { LogId } from "./topic-frames.js";
 import { CONFIRM_DELAY_MS, JOIN_MS, STALL_MS } from "./topic-timing.js";
 import { knowsBatches } from "./topics-context.js";
 
@@ -72,7 +72,7 @@ export class PublishQueue {
   readonly #unflushedLogs = new Set<HeldLog>();
   #roundAtMs = Number.POSITIVE_INFINITY;
   /** Messages without retention that wait until this peer knows the subscribers. */
-  readonly #held: { readonly log: LogId; readonly batch: Batch }[] = [];
+  readonly #held: LogBatch[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
   /** When messages began to wait for the join, and when that wait next needs a decision. */
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
@@ -138,9 +138,9 @@ export class PublishQueue {
   }
 
   /** Queues messages without retention for the members that subscribe to them. */
-  addDirect(log: LogId, batch: Batch, now: number): void {
-    if (this.#held.length > 0 || !this.#knowsSubscribers(now)) this.#held.push({ log, batch });
-    else this.#route(log, batch, now);
+  addDirect(batches: readonly LogBatch[], now: number): void {
+    if (this.#held.length === 0 && this.#knowsSubscribers(now)) this.#route(batches, now);
+    else for (const each of batches) this.#held.push(each);
     this.#scheduleRound(now);
   }
 
@@ -215,10 +215,18 @@ export class PublishQueue {
     this.#unroutedBytes -= heldBytesOf(batch);
   }
 
-  #route(log: LogId, batch: Batch, now: number): void {
-    this.#onRouted(batch);
-    for (const address of this.#context.remote.of(log.topic)) {
-      this.addFor(address, { type: "batch", log, batch }, now);
+  /** The batches stand in the order of their first messages. Those whose clocks overlap form a group. */
+  #route(batches: readonly LogBatch[], now: number): void {
+    const ends = new Map<string, { item: { isContinued: boolean }; clock: number }>();
+    for (const { log, batch } of batches) {
+      this.#onRouted(batch);
+      for (const address of this.#context.remote.of(log.topic)) {
+        const item = { type: "batch" as const, log, batch, isContinued: false };
+        const end = ends.get(address);
+        if (end !== undefined) end.item.isContinued = batch.clock < end.clock;
+        ends.set(address, { item, clock: Math.max(end?.clock ?? 0, batch.latestClock) });
+        this.addFor(address, item, now);
+      }
     }
   }
 
@@ -250,7 +258,7 @@ export class PublishQueue {
         : !isEmpty && this.#context.isJoining(now);
     if (isHeld) return this.#keepHeld(now);
     this.#hold = undefined;
-    for (const { log, batch } of this.#held.splice(0)) this.#route(log, batch, now);
+    if (this.#held.length > 0) this.#route(this.#held.splice(0), now);
     const { maxPublishQueueBytes } = this.#context.limits;
     const isLarge =
       this.#published.bytes - this.#inRounds.bytes >= ROUND_SHARE * maxPublishQueueBytes;

@@ -2,12 +2,12 @@
 // remembered for a while: if it was only cut off, it must learn how many messages it missed.
 
 import { setLatest } from "../../base/core/latest-entries.js";
+import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
 import { type Selector, SelectorIndex } from "./topic-patterns.js";
 import { HEAD_KEPT_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-const NAMES = "topics";
-const PATTERNS = "patterns";
+const { topics: NAMES, patterns: PATTERNS } = SUBSCRIPTION_TABLES;
 const NO_VALUE = new Uint8Array(0);
 /** Subscriptions of failed members that are remembered, all together. */
 const MAX_ABSENT = 262_144;
@@ -99,12 +99,10 @@ export class RemoteSubscribers {
       const isNew =
         this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
       if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
-      setLatest(
-        this.#generations,
-        owner,
-        this.generationOf(owner),
-        this.#context.limits.maxMembers,
-      );
+      const { registry, limits } = this.#context;
+      // A member stays new while only the subscriptions that it sent ahead are known.
+      if (registry.hasCopyOf(owner))
+        setLatest(this.#generations, owner, this.generationOf(owner), limits.maxMembers);
       this.#absent.delete(selector, owner);
       if (this.#arrival?.owner === owner && this.#arrival.atMs === now)
         this.#onArrived(owner, selector, now);

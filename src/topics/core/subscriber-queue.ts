@@ -1,6 +1,7 @@
 // One subscriber's queue: each message once and in its publisher's order, or a gap with the count of those that it
 // missed. The queue is bounded, and shares its batches with the logs and with other subscribers.
 
+import type { LogBatch } from "./batch-groups.js";
 import { type Cursor, Trail } from "./cursor-trail.js";
 import { type Batch, BatchReader, heldBytesOf } from "./message-batch.js";
 import type { LogId } from "./topic-frames.js";
@@ -37,6 +38,8 @@ export interface MessagesItem {
   readonly batch: Batch;
   readonly message: BatchReader;
   next: number;
+  /** Its messages alternate with those of other batches, so it stands in the queue once for each. */
+  isInterleaved: boolean;
 }
 
 /** What a reader takes. It is valid until the next call of `take`. */
@@ -126,10 +129,27 @@ export class SubscriberQueue {
   }
 
   onUpdate(log: LogId, update: LogUpdate, now: number): void {
-    if (!isLost(update)) this.#onBatch(log, update, now);
+    if (!isLost(update)) this.#add(this.#admit(log, update, now));
     else if (update.count > 0 || this.positions.of(log) !== undefined)
       this.#onLost(log, update, now);
     else this.#onUnreadLog(log, update, now);
+  }
+
+  /** Queues batches of one publisher, with their messages in the order of publishing. */
+  onGroup(batches: readonly LogBatch[], now: number): void {
+    const items = batches.flatMap(({ log, batch }) => this.#admit(log, batch, now) ?? []);
+    if (items.length <= 1) return this.#add(items[0]);
+    const turns: { readonly item: MessagesItem; readonly clock: number }[] = [];
+    for (const item of items) {
+      item.isInterleaved = true;
+      this.#bytes += bytesOf(item);
+      for (const message = new BatchReader(item.batch); message.advance(); ) {
+        if (message.sequence >= item.next) turns.push({ item, clock: message.clock });
+      }
+    }
+    for (const { item } of turns.sort((a, b) => a.clock - b.clock)) this.#items.push(item);
+    this.length += turns.length;
+    this.#onGrown();
   }
 
   /** Reports that a log may have messages beyond a position, and that nobody can count them. */
@@ -162,7 +182,7 @@ export class SubscriberQueue {
       item.next += 1;
     }
     this.#read.moveTo(item.log, item.next);
-    if (item.type === "gap" || countOf(item) === 0) this.#shift(item);
+    this.#advance(item);
     return item;
   }
 
@@ -176,12 +196,13 @@ export class SubscriberQueue {
     return undefined;
   }
 
-  #onBatch(log: LogId, batch: Batch, now: number): void {
+  /** Moves the position past a batch, and reports a gap before it. Returns what the reader should get of it. */
+  #admit(log: LogId, batch: Batch, now: number): MessagesItem | undefined {
     const { first, count, publishedAtMs } = batch;
     const known = this.positions.of(log);
     const next = Math.max(first, known?.next ?? first);
     const end = first + count;
-    if (next >= end) return;
+    if (next >= end) return undefined;
     const isOlder = publishedAtMs + (now - publishedAtMs) * CLOCK_ERROR < this.#start.sinceMs;
     const isFollowed = !isOlder || known?.isFollowed === true;
     if (isFollowed && known !== undefined && first > known.next) {
@@ -189,9 +210,9 @@ export class SubscriberQueue {
     }
     if (isFollowed && known === undefined) this.#begin(log, now);
     this.positions.moveTo({ log, next: end, atMs: now, isFollowed });
-    if (isFollowed)
-      this.#add({ type: "message", log, batch, message: new BatchReader(batch), next });
-    else this.#read.moveTo(log, end);
+    if (!isFollowed) return void this.#read.moveTo(log, end);
+    const message = new BatchReader(batch);
+    return { type: "message", log, batch, message, next, isInterleaved: false };
   }
 
   /** The position of a log that gave this reader nothing. All that was published while it listened is missed. */
@@ -249,13 +270,18 @@ export class SubscriberQueue {
     this.#items[this.#items.length - 1] = joined(last, gap);
   }
 
-  #add(item: ReaderItem): void {
+  #add(item: ReaderItem | undefined): void {
+    if (item === undefined) return;
     this.#items.push(item);
     this.#bytes += bytesOf(item);
     this.length += countOf(item);
+    this.#onGrown();
+  }
+
+  #onGrown(): void {
     const { maxQueuedMessages, maxQueuedBytes } = this.#limits;
     while (this.length > maxQueuedMessages) this.#dropOldest(this.length - maxQueuedMessages);
-    while (this.#bytes > maxQueuedBytes && this.#items[this.#front] !== item)
+    while (this.#bytes > maxQueuedBytes && this.#front < this.#items.length - 1)
       this.#dropOldest(Infinity);
     this.#onItem();
   }
@@ -264,10 +290,10 @@ export class SubscriberQueue {
   #dropOldest(most: number): void {
     const item = this.#items[this.#front];
     if (item === undefined) return;
-    const count = Math.min(most, countOf(item));
+    const count = item.type === "message" && item.isInterleaved ? 1 : Math.min(most, countOf(item));
     this.length -= count;
     if (item.type === "message") item.next += count;
-    if (item.type === "gap" || countOf(item) === 0) this.#shift(item);
+    this.#advance(item);
     const { log, next } = item;
     const { missed, countUnknown } =
       item.type === "gap" ? item : { missed: count, countUnknown: false };
@@ -286,8 +312,10 @@ export class SubscriberQueue {
     this.#dropped.set(key, { gap: joined(before.gap, gap), earlier });
   }
 
-  #shift(item: ReaderItem): void {
-    this.#bytes -= bytesOf(item);
+  /** Some of the oldest item was taken or dropped. */
+  #advance(item: ReaderItem): void {
+    if (item.type === "gap" || countOf(item) === 0) this.#bytes -= bytesOf(item);
+    else if (!item.isInterleaved) return;
     this.#items[this.#front++] = undefined;
     if (this.#front < 64 || 2 * this.#front < this.#items.length) return;
     this.#items = this.#items.slice(this.#front);

@@ -101,6 +101,8 @@ export interface DirectRun {
   readonly missed: number;
   readonly lostAgeMs: number;
   readonly batch: SentBatch | undefined;
+  /** Whether the next batch on the link belongs to the same group. */
+  readonly isContinued?: boolean | undefined;
   /** Of a position: the age of the log's first message, and its publisher if that may be another than the sender. */
   readonly bornAgeMs?: number | undefined;
   readonly origin?: string | undefined;

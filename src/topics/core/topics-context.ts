@@ -7,7 +7,10 @@ import type { Registry } from "../../registry/core/registry.js";
 
 /** The surroundings of a peer's topics. */
 export interface TopicsContext extends ServiceContext {
-  readonly registry: Pick<Registry, "set" | "delete" | "ownersOf" | "observe" | "confirm">;
+  readonly registry: Pick<
+    Registry,
+    "set" | "delete" | "ownersOf" | "observe" | "confirm" | "sendAhead" | "hasCopyOf"
+  >;
   readonly join: Pick<Join, "isLearning" | "mayBeFound">;
   /** Until when a peer without seeds expects to meet its cluster. */
   readonly aloneAtMs: number;

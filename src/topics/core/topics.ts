@@ -4,13 +4,20 @@ import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { MAX_CLOCK_ERROR_MS, MAX_GENERATION_LEAD_MS } from "../../base/core/own-record.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../../mesh/core/service.js";
+import { ArrivingGroups, type LogBatch } from "./batch-groups.js";
 import { DeliveryChecks } from "./delivery-checks.js";
 import { backdated, DirectPositions } from "./direct-positions.js";
 import { HybridClock } from "./hybrid-clock.js";
 import { LocalSubscribers, type ReadFrom } from "./local-subscribers.js";
 import { type HeldLog, LogTable } from "./log-table.js";
 import { positionOf } from "./member-channel.js";
-import { BatchWriter, batchOf, compacted, type MessageContent } from "./message-batch.js";
+import {
+  type Batch,
+  BatchWriter,
+  batchOf,
+  compacted,
+  type MessageContent,
+} from "./message-batch.js";
 import { type DirectLog, OwnLogs } from "./own-logs.js";
 import type { PartsContext } from "./parts-context.js";
 import { PublishQueue } from "./publish-queue.js";
@@ -21,7 +28,7 @@ import { isLost, type LogUpdate } from "./topic-log.js";
 import { TopicOverlay } from "./topic-overlay.js";
 import type { Selector } from "./topic-patterns.js";
 import { type SpreadContext, TopicSpread } from "./topic-spread.js";
-import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
+import { GROUP_BYTES, GROUP_MESSAGE_BYTES, JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 import { knowsBatches } from "./topics-context.js";
 
@@ -32,8 +39,8 @@ export interface MessageId {
 }
 
 /** Messages of the current turn that are not in their log yet. */
-interface Stage {
-  readonly target: HeldLog | DirectLog;
+interface Stage<Log = HeldLog | DirectLog> {
+  readonly target: Log;
   readonly writer: BatchWriter;
   head: number;
 }
@@ -51,10 +58,12 @@ export class Topics implements Service<TopicFrame> {
   readonly #spread: TopicSpread;
   readonly #overlay: TopicOverlay;
   readonly #checks: DeliveryChecks;
+  readonly #groups: ArrivingGroups;
   readonly #clock = new HybridClock();
   /** By topic: the stages of retained logs, and of those without retention. */
-  readonly #retainedStages = new Map<string, Stage>();
-  readonly #directStages = new Map<string, Stage>();
+  readonly #retainedStages = new Map<string, Stage<HeldLog>>();
+  readonly #directStages = new Map<string, Stage<DirectLog>>();
+  #directBytes = 0;
   #spareWriter: BatchWriter | undefined;
   #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
@@ -72,19 +81,22 @@ export class Topics implements Service<TopicFrame> {
     "topics-hash": this.#toOverlay,
     "topic-request": this.#toOverlay,
     "topic-prune": this.#toOverlay,
-    "topic-direct": this.#handler(({ address }, { runs, queries, farewell }, now) => {
+    "topic-direct": this.#handler(({ linkId, address }, { runs, queries, farewell }, now) => {
       for (const run of runs) {
         const origin = run.origin ?? address;
-        if (origin === address) this.#onDirect(origin, backdated(run), now);
+        if (origin === address) this.#onDirect(linkId, origin, backdated(run), now);
         // A leaving member has already told us the positions that it inherited.
-        else if (farewell === undefined) this.#onDirect(origin, run, now);
+        else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
+      this.#groups.endIfFull(linkId, now);
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
-    "topic-check": this.#handler(({ linkId, address }, frame, now) =>
-      this.#checks.onCheck(linkId, address, frame, now),
-    ),
+    "topic-check": this.#handler(({ linkId, address }, frame, now) => {
+      // A publisher that has given us up sends no more of its group.
+      this.#groups.end(linkId, now);
+      this.#checks.onCheck(linkId, address, frame, now);
+    }),
     "topic-confirm": this.#handler(({ address }, { id }, now) =>
       this.queue.onConfirm(address, id, now),
     ),
@@ -102,6 +114,7 @@ export class Topics implements Service<TopicFrame> {
     },
     "link-over": ({ link }, now) => {
       this.#overlay.onLinkOver(link.linkId, now);
+      this.#groups.drop(link.linkId);
       this.#checks.onLinkOver(link.linkId);
       this.queue.channels.wake(link.address);
     },
@@ -153,6 +166,12 @@ export class Topics implements Service<TopicFrame> {
     this.#spread = new TopicSpread(spreadContext, now);
     this.#overlay = new TopicOverlay(context, this.#spread);
     this.#checks = new DeliveryChecks(shared, this.#overlay);
+    this.#groups = new ArrivingGroups(context.limits, (batches, at) => {
+      for (const { batch } of batches)
+        this.#clock.see(batch.latestClock, context.membership.wallMs(at));
+      this.#local.deliverGroup(batches, at);
+      this.#scheduleSweep(at);
+    });
   }
 
   nextAtMs(): number {
@@ -178,15 +197,13 @@ export class Topics implements Service<TopicFrame> {
     retention: Retention | undefined,
     now: number,
   ): MessageId {
-    const stages = retention === undefined ? this.#directStages : this.#retainedStages;
-    const stage = stages.get(topic) ?? this.#openStage(stages, topic, retention === undefined, now);
-    const { target, writer } = stage;
-    const clock = this.#clock.tick(content.headers !== undefined);
-    if (!writer.fits(content, clock)) this.#commit(stage, now);
-    if (retention !== undefined) (target as HeldLog).log.retention = retention;
-    this.queue.reserve(writer.add(content, clock));
+    const stage =
+      retention === undefined
+        ? this.#directStage(topic, content, now)
+        : this.#retainedStage(topic, content, retention, now);
+    this.queue.reserve(stage.writer.add(content, this.#clock.tick(content.headers !== undefined)));
     stage.head += 1;
-    return { log: target.id, sequence: stage.head };
+    return { log: stage.target.id, sequence: stage.head };
   }
 
   /**
@@ -208,13 +225,8 @@ export class Topics implements Service<TopicFrame> {
   /** Moves the messages of this turn into their logs, and on to subscribers and links. */
   commit(now: number): void {
     if (this.#retainedStages.size + this.#directStages.size === 0) return;
-    for (const stages of [this.#retainedStages, this.#directStages]) {
-      for (const stage of stages.values()) {
-        this.#commit(stage, now);
-        this.#spareWriter = stage.writer;
-      }
-      stages.clear();
-    }
+    for (const stage of this.#retainedStages.values()) this.#commitRetained(stage, now);
+    this.#commitDirect(now);
     this.#spread.flush(now);
   }
 
@@ -254,34 +266,75 @@ export class Topics implements Service<TopicFrame> {
     };
   }
 
-  #openStage(stages: Map<string, Stage>, topic: string, isDirect: boolean, now: number): Stage {
-    const target = isDirect ? this.#own.direct(topic, now) : this.#own.retained(topic, now);
-    const head = "log" in target ? target.log.head : target.head;
-    const stage = { target, head, writer: this.#spareWriter ?? new BatchWriter() };
-    this.#spareWriter = undefined;
-    stages.set(topic, stage);
-    this.#clock.advance(this.#context.membership.wallMs(now));
-    // The pin also keeps an empty log from being evicted before the commit.
-    if ("log" in target) target.log.pinnedFrom ??= head + 1;
+  /** The stage that takes this message. */
+  #retainedStage(topic: string, content: MessageContent, retention: Retention, now: number): Stage {
+    let stage = this.#retainedStages.get(topic);
+    if (stage?.writer.fits(content, this.#clock.maxNext) !== true) {
+      if (stage !== undefined) this.#commitRetained(stage, now);
+      const held = this.#own.retained(topic, now);
+      // The pin also keeps an empty log from being evicted before the commit.
+      held.log.pinnedFrom ??= held.log.head + 1;
+      stage = this.#newStage(held, held.log.head, now);
+      this.#retainedStages.set(topic, stage);
+    }
+    stage.target.log.retention = retention;
     return stage;
   }
 
-  #commit({ target, writer, head }: Stage, now: number): void {
+  #directStage(topic: string, content: MessageContent, now: number): Stage {
+    const open = this.#directStages.get(topic);
+    const isFull =
+      this.#directBytes >= GROUP_BYTES || open?.writer.fits(content, this.#clock.maxNext) === false;
+    if (isFull) this.#commitDirect(now);
+    this.#directBytes +=
+      GROUP_MESSAGE_BYTES + content.payload.length + (content.headers?.length ?? 0);
+    if (open !== undefined && !isFull) return open;
+    const log = this.#own.direct(topic, now);
+    const stage = this.#newStage(log, log.head, now);
+    this.#directStages.set(topic, stage);
+    return stage;
+  }
+
+  #newStage<Log>(target: Log, head: number, now: number): Stage<Log> {
+    const writer = this.#spareWriter ?? new BatchWriter();
+    this.#spareWriter = undefined;
+    this.#clock.advance(this.#context.membership.wallMs(now));
+    return { target, head, writer };
+  }
+
+  #closeStage({ writer, head }: Stage, now: number): Batch {
     const first = head - writer.count + 1;
-    const batch = batchOf(writer.take(), first, now, now);
-    if ("log" in target) {
-      const { byteLength } = target.log;
-      this.#overlay.activate(now);
-      target.log.add(batch);
-      this.queue.addRetained(target, batch, now);
-      this.table.onChanged(target, byteLength, now);
-      this.#spread.spread(target, first - 1, now);
-    } else {
-      target.head = head;
-      this.queue.addDirect(target.id, batch, now);
-    }
+    this.#spareWriter = writer;
+    return batchOf(writer.take(), first, now, now);
+  }
+
+  #commitRetained(stage: Stage<HeldLog>, now: number): void {
+    const { target } = stage;
+    const { byteLength } = target.log;
+    const batch = this.#closeStage(stage, now);
+    this.#retainedStages.delete(target.id.topic);
+    this.#overlay.activate(now);
+    target.log.add(batch);
+    this.queue.addRetained(target, batch, now);
+    this.table.onChanged(target, byteLength, now);
+    this.#spread.spread(target, batch.first - 1, now);
     this.#local.deliver(target.id, [batch], now);
-    if (!("log" in target) || this.#local.size > 0) this.#scheduleSweep(now);
+    if (this.#local.size > 0) this.#scheduleSweep(now);
+  }
+
+  /** Commits all topics together, so that no message overtakes one of another topic. */
+  #commitDirect(now: number): void {
+    if (this.#directStages.size === 0) return;
+    const batches: LogBatch[] = [];
+    for (const stage of this.#directStages.values()) {
+      stage.target.head = stage.head;
+      batches.push({ log: stage.target.id, batch: this.#closeStage(stage, now) });
+    }
+    this.#directStages.clear();
+    this.#directBytes = 0;
+    this.queue.addDirect(batches, now);
+    this.#local.deliverGroup(batches, now);
+    this.#scheduleSweep(now);
   }
 
   #deliver(id: LogId, updates: readonly LogUpdate[], now: number): void {
@@ -294,8 +347,18 @@ export class Topics implements Service<TopicFrame> {
   }
 
   #onDirect(
+    linkId: number,
     origin: string,
-    { topic, generation, first, missed, lostAgeMs, bornAgeMs, batch }: DirectRun,
+    {
+      topic,
+      generation,
+      first,
+      missed,
+      lostAgeMs,
+      bornAgeMs,
+      batch,
+      isContinued = false,
+    }: DirectRun,
     now: number,
   ): void {
     if (generation > this.#latestGeneration(origin, now))
@@ -310,7 +373,11 @@ export class Topics implements Service<TopicFrame> {
             bornAtMs: bornAgeMs === undefined ? undefined : now - bornAgeMs,
           }
         : compacted(batchOf(batch.entries, first, now - batch.ageMs, now));
-    this.#deliver(id, [update], now);
+    const isInGroup = !isLost(update) && (isContinued || this.#groups.has(linkId));
+    const isHeld = isInGroup && this.#local.isReadByPattern(topic);
+    if (isHeld) this.#groups.add(linkId, { log: id, batch: update });
+    if (!isContinued) this.#groups.end(linkId, now);
+    if (!isHeld) this.#deliver(id, [update], now);
   }
 
   #query({ topic, origin }: LogId, now: number): void {

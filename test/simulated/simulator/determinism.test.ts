@@ -103,9 +103,9 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     expect(hashes).toMatchInlineSnapshot(`
       [
         "4985a831d8a61689 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
-        "64a2343afa9ba8d1 after 1242 steps, suspicion: a join of 30 through one seed",
-        "6ef91302b0d42c27 after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
-        "c74fd88021df7b14 after 14819 steps, suspicion: troubled processes among originals",
+        "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
+        "4b62ea8873f04a6c after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
+        "3b469268b409145f after 14819 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "2c25b311ff0cf48a after 13574 steps, suspicion: seed 1",
-        "8c66f57b988e0c16 after 4049 steps, suspicion: seed 2",
-        "72ab63defbcea6a6 after 10744 steps, suspicion: seed 3",
-        "fa5094bd918c401d after 115204 steps, suspicion: seed 17",
-        "d4ecab3ebe64e275 after 36562 steps, suspicion: seed 119",
-        "6ccb6d3c99ae97d8 after 13775 steps, suspicion: seed 4000000000",
+        "961ffabc6c8c7ffc after 13588 steps, suspicion: seed 1",
+        "716bc4269888e714 after 4049 steps, suspicion: seed 2",
+        "81b87d6fcb67750e after 10743 steps, suspicion: seed 3",
+        "ee2bd8fb36cf2b4d after 124904 steps, suspicion: seed 17",
+        "6b06bd4dcca2bad5 after 35789 steps, suspicion: seed 119",
+        "664144ab4b7ab93f after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

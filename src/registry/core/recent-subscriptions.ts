@@ -1,0 +1,211 @@
+// Keeps a message or request from overtaking its sender's subscriptions. Replication takes the overlay and its own
+// time, so recent subscriptions also go ahead of such a frame, once on each link. A relay passes on those of the asker.
+//
+// Invariant: the index shows our copy of a member's entries, and on top of it the subscriptions that came ahead and
+// that the copy has not reached. They never enter the copy, so replication and confirmations do not depend on them.
+
+import { CAPABILITIES } from "../../base/core/capabilities.js";
+import type { ReadyLink } from "../../membership/core/links/link-details.js";
+import { pageAt } from "../../mesh/core/transfer-window.js";
+import { latestOf, type OwnerEntries } from "./owner-entries.js";
+import type { RegistryContext } from "./registry-context.js";
+import { type AheadFrame, type Change, type Head, PAGE_BYTES, sizeOf } from "./registry-frames.js";
+import type { RegistryIndex } from "./registry-index.js";
+
+/** The tables of subscriptions: those to topics, and those of `gossip/pubsub`. */
+export const SUBSCRIPTION_TABLES = {
+  topics: "topics",
+  patterns: "patterns",
+  channels: "channels",
+  globs: "globs",
+} as const;
+
+const TABLES = new Set<string>(Object.values(SUBSCRIPTION_TABLES));
+/** A subscription is recent until the second sweep after it. */
+const SWEEP_PERIOD_MS = 30_000;
+/** The latest subscriptions that are kept of one member, by `sizeOf`. They are trimmed at a quarter more. */
+const KEPT_BYTES = 1_024 * 1_024;
+const MAX_BYTES_OF_ALL = 64 * KEPT_BYTES;
+
+interface Entry {
+  readonly change: Change;
+  /** The owner's sequence number from which a copy has it. */
+  readonly seq: number;
+  readonly round: number;
+  isSwept: boolean;
+}
+
+/** The recent subscriptions of one member. */
+interface Recent {
+  readonly owner: string;
+  readonly generation: number;
+  /** Oldest first. */
+  readonly entries: Entry[];
+  /** Those that our copy has not reached. */
+  readonly pending: Set<Entry>;
+  readonly sentRounds: WeakMap<ReadyLink, number>;
+  /** The owner's count of its subscriptions, as far as they have arrived. */
+  round: number;
+  byteLength: number;
+  wasListed: boolean;
+}
+
+interface RecentParts {
+  readonly context: RegistryContext;
+  readonly copies: ReadonlyMap<string, OwnerEntries>;
+  readonly index: RegistryIndex;
+  hasReached(head: Head): boolean;
+}
+
+/** The recent subscriptions of this peer, and of the members that have sent theirs ahead. */
+export class RecentSubscriptions {
+  nextAtMs = Number.POSITIVE_INFINITY;
+  readonly #parts: RecentParts;
+  readonly #byOwner = new Map<string, Recent>();
+  #ownRound = 0;
+  #byteLength = 0;
+
+  constructor(parts: RecentParts) {
+    this.#parts = parts;
+  }
+
+  /** A change of our own, which will be committed as `seq`. */
+  onWritten(change: Change, seq: number, now: number): void {
+    if (!isSubscription(change)) return;
+    const { address, generation } = this.#parts.context;
+    const recent = this.#open({ owner: address, generation: generation(), seq }, now);
+    recent.round = ++this.#ownRound;
+    this.#add(recent, { change, seq, round: recent.round, isSwept: false });
+    this.#trim(recent, now);
+  }
+
+  /** Sends those of an owner's recent subscriptions that still exist, and that the link has not carried. */
+  send(link: ReadyLink, owner: string): void {
+    const recent = this.#byOwner.get(owner);
+    if (recent === undefined || (link.capabilities & CAPABILITIES.topicOrder) === 0) return;
+    const { context, index } = this.#parts;
+    const { generation, entries, round, sentRounds } = recent;
+    const sentRound = sentRounds.get(link) ?? 0;
+    if (sentRound >= round) return;
+    sentRounds.set(link, round);
+    const unsent = entries.slice(entries.findLastIndex((entry) => entry.round <= sentRound) + 1);
+    const all = latestOf(unsent.map(({ change }) => change)).filter(({ table, key }) =>
+      index.ownersOf(table, key).has(owner),
+    );
+    const head = { owner, generation, seq: unsent.at(-1)?.seq ?? 0 };
+    for (let offset = 0; offset < all.length; ) {
+      const changes = pageAt(all, offset, PAGE_BYTES, sizeOf);
+      offset += changes.length;
+      const hasMore = offset < all.length;
+      context.send(link.linkId, { type: "registry-ahead", head, round, changes, hasMore });
+    }
+  }
+
+  onAhead({ head, round, changes, hasMore }: AheadFrame, now: number): void {
+    const { context, index, hasReached } = this.#parts;
+    const isFull = this.#byteLength > MAX_BYTES_OF_ALL || this.#byOwner.size > context.maxMembers;
+    // Replication brings them anyway.
+    if (isFull || head.owner === context.address) return;
+    const recent = this.#open(head, now);
+    if (round <= recent.round) return;
+    if (!hasMore) recent.round = round;
+    const subscriptions = changes.filter(isSubscription);
+    const isPending = !hasReached(head);
+    for (const { table, key, value } of subscriptions) {
+      const entry = { change: { table, key, value }, seq: head.seq, round, isSwept: false };
+      this.#add(recent, entry);
+      if (isPending) recent.pending.add(entry);
+    }
+    if (isPending) index.apply(head.owner, subscriptions, now);
+    this.#trim(recent, now);
+  }
+
+  /** Takes the changes of our copy of a member's entries to the index. */
+  onCopyChanged(owner: string, changes: readonly Change[], now: number): void {
+    const { index, hasReached } = this.#parts;
+    const recent = this.#byOwner.get(owner);
+    if (recent === undefined || recent.pending.size === 0) return index.apply(owner, changes, now);
+    const { generation, pending } = recent;
+    const reached = [...pending].filter(({ seq }) => hasReached({ owner, generation, seq }));
+    this.#settle(recent, reached, changes, now);
+  }
+
+  /** A member's subscriptions may arrive before its record, but do not outlast it. */
+  onMembersChanged(now: number): void {
+    for (const recent of this.#byOwner.values()) {
+      if (this.#isListed(recent)) recent.wasListed = true;
+      else if (recent.wasListed) this.#dropOldest(recent, Infinity, now);
+    }
+  }
+
+  onTimeout(now: number): void {
+    if (now < this.nextAtMs) return;
+    for (const recent of this.#byOwner.values()) {
+      this.#dropOldest(recent, recent.entries.findLastIndex(({ isSwept }) => isSwept) + 1, now);
+      for (const entry of recent.entries) entry.isSwept = true;
+    }
+    this.nextAtMs = this.#byOwner.size > 0 ? now + SWEEP_PERIOD_MS : Number.POSITIVE_INFINITY;
+  }
+
+  #open(head: Head, now: number): Recent {
+    const { owner, generation } = head;
+    const known = this.#byOwner.get(owner);
+    if (known?.generation === generation) return known;
+    if (known !== undefined) this.#dropOldest(known, Infinity, now);
+    const recent: Recent = {
+      owner,
+      generation,
+      entries: [],
+      pending: new Set(),
+      sentRounds: new WeakMap(),
+      round: 0,
+      byteLength: 0,
+      wasListed: this.#isListed(head),
+    };
+    this.#byOwner.set(owner, recent);
+    this.nextAtMs = Math.min(this.nextAtMs, now + SWEEP_PERIOD_MS);
+    return recent;
+  }
+
+  #add(recent: Recent, entry: Entry): void {
+    recent.entries.push(entry);
+    recent.byteLength += sizeOf(entry.change);
+    this.#byteLength += sizeOf(entry.change);
+  }
+
+  #trim(recent: Recent, now: number): void {
+    const excessBytes = recent.byteLength - KEPT_BYTES;
+    if (excessBytes < KEPT_BYTES / 4) return;
+    const oldest = pageAt(recent.entries, 0, excessBytes, ({ change }) => sizeOf(change));
+    this.#dropOldest(recent, oldest.length, now);
+  }
+
+  #dropOldest(recent: Recent, count: number, now: number): void {
+    const dropped = recent.entries.splice(0, count);
+    const bytes = dropped.reduce((sum, { change }) => sum + sizeOf(change), 0);
+    recent.byteLength -= bytes;
+    this.#byteLength -= bytes;
+    if (recent.entries.length === 0) this.#byOwner.delete(recent.owner);
+    const ended = dropped.filter((entry) => recent.pending.has(entry));
+    if (ended.length > 0) this.#settle(recent, ended, [], now);
+  }
+
+  /** From now on the copy decides about the `ended` entries. Its `changes` must not undo the other pending ones. */
+  #settle(recent: Recent, ended: readonly Entry[], changes: readonly Change[], now: number): void {
+    const { copies, index } = this.#parts;
+    const { owner, pending } = recent;
+    const copy = copies.get(owner);
+    for (const entry of ended) pending.delete(entry);
+    const copied = ended.map(({ change }) => ({ ...change, value: copy?.get(change) }));
+    const ahead = Array.from(pending, ({ change }) => change);
+    index.apply(owner, latestOf([...changes, ...copied, ...ahead]), now);
+  }
+
+  #isListed({ owner, generation }: Omit<Head, "seq">): boolean {
+    return this.#parts.context.members.generations.get(owner) === generation;
+  }
+}
+
+function isSubscription({ table, value }: Change): boolean {
+  return value !== undefined && TABLES.has(table);
+}

@@ -1,0 +1,107 @@
+// The two orders of topics without retention.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { CAPABILITIES, OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
+import { json } from "../../src/index.js";
+import { Simulator } from "../../src/simulator/index.js";
+import { MessagesNet } from "../support/messages-net.js";
+
+const codec = json();
+const topic = ({ peer }, name) => peer.topic(name, { retain: false, codec });
+
+function read({ peer }, pattern, onValue = (_value) => {}) {
+  const got = [];
+  void (async () => {
+    for await (const { value, missed } of peer.subscribe(pattern, { codec })) {
+      got.push(value ?? `gap of ${missed}`);
+      onValue(value);
+    }
+  })();
+  return got;
+}
+
+/** Two peers read all rooms, and the first publishes the numbers up to `count` on 50 of them in one turn. */
+async function burst(count, limits) {
+  const network = { bytesPerMs: 1_000 };
+  const sim = new Simulator({
+    seed: 1,
+    peers: 2,
+    start: "converged",
+    network,
+    options: { limits },
+  });
+  const got = sim.peers.map((each) => read(each, "room.*"));
+  await sim.runForAsync(6_000);
+  const sent = Array.from({ length: count }, (_, index) => index);
+  for (const index of sent) topic(sim.peer(0), `room.${index % 50}`).publish(index);
+  return { sim, got, sent };
+}
+
+test("a pattern gets a burst in order across topics, also if the link breaks in its middle", async () => {
+  // With a batch for each message, the burst would not fit this queue.
+  const { sim, got, sent } = await burst(20_000, { maxPublishQueueBytes: 1_048_576 });
+  await sim.runForAsync(100);
+  sim.resetConnections(sim.peer(0));
+  await sim.runForAsync(3_000);
+  // The readers need more promises than the simulator settles.
+  await nextTurn();
+  expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
+});
+
+test("a pattern whose queue overflows keeps the latest messages in order", async () => {
+  const { sim, got, sent } = await burst(120, { maxQueuedMessages: 20 });
+  await sim.runForAsync(100);
+  expect(got[1]).toEqual([...Array(50).fill("gap of 2"), ...sent.slice(100)]);
+});
+
+test("neither a message nor a relayed question overtakes its sender's subscription", async () => {
+  const sim = new Simulator({ seed: 1, peers: 24, start: "converged" });
+  const [asker, ...others] = sim.peers;
+  for (const other of others) {
+    const reply = (name) => topic(other, name).publish(1);
+    other.peer.handle("question", { codec }, reply);
+    read(other, "question", reply);
+  }
+  await sim.runForAsync(6_000);
+  const got = [read(asker, "asked")];
+  void asker.peer.ask("question", "asked", { codec }).next();
+  await sim.runForAsync(500);
+  got.push(read(asker, "published"));
+  topic(asker, "question").publish("published");
+  await sim.runForAsync(500);
+  expect(got.map(({ length }) => length)).toEqual([23, 23]);
+});
+
+test("a subscription that came ahead survives older changes, and yields to later ones", () => {
+  const net = new MessagesNet(2);
+  const [{ address: owner, generation }, { core }] = net.nodes;
+  const deliver = (type, seq, value, key = "a") => {
+    const changes = [{ table: "topics", key, value }];
+    const page = { from: seq - 1, round: seq, offset: 0, hasMore: false };
+    net.deliver(0, 1, { type, head: { owner, generation, seq }, changes, ...page });
+    return core.registry.keys("topics");
+  };
+  deliver("registry-changes", 1, "");
+  deliver("registry-ahead", 3, "");
+  expect(deliver("registry-changes", 2, undefined)).toEqual(["a"]);
+  expect(deliver("registry-changes", 3, "", "b")).toEqual(["b"]);
+  expect(deliver("registry-ahead", 9, "")).toEqual(["a", "b"]);
+  net.cut(0, 1);
+  net.run(61_000);
+  expect(core.registry.keys("topics")).toEqual(["b"]);
+});
+
+test.each([
+  [1, "a current member", OWN_CAPABILITIES],
+  [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
+])("a subscription goes ahead %i times to %s", (count, _, capabilities) => {
+  const net = new MessagesNet(1);
+  net.link(0, net.add(), capabilities);
+  net.subscribe(0);
+  const [{ core, pipes }] = net.nodes;
+  core.registry.sendAhead(pipes.get(1).linkId);
+  core.registry.sendAhead(pipes.get(1).linkId);
+  net.run(10);
+  expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(count);
+});
