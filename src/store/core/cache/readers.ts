@@ -8,19 +8,20 @@ import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { UnannouncedTimeouts } from "../compat/short-timeouts.js";
 import { shardOf } from "../model/store-frames.js";
+import { Lateness } from "./lateness.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
 /** Beyond this many grants of one shard, the older half is revoked. */
 const MAX_GRANTS = 4_096;
 /** A reader without a lease is told of revocations only before its next one, or once this many have gathered. */
 const MAX_UNSENT = 1_024;
-/** A reader that has made a write wait gets no lease for this long. */
-const LATE_MS = 10_000;
+/** A reader is late for each whole tick in which it owes an answer. So a stall of this process counts as one at most. */
+const TICK_MS = 5;
 
 interface Reader {
   readonly channel: Channel;
   leaseEndsAtMs: number;
-  lateUntilMs: number;
+  readonly lateness: Lateness;
   /** The revoked hashes that it has not been sent. */
   unsent: number[];
   /** Those of them for which calls wait. */
@@ -31,8 +32,8 @@ interface Revocation {
   readonly id: number;
   readonly reader: Reader;
   readonly hashes: number[];
-  readonly madeAtMs: number;
   readonly endsAtMs: number;
+  hasSeenTick: boolean;
 }
 
 interface ShardGrants {
@@ -141,19 +142,24 @@ export class Readers {
 
   #onTimeout(now: number): void {
     this.flush();
+    const late = new Set<Reader>();
     for (const revocation of this.#revocations.values()) {
-      const { reader, endsAtMs } = revocation;
-      if (now < endsAtMs) this.#context.timers.setIfEarlier("revocation", endsAtMs);
+      if (revocation.hasSeenTick) late.add(revocation.reader);
+      revocation.hasSeenTick = true;
+      if (now < revocation.endsAtMs) this.#scheduleTick(revocation, now);
       else this.#end(revocation);
-      if (now >= endsAtMs && now - revocation.madeAtMs > LEASE_WAIT_MS / 3)
-        reader.lateUntilMs = now + LATE_MS;
     }
+    for (const { lateness } of late) lateness.add(TICK_MS, now);
   }
 
-  #mayCache({ lateUntilMs }: Reader, now: number): boolean {
+  #scheduleTick({ endsAtMs }: Revocation, now: number): void {
+    this.#context.timers.setIfEarlier("revocation", Math.min(endsAtMs, now + TICK_MS));
+  }
+
+  #mayCache({ lateness }: Reader, now: number): boolean {
     const hasShortTimeout =
       this.timeouts.hasShortOne(now) || this.#context.directory.hasShortTimeout;
-    return now >= lateUntilMs && !hasShortTimeout;
+    return !lateness.isBarred(now) && !hasShortTimeout;
   }
 
   #grantsOf(hash: number): ShardGrants | undefined {
@@ -161,11 +167,10 @@ export class Readers {
   }
 
   #readerOf(channel: Channel): Reader {
-    const never = Number.NEGATIVE_INFINITY;
     const reader = this.#readers.get(channel) ?? {
       channel,
-      leaseEndsAtMs: never,
-      lateUntilMs: never,
+      leaseEndsAtMs: Number.NEGATIVE_INFINITY,
+      lateness: new Lateness(),
       unsent: [],
       open: undefined,
     };
@@ -191,10 +196,10 @@ export class Readers {
   #begin(reader: Reader, now: number): Revocation {
     this.#lastId += 1;
     const endsAtMs = reader.leaseEndsAtMs;
-    const revocation = { id: this.#lastId, reader, hashes: [], madeAtMs: now, endsAtMs };
+    const revocation = { id: this.#lastId, reader, hashes: [], endsAtMs, hasSeenTick: false };
     this.#revocations.set(revocation.id, revocation);
     this.#due.push(reader);
-    this.#context.timers.setIfEarlier("revocation", endsAtMs);
+    this.#scheduleTick(revocation, now);
     return revocation;
   }
 

@@ -1,0 +1,31 @@
+// Decides when a reader has made writes wait for so long that it must do without its near cache.
+
+import { backoffMs } from "../../../base/core/random.js";
+
+/** A reader may be late for this share of the time, and for `spareMs` beyond that. */
+const ALLOWED = { share: 0.01, spareMs: 150 };
+/** The time without a lease doubles with each relapse, because each new try delays writes again. */
+const BARRED = { baseMs: 10_000, maxMs: 40_000 };
+
+/** The delays that one reader has caused at one holder. */
+export class Lateness {
+  #lateMs = 0;
+  #countedAtMs = Number.NEGATIVE_INFINITY;
+  #barredUntilMs = Number.NEGATIVE_INFINITY;
+  #barCount = 0;
+
+  isBarred(now: number): boolean {
+    return now < this.#barredUntilMs;
+  }
+
+  add(lateMs: number, now: number): void {
+    if (this.isBarred(now)) return;
+    const forgivenMs = ALLOWED.share * (now - this.#countedAtMs);
+    this.#lateMs = Math.max(0, this.#lateMs - forgivenMs) + lateMs;
+    this.#countedAtMs = now;
+    if (this.#lateMs <= ALLOWED.spareMs) return;
+    const isRelapse = now < this.#barredUntilMs + BARRED.maxMs;
+    this.#barCount = isRelapse ? this.#barCount + 1 : 1;
+    this.#barredUntilMs = now + backoffMs(this.#barCount, BARRED);
+  }
+}
