@@ -29,6 +29,7 @@ import {
 } from "./core/cluster/store-directory.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
+import { CrashedHolders } from "./crashed-holders.js";
 import { MoveReports } from "./move-reports.js";
 import type { StoreOptions } from "./store.js";
 import { Store } from "./store.js";
@@ -102,10 +103,12 @@ export class PeerStores implements Feature, Service<StoreFrame> {
   readonly facts: ServiceFacts = {
     "link-ready": ({ link }) => {
       this.#context.blockedMembers.onLinkReady(link);
+      this.#context.crashedHolders.onLinkReady(link.address);
       this.#onLinkChanged(link);
     },
     "link-room": ({ link }) => this.#onLinkChanged(link),
-    "link-over": ({ link }) => {
+    "link-over": ({ link }, now) => {
+      this.#context.crashedHolders.onLinkOver(link.address, this.#maySucceed(link.address), now);
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
@@ -138,6 +141,9 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       oldestCallAtMs: () => this.#oldestCallAtMs,
       awaitedSince: (atMs) => this.#awaitedSince(atMs),
     });
+    const crashedHolders = new CrashedHolders(context, (address) => {
+      for (const { core } of this.members.values()) core.holder?.succession.onCrashed(address);
+    });
     const hasUrgentMove = (): boolean =>
       [...this.members.values()].some((member) => member.hasUrgentMove);
     const exclusionIn = ({ candidates }: StoreDirectory): Exclusion =>
@@ -152,6 +158,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       service: this,
       guard,
       blockedMembers,
+      crashedHolders,
       hasUrgentMove,
       exclusionIn,
     };
@@ -277,6 +284,13 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const { awaited } = this.#context.registry.core;
     const holders = [...this.members.values()].flatMap(({ core }) => core.calls.awaitedSince(atMs));
     return awaited.length === 1 ? [...holders, ...awaited] : holders;
+  }
+
+  /** Whether this peer has copies of a store that the member holds. */
+  #maySucceed(address: string): boolean {
+    return [...this.members.values()].some(
+      ({ core, directory }) => core.copies.all.size > 0 && directory.candidates.has(address),
+    );
   }
 
   #onBlockedChanged(): void {

@@ -82,6 +82,7 @@ export class StoreMember implements StoreState {
       wallClockMs: environment.wallClockMs,
       wake: () => mesh.run(() => {}, context.service),
       confirm: (onDone, now) => (this.#host as ShardHost).confirm(onDone, now),
+      checkCrash: (address, now) => context.crashedHolders.check(address, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
         this.core.handoff !== undefined || this.#host?.isPaused(shard, now) !== false,

@@ -10,6 +10,7 @@ import type { BlockedMembers } from "./core/cluster/blocked-members.js";
 import type { Exclusion } from "./core/cluster/exclusion.js";
 import type { StoreDirectory } from "./core/cluster/store-directory.js";
 import type { MemoryGuard } from "./core/memory/memory-guard.js";
+import type { CrashedHolders } from "./crashed-holders.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
 /** Bounds what other members can make this one keep, watch, or look for on its disk. */
@@ -35,6 +36,7 @@ export interface MemberContext extends StoresContext {
   readonly service: AnyService;
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;
+  readonly crashedHolders: CrashedHolders;
   hasUrgentMove(): boolean;
   exclusionIn(directory: StoreDirectory): Exclusion;
 }

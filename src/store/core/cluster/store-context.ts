@@ -41,6 +41,8 @@ export interface StoreHost {
   isStalled(now: number): boolean;
   /** Calls back once all members that are not excluded have this member's claims. Returns a way to cancel. */
   confirm(onDone: (now: number) => void, now: number): () => void;
+  /** Returns true if a failed member's process is known to have ended. Otherwise it begins to find that out. */
+  checkCrash(address: string, now: number): boolean;
   /** Unlike `now`, it goes on while the machine sleeps. */
   wallClockMs(): number;
   /** Asks for an update, from outside a step. */

@@ -47,7 +47,7 @@ export class Holder implements Waiter {
   readonly losses: Losses;
   readonly targets: ShardTargets;
   readonly mover: Mover;
-  readonly #succession: Succession;
+  readonly succession: Succession;
   readonly #jobsParts: JobsParts;
   readonly #context: StoreContext;
   readonly #copies: LocalCopies;
@@ -65,7 +65,7 @@ export class Holder implements Waiter {
     this.#context = context;
     this.#copies = copies;
     this.readers = new Readers(context, (shard) => this.#resumed.add(shard));
-    this.#succession = new Succession(context, (shard) => this.#resumed.add(shard));
+    this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
     this.eviction = new Eviction(context, this.readers);
     this.budget = new MemoryBudget(context, this.#open, this.eviction);
     this.callBudget = new CallBudget(context.guard);
@@ -101,7 +101,7 @@ export class Holder implements Waiter {
     this.targets.onShardChanged(shard);
     if (held !== undefined) this.mover.onOwnShardChanged();
     else this.mover.planning.onNews();
-    this.#succession.onClaimChanged(shard);
+    this.succession.onClaimChanged(shard, now);
     this.readers.revokeShard(shard, now);
     if (held !== undefined && (claim?.state !== "open" || claim.id !== held.claimId)) {
       this.#close(shard, held, now);
@@ -174,7 +174,7 @@ export class Holder implements Waiter {
     const { directory, mesh, isStalled } = this.#context;
     const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
     const allowsCache = isInformed && this.readers.renew(channel, now);
-    const allowsOwn = isInformed && !this.#succession.isReplaced(channel.address);
+    const allowsOwn = isInformed && !this.succession.mayBeReplaced(channel.address);
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
 
@@ -289,7 +289,7 @@ export class Holder implements Waiter {
     held.replicas = new ShardReplicas(parts, now);
     copy.setHeld(true);
     this.eviction.onKeysAdded(held);
-    this.#succession.onOpened(shard, now);
+    this.succession.onOpened(shard, now);
     this.targets.setArriving(shard, true);
     this.#held.set(shard, held);
     this.#open.set(shard, held);
@@ -310,7 +310,7 @@ export class Holder implements Waiter {
   #waitReason({ copy: { shard }, replicas }: HeldShard, now: number): WaitReason | undefined {
     if (replicas === undefined) return "holder";
     if (!replicas.isServing) return replicas.waitReason;
-    const mayHaveRival = this.#succession.isWaiting(shard) || this.#context.isPaused(shard, now);
+    const mayHaveRival = this.succession.isWaiting(shard) || this.#context.isPaused(shard, now);
     return mayHaveRival ? "lease" : undefined;
   }
 
