@@ -11,7 +11,7 @@ import { Simulator } from "../../src/simulator/index.js";
 import { MAX_TIMEOUT_MS } from "../../src/store/core/copy/receipts.js";
 import { pagesIn } from "../../src/store/disk/store-file.js";
 import { settle } from "../simulated/support/settle.js";
-import { limitMemory } from "../simulated/support/stores.js";
+import { limitMemory } from "../support/limited-memory.js";
 import { encodeMessage } from "../support/mesh-core.js";
 import { damaged, drawnDamage } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "./fuzz-run.js";

@@ -1,7 +1,8 @@
 // What stores do when `maxBytes`, the heap or the container runs short.
 
 import { describe, expect, test } from "vitest";
-import { cluster, limitMemory, range, SHARDS } from "./support/stores.js";
+import { limitMemory } from "../support/limited-memory.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 const MIB = 2 ** 20;
 const PAGE = "x".repeat(100_000);

@@ -1,7 +1,8 @@
 // Where the copies of a running store go, and when.
 
 import { expect, test } from "vitest";
-import { cluster, limitMemory, range, SHARDS } from "./support/stores.js";
+import { limitMemory } from "../support/limited-memory.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 const MIB = 2 ** 20;
 const memberOf = ({ peer }) => peer.runtime.features.stores.members.get("s");

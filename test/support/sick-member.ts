@@ -1,0 +1,144 @@
+// Makes one of five simulated members sick, and times the store calls of the other four.
+
+import { type SimPeer, Simulator } from "../../src/simulator/index.js";
+import { forkRandom } from "../../src/simulator/world/random.js";
+import type { Store } from "../../src/store/store.js";
+import { limitMemory } from "./limited-memory.js";
+
+const SETTLING_MS = 10_000;
+const KEYS = 200;
+const PAGE = "x".repeat(50_000);
+const VALUE = "x".repeat(500);
+
+interface Patient {
+  readonly sim: Simulator;
+  readonly sick: SimPeer;
+  readonly store: Store;
+  readonly disk: { appendMs: number };
+}
+
+interface Sickness {
+  readonly hold?: boolean;
+  /** The memory guard leaves small stores alone. */
+  readonly leastPages?: number;
+  begin(patient: Patient): unknown;
+}
+
+export const SICKNESSES: Record<string, Sickness> = {
+  "a crash": { begin: ({ sim, sick }) => sim.crash(sick) },
+  "a thread that is blocked for good": { begin: ({ sim, sick }) => sim.pause(sick) },
+  "a thread that works in slices of 100 ms": { begin: workInSlices(100) },
+  "the same thread, and `hold: false`": { hold: false, begin: workInSlices(100) },
+  "a thread that works in slices of 700 ms": { begin: workInSlices(700) },
+  "little memory": { leastPages: 160, begin: ({ sick }) => limitMemory(sick.peer, 16 * 2 ** 20) },
+  "a disk that syncs in 5 s": { begin: ({ sim, sick }) => sim.slowDisk(sick, 5_000) },
+  "a disk that writes in 50 ms": { begin: ({ disk }) => (disk.appendMs = 50) },
+  "a disk that writes in 150 ms": { begin: ({ disk }) => (disk.appendMs = 150) },
+  "a link of 1 Mbit/s": { begin: ({ sim, sick }) => sim.narrow(sick, 125) },
+  "a link of 64 kbit/s": { begin: ({ sim, sick }) => sim.narrow(sick, 8) },
+  "a link that loses 10 %": { begin: ({ sim, sick }) => sim.lose([sick], sim.peers, 0.1) },
+  "a loader that hangs": {
+    begin: ({ sim, store }) =>
+      every(sim, 500, () => store.getOrSet(loadedKeyAt(sim.nowMs + 500), hang).catch(() => {})),
+  },
+  "a handler that hangs": {
+    begin: ({ sim, sick }) => {
+      const { peer } = sim.peer(0);
+      sick.peer.handle("work", {}, hang);
+      every(sim, 100, () => peer.request(sick.address, "work", 1).catch(() => {}));
+    },
+  },
+};
+
+/** Counts the calls that begin within `forMs`, after the sickness has lasted ten seconds. */
+export async function callsBeside(
+  { hold = true, leastPages = 0, begin }: Sickness,
+  { seed = 1, shards = 64, pages = 160, forMs = 20_000, callEveryMs = 20 } = {},
+) {
+  const sim = new Simulator({ seed, peers: 5, start: "stopped", options: { dataDir: "disk" } });
+  const sick = sim.peer(4);
+  const disk = blockingDiskOf(sick);
+  const stores = sim.peers.map((each) => {
+    sim.restart(each, { seeds: sim.running.map(({ address }) => address) });
+    const options = { hold: hold || each !== sick, onError: () => {} };
+    return each.peer.runtime.features.stores.open("s", options, shards);
+  });
+  await sim.runForAsync(4_000);
+  for (let page = 0; page < Math.max(pages, leastPages); page += 1)
+    stores[0].set(`page-${page}`, PAGE);
+  await sim.runForAsync(1_000);
+
+  const random = forkRandom(seed, "calls");
+  const anyKey = () => `key-${Math.floor(KEYS * random())}`;
+  const call = (store: Store) => {
+    const lot = random();
+    if (lot < 0.05) return store.getOrSet(loadedKeyAt(sim.nowMs), () => VALUE);
+    return lot < 0.5 ? store.set(anyKey(), VALUE) : store.get(anyKey());
+  };
+  const durationsMs: number[] = [];
+  const failures: string[] = [];
+  let pendingCount = 0;
+  const time = async (store: Store) => {
+    const startMs = sim.nowMs;
+    pendingCount += 1;
+    await call(store).catch(({ message }) => failures.push(message));
+    pendingCount -= 1;
+    durationsMs.push(sim.nowMs - startMs);
+  };
+
+  begin({ sim, sick, store: stores[4], disk });
+  for (let atMs = 0; atMs < SETTLING_MS + forMs; atMs += callEveryMs) {
+    const store = stores[Math.floor(4 * random())];
+    if (atMs < SETTLING_MS) call(store).catch(() => {});
+    else void time(store);
+    if (sick.isRunning) sick.host.work(0, () => stores[4].get(anyKey()).catch(() => {}));
+    await sim.runForAsync(callEveryMs);
+  }
+  while (pendingCount > 0) await sim.runForAsync(100);
+  durationsMs.sort((a, b) => a - b);
+  const quantile = (share: number) => durationsMs[Math.floor(share * durationsMs.length)];
+  return { failures, medianMs: quantile(0.5), p99Ms: quantile(0.99) };
+}
+
+export function workInSlices(sliceMs: number) {
+  return ({ sim, sick }: Pick<Patient, "sim" | "sick">) =>
+    every(sim, sliceMs + 3, () => {
+      sim.pause(sick);
+      sim.after(sliceMs, () => sim.resume(sick));
+    });
+}
+
+export function every(sim: Simulator, periodMs: number, run: () => unknown): void {
+  run();
+  sim.after(periodMs, () => every(sim, periodMs, run));
+}
+
+function hang(): Promise<never> {
+  return new Promise(() => {});
+}
+
+function loadedKeyAt(atMs: number): string {
+  return `loaded-${Math.floor(atMs / 1_000)}`;
+}
+
+/** Virtual time stands still within a step, so an append occupies the CPU and puts the process's clock ahead. */
+function blockingDiskOf({ files, host }: SimPeer): Patient["disk"] {
+  const pace = { appendMs: 0 };
+  const attach = files.attach.bind(files);
+  let blockedUntilMs = 0;
+  host.monotonicMs = () => Math.max(host.trueMs, blockedUntilMs);
+  files.attach = (after) => {
+    const disk = attach(after);
+    const create = (name: string) => {
+      const file = disk.create(name);
+      const append = (bytes: Uint8Array) => {
+        blockedUntilMs = host.monotonicMs() + pace.appendMs;
+        host.work(pace.appendMs, () => {});
+        file.append(bytes);
+      };
+      return { ...file, append };
+    };
+    return { ...disk, create };
+  };
+  return pace;
+}
