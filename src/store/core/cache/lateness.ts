@@ -27,5 +27,7 @@ export class Lateness {
     const isRelapse = now < this.#barredUntilMs + BARRED.maxMs;
     this.#barCount = isRelapse ? this.#barCount + 1 : 1;
     this.#barredUntilMs = now + backoffMs(this.#barCount, BARRED);
+    // Time without a lease proves nothing, so it forgives nothing.
+    this.#countedAtMs = this.#barredUntilMs;
   }
 }
