@@ -3,6 +3,8 @@
 // A crash ends the holder's links before it is declared failed, and closes its port. The port is probed as soon as the
 // links end, so the result is there before the take-over needs it.
 
+import type { ReadyLink } from "../membership/core/links/link-details.js";
+import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PortProbeOutcome } from "../transport/transport.js";
 import { LEASE_WAIT_MS } from "./core/cache/leases.js";
@@ -32,10 +34,14 @@ export class CrashedHolders {
   }
 
   /** If a link has lasted until the failure, a closed port only shows a firewall. */
-  onLinkOver(address: string, isHolder: boolean, now: number): void {
-    const status = this.#context.mesh.context.membership.statusOf(address);
-    if (status === "failed") this.#note(address, now);
-    else if (status === "live" && isHolder) this.check(address, now);
+  onDead(address: string, now: number): void {
+    if (this.#context.mesh.context.links.to(address) !== undefined) this.#note(address, now);
+  }
+
+  /** The same holds for a member that was reached through a tunnel. */
+  onLinkOver({ address, linkId }: ReadyLink, isHolder: boolean, now: number): void {
+    if (linkId >= FIRST_TUNNEL_ID) this.#note(address, now);
+    else if (isHolder) this.check(address, now);
   }
 
   /** Returns true if the crash is known. Otherwise `onCrashed` may follow. */

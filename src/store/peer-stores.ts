@@ -108,13 +108,14 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     },
     "link-room": ({ link }) => this.#onLinkChanged(link),
     "link-over": ({ link }, now) => {
-      this.#context.crashedHolders.onLinkOver(link.address, this.#maySucceed(link.address), now);
+      this.#context.crashedHolders.onLinkOver(link, this.#maySucceed(link.address), now);
       this.#context.blockedMembers.onLinkOver(link.address);
       this.#onLinkChanged(link);
     },
     // Too few members may be left to write without a backup.
     "member-dead": ({ address }, now) => {
       this.#context.blockedMembers.onHeard(address, now);
+      this.#context.crashedHolders.onDead(address, now);
       this.#onBlockedChanged();
       for (const { core } of this.members.values()) core.holder?.onMemberChanged();
     },
