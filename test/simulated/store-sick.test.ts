@@ -1,8 +1,9 @@
 // A sick member hurts only its own work.
 
 import { expect, test } from "vitest";
+import { hashOf, shardOf } from "../../src/store/core/model/store-frames.js";
 import { callsBeside, every, SICKNESSES, workInSlices } from "../support/sick-member.js";
-import { cluster, range } from "./support/stores.js";
+import { cluster, range, SHARDS } from "./support/stores.js";
 
 const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
 const KEYS = range(100).map((index) => `k${index}`);
@@ -60,12 +61,16 @@ test("a failed holder that still reaches one member reads no deleted value", asy
   await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
   await sim.runForAsync(3_000);
   const [holder, , ...others] = sim.peers;
+  const { directory } = holder.peer.runtime.features.stores.members.get("s");
+  const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), SHARDS)) === holder.address;
+  const ownKeys = keys.filter(isOwn);
+  // Its reads keep its lease alive.
+  every(sim, 50, () => stores[0].get(ownKeys[0]).catch(() => {}));
   sim.refuse(others, [holder]);
   sim.partition(others, [holder]);
   sim.runUntil(() => sim.peer(2).listSize < 5, { withinMs: 20_000 });
   const reads = [];
-  for (const key of keys) {
-    stores[0].get(key).catch(() => {});
+  for (const key of ownKeys) {
     stores[2]
       .delete(key)
       .then(async () => reads.push(await stores[0].get(key)))
