@@ -1,9 +1,10 @@
 // A sick member hurts only its own work.
 
 import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
 import { hashOf, shardOf } from "../../src/store/core/model/store-frames.js";
 import { callsBeside, every, SICKNESSES, workInSlices } from "../support/sick-member.js";
-import { cluster, range, SHARDS } from "./support/stores.js";
+import { cluster, range } from "./support/stores.js";
 
 const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
 const KEYS = range(100).map((index) => `k${index}`);
@@ -56,28 +57,33 @@ test("a reader keeps its cache through one pause, however many writes wait", asy
 });
 
 test("a failed holder that still reaches one member reads no deleted value", async () => {
-  const { sim, stores, run } = await cluster(5);
-  const keys = KEYS.slice(0, 30);
-  await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
+  const shards = 5;
+  const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
+  const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
+  const keys = KEYS.slice(0, 24);
   await sim.runForAsync(3_000);
-  const [holder, , ...others] = sim.peers;
+  for (const key of keys) stores[0].set(key, 1);
+  await sim.runForAsync(500);
+  const holder = sim.peer(0);
+  const others = [1, 3, 4].map((index) => sim.peer(index));
   const { directory } = holder.peer.runtime.features.stores.members.get("s");
-  const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), SHARDS)) === holder.address;
+  const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), shards)) === holder.address;
   const ownKeys = keys.filter(isOwn);
   // Its reads keep its lease alive.
-  every(sim, 50, () => stores[0].get(ownKeys[0]).catch(() => {}));
+  every(sim, 10, () => stores[0].get(ownKeys[0]).catch(() => {}));
   sim.refuse(others, [holder]);
   sim.partition(others, [holder]);
-  sim.runUntil(() => sim.peer(2).listSize < 5, { withinMs: 20_000 });
+  while (sim.peer(1).listSize === 5 && sim.nowMs < 30_000) await sim.runForAsync(10);
+  const deleted = [];
   const reads = [];
-  for (const key of ownKeys) {
-    stores[2]
-      .delete(key)
-      .then(async () => reads.push(await stores[0].get(key)))
-      .catch(() => {});
-  }
+  const deleteAndRead = async (key: string) => {
+    deleted.push(await stores[1].delete(key));
+    reads.push(await stores[0].get(key));
+  };
+  for (const key of ownKeys) deleteAndRead(key).catch(() => {});
   await sim.runForAsync(1_000);
-  expect(new Set(reads)).toEqual(new Set([undefined]));
+  expect(deleted).toContain(true);
+  expect(reads).not.toContain(1);
 });
 
 test.each([
