@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "961ffabc6c8c7ffc after 13588 steps, suspicion: seed 1",
+        "876521549b2713f7 after 13601 steps, suspicion: seed 1",
         "716bc4269888e714 after 4049 steps, suspicion: seed 2",
         "81b87d6fcb67750e after 10743 steps, suspicion: seed 3",
         "ee2bd8fb36cf2b4d after 124904 steps, suspicion: seed 17",
-        "6b06bd4dcca2bad5 after 35789 steps, suspicion: seed 119",
+        "7a170320869d68b8 after 37067 steps, suspicion: seed 119",
         "664144ab4b7ab93f after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
