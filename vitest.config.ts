@@ -47,7 +47,7 @@ export default defineConfig({
       { find: /^gossip$/, replacement: sourceOf("index.ts") },
       { find: /^gossip\/(simulator|metrics)$/, replacement: sourceOf("$1/index.ts") },
       {
-        find: /^gossip\/(cron|events|express-session|grpc|http|keyv|kubernetes|next|postgres|rate-limit|socket\.io|undici)$/,
+        find: /^gossip\/(cron|events|express-session|grpc|http|keyv|kubernetes|next|postgres|pubsub|rate-limit|socket\.io|undici)$/,
         replacement: sourceOf("adapters/$1.ts"),
       },
       { find: /^gossip\/internal\/(.+)\.js$/, replacement: sourceOf("internal/$1.ts") },

@@ -18,7 +18,7 @@ const ORDER = {
   "src/store/core":
     "model compat memory copy cluster placement cache client backup capacity holder .",
   "src/peer": "security storage discovery options settings engine members network worker .",
-  "src/adapters": "common stores sessions limiters shutdown next balancing sockets leases .",
+  "src/adapters": "common stores sessions limiters shutdown next balancing sockets pubsub leases .",
   "src/simulator": "world checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",
   "src/agent/cli": "output common agent certs commands demo simulate .",

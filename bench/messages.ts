@@ -1,10 +1,13 @@
 // Topics and requests beside NATS and Redis, with one client a process and payloads of 100 bytes.
 // `http2` is a bare echo over node:http2. Needs nats-server and redis-server, which it starts on loopback.
 // Each figure is a median of the rounds.
-//   --only topics|requests   --systems gossip,gossip-unretained,nats,redis,http2   --processes 3,8
+// `gossip-pubsub` is our client with the shape of ioredis. `SYSTEM@COMMIT` is our system as it was at that commit.
+//   --only topics|requests   --systems gossip,gossip-unretained,gossip-pubsub,nats,redis,http2   --processes 3,8
 //   --values bytes,json   --rounds 3   --messages 200000   --profile FOLDER (writes CPU profiles of our processes)
 
+import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
+import { buildRevision } from "../scripts/revision.js";
 import { median } from "../src/simulator/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
 import { startBroker } from "./messages/brokers.js";
@@ -13,7 +16,7 @@ import { printTable } from "./support/report.js";
 const { values: flags } = parseArgs({
   options: {
     only: { type: "string" },
-    systems: { type: "string", default: "gossip,gossip-unretained,nats,redis,http2" },
+    systems: { type: "string", default: "gossip,gossip-unretained,gossip-pubsub,nats,redis,http2" },
     processes: { type: "string", default: "3,8" },
     values: { type: "string", default: "bytes,json" },
     rounds: { type: "string", default: "3" },
@@ -42,8 +45,11 @@ async function withClients(
   const broker = await startBroker(system);
   const isProfiled = flags.profile !== undefined && broker === undefined;
   const execArgv = isProfiled ? ["--cpu-prof", `--cpu-prof-dir=${flags.profile}`] : [];
+  const [name = "", commit] = system.split("@");
+  const older = commit === undefined ? undefined : await buildRevision(commit);
+  const library = older ? pathToFileURL(`${older.source}/dist/index.js`).href : "gossip";
   const start = () =>
-    fork(new URL("messages/host.ts", import.meta.url), [system, values], { execArgv });
+    fork(new URL("messages/host.ts", import.meta.url), [name, values, library], { execArgv });
   const [first, others] = [start(), Array.from({ length: count - 1 }, start)];
   const all = [first, ...others];
   try {
@@ -78,6 +84,21 @@ async function measureTopics(system: string, values: string, count: number): Pro
   });
 }
 
+async function measurePausedMember(system: string): Promise<void> {
+  await withClients([system, "bytes"], 3, async (subscriber, [paused]) => {
+    const subscribe = (channel: string) => subscriber.call<number>("subscribe", channel);
+    await subscribe("warm-up");
+    record("time of a subscribe, ms", system, await subscribe("calm"));
+    paused?.kill("SIGSTOP");
+    try {
+      const timesMs = [await subscribe("a"), await subscribe("b"), await subscribe("c")];
+      record("the longest of three beside a paused member, ms", system, Math.max(...timesMs));
+    } finally {
+      paused?.kill("SIGCONT");
+    }
+  });
+}
+
 async function measureRequests(system: string): Promise<void> {
   await withClients([system, "bytes"], 2, async (asker, [handler]) => {
     const address = await handler?.call("handle");
@@ -98,8 +119,11 @@ for (let round = 0; round < Number(flags.rounds); round += 1) {
       for (const system of SYSTEMS)
         if (system !== "http2") await measureTopics(system, values, Number(count));
   }
+  if (flags.only !== "requests" && SYSTEMS.includes("gossip-pubsub"))
+    await measurePausedMember("gossip-pubsub");
   for (const system of flags.only === "topics" ? [] : SYSTEMS) {
-    if (["gossip", "nats", "http2"].includes(system)) await measureRequests(system);
+    if (["gossip", "nats", "http2"].includes(system.replace(/@.*/, "")))
+      await measureRequests(system);
   }
 }
 

@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { type ClientHttp2Stream, connect, createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
+import type { Peer } from "gossip";
 import * as v from "valibot";
 
 const TOPIC = "prices";
@@ -21,11 +22,15 @@ function encoded(): Buffer | string {
   return IS_JSON ? JSON.stringify(PRICE) : PAYLOAD;
 }
 
+function decoded(payload: Buffer): unknown {
+  return IS_JSON ? v.parse(SCHEMA, JSON.parse(payload.toString())) : payload;
+}
+
 export interface Client {
   /** Where the other clients connect. */
   readonly address: string;
   waitFor?(members: number): Promise<unknown>;
-  subscribe?(onMessage: (value: unknown) => void): Promise<unknown>;
+  subscribe?(onMessage: (value: unknown) => void, channel?: string): Promise<unknown>;
   publish?(count: number): Promise<void>;
   handle?(): unknown;
   request?(address: string, payload: Buffer): Promise<unknown>;
@@ -34,20 +39,22 @@ export interface Client {
 export const CLIENTS: Readonly<Record<string, (address: string) => Promise<Client>>> = {
   gossip: (seed) => gossipClient(seed, {}),
   "gossip-unretained": (seed) => gossipClient(seed, { retain: false }),
+  "gossip-pubsub": channelClient,
   nats: natsClient,
   redis: redisClient,
   http2: echoClient,
 };
 
+async function startPeer(seed: string | undefined): Promise<Peer> {
+  const library: typeof import("gossip") = await import(process.argv[4] ?? "gossip");
+  return library.Peer.start({ address: "127.0.0.1:0", seeds: seed === undefined ? [] : [seed] });
+}
+
 async function gossipClient(
   seed: string | undefined,
   options: { retain?: false },
 ): Promise<Client> {
-  const { Peer } = await import("gossip");
-  const peer = await Peer.start({
-    address: "127.0.0.1:0",
-    seeds: seed === undefined ? [] : [seed],
-  });
+  const peer = await startPeer(seed);
   const schema = IS_JSON ? (SCHEMA as v.GenericSchema) : undefined;
   const topic = peer.topic(TOPIC, { ...options, schema });
   return {
@@ -68,6 +75,22 @@ async function gossipClient(
     },
     handle: () => peer.handle(REQUEST, {}, (payload) => payload),
     request: (address, payload) => peer.request(address, REQUEST, payload),
+  };
+}
+
+async function channelClient(seed: string | undefined): Promise<Client> {
+  const peer = await startPeer(seed);
+  const client = (await import("gossip/pubsub")).pubSubClient(peer);
+  return {
+    address: peer.address,
+    waitFor: (count) => peer.waitFor((members) => members.size === count),
+    subscribe: (onMessage, channel = TOPIC) => {
+      client.on("messageBuffer", (_, payload) => onMessage(decoded(payload)));
+      return client.subscribe(channel);
+    },
+    publish: async (count) => {
+      for (let sent = 0; sent < count; sent += 1) await client.publish(TOPIC, encoded());
+    },
   };
 }
 
@@ -104,9 +127,7 @@ async function redisClient(address: string): Promise<Client> {
   return {
     address,
     subscribe: (onMessage) => {
-      redis.on("messageBuffer", (_, payload) =>
-        onMessage(IS_JSON ? v.parse(SCHEMA, JSON.parse(payload.toString())) : payload),
-      );
+      redis.on("messageBuffer", (_, payload) => onMessage(decoded(payload)));
       return redis.subscribe(TOPIC);
     },
     publish: async (count) => {

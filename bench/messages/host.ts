@@ -25,11 +25,14 @@ serve({
   async waitFor(count: number) {
     await client.waitFor?.(count);
   },
-  async subscribe() {
+  /** Resolves with its duration. */
+  async subscribe(channel?: string) {
+    const startMs = nowMs();
     await client.subscribe?.((value) => {
       if (value !== undefined) received += 1;
       if (received === expected) onReceived(nowMs());
-    });
+    }, channel);
+    return nowMs() - startMs;
   },
   /** Resolves with the time at which `count` more messages have arrived. */
   receive(count: number) {

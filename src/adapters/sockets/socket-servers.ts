@@ -9,7 +9,7 @@ import type { Peer } from "../../peer/peer.js";
 import type { PeerRegistry } from "../../registry/peer-registry.js";
 import type { Subscription } from "../../topics/subscription.js";
 import type { Topic } from "../../topics/topic.js";
-import { Assembly, piecesOf } from "./pieces.js";
+import { Assembly, piecesOf } from "../common/pieces.js";
 import { decodeMessage, encodeMessage } from "./socket-json.js";
 
 const TABLE = "socket.io";

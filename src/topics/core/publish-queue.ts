@@ -139,7 +139,7 @@ export class PublishQueue {
 
   /** Queues messages without retention for the members that subscribe to them. */
   addDirect(batches: readonly LogBatch[], now: number): void {
-    if (this.#held.length === 0 && this.#knowsSubscribers(now)) this.#route(batches, now);
+    if (this.#held.length === 0 && this.knowsSubscribers(now)) this.#route(batches, now);
     else for (const each of batches) this.#held.push(each);
     this.#scheduleRound(now);
   }
@@ -204,6 +204,25 @@ export class PublishQueue {
     }
   }
 
+  /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
+  knowsSubscribers(now: number): boolean {
+    const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
+    if (isJoining(now)) return false;
+    if (join.mayBeFound && now < this.#listensUntilMs && !this.isPressed) return false;
+    if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
+    if (membership.liveMembers().size === 0) return true;
+    if (this.#registry === "reading") return false;
+    this.#registry = "reading";
+    registry.confirm(
+      () => {
+        this.#registry = "read";
+      },
+      now,
+      ONCE_SUPPLIED,
+    );
+    return false;
+  }
+
   #scheduleRound(now: number): void {
     this.#roundAtMs = Math.min(this.#roundAtMs, now + CONFIRM_DELAY_MS);
   }
@@ -230,31 +249,12 @@ export class PublishQueue {
     }
   }
 
-  /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
-  #knowsSubscribers(now: number): boolean {
-    const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
-    if (isJoining(now)) return false;
-    if (join.mayBeFound && now < this.#listensUntilMs && !this.isPressed) return false;
-    if (this.#registry === "read" || now >= joinedAtMs() + JOIN_MS) return true;
-    if (membership.liveMembers().size === 0) return true;
-    if (this.#registry === "reading") return false;
-    this.#registry = "reading";
-    registry.confirm(
-      () => {
-        this.#registry = "read";
-      },
-      now,
-      ONCE_SUPPLIED,
-    );
-    return false;
-  }
-
   #beginRound(now: number): void {
     const flushes = [...this.#flushes].filter(({ begun }) => begun === undefined);
     const isEmpty = this.#published.bytes === this.#inRounds.bytes;
     const isHeld =
       this.#held.length > 0
-        ? !this.#knowsSubscribers(now)
+        ? !this.knowsSubscribers(now)
         : !isEmpty && this.#context.isJoining(now);
     if (isHeld) return this.#keepHeld(now);
     this.#hold = undefined;

@@ -1,5 +1,7 @@
 // Messages longer than one payload may be, cut into pieces and put together again.
 
+import { GossipError } from "../../base/core/errors.js";
+
 /** The number of the message, the place of the piece, and how many there are. */
 const HEAD_BYTES = 8;
 const MOST_PIECES = 65_535;
@@ -13,7 +15,10 @@ export function piecesOf(bytes: Uint8Array, id: number, maxBytes: number): Uint8
   const size = maxBytes - HEAD_BYTES;
   const count = Math.max(1, Math.ceil(bytes.length / size));
   if (size < 1 || count > MOST_PIECES || bytes.length > MAX_MESSAGE_BYTES) {
-    throw new RangeError(`${bytes.length} bytes do not fit into payloads of ${maxBytes}`);
+    throw new GossipError(
+      "INVALID_VALUE",
+      `${bytes.length} bytes do not fit into payloads of ${maxBytes}`,
+    );
   }
   const pieces: Uint8Array[] = [];
   for (let index = 0; index < count; index += 1) {
@@ -63,6 +68,13 @@ export class Assembly {
     this.#forget(key, message);
     const inOrder = Array.from(message.pieces).sort(([a], [b]) => a - b);
     return Buffer.concat(inOrder.map(([, held]) => held));
+  }
+
+  /** Drops the unfinished messages of a sender, some of whose pieces are lost. */
+  dropFrom(from: string): void {
+    for (const [key, message] of this.#unfinished) {
+      if (key.endsWith(` ${from}`)) this.#forget(key, message);
+    }
   }
 
   #makeRoom(): void {

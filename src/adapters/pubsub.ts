@@ -1,0 +1,279 @@
+// `gossip/pubsub`: a client with the shape of ioredis's publish and subscribe. It does not import ioredis.
+
+import { EventEmitter } from "node:events";
+import { kept } from "../base/callbacks.js";
+import { GossipError, stopped } from "../base/core/errors.js";
+import { setImmediate } from "../base/platform-timers.js";
+import type { Peer } from "../peer/peer.js";
+import { checkOption } from "./common/option-checks.js";
+import {
+  checkPeer,
+  isPromise,
+  onceResolved,
+  type PeerOrPromise,
+  started,
+  type WithValue,
+} from "./common/starting-peer.js";
+import type { PubSubGap } from "./pubsub/channel-gap.js";
+import { type ChannelHub, hubOf, type Subscriber } from "./pubsub/channel-hub.js";
+import type { Kind } from "./pubsub/channel-index.js";
+import {
+  type ChannelMessage,
+  encodeMessage,
+  keyOf,
+  nameOf,
+  partsOf,
+  patternOf,
+} from "./pubsub/channel-messages.js";
+import { otherCommands, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
+
+export type { PubSubGap };
+
+/** Gets the outcome of a call, beside its promise. */
+export type PubSubCallback<Result> = (error: Error | null, result?: Result) => void;
+
+/** The name of a channel, or a pattern. */
+export type PubSubName = string | Uint8Array;
+
+/** Names or lists of names, and an optional callback. */
+export type PubSubArguments =
+  | (PubSubName | readonly PubSubName[])[]
+  | [...(PubSubName | readonly PubSubName[])[], PubSubCallback<number>];
+
+/** The events of a client, with their arguments. */
+export interface PubSubEvents {
+  /** A message on a subscribed channel. */
+  message: [channel: string, message: string];
+  /** The same as bytes. */
+  messageBuffer: [channel: Buffer, message: Buffer];
+  /** A message on a channel that matches a subscribed pattern. */
+  pmessage: [pattern: string, channel: string, message: string];
+  /** The same as bytes. */
+  pmessageBuffer: [pattern: string, channel: Buffer, message: Buffer];
+  /** Messages were missed, or may have been. */
+  gap: [gap: PubSubGap];
+  /** The peer has started. */
+  connect: [];
+  /** Follows `connect`. */
+  ready: [];
+  /** The peer did not start, or cannot be used. It needs no listener. */
+  error: [error: Error];
+  /** The client was closed, or its peer has stopped. */
+  close: [];
+  /** Follows `close`. */
+  end: [];
+}
+
+/** Returns a client for libraries that publish and subscribe through ioredis. A peer can have any number. */
+export function pubSubClient(peer: PeerOrPromise): PubSubClient {
+  return new PubSubClient(peer);
+}
+
+/** A client, as {@link pubSubClient} returns it. A failed call that nobody awaits is logged, and ends no process. */
+export class PubSubClient extends EventEmitter<PubSubEvents> {
+  /** As in ioredis. Calls may be made from the start. */
+  status: "connecting" | "ready" | "end" = "connecting";
+  readonly #peer: PeerOrPromise;
+  readonly #withPeer: WithValue<Peer>;
+  readonly #connected: Promise<void>;
+  readonly #subscriber: Subscriber = {
+    keys: { channels: new Set(), globs: new Set() },
+    onMessage: (message, pattern) => this.#onMessage(message, pattern),
+    onGap: (gap) => this.#guard(() => this.emit("gap", gap)),
+    onStopped: () => this.#end(),
+  };
+  #published: Promise<number> | undefined;
+  #quitting: Promise<"OK"> | undefined;
+
+  static {
+    for (const [name, refuse] of otherCommands()) {
+      function reject(this: PubSubClient, ...given: unknown[]): Promise<never> {
+        return this.#call(given.at(-1), refuse);
+      }
+      const value = SYNCHRONOUS_COMMANDS.includes(name) ? refuse : reject;
+      Object.defineProperty(this.prototype, name, { value, writable: true, configurable: true });
+    }
+  }
+
+  /** @internal */
+  constructor(peer: PeerOrPromise) {
+    super();
+    if (!isPromise(peer)) checkPeer(peer);
+    this.#peer = peer;
+    this.#withPeer = isPromise(peer) ? onceResolved(() => started(peer)) : (call) => call(peer);
+    this.#connected = kept(this.#connect(), (error) => {
+      this.#guard(() => this.emit("error", error as Error));
+      this.#end();
+    });
+  }
+
+  /**
+   * Resolves with the number of subscriptions that this member knows of, once the message is queued for them.
+   *
+   * @throws GossipError INVALID_VALUE above 32 MiB; TOO_MANY_MESSAGES while 512 MiB are waiting; STOPPED.
+   */
+  publish(
+    channel: PubSubName,
+    message: string | Uint8Array | number,
+    callback?: PubSubCallback<number>,
+  ): Promise<number> {
+    return this.#call(callback, () => {
+      const encoded = encodeMessage(channel, message);
+      this.#published = this.#withHub((hub) => hub.publish(encoded));
+      return this.#published;
+    });
+  }
+
+  /** Resolves with the number of this client's subscriptions, once the members that answer know of them. */
+  subscribe(...channels: PubSubArguments): Promise<number> {
+    return this.#change("subscribe", "channels", channels);
+  }
+
+  /** The same for Redis's glob patterns. */
+  psubscribe(...patterns: PubSubArguments): Promise<number> {
+    return this.#change("subscribe", "globs", patterns);
+  }
+
+  /** Leaves these channels, or all. Resolves with the number of subscriptions that are left. */
+  unsubscribe(...channels: PubSubArguments): Promise<number> {
+    return this.#change("unsubscribe", "channels", channels);
+  }
+
+  /** The same for patterns. */
+  punsubscribe(...patterns: PubSubArguments): Promise<number> {
+    return this.#change("unsubscribe", "globs", patterns);
+  }
+
+  /** Returns a new client of the same peer, without subscriptions. */
+  duplicate(): PubSubClient {
+    return new PubSubClient(this.#peer);
+  }
+
+  /** Waits for the event `ready`. It does not reopen a closed client. */
+  connect(callback?: PubSubCallback<void>): Promise<void> {
+    return this.#call(callback, () => this.#withHub(() => this.#connected));
+  }
+
+  /** Resolves while the client is open and its peer runs. */
+  ping(callback?: PubSubCallback<"PONG">): Promise<"PONG"> {
+    return this.#call(callback, () => this.#withHub(async () => "PONG" as const));
+  }
+
+  /** Closes the client after its earlier calls and the messages on their way. The peer keeps running. */
+  quit(callback?: PubSubCallback<"OK">): Promise<"OK"> {
+    return this.#call(callback, () => {
+      this.#quitting ??= this.#quit();
+      return this.#quitting;
+    });
+  }
+
+  /** Closes the client at once. */
+  disconnect(): void {
+    void this.quit();
+    this.#end();
+  }
+
+  async #connect(): Promise<void> {
+    await this.#withHub(async (hub) => hub.add(this.#subscriber));
+    if (this.status === "end") return;
+    this.status = "ready";
+    this.#guard(() => this.emit("connect"));
+    this.#guard(() => this.emit("ready"));
+  }
+
+  async #quit(): Promise<"OK"> {
+    await Promise.allSettled([this.#published]);
+    await Promise.allSettled([
+      this.#withPeer(async (peer) => hubOf(peer).remove(this.#subscriber)),
+    ]);
+    this.#end();
+    return "OK";
+  }
+
+  #end(): void {
+    if (this.status === "end") return;
+    this.status = "end";
+    // As with ioredis, a caller may listen after `disconnect()` or `await quit()`.
+    setImmediate(() => {
+      this.#guard(() => this.emit("close"));
+      this.#guard(() => this.emit("end"));
+    });
+  }
+
+  #change(
+    action: "subscribe" | "unsubscribe",
+    kind: Kind,
+    given: readonly unknown[],
+  ): Promise<number> {
+    return this.#call(given.at(-1), () => {
+      const names = given.filter((each) => each !== undefined && typeof each !== "function").flat();
+      const keys = names.map((name) => (kind === "globs" ? patternOf(name) : keyOf(nameOf(name))));
+      const subscriber = this.#subscriber;
+      checkOption("the list of names", keys.length > 0 || action === "unsubscribe", "at least one");
+      const isAll = given.flat().every((each) => typeof each === "function");
+      return this.#withHub((hub) =>
+        hub[action](subscriber, kind, isAll ? [...subscriber.keys[kind]] : keys),
+      );
+    });
+  }
+
+  #withHub<Result>(call: (hub: ChannelHub) => Promise<Result>): Promise<Result> {
+    if (this.#quitting !== undefined) {
+      // Libraries look for the words of ioredis.
+      throw new GossipError("STOPPED", "Connection is closed. Use duplicate() for a new client.");
+    }
+    return this.#withPeer((peer) => {
+      if (peer.runtime.isStopping) throw stopped();
+      return call(hubOf(peer));
+    });
+  }
+
+  /** Gives the outcome of a call to its promise and its callback. */
+  #call<Result>(callback: unknown, run: () => Promise<Result>): Promise<Result> {
+    let result: Promise<Result>;
+    try {
+      result = run();
+    } catch (error) {
+      result = Promise.reject(error);
+    }
+    if (typeof callback !== "function") return kept(result, this.#log);
+    result
+      .then(
+        (value) => callback(null, value),
+        (error) => callback(error),
+      )
+      .catch(this.#log);
+    return result;
+  }
+
+  #onMessage(message: ChannelMessage, pattern: string | undefined): void {
+    if (this.status === "end") return;
+    const [channel, value] = partsOf(message);
+    // Clients share the message, so each gets a copy.
+    const texts = (): [string, string] => [channel.toString(), value.toString()];
+    const copies = (): [Buffer, Buffer] => [Buffer.from(channel), Buffer.from(value)];
+    this.#guard(() => {
+      if (pattern === undefined) {
+        if (this.listenerCount("message") > 0) this.emit("message", ...texts());
+        if (this.listenerCount("messageBuffer") > 0) this.emit("messageBuffer", ...copies());
+        return;
+      }
+      const text = Buffer.from(pattern, "latin1").toString();
+      if (this.listenerCount("pmessage") > 0) this.emit("pmessage", text, ...texts());
+      if (this.listenerCount("pmessageBuffer") > 0) this.emit("pmessageBuffer", text, ...copies());
+    });
+  }
+
+  #guard(emit: () => void): void {
+    try {
+      emit();
+    } catch (error) {
+      this.#log(error);
+    }
+  }
+
+  readonly #log = (error: unknown): void => {
+    const what = "a call or listener of a pub/sub client";
+    void this.#withPeer((peer) => peer.callOut(what, () => Promise.reject(error)));
+  };
+}

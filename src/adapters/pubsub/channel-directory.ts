@@ -1,0 +1,109 @@
+// The members' channels and patterns, as registry entries whose value is the number of clients. Those of a failed member
+// are remembered for a while, so that its topic queues or counts what it misses.
+
+import { textOfBytes } from "../../base/core/byte-text.js";
+import type { Peer } from "../../peer/peer.js";
+import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
+import type { PeerRegistry } from "../../registry/peer-registry.js";
+import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
+import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";
+import { MAX_PATTERN_BYTES } from "./channel-messages.js";
+
+/** The wait for a silent member has several steps, so that a stall of our own uses up only one. */
+const WAIT_STEPS = 4;
+const WAIT_STEP_MS = 60;
+
+interface Absence {
+  readonly entries: [Kind, string][];
+  readonly untilMs: number;
+}
+
+export class ChannelDirectory {
+  readonly #peer: Peer;
+  readonly #registry: PeerRegistry;
+  readonly #index = new ChannelIndex<string>();
+  readonly #absences = new Map<string, Absence>();
+  /** The confirmation that the calls of this tick share. */
+  #confirming: Promise<void> | undefined;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#registry = peer.runtime.usable.registry;
+    const { core } = this.#registry;
+    for (const kind of KINDS) {
+      const table = SUBSCRIPTION_TABLES[kind];
+      for (const key of core.keys(table)) {
+        for (const [owner, value] of core.ownersOf(table, key))
+          this.#onEntry(kind, key, owner, value);
+      }
+      core.observe(table, (key, owner, value) =>
+        this.#onEntry(kind, key, owner, value && textOfBytes(value)),
+      );
+    }
+  }
+
+  /** The other members that want a channel's messages. */
+  match(channel: string): readonly Audience<string>[] {
+    this.#endAbsences();
+    return this.#index.match(channel);
+  }
+
+  /** @throws GossipError REGISTRY_FULL */
+  announce(kind: Kind, key: string, count: number): void {
+    if (count === 0) this.#registry.delete(SUBSCRIPTION_TABLES[kind], key);
+    else this.#registry.set(SUBSCRIPTION_TABLES[kind], key, Buffer.from(String(count)));
+  }
+
+  /** Resolves once the members that answer have our entries, or the peer has stopped. */
+  confirmed(): Promise<void> {
+    this.#confirming ??= Promise.resolve().then(() => {
+      this.#confirming = undefined;
+      return this.#confirm();
+    });
+    return this.#confirming;
+  }
+
+  async #confirm(): Promise<void> {
+    const { environment, runtime } = this.#peer;
+    const timeout = new AbortController();
+    const isJoined = (): boolean => !runtime.join.isLearning;
+    let steps = 0;
+    const onStep = (): void => {
+      if (isJoined()) steps += 1;
+      if (steps < WAIT_STEPS) cancel = environment.setTimer(onStep, WAIT_STEP_MS);
+      else cancel = environment.setTimer(() => timeout.abort(), this.#usualRoundTripMs());
+    };
+    let cancel = environment.setTimer(onStep, WAIT_STEP_MS);
+    await this.#registry.confirmed({ signal: timeout.signal }, { isJoined }).catch(() => {});
+    cancel();
+  }
+
+  #usualRoundTripMs(): number {
+    const timesMs = this.#peer.links().flatMap(({ roundTripMs }) => roundTripMs ?? []);
+    return timesMs.sort((a, b) => a - b)[Math.floor((timesMs.length - 1) / 2)] ?? 0;
+  }
+
+  #onEntry(kind: Kind, key: string, owner: string, value: string | undefined): void {
+    const { environment, runtime } = this.#peer;
+    const { membership } = runtime.mesh.context;
+    if (owner === membership.address || key.length > MAX_PATTERN_BYTES) return;
+    this.#endAbsences();
+    if (value !== undefined) return this.#index.set(kind, key, owner, Number(value) >>> 0);
+    this.#index.set(kind, key, owner, 0);
+    if (membership.statusOf(owner) !== "failed") return this.#index.prune(kind, key, owner);
+    const absence = this.#absences.get(owner) ?? {
+      entries: [],
+      untilMs: environment.now() + HEAD_KEPT_MS,
+    };
+    absence.entries.push([kind, key]);
+    this.#absences.set(owner, absence);
+  }
+
+  #endAbsences(): void {
+    for (const [owner, { entries, untilMs }] of this.#absences) {
+      if (!this.#registry.core.hasCopyOf(owner) && this.#peer.environment.now() < untilMs) continue;
+      for (const [kind, key] of entries) this.#index.prune(kind, key, owner);
+      this.#absences.delete(owner);
+    }
+  }
+}

@@ -1,0 +1,161 @@
+// What the clients of one peer share: their subscriptions, and the delivery to them.
+
+import type { Peer } from "../../peer/peer.js";
+import type { Subscription } from "../../topics/subscription.js";
+import { Assembly } from "../common/pieces.js";
+import { ChannelDirectory } from "./channel-directory.js";
+import type { PubSubGap } from "./channel-gap.js";
+import { ChannelIndex, KINDS, type Kind } from "./channel-index.js";
+import { type ChannelMessage, decodeMessage } from "./channel-messages.js";
+import { ChannelSender } from "./channel-sender.js";
+
+/** A client. Its functions do not throw. */
+export interface Subscriber {
+  /** What it subscribes to. The hub keeps them. */
+  readonly keys: Readonly<Record<Kind, Set<string>>>;
+  onMessage(message: ChannelMessage, pattern: string | undefined): void;
+  onGap(gap: PubSubGap): void;
+  onStopped(): void;
+}
+
+/** A bundler may load this file twice, and two hubs would overwrite each other's registry entries. */
+const HUB: unique symbol = Symbol.for("gossip.pubsub");
+
+/** @throws GossipError STOPPED; INVALID_OPTION for a legacy peer. */
+export function hubOf(peer: Peer): ChannelHub {
+  const holder: Peer["runtime"] & { [HUB]?: ChannelHub } = peer.runtime;
+  holder[HUB] ??= new ChannelHub(peer);
+  return holder[HUB];
+}
+
+export class ChannelHub {
+  readonly #peer: Peer;
+  readonly #directory: ChannelDirectory;
+  readonly #sender: ChannelSender;
+  readonly #index = new ChannelIndex<Subscriber>();
+  readonly #subscribers = new Set<Subscriber>();
+  #turn: Promise<void> | undefined;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#directory = new ChannelDirectory(peer);
+    this.#sender = new ChannelSender(peer, this.#directory);
+    void this.#read(this.#sender.inboxOf(peer.runtime.mesh.context.membership.address).subscribe());
+    void peer.callOut("watching the peer of a pub/sub client", () => this.#watch());
+  }
+
+  add(subscriber: Subscriber): void {
+    this.#subscribers.add(subscriber);
+  }
+
+  /** Ends a client's subscriptions, as {@link unsubscribe} does. It does not wait for a join. */
+  async remove(subscriber: Subscriber): Promise<void> {
+    this.#subscribers.delete(subscriber);
+    const ends = KINDS.map((kind) =>
+      this.unsubscribe(subscriber, kind, [...subscriber.keys[kind]]),
+    );
+    await Promise.all(ends);
+  }
+
+  /** Resolves with the number of subscriptions that the message goes to. */
+  async publish(message: ChannelMessage): Promise<number> {
+    const sent = this.#sender.send(message);
+    let localCount = 0;
+    for (const { pattern, counts } of this.#index.match(message.channel)) {
+      for (const [subscriber, count] of counts) {
+        localCount += count;
+        if (count > 0) void this.#nextTurn().then(() => subscriber.onMessage(message, pattern));
+      }
+    }
+    const remoteCount = await sent;
+    // A loop that awaits its calls must let the event loop run. With other members, their topics see to that.
+    if (localCount > 0 || remoteCount === 0) await this.#nextTurn();
+    return localCount + remoteCount;
+  }
+
+  /** Resolves with the number of the client's subscriptions. */
+  async subscribe(subscriber: Subscriber, kind: Kind, keys: readonly string[]): Promise<number> {
+    for (const key of keys) {
+      if (subscriber.keys[kind].has(key)) continue;
+      this.#directory.announce(kind, key, this.#index.countOf(kind, key) + 1);
+      this.#index.set(kind, key, subscriber, 1);
+      subscriber.keys[kind].add(key);
+    }
+    const count = countOf(subscriber);
+    await this.#directory.confirmed();
+    return count;
+  }
+
+  /** As with Redis, the messages that are on their way arrive before the call resolves. */
+  async unsubscribe(subscriber: Subscriber, kind: Kind, keys: readonly string[]): Promise<number> {
+    const ended = keys.filter((key) => subscriber.keys[kind].delete(key));
+    for (const key of ended) {
+      this.#index.set(kind, key, subscriber, 0);
+      this.#directory.announce(kind, key, this.#index.countOf(kind, key));
+    }
+    const count = countOf(subscriber);
+    if (!this.#peer.runtime.join.isLearning) await this.#directory.confirmed();
+    await this.#nextTurn();
+    for (const key of ended) this.#index.prune(kind, key, subscriber);
+    return count;
+  }
+
+  #nextTurn(): Promise<void> {
+    const { environment } = this.#peer;
+    this.#turn ??= new Promise((resolve) => {
+      const end = (): void => {
+        this.#turn = undefined;
+        resolve();
+      };
+      if (environment.nextTurn === undefined) environment.setTimer(end, 0);
+      else void environment.nextTurn().then(end);
+    });
+    return this.#turn;
+  }
+
+  async #read(inbox: Subscription<Uint8Array>): Promise<void> {
+    const assembly = new Assembly();
+    for await (const event of inbox) {
+      if (event.type === "gap") {
+        const { from, missed, countUnknown, reason } = event;
+        // A publisher that was only declared failed may still send the other pieces.
+        if (reason !== "publisher-failed") assembly.dropFrom(from);
+        this.#report({ from, missed, countUnknown, reason });
+      }
+      const bytes = event.value && assembly.add(event.from, event.value);
+      const message = bytes && decodeMessage(bytes);
+      if (message !== undefined) this.#deliver(message);
+    }
+    await this.#turn;
+    for (const subscriber of this.#subscribers) subscriber.onStopped();
+  }
+
+  #deliver(message: ChannelMessage): void {
+    for (const { pattern, counts } of this.#index.match(message.channel)) {
+      // A client that a listener subscribes must not get this message.
+      for (const subscriber of [...counts.keys()]) subscriber.onMessage(message, pattern);
+    }
+  }
+
+  async #watch(): Promise<void> {
+    const from = this.#peer.address;
+    for await (const { type } of this.#peer.events()) {
+      if (type === "self-refuted")
+        this.#report({ from, missed: 0, countUnknown: true, reason: "declared-failed" });
+    }
+  }
+
+  #report(gap: PubSubGap): void {
+    const { from, missed, reason } = gap;
+    const concerned = [...this.#subscribers].filter((subscriber) => countOf(subscriber) > 0);
+    for (const subscriber of concerned) subscriber.onGap(gap);
+    // Each deploy restarts the publishers.
+    if (concerned.length === 0 || (missed === 0 && reason === "publisher-restarted")) return;
+    const loss = missed > 0 ? `missed ${missed} messages` : "may have missed messages";
+    this.#peer.logger.warn(gap, `pub/sub clients ${loss} (${reason}: ${from})`, "pub/sub gap");
+  }
+}
+
+function countOf({ keys }: Subscriber): number {
+  return keys.channels.size + keys.globs.size;
+}

@@ -1,0 +1,76 @@
+// Who subscribes to which channels and patterns: the clients of this peer, or the other members.
+
+import { keyOf } from "./channel-messages.js";
+import { globTest } from "./glob.js";
+
+/** The registry's tables: of channels by their keys, and of patterns. */
+export const KINDS = ["channels", "globs"] as const;
+export type Kind = (typeof KINDS)[number];
+
+/** The subscribers of one channel or pattern. */
+export interface Audience<Subscriber> {
+  readonly pattern: string | undefined;
+  /** The number of subscriptions of each. One with 0 still gets messages, but no longer counts. */
+  readonly counts: Map<Subscriber, number>;
+}
+
+interface Entry<Subscriber> extends Audience<Subscriber> {
+  readonly test: ((channel: string) => boolean) | undefined;
+}
+
+const MAX_REMEMBERED_CHANNELS = 4_096;
+
+export class ChannelIndex<Subscriber> {
+  readonly #entries: Record<Kind, Map<string, Entry<Subscriber>>> = {
+    channels: new Map(),
+    globs: new Map(),
+  };
+  /** The patterns that match each recent channel. */
+  readonly #matches = new Map<string, readonly Audience<Subscriber>[]>();
+
+  countOf(kind: Kind, key: string): number {
+    const counts = this.#entries[kind].get(key)?.counts.values() ?? [];
+    return [...counts].reduce((sum, count) => sum + count, 0);
+  }
+
+  set(kind: Kind, key: string, subscriber: Subscriber, count: number): void {
+    const entry = this.#entries[kind].get(key) ?? this.#open(kind, key);
+    entry.counts.set(subscriber, count);
+  }
+
+  /** Removes a subscriber if its count is 0. */
+  prune(kind: Kind, key: string, subscriber: Subscriber): void {
+    const counts = this.#entries[kind].get(key)?.counts;
+    if (counts?.get(subscriber) !== 0) return;
+    counts.delete(subscriber);
+    if (counts.size > 0) return;
+    this.#entries[kind].delete(key);
+    if (kind === "globs") this.#matches.clear();
+  }
+
+  /** The channel's own audience comes first, as in Redis. */
+  match(channel: string): readonly Audience<Subscriber>[] {
+    const { channels, globs } = this.#entries;
+    const key = keyOf(channel);
+    let matches = globs.size === 0 ? [] : this.#matches.get(key);
+    if (matches === undefined) {
+      matches = [...globs.values()].filter(({ test }) => test?.(channel));
+      if (this.#matches.size >= MAX_REMEMBERED_CHANNELS) this.#matches.clear();
+      this.#matches.set(key, matches);
+    }
+    const own = channels.get(key);
+    return own === undefined ? matches : [own, ...matches];
+  }
+
+  #open(kind: Kind, key: string): Entry<Subscriber> {
+    const isGlob = kind === "globs";
+    const entry: Entry<Subscriber> = {
+      pattern: isGlob ? key : undefined,
+      test: isGlob ? globTest(key) : undefined,
+      counts: new Map(),
+    };
+    this.#entries[kind].set(key, entry);
+    if (isGlob) this.#matches.clear();
+    return entry;
+  }
+}

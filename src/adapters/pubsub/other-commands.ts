@@ -1,0 +1,44 @@
+// The commands of ioredis that the client lacks, and what to use for each.
+
+import { GossipError } from "../../base/core/errors.js";
+
+const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
+  "peer.store(name).get": "get getBuffer getex mget exists strlen type ttl pttl",
+  "peer.store(name).set": "set setex psetex mset",
+  "peer.store(name).set with ifVersion": "setnx msetnx getset append watch unwatch multi exec",
+  "peer.store(name).delete": "del unlink",
+  "peer.store(name).take": "getdel",
+  "peer.store(name).increment": "incr incrby incrbyfloat decr decrby hincrby",
+  "peer.store(name).touch": "expire pexpire expireat pexpireat persist touch",
+  "peer.store(name).keys": "keys scan scanStream dbsize",
+  "peer.store(name).clear": "flushdb flushall",
+  "peer.map(name)": "hget hset hsetnx hmget hmset hdel hgetall hexists hkeys hvals hlen hscan",
+  "peer.presence(name)": "sadd srem spop smembers sismember scard sinter sunion sscan pubsub",
+  "peer.shards": `lpush rpush lpop rpop blpop brpop lrange llen lrem ltrim zadd zrem zrange zrevrange
+    zrangebyscore zremrangebyscore zscore zcard zincrby eval evalsha script defineCommand`,
+  "peer.topic(name) with cursors": "xadd xread xrange xreadgroup xack xlen xtrim",
+  "publish, subscribe and unsubscribe":
+    "spublish ssubscribe sunsubscribe pipeline call sendCommand",
+  "the options and stats() of the peer": "auth select config client info",
+};
+
+/** These return no promise in ioredis. */
+export const SYNCHRONOUS_COMMANDS: readonly string[] = [
+  "multi",
+  "pipeline",
+  "scanStream",
+  "defineCommand",
+];
+
+/** Each command, with a function that throws its error. */
+export function otherCommands(): [string, () => never][] {
+  return Object.entries(COMMANDS_BY_COUNTERPART).flatMap(([counterpart, commands]) =>
+    commands.split(/\s+/).map((command): [string, () => never] => [
+      command,
+      () => {
+        const message = `gossip/pubsub has no ${command}: use ${counterpart} (see docs/REDIS.md)`;
+        throw new GossipError("INVALID_OPTION", message);
+      },
+    ]),
+  );
+}

@@ -1,0 +1,128 @@
+// `gossip/pubsub` beside ioredis on redis-server, and under unchanged libraries that were written for ioredis.
+
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pubSubClient } from "gossip/pubsub";
+import { Redis } from "ioredis";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { startBroker } from "../../bench/messages/brokers.js";
+import { packBuilt } from "../../scripts/npm.js";
+import { ROOT } from "../files/packages.js";
+import { startNode } from "../support/child.js";
+import { eventually } from "../support/eventually.js";
+import { startCluster } from "../support/peers.js";
+import { seededRandom } from "../support/seeded-random.js";
+import { node, npmInstall, PINNED } from "./projects.js";
+
+const SEEDS = Number(process.env["PUBSUB_SEEDS"] ?? 3);
+const STEPS = 150;
+const CHANNELS = ["", "a", "ab", "a.b", "a:*", "é", "a\nb", "a".repeat(300), Buffer.of(255, 0)];
+const PATTERNS = ["", "*", "a*", "??", "a?b", "*[^a]", "a:\\*", "é*"];
+const SYMBOLS = [..."aab**?[[]]^-\\"];
+const VALUES = ["", "text", "é", 7, null, Buffer.of(255, 0), "x".repeat(70_000)];
+const EVENTS = ["message", "messageBuffer", "pmessage", "pmessageBuffer"];
+
+/** Makes the calls of a seed, and returns the result and the events of each. */
+async function play(seed, newClient) {
+  const random = seededRandom(seed);
+  const pick = (items) => items[Math.floor(random() * items.length)];
+  const some = (draw) => Array.from({ length: pick([1, 2, 3, 4, 5]) }, draw);
+  const name = (usual) => (random() < 0.5 ? pick(usual) : some(() => pick(SYMBOLS)).join(""));
+  const clients = [0, 1, 2, 3, 4].map(newClient);
+  const [publishers, subscribers] = [clients.slice(0, 2), clients.slice(2)];
+  const [steps, events] = [[], []];
+  await Promise.all(clients.map((client) => client.ping()));
+  for (const [index, client] of subscribers.entries()) {
+    // ioredis loses track of its mode when a client has no subscription left.
+    await client.subscribe("kept");
+    for (const type of EVENTS)
+      client.on(type, (...parts) => events.push(`${index} ${type} ${parts.map(shown)}`));
+  }
+  for (let step = 0; step < STEPS; step += 1) {
+    const command =
+      random() < 0.6 ? "publish" : pick(["", "p"]) + pick(["subscribe", "unsubscribe"]);
+    const isPublish = command === "publish";
+    const given = isPublish
+      ? [name(CHANNELS), pick(VALUES)]
+      : some(() => name(command.startsWith("p") ? PATTERNS : CHANNELS));
+    const client = pick(isPublish ? publishers : subscribers);
+    const result = await (random() < 0.5
+      ? client[command](...given)
+      : new Promise((resolve) => client[command](...given, (...outcome) => resolve(outcome))));
+    // Its reply follows the messages on their way. Redis has no order among the patterns that match one message.
+    await Promise.all(subscribers.map((each) => each.unsubscribe("unused")));
+    steps.push({ call: `${command} ${given.map(shown)}`, result, events: events.splice(0).sort() });
+  }
+  await Promise.all(clients.map((client) => client.quit()));
+  return steps;
+}
+
+function shown(value) {
+  return `${typeof value} ${value?.length} ${JSON.stringify(value?.slice?.(0, 20) ?? value)}`;
+}
+
+test("random calls give the same results and messages as ioredis", async () => {
+  const { server, address } = await startBroker("redis");
+  onTestFinished(() => server.stop());
+  const peers = await startCluster(2);
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const expected = await play(seed, () => new Redis(`redis://${address}`));
+    const steps = await play(seed, (index) => pubSubClient(peers[index % 2]));
+    expect(expected.flatMap(({ events }) => events).length).toBeGreaterThan(STEPS);
+    for (const [index, step] of steps.entries())
+      expect(step, `seed ${seed}`).toEqual(expected[index]);
+  }
+});
+
+describe("with the packed package", () => {
+  const libraries = [
+    "mqemitter@7.1.0",
+    "mqemitter-redis@7.2.1",
+    "graphql@16.15.0",
+    "graphql-redis-subscriptions@2.7.0",
+  ];
+  let folder = "";
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), "gossip-pubsub-"));
+    cpSync(join(ROOT, "test/packed/pubsub"), folder, { recursive: true });
+    writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module" }));
+    await npmInstall(
+      folder,
+      "--ignore-scripts",
+      PINNED,
+      await packBuilt(ROOT, folder),
+      ...libraries,
+    );
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  async function startReplica(name, ...seeds) {
+    const child = startNode(["graphql.js", name, ...seeds], { cwd: folder });
+    onTestFinished(() => child.stop());
+    const printed = (word) => child.stdout.match(new RegExp(`(?<=^${word} ).+(?=\n)`, "gm")) ?? [];
+    await child.lines.next((line) => line.startsWith("address"));
+    return { name, child, printed, address: printed("address")[0] };
+  }
+
+  test("mqemitter-redis passes the suite of mqemitter", async () => {
+    expect(await node(folder, "--test-reporter=tap", "mqemitter.js")).toContain("# pass 24\n");
+  });
+
+  test("graphql-redis-subscriptions delivers through a rolling restart", async () => {
+    let old = await startReplica("a");
+    for (const name of ["b", "c", "d"]) {
+      const next = await startReplica(name, old.address);
+      await eventually(() => expect(old.printed(name).slice(0, 3)).toEqual(["1", "2", "3"]));
+      await eventually(() => expect(next.printed(old.name).length).toBeGreaterThan(20));
+      old.child.kill("SIGTERM");
+      expect(await old.child.ended).toMatchObject({ code: 0 });
+      await eventually(() =>
+        expect(next.printed(old.name).slice(-1)).toEqual(old.printed("published")),
+      );
+      const counts = next.printed(old.name).map(Number);
+      expect(counts).toEqual(counts.map((_, index) => counts[0] + index));
+      old = next;
+    }
+  });
+});
