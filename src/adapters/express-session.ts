@@ -41,6 +41,8 @@ export class SessionStore extends EventEmitter {
   /** The reads behind the results of `get`, and behind the host's sessions until they are saved. */
   readonly #reads = new WeakMap<object, SessionRead>();
   readonly #expiries = new SeenExpiries();
+  /** By id: the latest save, while it is pending and has an expired cookie. */
+  readonly #expiredSaves = new Map<string, HostObject>();
   #classes: SessionClasses | undefined;
 
   /** @internal */
@@ -196,22 +198,34 @@ export class SessionStore extends EventEmitter {
   async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
     const key = fittingKey(id);
     const expiresAt = expiryOf(session);
-    const hasExpired = expiresAt <= Date.now();
     this.#touches.sendNow(key);
-    const [before] = await Promise.all([
-      this.store.entry(key),
-      hasExpired || this.#save(id, session),
-    ]);
-    const ttlMs = (before?.expiresAt ?? 0) - Date.now();
-    const isExtended = ttlMs > Math.max(0, expiresAt + TOLERANCE_MS - Date.now());
-    if (before === undefined || !isExtended || changesMaxAge(before.value, session)) {
-      if (hasExpired) await this.store.delete(key);
-    } else if (hasExpired) await this.store.set(key, session, { ttlMs, ifVersion: before.version });
-    else await this.#touches.repeat(key, { value: session, expiresAt }, ttlMs);
+    if (expiresAt <= Date.now()) return await this.#saveExpired(id, session);
+    const [before] = await Promise.all([this.store.entry(key), this.#save(id, session)]);
+    const ttlMs = extendedTtlOf(before, session);
+    if (ttlMs !== undefined) await this.#touches.repeat(key, { value: session, expiresAt }, ttlMs);
+  }
+
+  /** Only touches can have kept this session alive, so the write waits for a read. It yields to a later save. */
+  async #saveExpired(id: string, session: HostObject): Promise<void> {
+    const key = fittingKey(id);
+    const isLatest = (): boolean => this.#expiredSaves.get(id) === session;
+    this.#expiredSaves.set(id, session);
+    try {
+      while (isLatest()) {
+        const entry = await this.store.entry(key);
+        if (entry === undefined || !isLatest()) return;
+        const ttlMs = extendedTtlOf(entry, session);
+        if (ttlMs === undefined) return void (await this.store.delete(key));
+        if (await this.store.set(key, session, { ttlMs, ifVersion: entry.version })) return;
+      }
+    } finally {
+      if (isLatest()) this.#expiredSaves.delete(id);
+    }
   }
 
   /** Deletes the session instead if its cookie has expired. */
   #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
+    this.#expiredSaves.delete(id);
     const ttlMs = ttlOf(session);
     if (ttlMs !== undefined && ttlMs <= 0) return this.store.delete(fittingKey(id));
     return this.store.set(fittingKey(id), session, { ttlMs, ifVersion });
@@ -229,6 +243,17 @@ export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions =
   const touches = new SessionTouches(peer, store, reporter(peer, options));
   const { ttlMs = DEFAULT_STORES.sessions.ttlMs } = options;
   return new SessionStore(store, touches, ttlMs ?? Infinity);
+}
+
+/** The time that the entry has left, if touches have extended it beyond the session's cookie. */
+function extendedTtlOf(
+  entry: StoreEntry<unknown> | undefined,
+  session: unknown,
+): number | undefined {
+  const { value, expiresAt = 0 } = entry ?? {};
+  const ttlMs = expiresAt - Date.now();
+  const isExtended = ttlMs > 0 && expiresAt > expiryOf(session) + TOLERANCE_MS;
+  return isExtended && !changesMaxAge(value, session) ? ttlMs : undefined;
 }
 
 /** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */

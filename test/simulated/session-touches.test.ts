@@ -94,6 +94,20 @@ test.each([
   expect((await all.load()).isOnline).toBe(true);
 });
 
+test.each([
+  ["has been extended", true, (held) => held],
+  ["has been extended, and gets a new cookie", true, () => dataOf(MINUTE_MS)],
+  ["has ended, and gets a new cookie", false, () => dataOf(MINUTE_MS)],
+])("a save with an expired cookie yields to the next: the session %s", async (_, isUsed, next) => {
+  const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
+  const held = await load();
+  if (isUsed) end(await load());
+  await sim.runForAsync(6_000);
+  const save = (data, count) => here.set("id", Object.assign(data, { count }));
+  await run(Promise.all([save(held, 1), save(next(held), 2)]));
+  expect(await run(here.get("id"))).toMatchObject({ count: 2 });
+});
+
 test("a save alone extends no session, and overtakes no logout", async () => {
   const { here, run, load, secondsLeft } = await replicas();
   await run(here.set("id", await load()));
