@@ -66,6 +66,13 @@ test.each([
   expect(ownLimit()).toMatchObject({ limitBytes });
 });
 
+test("on a host with version 1, the statistics of groups without a limit are not read", () => {
+  mockGroups({ "memory/cgroup.sane_behavior": "0\n", "memory/memory.stat": "total_rss 500" });
+  const read = vi.spyOn(files, "get");
+  sharedLimits();
+  expect(read).not.toHaveBeenCalledWith("/sys/fs/cgroup/memory/memory.stat");
+});
+
 test("the machine's available memory counts only on Linux", () => {
   mockGroups({});
   files.set("/proc/meminfo", "MemFree:  1 kB\nMemAvailable:  2 kB\n");

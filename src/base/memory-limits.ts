@@ -47,15 +47,20 @@ export function ownLimit(givenBytes?: number): MemoryLimit {
 export function sharedLimits(): MemoryLimit[] {
   const machineBytes = totalmem();
   const limits = controlGroups().flatMap((group) => {
-    const { folder, hard, inherited } = group;
-    const inheritedBytes = inherited && sumIn(`${folder}/memory.stat`, inherited);
-    const limitBytes = Math.min(bytesIn(folder, hard), inheritedBytes || Infinity);
+    const limitBytes = Math.min(bytesIn(group.folder, group.hard), hiddenLimitOf(group));
     return limitBytes < machineBytes ? [groupLimit(group, limitBytes)] : [];
   });
   const availableKib = sumIn("/proc/meminfo", /^MemAvailable:\s+(\d+)/gm);
   if (availableKib === undefined) return limits;
   const usedBytes = machineBytes - 1_024 * availableKib;
   return [...limits, { usedBytes, limitBytes: machineBytes, source: "machine" }];
+}
+
+/** Nothing is hidden above the machine's own root, whose statistics can be slow to read: they cover all groups. */
+function hiddenLimitOf({ root, folder, inherited }: Group): number {
+  // Only that root has this file.
+  if (inherited === undefined || textOf(`${root}/cgroup.sane_behavior`) !== "") return Infinity;
+  return sumIn(`${folder}/memory.stat`, inherited) || Infinity;
 }
 
 /** libuv reports a soft limit if that is the lower one, although the kernel ends no process there. */
