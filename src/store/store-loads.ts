@@ -42,7 +42,7 @@ interface KeyCalls {
   readonly waiters: LinkedQueue<Waiter>;
   isAsking: boolean;
   runningLoads: number;
-  /** Since the latest value. */
+  /** Since the latest load that succeeded with no other running. */
   failures: number;
 }
 
@@ -146,6 +146,8 @@ export class StoreLoads {
           for (const other of takeUpTo(calls, lastIdAfter)) other.reject(error);
         throw error;
       });
+      // Loads that still run may hang, and would then take up the only turn.
+      if (calls.runningLoads === 1) calls.failures = 0;
       // A value that a write has overtaken goes only to the calls that began before its load.
       shareValue(value, waiter, calls, answer?.outcome === "done" ? lastIdAfter : lastIdBefore);
     } catch (error) {
@@ -206,7 +208,6 @@ function* takeUpTo({ waiters }: KeyCalls, lastId: number): Generator<Waiter> {
 
 /** `lastId` is the last call that began before the value was known to be current. */
 function shareValue(text: string, waiter: Waiter, calls: KeyCalls, lastId: number): void {
-  calls.failures = 0;
   waiter.resolve(text);
   for (const other of takeUpTo(calls, lastId)) other.resolve(text);
 }

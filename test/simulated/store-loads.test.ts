@@ -96,6 +96,23 @@ test("a healthy member does not wait for one whose loads keep hanging", async ()
   expect(onFailed).toHaveBeenCalledTimes(2);
 });
 
+test("once a key has its value, no call waits for a parallel load that hangs", async () => {
+  const { sim, stores } = await cluster(2, { holderCount: 1 });
+  const call = (loader) => stores[1].getOrSet("k", loader).catch(() => {});
+  const { load } = failing(sim);
+  const onLateCall = vi.fn();
+  await sim.runForAsync(3_000);
+  const recover = async () => {
+    await after(sim, 50);
+    // Some of these miss just before the value is stored.
+    for (const index of range(10)) sim.after(index / 10, () => call(hang).then(onLateCall));
+    return after(sim, 0.6, 1);
+  };
+  for (const loader of [load, load, hang, recover, hang]) call(loader);
+  await sim.runForAsync(1_000);
+  expect(onLateCall).toHaveBeenCalledTimes(10);
+});
+
 test("a full store refuses the calls that share a load together", async () => {
   const { sim, stores, run } = await cluster(2, { maxBytes: 1_000 });
   const load = vi.fn(() => after(sim, 100, "x".repeat(2_000)));
