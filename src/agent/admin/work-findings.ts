@@ -54,7 +54,8 @@ export function* roomFindings(
   for (const [address, { memoryLimit }] of new Map(short.map((share) => [share.address, share]))) {
     const limit = memoryLimit ? `; its limit is ${memoryLimit}` : "";
     const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
-    const remedy = "raise the limit of its heap or its container, lower maxBytes, or add holders";
+    const remedy =
+      "raise its memory limit (heap, container or memoryLimitBytes), lower maxBytes, or add holders";
     yield warning("memory", address, problem, remedy);
   }
   for (const { name, fullness = 0, evicting, shares } of stores) {
