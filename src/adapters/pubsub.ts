@@ -18,12 +18,14 @@ import type { PubSubGap } from "./pubsub/channel-gap.js";
 import { type ChannelHub, hubOf, type Subscriber } from "./pubsub/channel-hub.js";
 import type { Kind } from "./pubsub/channel-index.js";
 import {
+  buffersOf,
   type ChannelMessage,
   encodeMessage,
   keyOf,
   nameOf,
-  partsOf,
   patternOf,
+  textOf,
+  textsOf,
 } from "./pubsub/channel-messages.js";
 import { otherCommands, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
 
@@ -91,7 +93,11 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
         return this.#call(given.at(-1), refuse);
       }
       const value = SYNCHRONOUS_COMMANDS.includes(name) ? refuse : reject;
-      Object.defineProperty(this.prototype, name, { value, writable: true, configurable: true });
+      Object.defineProperty(PubSubClient.prototype, name, {
+        value,
+        writable: true,
+        configurable: true,
+      });
     }
   }
 
@@ -248,19 +254,17 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #onMessage(message: ChannelMessage, pattern: string | undefined): void {
     if (this.status === "end") return;
-    const [channel, value] = partsOf(message);
-    // Clients share the message, so each gets a copy.
-    const texts = (): [string, string] => [channel.toString(), value.toString()];
-    const copies = (): [Buffer, Buffer] => [Buffer.from(channel), Buffer.from(value)];
     this.#guard(() => {
       if (pattern === undefined) {
-        if (this.listenerCount("message") > 0) this.emit("message", ...texts());
-        if (this.listenerCount("messageBuffer") > 0) this.emit("messageBuffer", ...copies());
+        if (this.listenerCount("message") > 0) this.emit("message", ...textsOf(message));
+        if (this.listenerCount("messageBuffer") > 0)
+          this.emit("messageBuffer", ...buffersOf(message));
         return;
       }
-      const text = Buffer.from(pattern, "latin1").toString();
-      if (this.listenerCount("pmessage") > 0) this.emit("pmessage", text, ...texts());
-      if (this.listenerCount("pmessageBuffer") > 0) this.emit("pmessageBuffer", text, ...copies());
+      const text = textOf(pattern);
+      if (this.listenerCount("pmessage") > 0) this.emit("pmessage", text, ...textsOf(message));
+      if (this.listenerCount("pmessageBuffer") > 0)
+        this.emit("pmessageBuffer", text, ...buffersOf(message));
     });
   }
 

@@ -56,6 +56,7 @@ export type TopicQueue =
 /** The topics of one peer. */
 export class PeerTopics implements Feature {
   readonly core: Topics;
+  readonly publisher: Publisher;
   readonly #context: PeerTopicsContext;
   readonly #counters: TopicCounters;
   readonly #waits: Waits;
@@ -70,8 +71,8 @@ export class PeerTopics implements Feature {
       const { mesh, environment, leaveTimeoutMs } = this.#context;
       const { queue } = this.core;
       this.#isLeaving = true;
-      this.#parts.publisher.release();
-      this.#parts.publisher.close();
+      this.publisher.release();
+      this.publisher.close();
       queue.listenAtMostUntil(this.#commit());
       const handOver = (): void => mesh.run((now) => this.core.positions.handOver(now));
       if (queue.length === 0) {
@@ -96,18 +97,19 @@ export class PeerTopics implements Feature {
     // Members may come without a seed: those that it saved, or those that remember its address.
     const foundWithinMs = context.hasFixedPort ? FOUND_WITHIN_MS : 0;
     const aloneAtMs = now + (context.hasFormerMembers ? HEAD_KEPT_MS : foundWithinMs);
-    const onRoom = (): void => this.#parts.publisher.onRoom();
+    const onRoom = (): void => this.publisher.onRoom();
     const parts = { ...mesh.context, registry: registry.core, join, aloneAtMs, onRoom };
     const topics = new Topics(parts, now);
     mesh.add(topics, topicCodec);
     this.core = topics;
+    this.publisher = new Publisher(context, topics, counters);
     this.#context = context;
     this.#counters = counters;
     this.#waits = new Waits(environment);
     this.#parts = {
       logger,
       maxPayloadBytes: limits.maxPayloadBytes,
-      publisher: new Publisher(context, topics, counters),
+      publisher: this.publisher,
       subscribe: (selector, settings) => this.#subscribe(selector, settings),
       inspect: (topic) => topicDetail(topics.table.of(topic), this.#commit()),
     };
@@ -156,7 +158,7 @@ export class PeerTopics implements Feature {
       isDone = true;
       this.#waits.lookSoon();
     };
-    this.#parts.publisher.release();
+    this.publisher.release();
     const cancel = this.#context.mesh.run((now) => {
       // A signal may stand for any timeout.
       const { signal, timeoutMs = Infinity } = options;
@@ -186,7 +188,7 @@ export class PeerTopics implements Feature {
     this.#isStopped = true;
     this.#cancelLeave();
     this.#waits.stop();
-    this.#parts.publisher.close();
+    this.publisher.close();
     this.#commit();
     for (const subscription of this.#subscriptions) subscription.end();
     if (!this.#isLeaving || length === 0) return;

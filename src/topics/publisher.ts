@@ -34,6 +34,8 @@ interface Turn {
 
 /** Publishes for all topics of one peer. */
 export class Publisher {
+  /** Called before a flush or a leave, so that adapters hand over the messages that they have gathered. */
+  readonly beforeRelease = new Set<() => void>();
   readonly #context: FeatureContext;
   readonly #counters: TopicCounters;
   readonly #topics: Topics;
@@ -92,21 +94,42 @@ export class Publisher {
     signal?.throwIfAborted();
     const now = this.#admit(topic);
     const isDirect = retention === undefined;
-    // All topics share the rate.
-    const isFirst = this.#rate === undefined ? !this.#waiting.has(topic) : this.#waiting.size === 0;
-    const mayGo = isFirst && !this.#isPressed(topic, isDirect);
-    if (mayGo && this.#rate?.take(now) !== false) {
+    if (this.#tryPass(topic, isDirect, now)) {
       const id = this.#add(topic, content, retention, now);
-      const { startedAtMs, bytes, ended } = this.#turnAt(now);
-      const isOver = bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS;
-      return isOver ? resolvedAfter(ended, id) : Promise.resolve(id);
+      const pause = this.#pauseAt(now);
+      return pause === undefined ? Promise.resolve(id) : resolvedAfter(pause, id);
     }
     const copy = { ...content, payload: new Uint8Array(content.payload) };
     return this.#wait(topic, isDirect, (at) => this.#add(topic, copy, retention, at), options);
   }
 
+  /**
+   * Sends each payload on each of these topics without retention. The payloads must not change, because the topics that
+   * wait share them. Returns what the caller should wait for, if anything.
+   */
+  sendToEach(
+    topics: readonly string[],
+    payloads: readonly Uint8Array[],
+  ): Promise<unknown> | undefined {
+    const now = this.#admit(...topics);
+    const waits: Promise<string>[] = [];
+    for (const payload of payloads) {
+      const content: MessageContent = { encoding: "bytes", payload };
+      this.#turnAt(now).bytes += payload.length;
+      for (const topic of topics) {
+        if (this.#tryPass(topic, true, now)) {
+          this.#topics.publish(topic, content, undefined, now);
+          this.#counters.onPublished(topic);
+        } else
+          waits.push(this.#wait(topic, true, (at) => this.#add(topic, content, undefined, at), {}));
+      }
+    }
+    return waits.length > 0 ? Promise.all(waits) : this.#pauseAt(now);
+  }
+
   /** Publishes the messages that wait, beyond the queue's bound, so that a flush covers them. */
   release(): void {
+    for (const handOver of this.beforeRelease) handOver();
     for (const waiting of this.#allWaiting) this.#context.mesh.run(waiting.publish);
   }
 
@@ -122,12 +145,24 @@ export class Publisher {
   }
 
   /** Returns the time. */
-  #admit(topic: string): number {
+  #admit(...topics: string[]): number {
     const { limits, mesh } = this.#context;
     if (this.#isClosed) throw stopped();
     const now = mesh.run((at) => at, this.#topics);
-    if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
+    for (const topic of topics) if (!this.#topics.admits(topic, now)) throw tooManyTopics(limits);
     return now;
+  }
+
+  /** Whether a `send` may go at once. If so, it is charged to the rate, which all topics share. */
+  #tryPass(topic: string, isDirect: boolean, now: number): boolean {
+    const isFirst = this.#rate === undefined ? !this.#waiting.has(topic) : this.#waiting.size === 0;
+    return isFirst && !this.#isPressed(topic, isDirect) && this.#rate?.take(now) !== false;
+  }
+
+  /** The end of this turn of the event loop, if the turn has published enough. */
+  #pauseAt(now: number): Promise<void> | undefined {
+    const { startedAtMs, bytes, ended } = this.#turnAt(now);
+    return bytes >= TURN_BYTES || now - startedAtMs >= TURN_MS ? ended : undefined;
   }
 
   get #allWaiting(): WaitingSend[] {

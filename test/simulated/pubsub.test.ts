@@ -53,10 +53,10 @@ test("a message from before the join reaches the subscribers", async () => {
   expect([await after(6_000, published), got]).toEqual([1, ["early"]]);
 });
 
-test("a member that was away is told how many messages it missed", async () => {
+test("a member that was away is told that it missed messages", async () => {
   const { sim, a, b, got, after } = await cluster();
   const gaps = {};
-  b.on("gap", ({ reason, missed }) => Object.assign(gaps, { [reason]: missed }));
+  b.on("gap", ({ reason, isCertain }) => Object.assign(gaps, { [reason]: isCertain }));
   await after(50, b.subscribe("news"));
   sim.pause(sim.peer(1));
   await sim.runForAsync(20_000);
@@ -64,7 +64,7 @@ test("a member that was away is told how many messages it missed", async () => {
   sim.resume(sim.peer(1));
   await sim.runForAsync(10_000);
   expect(await after(50, a.publish("news", "later"))).toBe(1);
-  expect([gaps, got]).toEqual([{ "declared-failed": 0, "not-retained": 1 }, ["later"]]);
+  expect([gaps, got]).toEqual([{ "declared-failed": false, "not-retained": true }, ["later"]]);
 });
 
 test("quit delivers what is on its way, past a listener that throws, and disconnect does not", async () => {
@@ -100,4 +100,23 @@ test("another command names its counterpart, and a client ends with its peer", a
   expect(a.status).toBe("end");
   const [error] = await once(a.duplicate(), "error");
   expect(error.code).toBe("STOPPED");
+});
+
+test("a leave delivers the messages of its own tick", async () => {
+  const { sim, a, b, got, after } = await cluster();
+  await after(50, b.subscribe("news"));
+  await after(50, a.publish("news", "first"));
+  await a.publish("news", "last");
+  await after(1_000, sim.peer(0).peer.leave());
+  expect(got).toEqual(["first", "last"]);
+});
+
+test("publish waits for a member that lags, and only if that member wants the message", async () => {
+  const { sim, a, b, c, got, after } = await cluster();
+  await after(50, Promise.all([b.subscribe("quiet"), c.subscribe("busy")]));
+  await after(50, a.publish("quiet", "1"));
+  sim.pause(sim.peer(2));
+  void a.publish("busy", Buffer.alloc(20_000_000));
+  expect(await after(200, a.publish("busy", "small"))).toBe("pending");
+  expect([await after(200, a.publish("quiet", "2")), got]).toEqual([1, ["1", "2"]]);
 });

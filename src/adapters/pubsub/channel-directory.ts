@@ -7,15 +7,20 @@ import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js
 import type { PeerRegistry } from "../../registry/peer-registry.js";
 import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
 import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";
-import { MAX_PATTERN_BYTES } from "./channel-messages.js";
+import { keyOf, MAX_PATTERN_BYTES } from "./channel-messages.js";
 
 /** The wait for a silent member has several steps, so that a stall of our own uses up only one. */
 const WAIT_STEPS = 4;
-const WAIT_STEP_MS = 60;
+const WAIT_STEP_MS = 50;
 
 interface Absence {
   readonly entries: [Kind, string][];
   readonly untilMs: number;
+}
+
+/** The topic on which a member gets the messages of all its channels. */
+export function inboxOf(address: string): string {
+  return `gossip/pubsub/${keyOf(address)}`;
 }
 
 export class ChannelDirectory {
@@ -42,7 +47,7 @@ export class ChannelDirectory {
     }
   }
 
-  /** The other members that want a channel's messages. */
+  /** The inboxes of the other members that want a channel's messages. */
   match(channel: string): readonly Audience<string>[] {
     this.#endAbsences();
     return this.#index.match(channel);
@@ -88,9 +93,10 @@ export class ChannelDirectory {
     const { membership } = runtime.mesh.context;
     if (owner === membership.address || key.length > MAX_PATTERN_BYTES) return;
     this.#endAbsences();
-    if (value !== undefined) return this.#index.set(kind, key, owner, Number(value) >>> 0);
-    this.#index.set(kind, key, owner, 0);
-    if (membership.statusOf(owner) !== "failed") return this.#index.prune(kind, key, owner);
+    const inbox = inboxOf(owner);
+    if (value !== undefined) return this.#index.set(kind, key, inbox, Number(value) >>> 0);
+    this.#index.set(kind, key, inbox, 0);
+    if (membership.statusOf(owner) !== "failed") return this.#index.prune(kind, key, inbox);
     const absence = this.#absences.get(owner) ?? {
       entries: [],
       untilMs: environment.now() + HEAD_KEPT_MS,
@@ -102,7 +108,7 @@ export class ChannelDirectory {
   #endAbsences(): void {
     for (const [owner, { entries, untilMs }] of this.#absences) {
       if (!this.#registry.core.hasCopyOf(owner) && this.#peer.environment.now() < untilMs) continue;
-      for (const [kind, key] of entries) this.#index.prune(kind, key, owner);
+      for (const [kind, key] of entries) this.#index.prune(kind, key, inboxOf(owner));
       this.#absences.delete(owner);
     }
   }

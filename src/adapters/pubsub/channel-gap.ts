@@ -6,10 +6,8 @@ import type { GapReason } from "../../topics/core/subscriber-queue.js";
 export interface PubSubGap {
   /** The address of their publisher; with `declared-failed`, that of this member. */
   readonly from: string;
-  /** Their number. A message above `limits.maxPayloadBytes` counts once for each piece. */
-  readonly missed: number;
-  /** True if more may be missed. */
-  readonly countUnknown: boolean;
+  /** False if messages only may have been missed, as after a crash of their publisher. */
+  readonly isCertain: boolean;
   /** As for topics, or `declared-failed`: publishers that started while this member was away did not know of it. */
   readonly reason: GapReason | "declared-failed";
 }

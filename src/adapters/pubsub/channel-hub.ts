@@ -3,10 +3,10 @@
 import type { Peer } from "../../peer/peer.js";
 import type { Subscription } from "../../topics/subscription.js";
 import { Assembly } from "../common/pieces.js";
-import { ChannelDirectory } from "./channel-directory.js";
+import { ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { PubSubGap } from "./channel-gap.js";
 import { ChannelIndex, KINDS, type Kind } from "./channel-index.js";
-import { type ChannelMessage, decodeMessage } from "./channel-messages.js";
+import { type ChannelMessage, copyOf, decodeMessages } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";
 
 /** A client. Its functions do not throw. */
@@ -40,7 +40,7 @@ export class ChannelHub {
     this.#peer = peer;
     this.#directory = new ChannelDirectory(peer);
     this.#sender = new ChannelSender(peer, this.#directory);
-    void this.#read(this.#sender.inboxOf(peer.runtime.mesh.context.membership.address).subscribe());
+    void this.#read(peer.topic(inboxOf(peer.runtime.mesh.context.membership.address)).subscribe());
     void peer.callOut("watching the peer of a pub/sub client", () => this.#watch());
   }
 
@@ -58,19 +58,18 @@ export class ChannelHub {
   }
 
   /** Resolves with the number of subscriptions that the message goes to. */
-  async publish(message: ChannelMessage): Promise<number> {
+  publish(message: ChannelMessage): Promise<number> {
     const sent = this.#sender.send(message);
     let localCount = 0;
     for (const { pattern, counts } of this.#index.match(message.channel)) {
       for (const [subscriber, count] of counts) {
         localCount += count;
-        if (count > 0) void this.#nextTurn().then(() => subscriber.onMessage(message, pattern));
+        if (count > 0)
+          void this.#nextTurn().then(() => subscriber.onMessage(copyOf(message), pattern));
       }
     }
-    const remoteCount = await sent;
-    // A loop that awaits its calls must let the event loop run. With other members, their topics see to that.
-    if (localCount > 0 || remoteCount === 0) await this.#nextTurn();
-    return localCount + remoteCount;
+    if (localCount === 0) return sent;
+    return Promise.all([sent, this.#nextTurn()]).then(([count]) => count + localCount);
   }
 
   /** Resolves with the number of the client's subscriptions. */
@@ -117,23 +116,27 @@ export class ChannelHub {
     const assembly = new Assembly();
     for await (const event of inbox) {
       if (event.type === "gap") {
-        const { from, missed, countUnknown, reason } = event;
+        const { from, missed, reason } = event;
         // A publisher that was only declared failed may still send the other pieces.
         if (reason !== "publisher-failed") assembly.dropFrom(from);
-        this.#report({ from, missed, countUnknown, reason });
+        this.#report({ from, isCertain: missed > 0, reason });
       }
       const bytes = event.value && assembly.add(event.from, event.value);
-      const message = bytes && decodeMessage(bytes);
-      if (message !== undefined) this.#deliver(message);
+      if (bytes === undefined) continue;
+      for (const message of decodeMessages(bytes)) this.#deliver(message);
     }
     await this.#turn;
     for (const subscriber of this.#subscribers) subscriber.onStopped();
   }
 
   #deliver(message: ChannelMessage): void {
+    // Listeners may change the subscriptions, and the bytes that they get.
+    const receivers: [Subscriber, string | undefined][] = [];
     for (const { pattern, counts } of this.#index.match(message.channel)) {
-      // A client that a listener subscribes must not get this message.
-      for (const subscriber of [...counts.keys()]) subscriber.onMessage(message, pattern);
+      for (const subscriber of counts.keys()) receivers.push([subscriber, pattern]);
+    }
+    for (const [subscriber, pattern] of receivers) {
+      subscriber.onMessage(receivers.length > 1 ? copyOf(message) : message, pattern);
     }
   }
 
@@ -141,17 +144,17 @@ export class ChannelHub {
     const from = this.#peer.address;
     for await (const { type } of this.#peer.events()) {
       if (type === "self-refuted")
-        this.#report({ from, missed: 0, countUnknown: true, reason: "declared-failed" });
+        this.#report({ from, isCertain: false, reason: "declared-failed" });
     }
   }
 
   #report(gap: PubSubGap): void {
-    const { from, missed, reason } = gap;
+    const { from, isCertain, reason } = gap;
     const concerned = [...this.#subscribers].filter((subscriber) => countOf(subscriber) > 0);
     for (const subscriber of concerned) subscriber.onGap(gap);
     // Each deploy restarts the publishers.
-    if (concerned.length === 0 || (missed === 0 && reason === "publisher-restarted")) return;
-    const loss = missed > 0 ? `missed ${missed} messages` : "may have missed messages";
+    if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
+    const loss = isCertain ? "have missed messages" : "may have missed messages";
     this.#peer.logger.warn(gap, `pub/sub clients ${loss} (${reason}: ${from})`, "pub/sub gap");
   }
 }

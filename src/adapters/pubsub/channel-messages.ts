@@ -9,8 +9,9 @@ export const MAX_PATTERN_BYTES = 4_096;
 const MAX_MESSAGE_BYTES = 32 * 1_048_576;
 /** With a prefix, a key of this length is still a topic's name. */
 const MAX_KEY_LENGTH = 100;
-/** The length of the channel's name. */
-const HEAD_BYTES = 4;
+/** The lengths of the channel's name and of the value. */
+const HEAD_BYTES = 8;
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 export interface ChannelMessage {
   readonly channel: string;
@@ -20,7 +21,7 @@ export interface ChannelMessage {
 
 export function nameOf(given: unknown): string {
   const name = argumentOf(given);
-  const isAscii = typeof name === "string" && Buffer.byteLength(name) === name.length;
+  const isAscii = typeof name === "string" && !NOT_ASCII.test(name);
   return isAscii ? name : Buffer.from(name).toString("latin1");
 }
 
@@ -47,28 +48,45 @@ export function encodeMessage(givenChannel: unknown, givenValue: unknown): Chann
   const start = HEAD_BYTES + channel.length;
   const bytes = Buffer.allocUnsafe(start + valueBytes);
   bytes.writeUInt32LE(channel.length);
+  bytes.writeUInt32LE(valueBytes, 4);
   bytes.write(channel, HEAD_BYTES, "latin1");
   if (typeof value === "string") bytes.write(value, start);
   else bytes.set(value, start);
   return { channel, bytes };
 }
 
-/** Undefined if the bytes are malformed. */
-export function decodeMessage({
-  buffer,
-  byteOffset,
-  length,
-}: Uint8Array): ChannelMessage | undefined {
-  if (length < HEAD_BYTES) return undefined;
-  const bytes = Buffer.from(buffer, byteOffset, length);
-  const end = HEAD_BYTES + bytes.readUInt32LE();
-  return end > length ? undefined : { channel: bytes.toString("latin1", HEAD_BYTES, end), bytes };
+/** The messages of a parcel, up to the first malformed one. */
+export function decodeMessages({ buffer, byteOffset, length }: Uint8Array): ChannelMessage[] {
+  const parcel = Buffer.from(buffer, byteOffset, length);
+  const messages: ChannelMessage[] = [];
+  for (let start = 0; start + HEAD_BYTES <= length; ) {
+    const valueStart = start + HEAD_BYTES + parcel.readUInt32LE(start);
+    const end = valueStart + parcel.readUInt32LE(start + 4);
+    if (end > length) break;
+    const channel = parcel.toString("latin1", start + HEAD_BYTES, valueStart);
+    messages.push({ channel, bytes: parcel.subarray(start, end) });
+    start = end;
+  }
+  return messages;
+}
+
+export function copyOf({ channel, bytes }: ChannelMessage): ChannelMessage {
+  return { channel, bytes: Buffer.from(bytes) };
 }
 
 /** The channel and the value, as views of the message. */
-export function partsOf({ channel, bytes }: ChannelMessage): [Buffer, Buffer] {
+export function buffersOf({ channel, bytes }: ChannelMessage): [Buffer, Buffer] {
   const end = HEAD_BYTES + channel.length;
   return [bytes.subarray(HEAD_BYTES, end), bytes.subarray(end)];
+}
+
+/** The same as text. */
+export function textsOf({ channel, bytes }: ChannelMessage): [string, string] {
+  return [textOf(channel), bytes.toString("utf8", HEAD_BYTES + channel.length)];
+}
+
+export function textOf(name: string): string {
+  return NOT_ASCII.test(name) ? Buffer.from(name, "latin1").toString() : name;
 }
 
 /** ioredis sends all other values as text. */

@@ -3,88 +3,64 @@
 
 import { GossipError, stopped } from "../../base/core/errors.js";
 import type { Peer } from "../../peer/peer.js";
-import type { Topic } from "../../topics/topic.js";
-import { piecesOf } from "../common/pieces.js";
 import type { ChannelDirectory } from "./channel-directory.js";
-import { type ChannelMessage, keyOf } from "./channel-messages.js";
+import type { ChannelMessage } from "./channel-messages.js";
+import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 
 /** Many programs do not await `publish`, so messages wait up to this size. */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
-/** The approximate memory of a waiting message beside its bytes. */
-const MESSAGE_OVERHEAD_BYTES = 256;
 const JOIN_LOOK_MS = 10;
 
 export class ChannelSender {
   readonly #peer: Peer;
   readonly #directory: ChannelDirectory;
-  readonly #inboxes = new Map<string, Topic>();
+  readonly #writer: InboxWriter;
   /** The sends that wait until this peer knows the subscribers. */
   readonly #held: (() => void)[] = [];
   #hasReadMembers = false;
-  #waitingBytes = 0;
-  #lastId = 0;
+  #heldBytes = 0;
 
   constructor(peer: Peer, directory: ChannelDirectory) {
     this.#peer = peer;
     this.#directory = directory;
-  }
-
-  inboxOf(address: string): Topic {
-    const known = this.#inboxes.get(address);
-    if (known !== undefined) return known;
-    const { runtime, limits } = this.#peer;
-    const name = `gossip/pubsub/${keyOf(address)}`;
-    const inbox: Topic = runtime.features.topics.open(name, { retain: false });
-    if (this.#inboxes.size >= limits.maxMembers) this.#inboxes.clear();
-    this.#inboxes.set(address, inbox);
-    return inbox;
+    this.#writer = new InboxWriter(peer);
   }
 
   /**
    * Resolves with the number of subscriptions at other members, once the message is queued for them.
    *
-   * @throws GossipError TOO_MANY_MESSAGES and INVALID_VALUE at once.
+   * @throws GossipError TOO_MANY_MESSAGES at once.
    */
   send({ channel, bytes }: ChannelMessage): Promise<number> {
-    if (this.#waitingBytes > MAX_WAITING_BYTES) {
+    if (this.#heldBytes + this.#writer.waitingBytes > MAX_WAITING_BYTES) {
       const message = `${MAX_WAITING_BYTES} bytes of messages are waiting: await publish()`;
       throw new GossipError("TOO_MANY_MESSAGES", message);
     }
-    const pieces = piecesOf(bytes, ++this.#lastId, this.#peer.limits.maxPayloadBytes);
     const size = MESSAGE_OVERHEAD_BYTES + bytes.length;
-    if (this.#held.length === 0 && this.#knowsSubscribers())
-      return this.#route(channel, pieces, size);
+    if (this.#held.length === 0 && this.#knowsSubscribers()) return this.#route(channel, bytes);
     if (this.#held.length === 0) this.#releaseLater();
-    this.#waitingBytes += size;
+    this.#heldBytes += size;
     return new Promise((resolve, reject) => {
       this.#held.push(() => {
-        this.#waitingBytes -= size;
+        this.#heldBytes -= size;
         if (this.#peer.runtime.isStopping) reject(stopped());
-        else resolve(this.#route(channel, pieces, size));
+        else resolve(this.#route(channel, bytes));
       });
     });
   }
 
-  async #route(channel: string, pieces: readonly Uint8Array[], size: number): Promise<number> {
-    const members = new Set<string>();
+  #route(channel: string, bytes: Uint8Array): Promise<number> {
+    const audiences = this.#directory.match(channel);
+    let inboxes: string[] = [];
     let total = 0;
-    for (const { counts } of this.#directory.match(channel)) {
-      for (const [address, count] of counts) {
-        members.add(address);
+    for (const { counts } of audiences) {
+      for (const [inbox, count] of counts) {
+        inboxes.push(inbox);
         total += count;
       }
     }
-    const sends: Promise<string>[] = [];
-    for (const inbox of [...members].map((address) => this.inboxOf(address))) {
-      for (const piece of pieces) sends.push(inbox.send(piece));
-    }
-    this.#waitingBytes += size * members.size;
-    try {
-      await Promise.all(sends);
-    } finally {
-      this.#waitingBytes -= size * members.size;
-    }
-    return total;
+    if (audiences.length > 1) inboxes = [...new Set(inboxes)];
+    return this.#writer.write(inboxes, bytes)?.then(() => total) ?? Promise.resolve(total);
   }
 
   #knowsSubscribers(): boolean {

@@ -45,6 +45,9 @@ interface Stage<Log = HeldLog | DirectLog> {
   head: number;
 }
 
+/** Writers are kept until the next sweep, so that the batches of a burst need not grow their buffers anew. */
+const MAX_SPARE_WRITERS = 64;
+
 /** All topics of a peer. */
 export class Topics implements Service<TopicFrame> {
   readonly capability = CAPABILITIES.topics;
@@ -64,7 +67,7 @@ export class Topics implements Service<TopicFrame> {
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
   #directBytes = 0;
-  #spareWriter: BatchWriter | undefined;
+  readonly #spareWriters: BatchWriter[] = [];
   #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
   /** The time of day minus `now`, at the latest step. */
@@ -239,6 +242,7 @@ export class Topics implements Service<TopicFrame> {
     this.queue.channels.onTimeout(this.queue.isPressed, now);
     if (now < this.#sweepAtMs) return;
     this.#sweepAtMs = Number.POSITIVE_INFINITY;
+    this.#spareWriters.length = 0;
     this.#remote.sweep(now);
     this.positions.sweep(now);
     const hasPositions = this.#local.sweep(now);
@@ -296,15 +300,14 @@ export class Topics implements Service<TopicFrame> {
   }
 
   #newStage<Log>(target: Log, head: number, now: number): Stage<Log> {
-    const writer = this.#spareWriter ?? new BatchWriter();
-    this.#spareWriter = undefined;
+    const writer = this.#spareWriters.pop() ?? new BatchWriter();
     this.#clock.advance(this.#context.membership.wallMs(now));
     return { target, head, writer };
   }
 
   #closeStage({ writer, head }: Stage, now: number): Batch {
     const first = head - writer.count + 1;
-    this.#spareWriter = writer;
+    if (this.#spareWriters.length < MAX_SPARE_WRITERS) this.#spareWriters.push(writer);
     return batchOf(writer.take(), first, now, now);
   }
 
@@ -319,7 +322,7 @@ export class Topics implements Service<TopicFrame> {
     this.table.onChanged(target, byteLength, now);
     this.#spread.spread(target, batch.first - 1, now);
     this.#local.deliver(target.id, [batch], now);
-    if (this.#local.size > 0) this.#scheduleSweep(now);
+    if (this.#local.size > 0 || this.#spareWriters.length > 1) this.#scheduleSweep(now);
   }
 
   /** Commits all topics together, so that no message overtakes one of another topic. */

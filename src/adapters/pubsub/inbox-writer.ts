@@ -1,0 +1,97 @@
+// Writes messages to the inboxes of other members. Consecutive messages of one tick with the same receivers share a
+// message of the topic, a parcel, so that a further receiver costs little.
+
+import type { Peer } from "../../peer/peer.js";
+import type { Publisher } from "../../topics/publisher.js";
+import { piecesOf } from "../common/pieces.js";
+
+/** A parcel is sent at either of these sizes. */
+const FULL_BYTES = 16_384;
+const FULL_COUNT = 64;
+/** The approximate memory of a waiting message beside its bytes. */
+export const MESSAGE_OVERHEAD_BYTES = 256;
+
+interface Parcel {
+  readonly inboxes: readonly string[];
+  readonly messages: Uint8Array[];
+  /** The calls that wait for its outcome. */
+  readonly waiters: ((sent: Promise<void>) => void)[];
+  byteLength: number;
+}
+
+export class InboxWriter {
+  /** The memory of the parcels that wait for their topics. */
+  waitingBytes = 0;
+  readonly #peer: Peer;
+  readonly #publisher: Publisher;
+  #open: Parcel | undefined;
+  #isDue = false;
+  #lastId = 0;
+
+  constructor(peer: Peer) {
+    this.#peer = peer;
+    this.#publisher = peer.runtime.features.topics.publisher;
+    this.#publisher.beforeRelease.add(() => this.#close());
+  }
+
+  /** Returns what the caller should wait for, if anything. */
+  write(inboxes: readonly string[], message: Uint8Array): Promise<void> | undefined {
+    if (this.#open !== undefined && !areEqual(this.#open.inboxes, inboxes)) this.#close();
+    this.#open ??= { inboxes, messages: [], waiters: [], byteLength: 0 };
+    const parcel = this.#open;
+    parcel.messages.push(message);
+    parcel.byteLength += message.length;
+    const isFull = parcel.byteLength >= FULL_BYTES || parcel.messages.length >= FULL_COUNT;
+    // A leaving peer may refuse the message, and the caller must learn that.
+    const isLast = isFull || this.#peer.isEnding;
+    const mustWait = isLast || this.waitingBytes > 0;
+    const sent = mustWait
+      ? new Promise<void>((resolve) => parcel.waiters.push(resolve))
+      : undefined;
+    if (isLast) this.#close();
+    else this.#closeSoon();
+    return sent;
+  }
+
+  #closeSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    const { environment } = this.#peer;
+    const close = (): void => {
+      this.#isDue = false;
+      this.#close();
+    };
+    if (environment.defer === undefined) environment.setTimer(close, 0);
+    else environment.defer(close);
+  }
+
+  #close(): void {
+    const parcel = this.#open;
+    if (parcel === undefined) return;
+    this.#open = undefined;
+    const { waiters, messages } = parcel;
+    const sent = this.#send(parcel);
+    for (const resolve of waiters) resolve(sent);
+    if (waiters.length < messages.length)
+      void this.#peer.callOut("sending pub/sub messages", () => sent);
+  }
+
+  async #send({ inboxes, messages, byteLength }: Parcel): Promise<void> {
+    const bytes = Buffer.concat(messages, byteLength);
+    const pieces = piecesOf(bytes, ++this.#lastId, this.#peer.limits.maxPayloadBytes);
+    const sent = this.#publisher.sendToEach(inboxes, pieces);
+    if (sent === undefined) return;
+    const size = byteLength + MESSAGE_OVERHEAD_BYTES * messages.length;
+    this.waitingBytes += size;
+    // Not awaited, which would keep the messages in memory beside their pieces.
+    return sent
+      .then(() => {})
+      .finally(() => {
+        this.waitingBytes -= size;
+      });
+  }
+}
+
+function areEqual(a: readonly string[], b: readonly string[]): boolean {
+  return a.length === b.length && a.every((inbox, index) => inbox === b[index]);
+}
