@@ -3,6 +3,8 @@
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
+import { thrownText } from "../base/core/thrown.js";
+import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
 import { checkOption } from "./common/option-checks.js";
@@ -103,7 +105,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   /** @internal */
   constructor(peer: PeerOrPromise) {
-    super();
+    super({ captureRejections: true });
     if (!isPromise(peer)) checkPeer(peer);
     this.#peer = peer;
     this.#withPeer = isPromise(peer) ? onceResolved(() => started(peer)) : (call) => call(peer);
@@ -177,6 +179,11 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   disconnect(): void {
     void this.quit();
     this.#end();
+  }
+
+  /** @internal */
+  override [EventEmitter.captureRejectionSymbol](error: Error, ..._event: unknown[]): void {
+    this.#log(error);
   }
 
   async #connect(): Promise<void> {
@@ -278,6 +285,10 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   readonly #log = (error: unknown): void => {
     const what = "a call or listener of a pub/sub client";
-    void this.#withPeer((peer) => peer.callOut(what, () => Promise.reject(error)));
+    void this.#withPeer((peer) => {
+      const { logger } = peer;
+      if (logger === SILENT_LOGGER) warnOnce(logger, `${what} failed: ${thrownText(error)}`, what);
+      return peer.callOut(what, () => Promise.reject(error));
+    });
   };
 }

@@ -5,8 +5,8 @@ import { pubSubClient } from "gossip/pubsub";
 import { expect, test, vi } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
 
-async function cluster() {
-  const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
+async function cluster(options = {}) {
+  const sim = new Simulator({ seed: 1, peers: 3, start: "converged", ...options });
   const [a, b, c] = sim.peers.map(({ peer }) => pubSubClient(peer));
   const got = [];
   b.on("message", (_, text) => got.push(text));
@@ -70,6 +70,7 @@ test("a member that was away is told that it missed messages", async () => {
 test("quit delivers what is on its way, past a listener that throws, and disconnect does not", async () => {
   const { a, b, c, got, after } = await cluster();
   const onMessage = vi.fn();
+  b.on("message", async () => JSON.parse("{"));
   b.on("message", () => JSON.parse("{"));
   c.on("message", onMessage);
   await after(50, Promise.all([b.subscribe("news"), c.subscribe("news")]));
@@ -119,4 +120,21 @@ test("publish waits for a member that lags, and only if that member wants the me
   void a.publish("busy", Buffer.alloc(20_000_000));
   expect(await after(200, a.publish("busy", "small"))).toBe("pending");
   expect([await after(200, a.publish("quiet", "2")), got]).toEqual([1, ["1", "2"]]);
+});
+
+test("a leave just after the join delivers the messages that wait for the subscribers", async () => {
+  const { sim, b, got, after } = await cluster();
+  await after(50, b.subscribe("news"));
+  sim.restart(sim.peer(2));
+  const { peer } = sim.peer(2);
+  await after(3_000, peer.ready());
+  void pubSubClient(peer).publish("news", "last");
+  await after(1_000, peer.leave());
+  expect(got).toEqual(["last"]);
+});
+
+test("subscribe waits for members that are far away, and keeps its order with unsubscribe", async () => {
+  const { b, after } = await cluster({ network: { latency: { oneWayMs: 150, jitterMs: 0 } } });
+  const first = Promise.race([b.unsubscribe("news"), b.subscribe("news")]);
+  expect([await after(290, first), await after(500, first)]).toEqual(["pending", 0]);
 });

@@ -6,12 +6,9 @@ import type { Peer } from "../../peer/peer.js";
 import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
 import type { PeerRegistry } from "../../registry/peer-registry.js";
 import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
+import { confirmedByAnswering } from "./answering-members.js";
 import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";
 import { keyOf, MAX_PATTERN_BYTES } from "./channel-messages.js";
-
-/** The wait for a silent member has several steps, so that a stall of our own uses up only one. */
-const WAIT_STEPS = 4;
-const WAIT_STEP_MS = 50;
 
 interface Absence {
   readonly entries: [Kind, string][];
@@ -63,29 +60,9 @@ export class ChannelDirectory {
   confirmed(): Promise<void> {
     this.#confirming ??= Promise.resolve().then(() => {
       this.#confirming = undefined;
-      return this.#confirm();
+      return confirmedByAnswering(this.#peer);
     });
     return this.#confirming;
-  }
-
-  async #confirm(): Promise<void> {
-    const { environment, runtime } = this.#peer;
-    const timeout = new AbortController();
-    const isJoined = (): boolean => !runtime.join.isLearning;
-    let steps = 0;
-    const onStep = (): void => {
-      if (isJoined()) steps += 1;
-      if (steps < WAIT_STEPS) cancel = environment.setTimer(onStep, WAIT_STEP_MS);
-      else cancel = environment.setTimer(() => timeout.abort(), this.#usualRoundTripMs());
-    };
-    let cancel = environment.setTimer(onStep, WAIT_STEP_MS);
-    await this.#registry.confirmed({ signal: timeout.signal }, { isJoined }).catch(() => {});
-    cancel();
-  }
-
-  #usualRoundTripMs(): number {
-    const timesMs = this.#peer.links().flatMap(({ roundTripMs }) => roundTripMs ?? []);
-    return timesMs.sort((a, b) => a - b)[Math.floor((timesMs.length - 1) / 2)] ?? 0;
   }
 
   #onEntry(kind: Kind, key: string, owner: string, value: string | undefined): void {

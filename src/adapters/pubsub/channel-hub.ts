@@ -1,5 +1,6 @@
 // What the clients of one peer share: their subscriptions, and the delivery to them.
 
+import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Subscription } from "../../topics/subscription.js";
 import { Assembly } from "../common/pieces.js";
@@ -82,6 +83,8 @@ export class ChannelHub {
     }
     const count = countOf(subscriber);
     await this.#directory.confirmed();
+    // As in `unsubscribe`, so that the two resolve in their order.
+    await this.#nextTurn();
     return count;
   }
 
@@ -155,7 +158,10 @@ export class ChannelHub {
     // Each deploy restarts the publishers.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
     const loss = isCertain ? "have missed messages" : "may have missed messages";
-    this.#peer.logger.warn(gap, `pub/sub clients ${loss} (${reason}: ${from})`, "pub/sub gap");
+    const { logger } = this.#peer;
+    const message = `pub/sub clients ${loss} (${reason}: ${from})`;
+    if (isCertain && logger === SILENT_LOGGER) warnOnce(logger, message, "pub/sub gap");
+    logger.warn(gap, message, "pub/sub gap");
   }
 }
 

@@ -16,6 +16,7 @@ export interface Audience<Subscriber> {
 
 interface Entry<Subscriber> extends Audience<Subscriber> {
   readonly test: ((channel: string) => boolean) | undefined;
+  total: number;
 }
 
 const MAX_REMEMBERED_CHANNELS = 4_096;
@@ -29,12 +30,12 @@ export class ChannelIndex<Subscriber> {
   readonly #matches = new Map<string, readonly Audience<Subscriber>[]>();
 
   countOf(kind: Kind, key: string): number {
-    const counts = this.#entries[kind].get(key)?.counts.values() ?? [];
-    return [...counts].reduce((sum, count) => sum + count, 0);
+    return this.#entries[kind].get(key)?.total ?? 0;
   }
 
   set(kind: Kind, key: string, subscriber: Subscriber, count: number): void {
     const entry = this.#entries[kind].get(key) ?? this.#open(kind, key);
+    entry.total += count - (entry.counts.get(subscriber) ?? 0);
     entry.counts.set(subscriber, count);
   }
 
@@ -68,6 +69,7 @@ export class ChannelIndex<Subscriber> {
       pattern: isGlob ? key : undefined,
       test: isGlob ? globTest(key) : undefined,
       counts: new Map(),
+      total: 0,
     };
     this.#entries[kind].set(key, entry);
     if (isGlob) this.#matches.clear();

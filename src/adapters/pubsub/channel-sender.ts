@@ -3,7 +3,7 @@
 
 import { GossipError, stopped } from "../../base/core/errors.js";
 import type { Peer } from "../../peer/peer.js";
-import type { ChannelDirectory } from "./channel-directory.js";
+import { type ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { ChannelMessage } from "./channel-messages.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 
@@ -16,7 +16,7 @@ export class ChannelSender {
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
   /** The sends that wait until this peer knows the subscribers. */
-  readonly #held: (() => void)[] = [];
+  readonly #held: ((inboxes?: readonly string[]) => void)[] = [];
   #hasReadMembers = false;
   #heldBytes = 0;
 
@@ -24,6 +24,7 @@ export class ChannelSender {
     this.#peer = peer;
     this.#directory = directory;
     this.#writer = new InboxWriter(peer);
+    peer.runtime.features.topics.publisher.beforeRelease.add(() => this.#handOver());
   }
 
   /**
@@ -41,15 +42,25 @@ export class ChannelSender {
     if (this.#held.length === 0) this.#releaseLater();
     this.#heldBytes += size;
     return new Promise((resolve, reject) => {
-      this.#held.push(() => {
+      this.#held.push((inboxes) => {
         this.#heldBytes -= size;
         if (this.#peer.runtime.isStopping) reject(stopped());
-        else resolve(this.#route(channel, bytes));
+        else resolve(this.#route(channel, bytes, inboxes));
       });
     });
   }
 
-  #route(channel: string, bytes: Uint8Array): Promise<number> {
+  /** A flush or leave waits only for topics. So held messages go to all inboxes, whose readers pick what they want. */
+  #handOver(): void {
+    const members = this.#peer.runtime.mesh.context.membership.liveMembers();
+    if (this.#held.length > 0 && members.size > 0) {
+      const inboxes = Array.from(members.keys(), inboxOf);
+      for (const send of this.#held.splice(0)) send(inboxes);
+    }
+    this.#writer.close();
+  }
+
+  #route(channel: string, bytes: Uint8Array, allInboxes?: readonly string[]): Promise<number> {
     const audiences = this.#directory.match(channel);
     let inboxes: string[] = [];
     let total = 0;
@@ -60,7 +71,9 @@ export class ChannelSender {
       }
     }
     if (audiences.length > 1) inboxes = [...new Set(inboxes)];
-    return this.#writer.write(inboxes, bytes)?.then(() => total) ?? Promise.resolve(total);
+    return (
+      this.#writer.write(allInboxes ?? inboxes, bytes)?.then(() => total) ?? Promise.resolve(total)
+    );
   }
 
   #knowsSubscribers(): boolean {

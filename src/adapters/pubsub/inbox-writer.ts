@@ -31,12 +31,11 @@ export class InboxWriter {
   constructor(peer: Peer) {
     this.#peer = peer;
     this.#publisher = peer.runtime.features.topics.publisher;
-    this.#publisher.beforeRelease.add(() => this.#close());
   }
 
   /** Returns what the caller should wait for, if anything. */
   write(inboxes: readonly string[], message: Uint8Array): Promise<void> | undefined {
-    if (this.#open !== undefined && !areEqual(this.#open.inboxes, inboxes)) this.#close();
+    if (this.#open !== undefined && !areEqual(this.#open.inboxes, inboxes)) this.close();
     this.#open ??= { inboxes, messages: [], waiters: [], byteLength: 0 };
     const parcel = this.#open;
     parcel.messages.push(message);
@@ -48,24 +47,13 @@ export class InboxWriter {
     const sent = mustWait
       ? new Promise<void>((resolve) => parcel.waiters.push(resolve))
       : undefined;
-    if (isLast) this.#close();
+    if (isLast) this.close();
     else this.#closeSoon();
     return sent;
   }
 
-  #closeSoon(): void {
-    if (this.#isDue) return;
-    this.#isDue = true;
-    const { environment } = this.#peer;
-    const close = (): void => {
-      this.#isDue = false;
-      this.#close();
-    };
-    if (environment.defer === undefined) environment.setTimer(close, 0);
-    else environment.defer(close);
-  }
-
-  #close(): void {
+  /** Sends the open parcel. */
+  close(): void {
     const parcel = this.#open;
     if (parcel === undefined) return;
     this.#open = undefined;
@@ -74,6 +62,18 @@ export class InboxWriter {
     for (const resolve of waiters) resolve(sent);
     if (waiters.length < messages.length)
       void this.#peer.callOut("sending pub/sub messages", () => sent);
+  }
+
+  #closeSoon(): void {
+    if (this.#isDue) return;
+    this.#isDue = true;
+    const { environment } = this.#peer;
+    const close = (): void => {
+      this.#isDue = false;
+      this.close();
+    };
+    if (environment.defer === undefined) environment.setTimer(close, 0);
+    else environment.defer(close);
   }
 
   async #send({ inboxes, messages, byteLength }: Parcel): Promise<void> {

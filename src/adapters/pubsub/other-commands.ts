@@ -18,7 +18,7 @@ const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
     zrangebyscore zremrangebyscore zscore zcard zincrby eval evalsha script defineCommand`,
   "peer.topic(name) with cursors": "xadd xread xrange xreadgroup xack xlen xtrim",
   "publish, subscribe and unsubscribe":
-    "spublish ssubscribe sunsubscribe pipeline call sendCommand",
+    "spublish ssubscribe sunsubscribe pipeline call sendCommand send_command publishBuffer",
   "the options and stats() of the peer": "auth select config client info",
 };
 
