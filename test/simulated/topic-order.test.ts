@@ -105,3 +105,20 @@ test.each([
   net.run(10);
   expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(count);
 });
+
+test("a prompt pattern reader loses nothing of a burst beyond its queue", async () => {
+  const { sim, got } = await burst(20_000, { maxQueuedMessages: 12_000 });
+  for (let step = 0; step < 40; step += 1) await sim.runForAsync(10).then(() => nextTurn());
+  expect(got[1].filter(Number.isInteger).length).toBe(20_000);
+});
+
+test("a topic with large messages keeps its order, and does not split the batches of others", async () => {
+  const { sim, got } = await burst(0, { maxPublishQueueBytes: 1_048_576 });
+  const sent = Array.from({ length: 4_000 }, (_, index) =>
+    index % 200 === 0 ? "x".repeat(40_000) : index,
+  );
+  for (const [index, value] of sent.entries())
+    topic(sim.peer(0), `room.${index % 200}`).publish(value);
+  await sim.runForAsync(3_000).then(() => nextTurn());
+  expect(got[1].join() === sent.join()).toBe(true);
+});

@@ -1,11 +1,11 @@
-// Keeps a publisher's order across its topics without retention. Each topic has a batch of its own, also when their
+// Keeps a publisher's order across its topics without retention. Each topic has batches of its own, also when their
 // messages alternate. Such batches form a group, which a pattern subscription gets at once and reads by its clocks.
 //
 // Invariant: all messages of a group were published after those of the group before.
 
 import type { Limits } from "../../base/core/limits.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
-import type { LogId } from "./topic-frames.js";
+import type { DirectRun, LogId } from "./topic-frames.js";
 
 /** A batch, and the log that it belongs to. */
 export interface LogBatch {
@@ -15,6 +15,7 @@ export interface LogBatch {
 
 interface Group {
   readonly batches: LogBatch[];
+  readonly topics: Set<string>;
   byteLength: number;
   count: number;
 }
@@ -41,10 +42,21 @@ export class ArrivingGroups {
     return this.#groups.has(linkId);
   }
 
+  /** Whether a batch of the topic waits, which later ones must not overtake. */
+  holds(linkId: number, topic: string): boolean {
+    return this.#groups.get(linkId)?.topics.has(topic) === true;
+  }
+
   add(linkId: number, arrived: LogBatch): void {
-    const group = this.#groups.get(linkId) ?? { batches: [], byteLength: 0, count: 0 };
+    const group = this.#groups.get(linkId) ?? {
+      batches: [],
+      topics: new Set(),
+      byteLength: 0,
+      count: 0,
+    };
     this.#groups.set(linkId, group);
     group.batches.push(arrived);
+    group.topics.add(arrived.log.topic);
     group.count += arrived.batch.count;
     group.byteLength += heldBytesOf(arrived.batch);
     this.#byteLength += heldBytesOf(arrived.batch);
@@ -57,15 +69,17 @@ export class ArrivingGroups {
     this.#onGroup(group.batches, now);
   }
 
-  /** A group that would overflow a subscriber's queue loses its order, and not its messages. */
-  endIfFull(linkId: number, now: number): void {
+  /** If another frame like this might overflow a subscriber's queue, the group loses its order, not its messages. */
+  endIfFull(linkId: number, frame: readonly DirectRun[], now: number): void {
     const { maxRetainedBytes, maxQueuedMessages } = this.#limits;
     const group = this.#groups.get(linkId);
     if (group === undefined) return;
-    const fill = Math.max(
-      group.count / maxQueuedMessages,
-      group.byteLength / (maxRetainedBytes / 4),
-    );
+    let { count, byteLength } = group;
+    for (const entries of frame.flatMap(({ batch }) => batch?.entries ?? [])) {
+      count += entries.count;
+      byteLength += heldBytesOf(entries);
+    }
+    const fill = Math.max(count / maxQueuedMessages, byteLength / (maxRetainedBytes / 4));
     if (fill > QUEUE_SHARE || this.#byteLength > maxRetainedBytes) this.end(linkId, now);
   }
 

@@ -93,13 +93,14 @@ export class LocalSubscribers {
     }
   }
 
-  /** Delivers batches of one publisher, each of another topic. */
+  /** Delivers batches of one publisher, which stand in the order of their first messages. */
   deliverGroup(batches: readonly LogBatch[], now: number): void {
     if (this.#readers.size === 0) return;
     const groups = new Map<SubscriberQueue, LogBatch[]>();
     for (const each of batches) {
       for (const reader of this.index.match(each.log.topic)) {
-        if (groups.get(reader)?.push(each) === undefined) groups.set(reader, [each]);
+        if (!reader.positions.selector.isPattern) reader.onUpdate(each.log, each.batch, now);
+        else if (groups.get(reader)?.push(each) === undefined) groups.set(reader, [each]);
       }
     }
     for (const [reader, group] of groups) reader.onGroup(group, now);

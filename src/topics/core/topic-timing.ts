@@ -85,8 +85,3 @@ export const FOUND_WITHIN_MS = 30_000;
 export const OWN_GENERATION_SLACK_MS = 60_000;
 /** A hybrid clock further ahead than this is wrong, and does not move ours. */
 export const MOST_LEAD_MS = 60_000;
-
-/** A publisher ends a group of batches at this size, so that it fits a subscriber's queue. */
-export const GROUP_BYTES = 8 * 1_024 * 1_024;
-/** What a message counts there beside its payload. */
-export const GROUP_MESSAGE_BYTES = 16;

@@ -28,7 +28,7 @@ import { isLost, type LogUpdate } from "./topic-log.js";
 import { TopicOverlay } from "./topic-overlay.js";
 import type { Selector } from "./topic-patterns.js";
 import { type SpreadContext, TopicSpread } from "./topic-spread.js";
-import { GROUP_BYTES, GROUP_MESSAGE_BYTES, JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
+import { JOIN_MS, SWEEP_PERIOD_MS } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 import { knowsBatches } from "./topics-context.js";
 
@@ -66,7 +66,8 @@ export class Topics implements Service<TopicFrame> {
   /** By topic: the stages of retained logs, and of those without retention. */
   readonly #retainedStages = new Map<string, Stage<HeldLog>>();
   readonly #directStages = new Map<string, Stage<DirectLog>>();
-  #directBytes = 0;
+  /** The full batches without retention that wait for the stages of other topics. */
+  readonly #fullBatches: LogBatch[] = [];
   readonly #spareWriters: BatchWriter[] = [];
   #joinedAtMs = Number.POSITIVE_INFINITY;
   #sweepAtMs = Number.POSITIVE_INFINITY;
@@ -92,7 +93,7 @@ export class Topics implements Service<TopicFrame> {
         else if (farewell === undefined) this.#onDirect(linkId, origin, run, now);
         if (farewell !== undefined) this.positions.inherit(run, origin, farewell.unconfirmed, now);
       }
-      this.#groups.endIfFull(linkId, now);
+      this.#groups.endIfFull(linkId, runs, now);
       for (const topic of queries) this.#answerQuery(address, topic, now);
     }),
     "topic-check": this.#handler(({ linkId, address }, frame, now) => {
@@ -287,12 +288,12 @@ export class Topics implements Service<TopicFrame> {
 
   #directStage(topic: string, content: MessageContent, now: number): Stage {
     const open = this.#directStages.get(topic);
-    const isFull =
-      this.#directBytes >= GROUP_BYTES || open?.writer.fits(content, this.#clock.maxNext) === false;
-    if (isFull) this.#commitDirect(now);
-    this.#directBytes +=
-      GROUP_MESSAGE_BYTES + content.payload.length + (content.headers?.length ?? 0);
-    if (open !== undefined && !isFull) return open;
+    if (open?.writer.fits(content, this.#clock.maxNext) === true) return open;
+    if (open !== undefined && this.#directStages.size > 1) {
+      this.#fullBatches.push({ log: open.target.id, batch: takeBatch(open, now) });
+      return open;
+    }
+    if (open !== undefined) this.#commitDirect(now);
     const log = this.#own.direct(topic, now);
     const stage = this.#newStage(log, log.head, now);
     this.#directStages.set(topic, stage);
@@ -305,10 +306,9 @@ export class Topics implements Service<TopicFrame> {
     return { target, head, writer };
   }
 
-  #closeStage({ writer, head }: Stage, now: number): Batch {
-    const first = head - writer.count + 1;
-    if (this.#spareWriters.length < MAX_SPARE_WRITERS) this.#spareWriters.push(writer);
-    return batchOf(writer.take(), first, now, now);
+  #closeStage(stage: Stage, now: number): Batch {
+    if (this.#spareWriters.length < MAX_SPARE_WRITERS) this.#spareWriters.push(stage.writer);
+    return takeBatch(stage, now);
   }
 
   #commitRetained(stage: Stage<HeldLog>, now: number): void {
@@ -328,13 +328,13 @@ export class Topics implements Service<TopicFrame> {
   /** Commits all topics together, so that no message overtakes one of another topic. */
   #commitDirect(now: number): void {
     if (this.#directStages.size === 0) return;
-    const batches: LogBatch[] = [];
+    const batches = this.#fullBatches.splice(0);
     for (const stage of this.#directStages.values()) {
       stage.target.head = stage.head;
       batches.push({ log: stage.target.id, batch: this.#closeStage(stage, now) });
     }
     this.#directStages.clear();
-    this.#directBytes = 0;
+    batches.sort((a, b) => a.batch.clock - b.batch.clock);
     this.queue.addDirect(batches, now);
     this.#local.deliverGroup(batches, now);
     this.#scheduleSweep(now);
@@ -377,7 +377,8 @@ export class Topics implements Service<TopicFrame> {
           }
         : compacted(batchOf(batch.entries, first, now - batch.ageMs, now));
     const isInGroup = !isLost(update) && (isContinued || this.#groups.has(linkId));
-    const isHeld = isInGroup && this.#local.isReadByPattern(topic);
+    const isHeld =
+      isInGroup && (this.#groups.holds(linkId, topic) || this.#local.isReadByPattern(topic));
     if (isHeld) this.#groups.add(linkId, { log: id, batch: update });
     if (!isContinued) this.#groups.end(linkId, now);
     if (!isHeld) this.#deliver(id, [update], now);
@@ -444,4 +445,9 @@ export class Topics implements Service<TopicFrame> {
   #scheduleSweep(now: number): void {
     this.#sweepAtMs = Math.min(this.#sweepAtMs, now + SWEEP_PERIOD_MS);
   }
+}
+
+function takeBatch({ writer, head }: Stage, now: number): Batch {
+  const first = head - writer.count + 1;
+  return batchOf(writer.take(), first, now, now);
 }
