@@ -31,6 +31,7 @@ async function replaceOldest(isPlanned: boolean): Promise<void> {
   if (isPlanned) {
     await oldest.call("leave");
     leavesMs.push(performance.now() - startMs);
+    console.error(`one has left in ${Math.round(performance.now() - startMs)} ms`);
   }
   await oldest.stop();
   await add();

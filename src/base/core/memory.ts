@@ -1,7 +1,7 @@
 // The memory of a process, real or simulated.
 
 /** How much of a limit is taken. */
-export interface MemoryUse {
+interface MemoryUse {
   readonly usedBytes: number;
   readonly limitBytes: number;
 }
