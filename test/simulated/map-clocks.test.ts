@@ -79,3 +79,15 @@ test("a write replaces a stamp from the future that has expired only at its writ
   sim.runFor(5_000);
   expect(sessions(sim.peer(1)).get("k")).toEqual(Uint8Array.of(2));
 });
+
+test("a newcomer gets the keys of a lone peer whose clock was just set ahead", () => {
+  const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
+  sim.crash(sim.peer(1));
+  sim.runFor(1_000);
+  set(sim.peer(0), "old");
+  sim.runFor(1_000);
+  for (const process of sim.peers) sim.jumpClock(process, HOUR_MS);
+  sim.restart(sim.peer(1));
+  sim.runFor(20_000);
+  expect(keysIn(sim)).toEqual(["old", "old"]);
+});

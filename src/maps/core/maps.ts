@@ -102,7 +102,7 @@ export class Maps implements Service<MapFrame> {
     };
     const { maxMapBytes } = limits;
     this.store = new MapStore({ maxMapBytes, process, wallMs }, listener);
-    const onDoubt = (beforeMs: number | undefined): void => {
+    const onDoubt = (beforeMs: number): void => {
       for (const table of this.store.expiring()) {
         table.unsureBeforeMs = beforeMs;
         this.#recheck(table);

@@ -12,8 +12,8 @@ const DOUBT_MS = 10_000;
 
 /** What the watch does to the entries that were written before `beforeMs`. */
 export interface SleepListener {
-  /** Their ages may be too low. Undefined withdraws that. */
-  onDoubt(beforeMs: number | undefined): void;
+  /** Their ages may be too low. */
+  onDoubt(beforeMs: number): void;
   onSlept(forMs: number, beforeMs: number): void;
 }
 
@@ -38,7 +38,8 @@ export class SleepWatch {
   onJump(byMs: number, now: number): void {
     const { atMs = now, jumpMs = 0 } = this.#event ?? {};
     this.#event = { atMs, untilMs: now + DOUBT_MS, jumpMs: jumpMs + byMs };
-    if (byMs > 0) this.#listener.onDoubt(atMs);
+    // Without a process that could settle the doubt, a newcomer would only drop keys that this peer keeps.
+    if (byMs > 0 && this.#clocks.size > 0) this.#listener.onDoubt(atMs);
   }
 
   /** Returns by how much the frame seems late. A new link starts afresh, because the other end may have slept. */
@@ -65,7 +66,6 @@ export class SleepWatch {
     // A peer that was always alone could get nothing back, so it believes only a jump that no clock error explains.
     const isAlone = this.#clocks.size === 0;
     if (jumpMs > (isAlone ? MAX_CLOCK_ERROR_MS : 0)) this.#onSlept(jumpMs, atMs);
-    else if (isAlone) this.#listener.onDoubt(undefined);
   }
 
   #onSlept(forMs: number, beforeMs: number): void {
