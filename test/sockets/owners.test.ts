@@ -15,8 +15,11 @@ function ownersBy(peer: Peer): (string | undefined)[] {
 
 test("all peers name the same owners; one that is cordoned owns nothing, and stays a member", async () => {
   const [a, b, c] = await startCluster(3);
-  expect(new Set(ownersBy(a)).size).toBe(3);
-  expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
+  // A worker's notice of a new member may come after a read of the list has shown it.
+  await eventually(() => {
+    expect(new Set(ownersBy(a)).size).toBe(3);
+    expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
+  });
   expect(a.epoch).toBe(b?.epoch);
   expect(KEYS.filter((key) => a.isOwner(key))).toEqual(
     KEYS.filter((key) => b?.owner(key)?.address === a.address),
