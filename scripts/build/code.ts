@@ -110,7 +110,7 @@ function coveredLines(files: readonly BuiltFile[]): BuiltFile {
     );
     maps[relative("dist", path).replace(/\.map$/, "")] = { ...map, sourcesContent };
   }
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9 };
   return {
     path: "dist/coverage.br",
     contents: brotliCompressSync(JSON.stringify(maps), { params }),
