@@ -18,6 +18,8 @@ const CALL_RESERVE_SHARE = 0.25;
 /** Less than this does not endanger a process, so to refuse it would only add a fault. */
 export const HARMLESS_BYTES = 2 * MIB;
 const LOOK = { everyBytes: MIB, everyMs: 250 };
+/** A look reads many files. So the pauses grow with the room: by one for each `perBytes`, up to `most` times. */
+const SLACK = { perBytes: 256 * MIB, most: 8 };
 
 /** What the guard allows one store at this member. */
 export interface Allowance {
@@ -68,6 +70,7 @@ export class MemoryGuard {
   #maxCallBytes = Infinity;
   #unseenBytes = 0;
   #lookedAtMs = 0;
+  #slack = 1;
   #isWatching = false;
   #hasKeptCopies = false;
   /** Replaces the limits that the system reports. */
@@ -97,11 +100,11 @@ export class MemoryGuard {
   /** A burst within one turn can exhaust the memory, so the guard does not only look by the clock. */
   onGrown(bytes: number): void {
     this.#unseenBytes += bytes;
-    if (this.#unseenBytes >= LOOK.everyBytes) this.#look();
+    if (this.#unseenBytes >= this.#slack * LOOK.everyBytes) this.#look();
   }
 
   nextAtMs(): number {
-    return this.#isWatching ? this.#lookedAtMs + LOOK.everyMs : Infinity;
+    return this.#isWatching ? this.#lookedAtMs + this.#slack * LOOK.everyMs : Infinity;
   }
 
   onTimeout(now: number): void {
@@ -132,10 +135,12 @@ export class MemoryGuard {
     const evictableBytes = sumOf(caches.map((bytes) => Math.max(0, bytes - HARMLESS_BYTES)));
     const writeRoom = roomAbove(HEADROOM.refuseWrites) + evictableBytes;
     const copyRoom = roomAbove(HEADROOM.refuseCopies) + evictableBytes;
-    const isNear = cacheRoomAbove(HEADROOM.announce) < 0;
+    const calmRoom = cacheRoomAbove(HEADROOM.announce);
+    const heapRoom = SHORT_HEAP_SHARE * heap.limitBytes - heap.usedBytes;
+    this.#slack = slackOf(Math.min(calmRoom, heapRoom));
     this.#unseenBytes = 0;
     this.isExhausted = roomAbove(HEADROOM.refuseAll) < 0;
-    this.isHeapShort = this.isExhausted || heap.usedBytes > SHORT_HEAP_SHARE * heap.limitBytes;
+    this.isHeapShort = this.isExhausted || heapRoom < 0;
     this.#maxCallBytes = maxCallBytesOf(heap, roomAbove(0));
     // A member that has given up all its copies must notice when it has room again.
     this.#hasKeptCopies ||= storeBytes > 0;
@@ -144,7 +149,7 @@ export class MemoryGuard {
       const { bytes, evicts } = store;
       const maxBytes = evicts ? cacheBytes : Math.max(HARMLESS_BYTES, bytes + writeRoom);
       store.allowance = {
-        maxBytes: evicts && isNear ? maxBytes : Infinity,
+        maxBytes: evicts && calmRoom < 0 ? maxBytes : Infinity,
         refusesWrites: !evicts && bytes > maxBytes,
         refusesCopies: bytes > HARMLESS_BYTES && (copyRoom < 0 || this.isExhausted),
         roomBytes: maxBytes,
@@ -156,6 +161,12 @@ export class MemoryGuard {
 
 function freeOf({ limitBytes, usedBytes }: MemoryLimit): number {
   return limitBytes - usedBytes;
+}
+
+/** Endless room may only mean that the limits could not be read this time. */
+function slackOf(roomBytes: number): number {
+  if (roomBytes === Infinity) return 1;
+  return Math.max(1, Math.min(SLACK.most, Math.floor(roomBytes / SLACK.perBytes)));
 }
 
 function stepOf({ limitBytes }: MemoryLimit, storeBytes: number): number {
