@@ -163,3 +163,17 @@ test("a touch goes to the backup without its value, or with it if that has expir
   }
   expect(Array.from(sent, ({ kind }) => kind)).toEqual(["touched", "touched", "value"]);
 });
+
+test.each([
+  [100, true],
+  [500, false],
+])("a key whose answers may be 100 ms old is read every %i ms: cached %s", (pauseMs, isCached) => {
+  const { net, reader, deliver } = cached();
+  const read = () => reader.call("get", "other", { expiryLagMs: 100 });
+  for (let left = 2; left > 0; left -= 1) {
+    net.skip(pauseMs);
+    read();
+    deliver();
+  }
+  expect(read().result !== undefined).toBe(isCached);
+});

@@ -10,13 +10,12 @@ import type { Operation } from "../model/operation.js";
 import type { Answer } from "../model/store-frames.js";
 import { clockAt, MAX_USES } from "../model/store-frames.js";
 import type { Lease, Leases } from "./leases.js";
+import { RecentReads } from "./recent-reads.js";
 
 /** The heap that an entry takes beside its key and value. */
 const ENTRY_BYTES = 300;
 /** No entry takes more of the cache. */
 const ENTRY_SHARE = 1 / 16;
-/** A key is cached at its second read, if fewer than about this many others were read in between. */
-const REMEMBERED_READS = 8_192;
 /** An entry is used for this share of its lifetime, because the holder's clock may run faster. */
 const LIFETIME_SHARE = 0.9;
 const REPORT_HITS_MS = 1_000;
@@ -55,7 +54,7 @@ export class NearCache {
   #recentBytes = 0;
   /** By shard: rises with each change of its claims. */
   readonly #claimVersions: number[];
-  #readHashes: Int32Array | undefined;
+  #reads: RecentReads | undefined;
   #hits: Entry[] = [];
 
   constructor(context: Context, leases: Leases) {
@@ -82,19 +81,14 @@ export class NearCache {
   }
 
   /** Decides whether a read that goes to its holder asks for a grant. */
-  request({ hash, shard }: Operation, channel: Channel, now: number): GrantRequest | undefined {
+  request(operation: Operation, channel: Channel, now: number): GrantRequest | undefined {
+    const { hash, shard, expiryLagMs = Infinity } = operation;
     const { rules, directory, guard } = this.#context;
     if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
       return undefined;
-    this.#readHashes ??= new Int32Array(REMEMBERED_READS);
-    const wasRead = this.#readHashes[hash & (REMEMBERED_READS - 1)] === hash;
-    // Two keys that share a place would keep each other out for ever.
-    const otherPlace = (hash >>> 16) & (REMEMBERED_READS - 1);
-    if (!wasRead && this.#readHashes[otherPlace] !== hash) {
-      this.#readHashes[hash & (REMEMBERED_READS - 1)] = hash;
-      this.#readHashes[otherPlace] = hash;
-      return undefined;
-    }
+    this.#reads ??= new RecentReads();
+    // An entry that is too old at the next read only costs a revocation. A busy key comes here once in each lag.
+    if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
     this.#leases.use(lease, now);
