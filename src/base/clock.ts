@@ -17,3 +17,15 @@ export interface Clock {
   /** Calls once the input that is pending has been read. Without it, a timer of 0 ms is used. */
   afterInput?: ((callback: () => void) => void) | undefined;
 }
+
+/** Calls `onEnd` once this turn of the event loop has ended, and then resolves. A simulated turn takes `simulatedMs`. */
+export function endOfTurn(clock: Clock, onEnd: () => void, simulatedMs = 0): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      onEnd();
+      resolve();
+    };
+    if (clock.nextTurn === undefined) clock.setTimer(end, simulatedMs);
+    else void clock.nextTurn().then(end);
+  });
+}

@@ -1,6 +1,7 @@
 // Hands the application's calls to a store's core, and turns their results into promises and errors.
 
 import { kept } from "../base/callbacks.js";
+import { endOfTurn } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { isTraced, traced } from "../base/traces.js";
 import { CallFigures } from "./call-figures.js";
@@ -82,11 +83,12 @@ export class StoreCaller {
     return hasTime ? Promise.resolve(result) : turn.next.then(() => result);
   }
 
-  async #nextTurn(): Promise<void> {
-    const { nextTurn, setTimer } = this.#context.environment;
+  #nextTurn(): Promise<void> {
+    const onEnd = (): void => {
+      this.#turn = undefined;
+    };
     // Simulated time must pass too.
-    await (nextTurn?.() ?? new Promise<void>((resolve) => setTimer(resolve, 1)));
-    this.#turn = undefined;
+    return endOfTurn(this.#context.environment, onEnd, 1);
   }
 
   #send<Result>(

@@ -1,6 +1,7 @@
 // Hands the application's messages to the core: `publish` refuses when the queue is full, and `send` waits.
 
 import { onAbort } from "../base/abort-listeners.js";
+import { endOfTurn } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { RateLimit } from "../base/core/rate-limit.js";
@@ -196,14 +197,8 @@ export class Publisher {
 
   #turnAt(now: number): Turn {
     if (this.#turn !== undefined) return this.#turn;
-    const { environment } = this.#context;
-    const ended = new Promise<void>((resolve) => {
-      const end = (): void => {
-        this.#turn = undefined;
-        resolve();
-      };
-      if (environment.nextTurn === undefined) environment.setTimer(end, 0);
-      else void environment.nextTurn().then(end);
+    const ended = endOfTurn(this.#context.environment, () => {
+      this.#turn = undefined;
     });
     this.#turn = { startedAtMs: now, ended, bytes: 0 };
     return this.#turn;

@@ -1,5 +1,6 @@
 // What the clients of one peer share: their subscriptions, and the delivery to them.
 
+import { endOfTurn } from "../../base/clock.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Subscription } from "../../topics/subscription.js";
@@ -103,14 +104,8 @@ export class ChannelHub {
   }
 
   #nextTurn(): Promise<void> {
-    const { environment } = this.#peer;
-    this.#turn ??= new Promise((resolve) => {
-      const end = (): void => {
-        this.#turn = undefined;
-        resolve();
-      };
-      if (environment.nextTurn === undefined) environment.setTimer(end, 0);
-      else void environment.nextTurn().then(end);
+    this.#turn ??= endOfTurn(this.#peer.environment, () => {
+      this.#turn = undefined;
     });
     return this.#turn;
   }
