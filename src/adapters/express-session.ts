@@ -7,6 +7,7 @@ import { type SessionClasses, sessionClasses } from "./sessions/session-classes.
 import {
   changesMaxAge,
   expiryOf,
+  maxAgeOf,
   SeenExpiries,
   TOLERANCE_MS,
   ttlOf,
@@ -202,7 +203,8 @@ export class SessionStore extends EventEmitter {
     if (expiresAt <= Date.now()) return await this.#saveExpired(id, session);
     const [before] = await Promise.all([this.store.entry(key), this.#save(id, session)]);
     const ttlMs = extendedTtlOf(before, session);
-    if (ttlMs !== undefined) await this.#touches.repeat(key, { value: session, expiresAt }, ttlMs);
+    if (ttlMs !== undefined)
+      await this.#touches.repeat(key, { expiresAt, maxAgeMs: maxAgeOf(session) }, ttlMs);
   }
 
   /** Only touches can have kept this session alive, so the write waits for a read. It yields to a later save. */

@@ -5,7 +5,15 @@ export const TOLERANCE_MS = 250;
 
 /** When the cookie expires; NaN if it does not. */
 export function expiryOf(session: unknown): number {
-  return new Date(Object(session).cookie?.expires || Number.NaN).getTime();
+  return timeOf(Object(session).cookie?.expires);
+}
+
+function timeOf(expires: Date | string | number | null | undefined): number {
+  return (expires instanceof Date ? expires : new Date(expires || Number.NaN)).getTime();
+}
+
+export function maxAgeOf(session: unknown): number {
+  return Number(Object(session).cookie?.originalMaxAge);
 }
 
 /** The time until the cookie expires, if it does. */
@@ -16,19 +24,28 @@ export function ttlOf(session: unknown): number | undefined {
 
 /** express-session saves no session whose only change is to its cookie: it touches it. */
 export function changesMaxAge(stored: unknown, session: unknown): boolean {
-  const changeMs = Object(session).cookie?.originalMaxAge - Object(stored).cookie?.originalMaxAge;
-  return Math.abs(changeMs) > TOLERANCE_MS;
+  return areMaxAgesApart(maxAgeOf(stored), maxAgeOf(session));
+}
+
+export function areMaxAgesApart(aMs: number, bMs: number): boolean {
+  return Math.abs(aMs - bMs) > TOLERANCE_MS;
 }
 
 /** Tells an expiry that a session merely carries along from one that the application has set. */
 export class SeenExpiries {
-  readonly #byCookie = new WeakMap<object, number>();
+  /** A text is kept as it is, because parsing it is slow. A date may be changed in place. */
+  readonly #byCookie = new WeakMap<object, string | number>();
 
   note(session: unknown): void {
-    this.#byCookie.set(Object(Object(session).cookie), expiryOf(session));
+    const cookie = Object(Object(session).cookie);
+    const { expires } = cookie;
+    this.#byCookie.set(cookie, typeof expires === "string" ? expires : timeOf(expires));
   }
 
   isUnchanged(session: unknown): boolean {
-    return this.#byCookie.get(Object(session).cookie) === expiryOf(session);
+    const { cookie } = Object(session);
+    const seen = this.#byCookie.get(cookie);
+    if (seen === undefined) return false;
+    return seen === cookie.expires || new Date(seen).getTime() === timeOf(cookie.expires);
   }
 }

@@ -5,7 +5,7 @@ import type { Peer } from "../../peer/peer.js";
 import type { Store, StoreEntry } from "../../store/store.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
-import { changesMaxAge, TOLERANCE_MS } from "./session-lifetimes.js";
+import { areMaxAgesApart, maxAgeOf, TOLERANCE_MS } from "./session-lifetimes.js";
 
 const DELAY_MS = 900;
 /** A larger batch would hold up the requests behind it. */
@@ -19,12 +19,16 @@ const SAVE_DRIFT_MS = 1_000;
 /** Each save that comes between a read and its touch costs one. */
 const MAX_REPEATS = 8;
 
-interface Touch {
-  readonly entry: StoreEntry<unknown>;
-  readonly ttlMs: number;
+interface Lifetime {
+  readonly expiresAt: number | undefined;
+  readonly maxAgeMs: number;
 }
 
-type Lifetime = Omit<StoreEntry<unknown>, "version">;
+/** It does not keep the session, which would then outlive the young generation. */
+interface Touch extends Lifetime {
+  readonly version: number;
+  readonly ttlMs: number;
+}
 
 /** A session as a request has read it. */
 export interface SessionRead {
@@ -62,8 +66,9 @@ export class SessionTouches {
       runtime.beforeEnd.add(this.#send);
     }
     const { key, entry } = read;
-    if (entry.version >= (this.#batch.get(key)?.entry.version ?? 0))
-      this.#batch.set(key, { entry, ttlMs });
+    const { version, expiresAt, value } = entry;
+    if (version >= (this.#batch.get(key)?.version ?? 0))
+      this.#batch.set(key, { version, expiresAt, maxAgeMs: maxAgeOf(value), ttlMs });
     return true;
   }
 
@@ -85,9 +90,10 @@ export class SessionTouches {
     }
   }
 
-  async #touch(key: string, { entry, ttlMs }: Touch): Promise<void> {
-    const isDone = await this.#store.touch(key, ttlMs, { ifVersion: entry.version });
-    if (!isDone) await this.repeat(key, entry, ttlMs);
+  async #touch(key: string, touch: Touch): Promise<void> {
+    const { version, ttlMs } = touch;
+    const isDone = await this.#store.touch(key, ttlMs, { ifVersion: version });
+    if (!isDone) await this.repeat(key, touch, ttlMs);
   }
 
   /** Lifetimes count from now, so a late batch never shortens what another member has extended. */
@@ -104,9 +110,9 @@ export class SessionTouches {
   };
 }
 
-function isSameLifetime(a: Lifetime, b: Lifetime): boolean {
+function isSameLifetime(a: StoreEntry<unknown>, b: Lifetime): boolean {
   const driftMs = Math.abs((a.expiresAt ?? 0) - (b.expiresAt ?? 0));
-  return driftMs <= SAVE_DRIFT_MS && !changesMaxAge(a.value, b.value);
+  return driftMs <= SAVE_DRIFT_MS && !areMaxAgesApart(maxAgeOf(a.value), b.maxAgeMs);
 }
 
 /** A crash loses the touch, which must leave the session at least half of its lifetime. */
