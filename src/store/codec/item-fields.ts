@@ -59,8 +59,12 @@ export function readAll<Part>(
   const parts: Part[] = [];
   if (fields.begin(tag) === undefined) return parts;
   fields.each(tag, (reader, end) => parts.push(partOf(readItem(reader, end))) <= most);
-  if (parts.length > most) throw new Error("A message of a store has too many items.");
+  checkItemCount(parts.length, most);
   return parts;
+}
+
+export function checkItemCount(count: number, most = MAX_ITEMS): void {
+  if (count > most) throw new Error("A message of a store has too many items.");
 }
 
 function sizeUpTo(reader: ByteReader, most: number): number {

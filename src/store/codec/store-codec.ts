@@ -7,7 +7,15 @@ import { NativeFields } from "../../base/protobuf/native-fields.js";
 import type { FrameCodec } from "../../mesh/message-codec.js";
 import { MAX_MISSING } from "../core/cluster/missing-holders.js";
 import { MAX_TERMS } from "../core/copy/version-vector.js";
-import type { FrameBody, Notice, StoreFrame, Summary } from "../core/model/store-frames.js";
+import type {
+  CopyFrame,
+  FrameBody,
+  Notice,
+  StoreFrame,
+  Summary,
+} from "../core/model/store-frames.js";
+import { readCallFrame } from "./call-frames.js";
+import { FRAME } from "./frame-tags.js";
 import { readAll } from "./item-fields.js";
 import { readResyncFields, writeResyncFields } from "./resync-fields.js";
 import * as items from "./store-items.js";
@@ -40,25 +48,6 @@ const KINDS: readonly FrameBody["kind"][] = [
   "keep",
   ...(NOTICES as Notice["kind"][]),
 ];
-const FRAME = {
-  kind: 0x08,
-  name: 0x12,
-  clockMs: 0x18,
-  shard: 0x20,
-  round: 0x28,
-  holderEpoch: 0x30,
-  previousRound: 0x30,
-  isFirst: 0x38,
-  needsAll: 0x38,
-  isLast: 0x40,
-  from: 0x4a,
-  summary: 0x52,
-  calls: 0x5a,
-  answers: 0x62,
-  records: 0x6a,
-  receipts: 0x72,
-  missing: 0x7a,
-} as const;
 const NOTICE = { id: 0x28, allowsCache: 0x38, allowsOwn: 0x40, items: 0x5a } as const;
 const SUMMARY = {
   digest: 0x08,
@@ -82,26 +71,26 @@ export function storeCodec(): FrameCodec<StoreFrame> {
 }
 
 export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
-  writer.number(FRAME.kind, KINDS.indexOf(frame.kind) + 1);
+  const { kind } = frame;
+  writer.number(FRAME.kind, KINDS.indexOf(kind) + 1);
   writer.text(FRAME.name, frame.name);
   writer.number(FRAME.clockMs, frame.clockMs);
-  if (frame.kind === "ack") return writer.flag(FRAME.needsAll, frame.needsAll === true);
-  if (frame.kind === "answers")
-    return writeAll(writer, FRAME.answers, frame.answers, items.writeAnswer);
-  if (frame.kind === "calls") {
+  if (kind === "ack") return writer.flag(FRAME.needsAll, frame.needsAll === true);
+  if (kind === "answers") return writeAll(writer, FRAME.answers, frame.answers, items.writeAnswer);
+  if (kind === "calls") {
     writeAll(writer, FRAME.from, [frame.from], items.writeCaller);
     writeAll(writer, FRAME.calls, frame.calls, items.writeCall);
     return writeAll(writer, FRAME.receipts, frame.releases, items.writeReceipt);
   }
-  if (frame.kind === "writes") {
+  if (kind === "writes") {
     writeAll(writer, FRAME.records, frame.records, items.writeRecord);
     return writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   }
   if (!("shard" in frame)) return writeNotice(writer, frame);
   writer.number(FRAME.shard, frame.shard);
   writer.number(FRAME.round, frame.round);
-  if (frame.kind === "adopt") writer.number(FRAME.holderEpoch, frame.holderEpoch);
-  if (frame.kind === "summary") writer.number(FRAME.previousRound, frame.previousRound);
+  if (kind === "adopt") writer.number(FRAME.holderEpoch, frame.holderEpoch);
+  if (kind === "summary") writer.number(FRAME.previousRound, frame.previousRound);
   if ("isFirst" in frame) {
     writer.flag(FRAME.isFirst, frame.isFirst);
     writer.flag(FRAME.isLast, frame.isLast);
@@ -110,7 +99,7 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   if ("records" in frame) writeAll(writer, FRAME.records, frame.records, items.writeRecord);
   if ("receipts" in frame) writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   if ("missing" in frame) writeAll(writer, FRAME.missing, frame.missing, items.writeMissing);
-  if (frame.kind === "resync") writeResyncFields(writer, frame);
+  if (kind === "resync") writeResyncFields(writer, frame);
 }
 
 function writeNotice(writer: ByteWriter, notice: Notice): void {
@@ -170,31 +159,35 @@ export function writeSummary(writer: ByteWriter, summary: Summary): void {
 
 /** Reads a frame that ends at `end`. Throws if it is malformed. */
 export function readStoreFrame(reader: ByteReader, end: number): StoreFrame {
+  const kind = peekKind(reader, end);
+  if (kind === "calls" || kind === "writes" || kind === "ack" || kind === "answers")
+    return readCallFrame(kind, reader, end);
   const fields = new NativeFields(reader, end);
   const name = fields.text(FRAME.name);
   const clockMs = fields.safeInteger(FRAME.clockMs);
-  return Object.assign(readBody(reader, fields), { type: "store" as const, name, clockMs });
+  const body = isNotice(kind) ? readNotice(kind, fields) : readCopyFrame(kind, reader, fields);
+  return Object.assign(body, { type: "store" as const, name, clockMs });
 }
 
-function readBody(reader: ByteReader, fields: NativeFields): FrameBody {
-  const kind = KINDS[fields.number(FRAME.kind) - 1];
-  if (kind === undefined) throw new Error("A message of a store has an unknown kind.");
-  if (kind === "ack") return { kind, needsAll: fields.flag(FRAME.needsAll) };
-  if (kind === "answers") return { kind, answers: readAll(fields, FRAME.answers, items.answerOf) };
-  if (kind === "calls") {
-    const [from] = readAll(fields, FRAME.from, items.callerOf);
-    if (from === undefined) throw new Error("A call to a store has no caller.");
-    return {
-      kind,
-      from,
-      calls: readAll(fields, FRAME.calls, (item) => items.callOf(item, from)),
-      releases: readAll(fields, FRAME.receipts, items.receiptOf),
-    };
+function peekKind(reader: ByteReader, end: number): FrameBody["kind"] {
+  const start = reader.position;
+  let kind: FrameBody["kind"] | undefined;
+  while (kind === undefined && reader.position < end) {
+    const tag = reader.number();
+    if (tag === FRAME.kind) kind = KINDS[reader.number() - 1];
+    else reader.skip(tag);
   }
+  if (kind === undefined) throw new Error("A message of a store has an unknown kind.");
+  reader.position = start;
+  return kind;
+}
+
+function readCopyFrame(
+  kind: CopyFrame["kind"],
+  reader: ByteReader,
+  fields: NativeFields,
+): CopyFrame {
   const receipts = readAll(fields, FRAME.receipts, items.receiptOf);
-  if (kind === "writes")
-    return { kind, records: readAll(fields, FRAME.records, items.changeOf), receipts };
-  if (isNotice(kind)) return readNotice(kind, fields);
   const records = readAll(fields, FRAME.records, items.recordOf);
   const adoption = { shard: fields.uint32(FRAME.shard), round: fields.safeInteger(FRAME.round) };
   if (records.some(({ shard }) => shard !== adoption.shard))

@@ -25,6 +25,7 @@ import { Slabs } from "./memory/slabs.js";
 import type { Operation } from "./model/operation.js";
 import type { AdoptFrame, FrameBody, Notice, StoreFrame } from "./model/store-frames.js";
 import { clockAt, hashOf, shardOf, shiftFrame } from "./model/store-frames.js";
+import type { StoreRecord } from "./model/store-record.js";
 import { lastChangeOf } from "./model/store-record.js";
 import { Timers } from "./model/timers.js";
 import { Sweep } from "./sweep.js";
@@ -127,6 +128,7 @@ export class StoreCore {
     if (this.#isForged(frame, now)) return mesh.reject("sequence-out-of-range", link.address);
     if (channel.backlog > MAX_UNREAD_FRAMES) channel.end();
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
+    this.#hasInput = true;
     channel.endBurst();
     this.#context.silence.onHeard(link.address);
     shiftFrame(frame, channel.senderClock.offsetOf(frame.clockMs, clockAt(now)));
@@ -143,6 +145,7 @@ export class StoreCore {
   /** A link has become ready, has room again, or is over. */
   onLinkChanged({ linkId, address }: ReadyLink): void {
     const channel = this.channels.find(linkId);
+    this.#hasInput = true;
     if (channel?.isCongested === false) this.holder?.resumeAll();
     if (channel !== undefined && this.#context.mesh.links.get(linkId) !== undefined)
       return channel.endBurst();
@@ -163,8 +166,8 @@ export class StoreCore {
     if (this.shortage.hasNews) {
       this.cache.onMemoryChecked();
       this.holder?.mover.describeSelf(now);
+      this.shortage.update(this.copies.all.size, now);
     }
-    this.shortage.update(this.copies.all.size, now);
     this.handoff?.update(now);
     this.calls.update(now);
     // A leaving holder must not update: it would take back the copies that it is handing off.
@@ -192,11 +195,13 @@ export class StoreCore {
   }
 
   #isForged(frame: FrameBody, now: number): boolean {
-    if ("shard" in frame && frame.shard >= this.#context.shardCount) return true;
-    if (!("receipts" in frame)) return false;
+    const { kind } = frame;
+    if (kind === "calls" || kind === "answers" || kind === "ack") return false;
     const highest = stampAt(this.#context, now) + STAMP_HEADROOM;
+    if (kind === "writes") return hasChangeAfter(frame.records, highest);
+    if ("shard" in frame && frame.shard >= this.#context.shardCount) return true;
     if ("summary" in frame && frame.summary.highestStamp > highest) return true;
-    return "records" in frame && frame.records.some((record) => lastChangeOf(record) > highest);
+    return "records" in frame && hasChangeAfter(frame.records, highest);
   }
 
   #handle(channel: Channel, frame: FrameBody, now: number): void {
@@ -267,4 +272,8 @@ export class StoreCore {
     if (this.holder?.onUsed({ name: "get", shard, key }, now) === true) return;
     this.copies.all.get(shard)?.copy.records.use(key, this.#context.stamps.at(now));
   }
+}
+
+function hasChangeAfter(records: readonly StoreRecord[], stamp: number): boolean {
+  return records.some((record) => lastChangeOf(record) > stamp);
 }

@@ -14,7 +14,7 @@ import { OLDEST_DIALECT } from "../core/compat/dialect.js";
 import type { Copy } from "../core/copy/copy.js";
 import { Merge } from "../core/copy/merge.js";
 import type { Page } from "../core/model/store-frames.js";
-import { clockAt, FRAME_BYTES, shiftFrame } from "../core/model/store-frames.js";
+import { clockAt, FRAME_BYTES, shiftPage } from "../core/model/store-frames.js";
 import type { LoadedCopies } from "./loaded-copies.js";
 
 const FORMAT: FileFormat = { magic: "GOSSIPSTORE", version: 1, noun: "a store file" };
@@ -32,7 +32,7 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
       // The records are read anew for each page, but the receipts are the copy's own.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
       const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page", round: 0 }, own.ms);
-      shiftFrame(body, clockMs - own.ms);
+      shiftPage(body, clockMs - own.ms);
       const start = writer.open(STORE_TAG);
       writeStoreFrame(writer, {
         ...body,
@@ -70,7 +70,7 @@ export async function mergeStoreFile(
       isOutdated ||= isCurrent && merge !== undefined && copy.highestStamp > summary.highestStamp;
     }
     // If the clock has been set back, the time offline was still not negative.
-    shiftFrame(page, clockAt(now) - Math.max(page.clockMs, Math.floor(clock.wallClockMs())));
+    shiftPage(page, clockAt(now) - Math.max(page.clockMs, Math.floor(clock.wallClockMs())));
     merge?.add(page, now);
     copy.log?.flush();
     await clock.nextTurn?.();

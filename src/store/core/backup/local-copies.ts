@@ -239,10 +239,12 @@ export class LocalCopies {
   onWrites(channel: Channel, frame: WritesFrame, now: number): void {
     const { receipts } = frame;
     const records = frame.records.map((record) => this.#checked(channel, record));
-    const refused = new Set<number>();
+    let refused: Set<number> | undefined;
     const adoptedOf = (shard: number): LocalCopy | undefined => {
       const local = this.all.get(shard);
-      return local?.channel === channel ? local : void refused.add(shard);
+      if (local?.channel === channel) return local;
+      refused ??= new Set();
+      return void refused.add(shard);
     };
     for (const record of records) {
       const local = adoptedOf(record.shard);
@@ -254,7 +256,7 @@ export class LocalCopies {
       copy?.receipts.add(receipt, now);
       copy?.commitReceipt(receipt);
     }
-    for (const shard of refused) channel.send({ kind: "refusal", shard, round: 0 });
+    for (const shard of refused ?? []) channel.send({ kind: "refusal", shard, round: 0 });
   }
 
   onRelease(channel: Channel, { shard, round }: Adoption, now: number): void {

@@ -65,6 +65,7 @@ export class Eviction {
   }
 
   update(now: number): void {
+    if (this.#unsorted.size === 0) return;
     let sorted = 0;
     for (const shard of this.#unsorted) {
       if (now < this.#sortAtMs) return this.#context.timers.setIfEarlier("sorting", this.#sortAtMs);

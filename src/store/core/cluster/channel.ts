@@ -47,7 +47,7 @@ export interface Batch<Body extends FrameBody = FrameBody> {
   readonly body: Body;
   bytes: number;
   /** Called at the acknowledgement. Undefined for a frame that gets none. */
-  readonly listeners: Set<AckListener> | undefined;
+  readonly listeners: AckListener[] | undefined;
   isAcknowledged: boolean;
 }
 
@@ -112,7 +112,7 @@ export class Channel {
   /** After how long {@link stopLingering} has something to send. */
   get lingerMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
-    return this.#open.calls || this.#open.writes || this.#open.answers ? LINGER_MS : Infinity;
+    return this.#hasOpen ? LINGER_MS : Infinity;
   }
 
   /**
@@ -128,11 +128,13 @@ export class Channel {
   /** Sends a frame of its own, behind the writes so far. */
   send(body: FrameBody, bytes = ITEM_BYTES, listener?: AckListener): void {
     if (this.isOver) return;
-    if (body.kind !== "ack") this.#close("writes");
+    const { kind } = body;
+    if (kind !== "ack") this.#close("writes");
     // A revocation must not overtake its grant.
-    if (body.kind === "revoke") this.#close("answers");
-    const listeners = listener && new Set([listener]);
+    if (kind === "revoke") this.#close("answers");
+    const listeners = listener && [listener];
     this.#queue({ body, bytes, listeners, isAcknowledged: false });
+    this.#onDue();
   }
 
   /** Uses only refine the order of eviction, so a full link does without them. */
@@ -199,7 +201,7 @@ export class Channel {
 
   endBurst(): void {
     this.#burstBytes = 0;
-    this.#onDue();
+    if (this.#unsent.size > 0 || this.#hasOpen) this.#onDue();
   }
 
   stopLingering(): void {
@@ -231,6 +233,10 @@ export class Channel {
     }
   }
 
+  get #hasOpen(): boolean {
+    return (this.#open.calls ?? this.#open.writes ?? this.#open.answers) !== undefined;
+  }
+
   #onDue(): void {
     if (!this.#isDue) this.#context.onDue(this);
     this.#isDue = true;
@@ -247,7 +253,7 @@ export class Channel {
   }
 
   #begin<Body extends FrameBody>(body: Body): Batch<Body> {
-    const listeners = body.kind === "writes" ? new Set<AckListener>() : undefined;
+    const listeners = body.kind === "writes" ? [] : undefined;
     this.#onDue();
     return { body, bytes: 0, listeners, isAcknowledged: false };
   }
@@ -264,7 +270,6 @@ export class Channel {
   #queue(batch: Batch): void {
     this.#unsent.push(batch);
     this.#unsentBytes += batch.bytes;
-    this.#onDue();
   }
 
   #takeUnsent(): Batch {

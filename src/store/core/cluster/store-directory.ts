@@ -48,6 +48,9 @@ export const NO_SHORTAGE: Shortage = {
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
+/** Room for the copies of all shards during a move. */
+const MAX_DECODED_LISTINGS = 512;
+
 /** What a member announces about one of its copies. */
 export interface Listing {
   /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
@@ -113,6 +116,8 @@ export class StoreDirectory {
   readonly #sources: DirectorySources;
   /** By address. */
   readonly #notices = new Map<string, HolderNotice>();
+  /** By their text. */
+  readonly #listings = new Map<string, Listing>();
   #takers: ReadonlySet<string> = new Set();
   /** What the takers were found from. */
   #weights = "";
@@ -257,7 +262,7 @@ export class StoreDirectory {
   copiesOf(shard: number): Map<string, Listing> {
     const owners = this.#sources.registry.ownersOf(COPIES_TABLE, claimKey(this.group, shard));
     const copies = new Map<string, Listing>();
-    for (const [address, text] of owners) copies.set(address, decodeListing(text));
+    for (const [address, text] of owners) copies.set(address, this.#listingIn(text));
     return copies;
   }
 
@@ -308,5 +313,14 @@ export class StoreDirectory {
   weightOf(address: string): number {
     const candidacy = this.candidates.get(address);
     return candidacy?.weight || candidacy?.reserveWeight || 0;
+  }
+
+  #listingIn(text: string): Listing {
+    const known = this.#listings.get(text);
+    if (known !== undefined) return known;
+    if (this.#listings.size >= MAX_DECODED_LISTINGS) this.#listings.clear();
+    const listing = decodeListing(text);
+    this.#listings.set(text, listing);
+    return listing;
   }
 }

@@ -19,7 +19,7 @@ export class CallBudget {
   #waitingBytes = 0;
   readonly #guard: MemoryGuard;
   /** The calls that wait to run. */
-  readonly #linkBytes = new WeakMap<Channel, number>();
+  readonly #byLink = new WeakMap<Channel, { bytes: number }>();
   /** The calls that have run, and wait for a backup. */
   #pendingBytes = 0;
   #hasWaitingWrite = false;
@@ -34,7 +34,7 @@ export class CallBudget {
 
   hasRoomFor(channel: Channel): boolean {
     if (this.bytes <= MAX_BYTES && !this.#guard.isHeapShort) return true;
-    return (this.#linkBytes.get(channel) ?? 0) <= LINK_BYTES;
+    return (this.#byLink.get(channel)?.bytes ?? 0) <= LINK_BYTES;
   }
 
   /** After a refusal, {@link takeRelief} says when to ask again. */
@@ -72,9 +72,13 @@ export class CallBudget {
   }
 
   #count(channel: Channel, bytes: number): void {
-    const linkBytes = (this.#linkBytes.get(channel) ?? 0) + bytes;
-    assert(linkBytes >= 0, "each call ends once");
-    this.#linkBytes.set(channel, linkBytes);
+    let link = this.#byLink.get(channel);
+    if (link === undefined) {
+      link = { bytes: 0 };
+      this.#byLink.set(channel, link);
+    }
+    link.bytes += bytes;
+    assert(link.bytes >= 0, "each call ends once");
     this.#waitingBytes += bytes;
   }
 }

@@ -193,22 +193,9 @@ export class Holder implements Waiter {
     this.#isReviewDue = false;
     if (this.#dirty.size > 0) this.mover.onOwnShardChanged();
     this.mover.update(now);
-    for (const shard of this.#dirty) {
-      const held = this.#open.get(shard);
-      held?.replicas?.update(now);
-      this.#dirty.delete(shard);
-      if (held?.replicas?.waitReason !== "transfer") this.targets.setArriving(shard, false);
-      if (held === undefined) continue;
-      this.#serve(shard, held, now);
-      this.#watch(shard, now);
-    }
+    if (this.#dirty.size > 0) this.#updateDirty(now);
     if (this.callBudget.takeRelief()) this.resumeAll();
-    for (const shard of this.#resumed) {
-      const held = this.#open.get(shard);
-      this.#resumed.delete(shard);
-      held?.jobs.resume();
-      if (held !== undefined) this.#serve(shard, held, now);
-    }
+    if (this.#resumed.size > 0) this.#serveResumed(now);
     this.eviction.update(now);
   }
 
@@ -245,6 +232,27 @@ export class Holder implements Waiter {
     held.jobs.tokens.sweep(now);
     this.eviction.report(held);
     return this.budget.sweep(held, now);
+  }
+
+  #updateDirty(now: number): void {
+    for (const shard of this.#dirty) {
+      const held = this.#open.get(shard);
+      held?.replicas?.update(now);
+      this.#dirty.delete(shard);
+      if (held?.replicas?.waitReason !== "transfer") this.targets.setArriving(shard, false);
+      if (held === undefined) continue;
+      this.#serve(shard, held, now);
+      this.#watch(shard, now);
+    }
+  }
+
+  #serveResumed(now: number): void {
+    for (const shard of this.#resumed) {
+      const held = this.#open.get(shard);
+      this.#resumed.delete(shard);
+      held?.jobs.resume();
+      if (held !== undefined) this.#serve(shard, held, now);
+    }
   }
 
   #admit(job: Job, now: number): void {

@@ -291,10 +291,7 @@ export class ShardJobs implements ShardView, AckListener {
     const { receipts } = this.#copy;
     const earlier = receipts.find(caller, call.id);
     const isRepeat = earlier !== undefined;
-    const readReceipt =
-      isRepeat || call.readId === 0
-        ? receipts.find(caller, call.readId)
-        : this.#addReceipt(job, read(call.readId, call.operation.key, this, now), now);
+    const readReceipt = call.readId === 0 ? undefined : this.#readReceiptOf(job, isRepeat, now);
     const { answer, records } = isRepeat
       ? { answer: earlier.answer, records: recordsOf(call.operation, this, now) }
       : this.#execute(job, now);
@@ -303,6 +300,12 @@ export class ShardJobs implements ShardView, AckListener {
     if (!isRepeat) this.#budget.reserve(records);
     if (this.#needsBackup(pending)) this.#enqueue(pending);
     else this.#commit(pending, now);
+  }
+
+  #readReceiptOf(job: Job, isRepeat: boolean, now: number): Receipt | undefined {
+    const { readId, operation } = job.call;
+    if (isRepeat) return this.#copy.receipts.find(job.caller, readId);
+    return this.#addReceipt(job, read(readId, operation.key, this, now), now);
   }
 
   #execute({ call }: Job, now: number): Effect {
@@ -359,7 +362,7 @@ export class ShardJobs implements ShardView, AckListener {
       if (readReceipt !== undefined) backup.addWrite(undefined, readReceipt);
       for (let index = 0; index < records.length - 1; index += 1) backup.addWrite(records[index]);
       const batch = backup.addWrite(records.at(-1), receipt);
-      batch.listeners?.add(this);
+      if (batch.listeners?.includes(this) === false) batch.listeners.push(this);
       return batch;
     });
     const batch = pending.batches[0];

@@ -15,6 +15,9 @@ export class KeyIndex {
   /** Random, because strangers choose the keys of rate limits. */
   readonly #seed: number;
   #buckets = new Int32Array(LEAST_BUCKETS);
+  /** A write looks its key up several times in a row. */
+  #lastKey: string | undefined;
+  #lastHash = 0;
 
   constructor(slabs: Slabs, seed: number) {
     this.#slabs = slabs;
@@ -22,7 +25,7 @@ export class KeyIndex {
   }
 
   find(key: string): Address {
-    const hash = hashText(key, this.#seed) | 0;
+    const hash = this.#hashOf(key);
     let cell = this.firstWith(hash);
     while (cell !== NOWHERE && !hasKey(this.#slabs, cell, key)) cell = this.nextWith(hash, cell);
     return cell;
@@ -38,7 +41,7 @@ export class KeyIndex {
 
   /** The key must be absent. */
   add(key: string, cell: Address): void {
-    this.#add(hashText(key, this.#seed), cell);
+    this.#add(this.#hashOf(key), cell);
   }
 
   /** For a cell whose key is in Latin-1. Returns false, and adds nothing, if that key may be present. */
@@ -72,6 +75,12 @@ export class KeyIndex {
   clear(): void {
     this.#buckets = new Int32Array(LEAST_BUCKETS);
     this.size = 0;
+  }
+
+  #hashOf(key: string): number {
+    if (key !== this.#lastKey) this.#lastHash = hashText(key, this.#seed) | 0;
+    this.#lastKey = key;
+    return this.#lastHash;
   }
 
   #add(hash: number, cell: Address): void {

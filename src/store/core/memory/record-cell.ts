@@ -48,14 +48,16 @@ export function writeKey(slabs: Slabs, cell: Address, key: string): void {
 /** The cell must have the record's key. */
 export function writeVersion(slabs: Slabs, cell: Address, record: StoreRecord): void {
   const { kind, value = "" } = record;
+  const { floats, page } = slabs.slabOf(cell);
+  const first = slabs.startOf(cell) >> 3;
   slabs.setInteger(cell, VALUE_SHAPE, 4 * value.length + STORED_KINDS.indexOf(kind as StoredKind));
-  slabs.setFloat(cell, STAMP, record.stamp);
-  slabs.setFloat(cell, TOUCHED, record.touched);
-  slabs.setFloat(cell, TERM, record.term);
-  slabs.setFloat(cell, GUESSED_SINCE, record.guessedSince);
-  slabs.setFloat(cell, EXPIRY, record.expiresAtMs);
-  slabs.setFloat(cell, USED, Math.max(record.used, lastChangeOf(record)));
-  if (value !== "") slabs.pageOf(cell).write("latin1", valueStartOf(slabs, cell), value);
+  floats[first + STAMP] = record.stamp;
+  floats[first + TOUCHED] = record.touched;
+  floats[first + TERM] = record.term;
+  floats[first + GUESSED_SINCE] = record.guessedSince;
+  floats[first + EXPIRY] = record.expiresAtMs;
+  floats[first + USED] = Math.max(record.used, lastChangeOf(record));
+  if (value !== "") page.write("latin1", valueStartOf(slabs, cell), value);
 }
 
 export function keyIn(slabs: Slabs, cell: Address): string {
@@ -79,13 +81,15 @@ export function kindIn(slabs: Slabs, cell: Address): number {
 }
 
 export function recordIn(slabs: Slabs, cell: Address, shard: number, key: string): StoreRecord {
+  const { floats, page } = slabs.slabOf(cell);
+  const first = slabs.startOf(cell) >> 3;
   const shape = slabs.integer(cell, VALUE_SHAPE);
   const kind = STORED_KINDS[shape & 3] as StoredKind;
   const start = valueStartOf(slabs, cell);
   const end = start + (shape >> 2);
-  const stamp = slabs.float(cell, STAMP);
-  const touched = slabs.float(cell, TOUCHED);
-  const used = slabs.float(cell, USED);
+  const stamp = floats[first + STAMP] as number;
+  const touched = floats[first + TOUCHED] as number;
+  const used = floats[first + USED] as number;
   return {
     kind,
     shard,
@@ -93,10 +97,10 @@ export function recordIn(slabs: Slabs, cell: Address, shard: number, key: string
     stamp,
     touched,
     used: used > Math.max(stamp, touched) ? used : 0,
-    term: slabs.float(cell, TERM),
-    guessedSince: slabs.float(cell, GUESSED_SINCE),
-    value: kind === "value" ? slabs.pageOf(cell).read("latin1", start, end) : undefined,
-    expiresAtMs: slabs.float(cell, EXPIRY),
+    term: floats[first + TERM] as number,
+    guessedSince: floats[first + GUESSED_SINCE] as number,
+    value: kind === "value" ? page.read("latin1", start, end) : undefined,
+    expiresAtMs: floats[first + EXPIRY] as number,
   };
 }
 

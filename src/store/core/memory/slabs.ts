@@ -113,22 +113,22 @@ export class Slabs {
   }
 
   integer(address: Address, index: number): number {
-    const { integers, cellBytes } = this.slabOf(address);
+    const { integers, cellBytes } = this.#slabs[address >>> CELL_BITS] as Slab;
     return integers[(address & CELL_MASK) * (cellBytes >> 2) + index] as number;
   }
 
   setInteger(address: Address, index: number, value: number): void {
-    const { integers, cellBytes } = this.slabOf(address);
+    const { integers, cellBytes } = this.#slabs[address >>> CELL_BITS] as Slab;
     integers[(address & CELL_MASK) * (cellBytes >> 2) + index] = value;
   }
 
   float(address: Address, index: number): number {
-    const { floats, cellBytes } = this.slabOf(address);
+    const { floats, cellBytes } = this.#slabs[address >>> CELL_BITS] as Slab;
     return floats[(address & CELL_MASK) * (cellBytes >> 3) + index] as number;
   }
 
   setFloat(address: Address, index: number, value: number): void {
-    const { floats, cellBytes } = this.slabOf(address);
+    const { floats, cellBytes } = this.#slabs[address >>> CELL_BITS] as Slab;
     floats[(address & CELL_MASK) * (cellBytes >> 3) + index] = value;
   }
 

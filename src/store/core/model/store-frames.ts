@@ -243,17 +243,10 @@ interface PingFrame {
 /** The frames that carry no calls and no copies. */
 export type Notice = ReaderFrame | LeaseFrame | RevokeFrame | UsesFrame | PingFrame;
 
-export type FrameBody =
-  | Notice
-  | CallsFrame
-  | AnswersFrame
-  | AdoptFrame
-  | SummaryFrame
-  | RefusalFrame
-  | OrderFrame
-  | PageFrame
-  | WritesFrame
-  | AckFrame;
+/** The frames about one copy. */
+export type CopyFrame = AdoptFrame | SummaryFrame | RefusalFrame | OrderFrame | PageFrame;
+
+export type FrameBody = Notice | CopyFrame | CallsFrame | AnswersFrame | WritesFrame | AckFrame;
 
 /** A frame of one store. */
 export type StoreFrame = FrameBody & {
@@ -286,11 +279,35 @@ export function shifted(expiresAtMs: number, byMs: number): number {
 }
 
 /** The same for all expiries of a frame, whose items must not be shared. */
-export function shiftFrame(body: FrameBody | Page, byMs: number): void {
-  if ("answers" in body) for (const answer of body.answers) shift(answer, byMs);
-  if ("receipts" in body) for (const { answer } of body.receipts) shift(answer, byMs);
-  if ("records" in body) for (const record of body.records) shift(record, byMs);
-  if (!("isLast" in body)) return;
+export function shiftFrame(body: FrameBody, byMs: number): void {
+  switch (body.kind) {
+    case "answers":
+      for (const answer of body.answers) shift(answer, byMs);
+      return;
+    case "summary":
+      return shiftChanges([], body.receipts, byMs);
+    case "writes":
+      return shiftChanges(body.records, body.receipts, byMs);
+    case "page":
+    case "resync":
+    case "same":
+    case "keep":
+      return shiftPage(body, byMs);
+    default:
+  }
+}
+
+function shiftChanges(
+  records: readonly StoreRecord[],
+  receipts: readonly Receipt[],
+  byMs: number,
+): void {
+  for (const record of records) shift(record, byMs);
+  for (const { answer } of receipts) shift(answer, byMs);
+}
+
+export function shiftPage(body: Page, byMs: number): void {
+  shiftChanges(body.records, body.receipts, byMs);
   for (const name of body.names ?? []) shift(name, byMs);
   if (body.packed !== undefined) body.packed.shiftMs += byMs;
 }

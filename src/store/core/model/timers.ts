@@ -26,11 +26,15 @@ const TIMER_NAMES = [
 
 export type TimerName = (typeof TIMER_NAMES)[number];
 
+interface Timer {
+  atMs: number;
+  handler: ((now: number) => void) | undefined;
+}
+
 /** The timers of one store. Each fires once for each time that it is set. */
 export class Timers {
   #nextAtMs = Infinity;
-  readonly #deadlines = new Map<TimerName, number>();
-  readonly #handlers = new Map<TimerName, (now: number) => void>();
+  readonly #all = TIMER_NAMES.map((): Timer => ({ atMs: Infinity, handler: undefined }));
 
   get nextAtMs(): number {
     return this.#nextAtMs;
@@ -38,29 +42,35 @@ export class Timers {
 
   /** A timer without a handler only causes an update of the store. */
   on(name: TimerName, handler: (now: number) => void): void {
-    this.#handlers.set(name, handler);
+    this.#named(name).handler = handler;
   }
 
   /** Infinity stops it. */
   set(name: TimerName, atMs: number): void {
-    this.#deadlines.set(name, atMs);
-    this.#nextAtMs = Math.min(...this.#deadlines.values());
+    this.#move(this.#named(name), atMs);
   }
 
   /** For a timer that stands for many deadlines: an idle wake-up costs less than moving it with each of them. */
   setIfEarlier(name: TimerName, atMs: number): void {
-    if (atMs < this.#deadlineOf(name)) this.set(name, atMs);
+    const timer = this.#named(name);
+    if (atMs < timer.atMs) this.#move(timer, atMs);
   }
 
   fire(now: number): void {
-    for (const name of TIMER_NAMES) {
-      if (now < this.#deadlineOf(name)) continue;
-      this.set(name, Infinity);
-      this.#handlers.get(name)?.(now);
+    for (const timer of this.#all) {
+      if (now < timer.atMs) continue;
+      this.#move(timer, Infinity);
+      timer.handler?.(now);
     }
   }
 
-  #deadlineOf(name: TimerName): number {
-    return this.#deadlines.get(name) ?? Infinity;
+  #named(name: TimerName): Timer {
+    return this.#all[TIMER_NAMES.indexOf(name)] as Timer;
+  }
+
+  #move(timer: Timer, atMs: number): void {
+    timer.atMs = atMs;
+    this.#nextAtMs = Infinity;
+    for (const each of this.#all) this.#nextAtMs = Math.min(this.#nextAtMs, each.atMs);
   }
 }

@@ -1,0 +1,73 @@
+// Decodes the four frames of a call: `calls`, `writes`, `ack` and `answers`. They are most of a store's traffic, so it
+// reads each in one pass, and builds it in one piece.
+
+import type { ByteReader } from "../../base/protobuf/byte-reader.js";
+import type { Answer, Call, Caller, Receipt, StoreFrame } from "../core/model/store-frames.js";
+import type { StoreRecord } from "../core/model/store-record.js";
+import { FRAME } from "./frame-tags.js";
+import type { ItemFields } from "./item-fields.js";
+import { checkItemCount, readItem } from "./item-fields.js";
+import * as items from "./store-items.js";
+
+export function readCallFrame(
+  kind: "calls" | "writes" | "ack" | "answers",
+  reader: ByteReader,
+  end: number,
+): StoreFrame {
+  let name = "";
+  let clockMs = 0;
+  let needsAll = false;
+  let from: Caller | undefined;
+  const calls: Call[] = [];
+  const answers: Answer[] = [];
+  const records: StoreRecord[] = [];
+  const receipts: Receipt[] = [];
+  while (reader.position < end) {
+    const tag = reader.number();
+    switch (tag) {
+      case FRAME.name:
+        name = reader.text(reader.size());
+        break;
+      case FRAME.clockMs:
+        clockMs = reader.number();
+        break;
+      case FRAME.needsAll:
+        needsAll = reader.number() !== 0;
+        break;
+      case FRAME.from:
+        from = items.callerOf(nextItem(reader));
+        break;
+      case FRAME.calls:
+        checkItemCount(calls.push(items.callOf(nextItem(reader), known(from))));
+        break;
+      case FRAME.answers:
+        checkItemCount(answers.push(items.answerOf(nextItem(reader))));
+        break;
+      case FRAME.records:
+        checkItemCount(records.push(items.changeOf(nextItem(reader))));
+        break;
+      case FRAME.receipts:
+        checkItemCount(receipts.push(items.receiptOf(nextItem(reader))));
+        break;
+      default:
+        reader.skip(tag);
+    }
+  }
+  reader.expectEnd(end);
+  if (!Number.isSafeInteger(clockMs)) throw new Error("The clock of a store is above 2^53.");
+  const type = "store";
+  if (kind === "ack") return { type, name, clockMs, kind, needsAll };
+  if (kind === "answers") return { type, name, clockMs, kind, answers };
+  if (kind === "writes") return { type, name, clockMs, kind, records, receipts };
+  return { type, name, clockMs, kind, from: known(from), calls, releases: receipts };
+}
+
+function nextItem(reader: ByteReader): ItemFields {
+  return readItem(reader, reader.size() + reader.position);
+}
+
+/** Every release writes the caller before its calls. */
+function known(from: Caller | undefined): Caller {
+  if (from === undefined) throw new Error("A call to a store has no caller.");
+  return from;
+}
