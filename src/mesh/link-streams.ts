@@ -11,6 +11,7 @@ import { FRAME_BYTES, LONG_FRAME_BYTES } from "../membership/core/replication/fr
 import type { MessageLinks } from "../membership/driver/message-links.js";
 import { MESSAGE_FRAMES_FACTOR } from "../membership/driver/message-links.js";
 import type { Environment } from "../transport/host/environment.js";
+import { FIRST_TUNNEL_ID } from "./core/ready-links.js";
 import type { Message } from "./core/service.js";
 import type { MessageCodec } from "./message-codec.js";
 import { MessageInbox, MessageOutbox } from "./message-stream.js";
@@ -28,7 +29,7 @@ const MAX_UNREAD = 64;
 /** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
 
-/** The links and tunnels, as streams use them. */
+/** The links or the tunnels, as streams use them. */
 export type StreamLinks = Omit<MessageLinks, "checkClock" | "use" | "onSettled">;
 
 /** The dependencies of {@link LinkStreams}. */
@@ -37,6 +38,7 @@ export interface LinkStreamsContext {
   readonly codec: MessageCodec;
   readonly limits: Pick<Limits, "maxFramesPerSecond" | "maxUnsentBytes">;
   readonly links: StreamLinks;
+  readonly tunnels: StreamLinks;
   onMessage(linkId: number, message: Message): void;
   /** Many messages of one frame have been handled, and more follow. */
   onBatch(): void;
@@ -46,6 +48,8 @@ export interface LinkStreamsContext {
 
 /** The message streams of one link, in both directions. */
 interface MessageStream {
+  readonly linkId: number;
+  readonly carrier: StreamLinks;
   readonly outbox: MessageOutbox<Message>;
   readonly inbox: MessageInbox;
   rate: RateLimit;
@@ -55,7 +59,9 @@ interface MessageStream {
   isUnsent: boolean;
   /** Whether data is waiting that the link cannot take yet. */
   isFull: boolean;
-  cancelTimer: () => void;
+  /** The bytes that were last reported as held. */
+  heldBytes: number;
+  cancelTimer: (() => void) | undefined;
 }
 
 /** The streams of one peer. */
@@ -67,6 +73,7 @@ export class LinkStreams {
   readonly #streams = new Map<number, MessageStream>();
   /** The links with new messages to send. */
   readonly #unsent = new LinkedQueue<number>();
+  readonly #rejections = new RejectionCounter();
 
   constructor(context: LinkStreamsContext) {
     const { limits } = context;
@@ -82,6 +89,7 @@ export class LinkStreams {
 
   onLinkReady({ linkId, capabilities }: ReadyLink): void {
     const stream = this.#streamOf(linkId);
+    if (stream === undefined) return;
     const now = this.#context.environment.now();
     if ((capabilities & CAPABILITIES.requestHeaders) !== 0)
       stream.rate = new RateLimit(this.#framesPerSecond * MESSAGE_FRAMES_FACTOR, now);
@@ -90,74 +98,75 @@ export class LinkStreams {
   }
 
   onLinkOver(linkId: number): void {
-    this.#streams.get(linkId)?.cancelTimer();
+    this.#streams.get(linkId)?.cancelTimer?.();
     this.#streams.delete(linkId);
   }
 
   onData(linkId: number, data: Uint8Array): void {
-    const { links, codec, onMessage, onBatch } = this.#context;
+    const { codec, onMessage, onBatch } = this.#context;
     const stream = this.#streamOf(linkId);
+    if (stream === undefined) return;
+    const { carrier } = stream;
     let messages: Uint8Array[];
     try {
       if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
       messages = stream.inbox.add(data);
     } catch (error) {
-      return this.#breakOff(linkId, thrownText(error));
+      return breakOff(stream, thrownText(error));
     }
-    links.onHeld(linkId, heldBytesOf(stream));
+    reportHeld(stream);
     let unread = 0;
-    for (const [index, bytes] of messages.entries()) {
+    for (let index = 0; index < messages.length; index += 1) {
       // A few bytes can request very many, so a peer that reads no answers must be evicted in between.
       if (index > 0 && index % MESSAGES_AT_ONCE === 0) onBatch();
-      if (!links.isOpen(linkId)) return;
-      const rejections = new RejectionCounter();
-      const message = codec.decode(bytes, rejections);
-      for (const rejection of rejections.take()) links.onRejected(linkId, rejection);
+      if (!carrier.isOpen(linkId)) return;
+      const message = codec.decode(messages[index] as Uint8Array, this.#rejections);
+      for (const rejection of this.#rejections.take()) carrier.onRejected(linkId, rejection);
       if (message !== undefined) onMessage(linkId, message);
       else if (unread < MAX_UNREAD) unread += 1;
-      else return this.#breakOff(linkId, "Too many messages cannot be read.");
+      else return breakOff(stream, "Too many messages cannot be read.");
     }
   }
 
   onDrained(linkId: number): void {
     const stream = this.#streams.get(linkId);
-    if (stream !== undefined && stream.outbox.byteLength > 0) this.#sendWaiting(linkId, stream);
+    if (stream !== undefined && stream.outbox.byteLength > 0) this.#sendWaiting(stream);
   }
 
   /** Queues a message until {@link flush}, so that the messages for one peer are sent together. */
   add(linkId: number, message: Message): void {
-    if (!this.#context.links.isOpen(linkId)) return;
     const stream = this.#streamOf(linkId);
+    if (stream === undefined) return;
     stream.outbox.add(message);
     if (!stream.isUnsent) this.#unsent.push(linkId);
     stream.isUnsent = true;
   }
 
   flush(): void {
-    for (let linkId = this.#unsent.shift(); linkId !== undefined; linkId = this.#unsent.shift())
-      this.onDrained(linkId);
+    while (this.#unsent.size > 0) this.onDrained(this.#unsent.shift() as number);
   }
 
   stop(): void {
     for (const linkId of this.#streams.keys()) this.onLinkOver(linkId);
   }
 
-  #breakOff(linkId: number, fault: string): void {
-    this.#context.links.onRejected(linkId, { reason: "undecodable", count: 1, example: fault });
-    this.#context.links.close(linkId, fault);
-  }
-
-  #streamOf(linkId: number): MessageStream {
+  /** Undefined for a link that is over. */
+  #streamOf(linkId: number): MessageStream | undefined {
     const held = this.#streams.get(linkId);
     if (held !== undefined) return held;
+    const carrier = linkId < FIRST_TUNNEL_ID ? this.#context.links : this.#context.tunnels;
+    if (!carrier.isOpen(linkId)) return undefined;
     const stream: MessageStream = {
+      linkId,
+      carrier,
       outbox: new MessageOutbox(this.#context.codec),
       inbox: new MessageInbox(),
       rate: new RateLimit(this.#framesPerSecond, this.#context.environment.now()),
       slowBytes: undefined,
       isUnsent: false,
       isFull: false,
-      cancelTimer: () => {},
+      heldBytes: 0,
+      cancelTimer: undefined,
     };
     this.#streams.set(linkId, stream);
     return stream;
@@ -171,11 +180,12 @@ export class LinkStreams {
     return piece;
   }
 
-  #sendWaiting(linkId: number, stream: MessageStream): void {
-    const { outbox, rate } = stream;
-    stream.cancelTimer();
+  #sendWaiting(stream: MessageStream): void {
+    const { linkId, carrier, outbox, rate } = stream;
+    stream.cancelTimer?.();
+    stream.cancelTimer = undefined;
     stream.isUnsent = false;
-    while (outbox.byteLength > 0 && this.#context.links.unsentBytes(linkId) < this.#windowBytes) {
+    while (outbox.byteLength > 0 && carrier.unsentBytes(linkId) < this.#windowBytes) {
       const now = this.#context.environment.now();
       if (!rate.take(now)) {
         const delayMs = rate.nextAtMs(now) - now;
@@ -183,9 +193,9 @@ export class LinkStreams {
         stream.cancelTimer = this.#context.environment.setTimer(onTime, delayMs);
         break;
       }
-      this.#context.links.send(linkId, this.#nextPiece(stream, now));
+      carrier.send(linkId, this.#nextPiece(stream, now));
     }
-    this.#context.links.onHeld(linkId, heldBytesOf(stream));
+    reportHeld(stream);
     const isFull = outbox.byteLength > 0;
     if (isFull === stream.isFull) return;
     stream.isFull = isFull;
@@ -193,6 +203,14 @@ export class LinkStreams {
   }
 }
 
-function heldBytesOf({ outbox, inbox }: MessageStream): number {
-  return outbox.byteLength + inbox.byteLength;
+function reportHeld(stream: MessageStream): void {
+  const bytes = stream.outbox.byteLength + stream.inbox.byteLength;
+  if (bytes === stream.heldBytes) return;
+  stream.heldBytes = bytes;
+  stream.carrier.onHeld(stream.linkId, bytes);
+}
+
+function breakOff({ linkId, carrier }: MessageStream, fault: string): void {
+  carrier.onRejected(linkId, { reason: "undecodable", count: 1, example: fault });
+  carrier.close(linkId, fault);
 }

@@ -12,6 +12,7 @@ import type { AnyService, MeshEffect } from "./core/mesh-core.js";
 import { MeshCore } from "./core/mesh-core.js";
 import { Paths } from "./core/paths.js";
 import type { Message, Service, ServiceContext } from "./core/service.js";
+import { Tunnel } from "./core/tunnel.js";
 import { LinkStreams, type StreamLinks } from "./link-streams.js";
 import type { FrameCodec, MessageLimits } from "./message-codec.js";
 import { MessageCodec } from "./message-codec.js";
@@ -57,7 +58,8 @@ export class Mesh implements MessageSide {
     this.add(paths, () => TUNNEL_CODEC);
     this.#streams = new LinkStreams({
       environment,
-      links: this.#withTunnels(links, paths),
+      links,
+      tunnels: this.#tunnelsOf(paths),
       codec: this.#codec,
       limits: { ...limits, maxUnsentBytes },
       onMessage: (linkId, message) => this.#core.onMessage(linkId, message, environment.now()),
@@ -180,26 +182,19 @@ export class Mesh implements MessageSide {
     this.#base.links.onSettled();
   }
 
-  #withTunnels(links: MessageLinks, paths: Paths): StreamLinks {
+  #tunnelsOf(paths: Paths): StreamLinks {
+    const withTunnel = (linkId: number, use: (tunnel: Tunnel, now: number) => void): void => {
+      const tunnel = paths.get(linkId);
+      if (tunnel !== undefined) this.run((now) => use(tunnel, now));
+    };
     return {
-      isOpen: (linkId) => paths.get(linkId) !== undefined || links.isOpen(linkId),
-      unsentBytes: (linkId) => paths.get(linkId)?.unacknowledgedBytes ?? links.unsentBytes(linkId),
-      send: (linkId, data) => {
-        const tunnel = paths.get(linkId);
-        if (tunnel === undefined) links.send(linkId, data);
-        else this.run((now) => paths.send(tunnel, data.slice(), now));
-      },
-      onHeld: (linkId, bytes) => {
-        const tunnel = paths.get(linkId);
-        if (tunnel === undefined) links.onHeld(linkId, bytes);
-        else this.run(() => paths.onHeld(tunnel, bytes));
-      },
-      close: (linkId, reason) => {
-        const tunnel = paths.get(linkId);
-        if (tunnel === undefined) links.close(linkId, reason);
-        else this.run(() => paths.close(tunnel));
-      },
-      onRejected: links.onRejected,
+      isOpen: (linkId) => paths.get(linkId) !== undefined,
+      unsentBytes: (linkId) => paths.get(linkId)?.unacknowledgedBytes ?? 0,
+      send: (linkId, data) =>
+        withTunnel(linkId, (tunnel, now) => paths.send(tunnel, data.slice(), now)),
+      onHeld: (linkId, bytes) => withTunnel(linkId, (tunnel) => paths.onHeld(tunnel, bytes)),
+      close: (linkId) => withTunnel(linkId, (tunnel) => paths.close(tunnel)),
+      onRejected: this.#base.links.onRejected,
     };
   }
 
@@ -213,8 +208,9 @@ export class Mesh implements MessageSide {
         const { effectCount } = this.#core;
         const effects = this.#core.step(this.#environment.now());
         for (const effect of effects) this.#carryOut(effect);
-        // If the updates had nothing to do, another step would find the same: a callback that uses a service says so.
-        this.#isStepDue ||= effects.length > effectCount || this.#core.effectCount > 0;
+        // Services read each other, so all step until no update has anything to do. A callback that uses one says so.
+        const isUnsettled = this.#core.concernsAll && effects.length > effectCount;
+        this.#isStepDue ||= isUnsettled || this.#core.effectCount > 0;
         // What a tunnel takes here needs another step.
         if (!this.#isStepDue) this.#streams.flush();
       }

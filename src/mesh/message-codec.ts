@@ -82,16 +82,22 @@ export class MessageCodec {
   #read(reader: ByteReader, rejections: RejectionCounter): Message | undefined {
     let field: Field | undefined;
     let start = 0;
+    let end = 0;
     while (reader.position < reader.bytes.length) {
       const tag = reader.number();
       const known = this.#byTag.get(tag);
-      if (known !== undefined) [field, start] = [known, reader.position];
-      reader.skip(tag);
+      if (known === undefined) {
+        reader.skip(tag);
+        continue;
+      }
+      field = known;
+      end = reader.size() + reader.position;
+      start = reader.position;
+      reader.position = end;
     }
-    reader.expectEnd(reader.bytes.length);
     if (field === undefined) return void rejections.add("frame-unknown", "an unknown message");
     reader.position = start;
-    return field.codec.read(reader, reader.size() + reader.position, rejections, field.type);
+    return field.codec.read(reader, end, rejections, field.type);
   }
 
   #fieldOf({ type }: Message): Field {

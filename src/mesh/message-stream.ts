@@ -2,7 +2,6 @@
 // so that other frames can go between the pieces.
 
 import { LinkedQueue } from "../base/core/linked-queue.js";
-import { ByteReader } from "../base/protobuf/byte-reader.js";
 import { ByteWriter } from "../base/protobuf/byte-writer.js";
 
 /** An application's payload may be 1 MiB, and the envelope adds to that. */
@@ -23,11 +22,17 @@ export interface MessageWriter<Message> {
   heldBytes(message: Message): number;
 }
 
+interface Waiting<Message> {
+  readonly message: Message;
+  readonly bytes: number;
+}
+
 /** The sending side. Messages wait unencoded, so that a burst of answers is in memory only once. */
 export class MessageOutbox<Message> {
+  /** The approximate memory of what waits. */
+  byteLength = 0;
   readonly #codec: MessageWriter<Message>;
-  readonly #messages = new LinkedQueue<Message>();
-  #messageBytes = 0;
+  readonly #messages = new LinkedQueue<Waiting<Message>>();
   /** The encoded bytes that did not fit the last piece. */
   #rest: Uint8Array = NOTHING;
 
@@ -35,14 +40,10 @@ export class MessageOutbox<Message> {
     this.#codec = codec;
   }
 
-  /** The approximate memory of what waits. */
-  get byteLength(): number {
-    return this.#messageBytes + this.#rest.length;
-  }
-
   add(message: Message): void {
-    this.#messages.push(message);
-    this.#messageBytes += MESSAGE_BYTES + this.#codec.heldBytes(message);
+    const bytes = MESSAGE_BYTES + this.#codec.heldBytes(message);
+    this.#messages.push({ message, bytes });
+    this.byteLength += bytes;
   }
 
   /** The next piece, of at most `maxBytes`. It is valid until any outbox is asked for another. */
@@ -50,36 +51,46 @@ export class MessageOutbox<Message> {
     const rest = this.#rest;
     if (rest.length > maxBytes) return this.#split(rest, maxBytes);
     PIECE.reset();
-    if (rest.length > 0) PIECE.fields(rest);
-    this.#rest = NOTHING;
+    if (rest.length > 0) {
+      PIECE.fields(rest);
+      this.#keep(NOTHING);
+    }
+    let start = rest.length;
     while (this.#messages.size > 0) {
-      const start = PIECE.length;
-      this.#writeNext();
+      const end = this.#writeNext();
+      if (end - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
+      if (end > maxBytes) {
+        // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
+        this.#keep(PIECE.taken(start));
+        PIECE.rewind(start);
+      }
       // Another message of this size would not fit, and would have to be copied for the next piece.
-      if (2 * PIECE.length - start <= maxBytes) continue;
-      if (PIECE.length <= maxBytes) break;
-      if (PIECE.length - start > maxBytes) return this.#split(PIECE.taken(), maxBytes);
-      // The receiver has to copy a message that is split, so one that fits a piece of its own waits for it.
-      this.#rest = PIECE.taken(start);
-      PIECE.rewind(start);
-      break;
+      if (2 * end - start > maxBytes) break;
+      start = end;
     }
     return PIECE.since(0);
   }
 
   #split(bytes: Uint8Array, maxBytes: number): Uint8Array {
-    this.#rest = bytes.subarray(maxBytes);
+    this.#keep(bytes.subarray(maxBytes));
     return bytes.subarray(0, maxBytes);
   }
 
-  #writeNext(): void {
-    const message = this.#messages.shift() as Message;
-    this.#messageBytes -= MESSAGE_BYTES + this.#codec.heldBytes(message);
+  #keep(rest: Uint8Array): void {
+    this.byteLength += rest.length - this.#rest.length;
+    this.#rest = rest;
+  }
+
+  /** Returns the length of the piece. */
+  #writeNext(): number {
+    const { message, bytes } = this.#messages.shift() as Waiting<Message>;
+    this.byteLength -= bytes;
     const start = PIECE.open();
     this.#codec.write(PIECE, message);
     // The receiver would close the link. Only a relayed message of the maximum size can grow beyond it.
     if (PIECE.length - start > MAX_MESSAGE_STREAM_BYTES) PIECE.rewind(start - 1);
     else PIECE.close(start);
+    return PIECE.length;
   }
 }
 
@@ -102,10 +113,14 @@ export class MessageInbox {
     if (bytes.length < this.#wanted) return [];
     const messages: Uint8Array[] = [];
     let position = 0;
-    for (;;) {
+    this.#wanted = 0;
+    while (position < bytes.length) {
       const start = startOfMessage(bytes, position);
-      this.#wanted = start === undefined ? 0 : start.end - position;
-      if (start === undefined || start.end > bytes.length) break;
+      if (start === undefined) break;
+      if (start.end > bytes.length) {
+        this.#wanted = start.end - position;
+        break;
+      }
       if (start.begin === start.end) throw new Error("A message is empty.");
       messages.push(bytes.subarray(start.begin, start.end));
       position = start.end;
@@ -137,13 +152,14 @@ function startOfMessage(
   bytes: Uint8Array,
   position: number,
 ): { readonly begin: number; readonly end: number } | undefined {
-  let last = position;
-  while (last < bytes.length && (bytes[last] ?? 0) >= 0x80) last += 1;
-  if (last - position >= MAX_LENGTH_BYTES) throw new Error("A message is too long.");
-  if (last >= bytes.length) return undefined;
-  const reader = new ByteReader(bytes);
-  reader.position = position;
-  const length = reader.number();
-  if (length > MAX_MESSAGE_STREAM_BYTES) throw new Error("A message is too long.");
-  return { begin: reader.position, end: reader.position + length };
+  let length = 0;
+  for (let count = 0; count < MAX_LENGTH_BYTES; count += 1) {
+    const begin = position + count + 1;
+    if (begin > bytes.length) return undefined;
+    const byte = bytes[begin - 1] as number;
+    length |= (byte & 0x7f) << (7 * count);
+    if (length > MAX_MESSAGE_STREAM_BYTES) break;
+    if (byte < 0x80) return { begin, end: begin + length };
+  }
+  throw new Error("A message is too long.");
 }

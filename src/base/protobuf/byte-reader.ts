@@ -27,14 +27,14 @@ export class ByteReader {
 
   /** A varint. A value above 2^53 loses precision, but stays above 2^53. */
   number(): number {
-    const first = this.#next();
-    if (first < 0x80) return first;
-    let value = first & 0x7f;
-    let scale = 128;
-    for (let count = 1; count < MAX_VARINT_BYTES; count += 1) {
-      const byte = this.#next();
+    const { bytes } = this;
+    let value = 0;
+    let scale = 1;
+    for (let count = 0; count < MAX_VARINT_BYTES; count += 1) {
+      const byte = bytes[this.position++];
+      if (byte === undefined) throw new Error("The message is cut off.");
+      if (byte < 0x80) return count === 0 ? byte : value + byte * scale;
       value += (byte & 0x7f) * scale;
-      if (byte < 0x80) return value;
       scale *= 128;
     }
     throw new Error("A varint is too long.");

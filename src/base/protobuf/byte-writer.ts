@@ -8,8 +8,8 @@ const FIRST_BYTES = 1_024;
 const MAX_SHORT_TEXT = 64;
 /** Up to this length, a loop over the bytes is faster than allocating a view. */
 const MAX_SHORT_BYTES = 64;
-/** A tag and a length. */
-const MAX_HEAD_BYTES = 10;
+/** A tag and a number. */
+const MAX_HEAD_BYTES = 15;
 
 const UTF8 = new TextEncoder();
 
@@ -64,14 +64,11 @@ export class ByteWriter {
 
   /** An integer field, up to 2^53. Zero is omitted, as in proto3. */
   number(tag: number, value: number): void {
-    if (value === 0) return;
-    this.#reserve(2 * MAX_HEAD_BYTES);
-    this.#varint(tag);
-    this.#varint(value);
+    if (value !== 0) this.#head(tag, value, 0);
   }
 
   flag(tag: number, value: boolean): void {
-    this.number(tag, value ? 1 : 0);
+    if (value) this.#head(tag, 1, 0);
   }
 
   /** A string field, omitted if empty. */
@@ -81,30 +78,23 @@ export class ByteWriter {
 
   /** A string field, written even if empty. */
   presentText(tag: number, value: string): void {
-    // A UTF-16 unit takes at most three bytes.
-    this.#reserve(MAX_HEAD_BYTES + 3 * value.length);
-    this.#varint(tag);
-    if (value.length <= MAX_SHORT_TEXT && this.#shortAscii(value)) return;
+    if (value.length <= MAX_SHORT_TEXT && this.#shortAscii(tag, value)) return;
     const length = utf8Length(value);
-    this.#varint(length);
+    this.#head(tag, length, length);
     UTF8.encodeInto(value, this.#buffer.subarray(this.#position));
     this.#position += length;
   }
 
   /** A field of bytes or an encoded message, written even if empty. */
   bytes(tag: number, value: Uint8Array): void {
-    this.#reserve(MAX_HEAD_BYTES + value.length);
-    this.#varint(tag);
-    this.#varint(value.length);
+    this.#head(tag, value.length, value.length);
     this.#buffer.set(value, this.#position);
     this.#position += value.length;
   }
 
   /** A field of bytes that are kept as Latin-1 text. */
   latin1(tag: number, value: string): void {
-    this.#reserve(MAX_HEAD_BYTES + value.length);
-    this.#varint(tag);
-    this.#varint(value.length);
+    this.#head(tag, value.length, value.length);
     if (this.#text?.buffer !== this.#buffer.buffer) this.#text = Buffer.from(this.#buffer.buffer);
     this.#position += this.#text.write(value, this.#position, "latin1");
   }
@@ -118,22 +108,22 @@ export class ByteWriter {
 
   /** Begins a field, or without a tag a message, whose content is written next. {@link close} fills in its length. */
   open(tag?: number): number {
-    this.#reserve(MAX_HEAD_BYTES);
-    if (tag !== undefined) this.#varint(tag);
-    this.#position += 1;
+    this.#head(tag, 0, 0);
     return this.#position;
   }
 
   /** Ends a field. `start` is the value that {@link open} returned. */
   close(start: number): void {
     const length = this.#position - start;
-    const more = varintSize(length) - 1;
-    if (more > 0) {
-      this.#reserve(more);
-      this.#buffer.copyWithin(start + more, start, this.#position);
+    if (length <= 0x7f) {
+      this.#buffer[start - 1] = length;
+      return;
     }
+    const more = varintSize(length) - 1;
+    this.#reserve(more + MAX_HEAD_BYTES);
+    this.#buffer.copyWithin(start + more, start, this.#position);
     this.#position = start - 1;
-    this.#varint(length);
+    this.varint(length);
     this.#position += length;
   }
 
@@ -150,41 +140,48 @@ export class ByteWriter {
 
   /** An integer up to 2^53, without a tag. */
   varint(value: number): void {
-    this.#reserve(MAX_HEAD_BYTES);
-    this.#varint(value);
+    this.#head(undefined, value, 0);
   }
 
   /** A signed 32-bit integer in zigzag encoding, so that small values take one byte. Without a tag. */
   zigzag(value: number): void {
-    this.#reserve(MAX_HEAD_BYTES);
-    this.#varint(((value << 1) ^ (value >> 31)) >>> 0);
+    this.varint(((value << 1) ^ (value >> 31)) >>> 0);
   }
 
-  /** Writes a short string and its length. Returns false if it is not ASCII. */
-  #shortAscii(value: string): boolean {
-    const start = this.#position + 1;
+  /** Writes a short string field. Returns false if it is not ASCII. */
+  #shortAscii(tag: number, value: string): boolean {
+    const before = this.#position;
+    this.#head(tag, value.length, value.length);
+    const buffer = this.#buffer;
+    const start = this.#position;
+    let bits = 0;
     for (let index = 0; index < value.length; index += 1) {
       const code = value.charCodeAt(index);
-      if (code > 0x7f) return false;
-      this.#buffer[start + index] = code;
+      buffer[start + index] = code;
+      bits |= code;
     }
-    this.#buffer[start - 1] = value.length;
-    this.#position = start + value.length;
-    return true;
+    const isAscii = bits <= 0x7f;
+    this.#position = isAscii ? start + value.length : before;
+    return isAscii;
   }
 
-  #varint(value: number): void {
+  /** Writes the two varints with which a field begins, and makes room for its content. */
+  #head(tag: number | undefined, value: number, contentBytes: number): void {
+    let at = this.#position;
+    const bytes = MAX_HEAD_BYTES + contentBytes;
+    if (at + bytes > this.#buffer.length) this.#reserve(bytes);
+    const buffer = this.#buffer;
+    if (tag !== undefined) {
+      let rest = tag;
+      for (; rest > 0x7f; rest >>>= 7) buffer[at++] = rest | 0x80;
+      buffer[at++] = rest;
+    }
     let rest = value;
     // Shifts see 32 bits only.
-    while (rest > 0xffff_ffff) {
-      this.#buffer[this.#position++] = (rest & 0x7f) | 0x80;
-      rest = Math.floor(rest / 128);
-    }
-    while (rest > 0x7f) {
-      this.#buffer[this.#position++] = (rest & 0x7f) | 0x80;
-      rest >>>= 7;
-    }
-    this.#buffer[this.#position++] = rest;
+    for (; rest > 0xffff_ffff; rest = Math.floor(rest / 128)) buffer[at++] = rest | 0x80;
+    for (; rest > 0x7f; rest >>>= 7) buffer[at++] = rest | 0x80;
+    buffer[at++] = rest;
+    this.#position = at;
   }
 
   #reserve(bytes: number): void {

@@ -77,6 +77,7 @@ export class NativeFrameReader {
       }
     }
     reader.position = start;
+    if (kind === FRAME.messages) return readMessages(reader, end);
     if (kind === FRAME.records) {
       return this.#records.readRecords(reader, end, rejections, inflation);
     }
@@ -122,8 +123,6 @@ export class NativeFrameReader {
         return { type: "links-request", seq: fields.uint32(SEQ) };
       case FRAME["silent-original"]:
         return this.#readSilentLegacyPeer(fields, rejections);
-      case FRAME.messages:
-        return readMessages(reader, fields);
       case FRAME.links:
         reader.position = start;
         return readLinks(reader, fields.uint32(SEQ), end, this.#limits, rejections);
@@ -289,12 +288,22 @@ function readIndirectProbe(fields: NativeFields): IndirectProbe {
   };
 }
 
-function readMessages(reader: ByteReader, fields: NativeFields): Messages {
-  const end = fields.begin(MESSAGES.data);
-  const { buffer, byteOffset, length } =
-    end === undefined ? NOTHING : reader.view(end - reader.position);
-  // A plain view, also of a Buffer: the message codec copies what is kept.
-  return { type: "messages", data: new Uint8Array(buffer, byteOffset, length) };
+function readMessages(reader: ByteReader, end: number): Messages {
+  const { buffer, byteOffset } = reader.bytes;
+  let data: Uint8Array = NOTHING;
+  while (reader.position < end) {
+    const tag = reader.number();
+    if (tag !== MESSAGES.data) {
+      reader.skip(tag);
+      continue;
+    }
+    const size = reader.size();
+    // A plain view, also of a Buffer: the message codec copies what is kept.
+    data = new Uint8Array(buffer, byteOffset + reader.position, size);
+    reader.position += size;
+  }
+  reader.expectEnd(end);
+  return { type: "messages", data };
 }
 
 function readIndirectResult(

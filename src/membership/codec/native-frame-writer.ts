@@ -51,6 +51,9 @@ export class NativeFrameWriter {
   #writeFields(frame: Frame): void {
     const writer = this.#writer;
     switch (frame.type) {
+      case "messages":
+        if (frame.data.length > 0) writer.bytes(MESSAGES.data, frame.data);
+        return;
       case "hello":
         return writeHello(writer, frame);
       case "probe":
@@ -83,9 +86,6 @@ export class NativeFrameWriter {
         return;
       case "silent-original":
         return writer.text(SILENT_LEGACY_PEER.address, frame.address);
-      case "messages":
-        if (frame.data.length > 0) writer.bytes(MESSAGES.data, frame.data);
-        return;
       case "links":
         return writeLinks(writer, frame.links);
     }

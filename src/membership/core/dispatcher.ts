@@ -31,16 +31,18 @@ export class Dispatcher {
   /** Delivers the queued facts, then this one, and all that follow from them. */
   onFact(fact: Fact, now: number): void {
     this.drain(now);
-    this.#outbox.report(fact);
+    this.#deliver(fact, now);
     this.drain(now);
   }
 
   /** Delivers the queued facts, and all that follow from them. */
   drain(now: number): void {
     const { facts } = this.#outbox;
-    for (let fact = facts.shift(); fact !== undefined; fact = facts.shift()) {
-      for (const handle of this.#facts.get(fact.type) ?? []) handle(fact, now);
-    }
+    while (facts.size > 0) this.#deliver(facts.shift() as Fact, now);
+  }
+
+  #deliver(fact: Fact, now: number): void {
+    for (const handle of this.#facts.get(fact.type) ?? []) handle(fact, now);
   }
 }
 

@@ -16,8 +16,6 @@ import { wholeRecord, writeInfo } from "./table/own-member.js";
 import { type Wiring, wire } from "./wiring.js";
 
 const SETTLED: Fact = { type: "settled" };
-/** A frame is recent for this share of a probe's timeout, which is far shorter than any silence that counts. */
-const FRESH_SHARE = 1 / 10;
 
 /** One peer's knowledge of its cluster, and what it does next. */
 export class Node extends NodeView {
@@ -173,17 +171,19 @@ export class Node extends NodeView {
   }
 
   /**
-   * Takes note of messages on a link that brought a frame a moment ago. They tell the modules nothing new, so the
-   * driver hands them on without a step. Returns false if they must go through {@link handle}.
+   * Takes note of messages, which tell the modules only that their link works. That moves no deadline unless it has
+   * {@link hasEffects}, so the driver hands them on without a step. Returns false if they must go through {@link handle}.
    */
-  passMessages(linkId: number, now: number): boolean {
-    const { links, silentLinks, timing } = this.#parts;
+  passMessages(linkId: number, frame: Frame, now: number): boolean {
+    const { links, stalls, input } = this.#parts;
     const link = links.get(linkId);
     if (link === undefined || !link.isReady || link.missed > 0) return false;
-    if (now - link.handledAtMs >= timing.probeTimeoutMs * FRESH_SHARE) return false;
+    if (now >= stalls.dueAtMs) return false;
+    input.now = now;
     link.heardAtMs = now;
     link.usedAtMs = now;
-    silentLinks.onHeard(link);
+    this.#dispatcher.onFact({ type: "heard", link, frame }, now);
+    if (this.hasEffects) this.#dispatcher.onFact(SETTLED, now);
     return true;
   }
 
@@ -191,7 +191,6 @@ export class Node extends NodeView {
     const link = this.#parts.links.get(linkId);
     if (link === undefined) return;
     link.heardAtMs = now;
-    link.handledAtMs = now;
     link.missed = 0;
     this.#dispatcher.onFact({ type: "heard", link, frame }, now);
     if (this.#parts.control.admits(link, frame, now)) this.#dispatcher.onFrame(link, frame, now);
@@ -216,6 +215,10 @@ export class Node extends NodeView {
       this.#dispatcher.drain(now);
     }
     this.#dispatcher.onFact(SETTLED, now);
+  }
+
+  get hasEffects(): boolean {
+    return this.#parts.outbox.effects.length > 0;
   }
 
   /** Returns the effects since the last call, in order. */

@@ -193,18 +193,17 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     const { maxFramesPerSecond } = this.#options.limits;
     const rate = new RateLimit(maxFramesPerSecond, this.now());
     const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
-    const rateOf = (frame: Frame | undefined): RateLimit =>
-      frame?.type === "messages" ? messageRate : rate;
+    const rejections = new RejectionCounter();
     const caller = this.links.get(linkId)?.caller ?? "";
     const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
     return {
       onFrame: (bytes) => {
         const held = this.links.get(linkId);
         if (this.isStopped || held === undefined) return;
-        const rejections = new RejectionCounter();
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
         const now = this.now();
-        if (!rateOf(frame).take(now)) return this.#onTooFast(linkId, held.partner);
+        const limit = frame?.type === "messages" ? messageRate : rate;
+        if (!limit.take(now)) return this.#onTooFast(linkId, held.partner);
         for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {
@@ -231,11 +230,12 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     };
   }
 
-  /** The short way for messages on a busy link. Returns false if the core must see the frame. */
+  /** The short way for messages. Returns false if the core must see the frame. */
   #passMessages(linkId: number, frame: Frame, now: number): boolean {
     if (frame.type !== "messages" || frame.data.length === 0) return false;
     this.checkClock();
-    if (this.#isDrainDue || !this.#core.passMessages(linkId, now)) return false;
+    if (this.#isDrainDue || !this.#core.passMessages(linkId, frame, now)) return false;
+    if (this.#core.hasEffects) this.drain();
     this.messages.onData(linkId, frame.data);
     this.messages.drainData();
     return true;

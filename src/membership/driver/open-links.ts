@@ -38,6 +38,8 @@ export interface OpenLink extends Holder {
   readonly waiting: SendQueue;
   /** The bytes of application messages that are held elsewhere for this link. */
   messageBytes: number;
+  /** What the link is charged in the account of all links. */
+  countedBytes: number;
 }
 
 /** Sends on links, and closes those that are not read. */
@@ -100,6 +102,7 @@ export class OpenLinks {
       hasSaidHello: false,
       waiting,
       messageBytes: 0,
+      countedBytes: 0,
       letGo,
     };
     this.#links.set(id, open);
@@ -123,8 +126,8 @@ export class OpenLinks {
     const open = this.#links.get(id);
     if (open === undefined) return;
     const { link, waiting } = open;
-    const isFree = waiting.length === 0 && link.unsentBytes <= this.#windowBytes;
-    if (isFree || (frame.type !== "records" && frame.type !== "rumors")) {
+    const mayWait = frame.type === "records" || frame.type === "rumors";
+    if (!mayWait || (waiting.length === 0 && link.unsentBytes <= this.#windowBytes)) {
       return this.#sendNow(open, frame);
     }
     waiting.add(frame);
@@ -136,7 +139,7 @@ export class OpenLinks {
   /** Sends the waiting records after the link has drained. */
   sendWaiting(id: number): void {
     const open = this.#links.get(id);
-    if (open === undefined) return;
+    if (open === undefined || open.waiting.byteLength + open.countedBytes === 0) return;
     while (open.link.unsentBytes <= this.#windowBytes) {
       const frame = open.waiting.take();
       if (frame === undefined || this.#isStopped) break;
@@ -148,7 +151,7 @@ export class OpenLinks {
   /** Records the bytes of messages that wait for this link, or have arrived on it incomplete. */
   onMessagesHeld(id: number, bytes: number): void {
     const open = this.#links.get(id);
-    if (open === undefined || open.messageBytes === bytes) return;
+    if (open === undefined) return;
     open.messageBytes = bytes;
     this.#countUnsent(open);
   }
@@ -162,8 +165,9 @@ export class OpenLinks {
   #sendNow(open: OpenLink, frame: Frame): void {
     const { id, link, partner } = open;
     link.send(this.#options.encode(frame, partner));
-    if (link.unsentBytes > this.maxUnsentBytes) this.#letGo(id);
-    else if (link.unsentBytes >= COUNTED_BYTES) this.#countUnsent(open);
+    const { unsentBytes } = link;
+    if (unsentBytes > this.maxUnsentBytes) this.#letGo(id);
+    else if (unsentBytes >= COUNTED_BYTES) this.#countUnsent(open);
   }
 
   #countUnsent(open: OpenLink): void {
@@ -171,8 +175,8 @@ export class OpenLinks {
     if (this.#links.get(open.id) !== open) return;
     const bytes = open.link.unsentBytes + open.waiting.byteLength + open.messageBytes;
     // Small amounts drain at once, and are not worth counting.
-    const counted = bytes < COUNTED_BYTES ? 0 : bytes;
-    this.#options.accounts.unsentBytesOfAll.hold(open, open.caller, counted);
+    open.countedBytes = bytes < COUNTED_BYTES ? 0 : bytes;
+    this.#options.accounts.unsentBytesOfAll.hold(open, open.caller, open.countedBytes);
   }
 
   /** Closes a link whose reader is too slow, so that it cannot use up this peer's memory. */

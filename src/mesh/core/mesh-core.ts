@@ -154,6 +154,10 @@ export class MeshCore {
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
   }
 
+  get concernsAll(): boolean {
+    return this.#concerned === this.#all;
+  }
+
   get effectCount(): number {
     return this.#effects.length;
   }

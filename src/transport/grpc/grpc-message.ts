@@ -41,8 +41,7 @@ export function writeFramed(
   messages: readonly Uint8Array[],
   onSent?: () => void,
 ): boolean {
-  if (messages.every(({ byteLength }) => byteLength < MIN_UNCOPIED_BYTES))
-    return stream.write(framed(messages), onSent);
+  if (messages.every(isCopied)) return stream.write(framed(messages), onSent);
   let hasRoom = true;
   stream.cork();
   for (const [index, message] of messages.entries()) {
@@ -55,9 +54,14 @@ export function writeFramed(
   return hasRoom;
 }
 
+function isCopied(message: Uint8Array): boolean {
+  return message.length < MIN_UNCOPIED_BYTES;
+}
+
 /** Concatenates messages, each with its gRPC header. */
 export function framed(messages: readonly Uint8Array[]): Buffer {
-  const length = messages.reduce((sum, { byteLength }) => sum + HEADER_BYTES + byteLength, 0);
+  let length = 0;
+  for (const message of messages) length += HEADER_BYTES + message.length;
   const bytes = Buffer.allocUnsafe(length);
   let offset = 0;
   for (const message of messages) {

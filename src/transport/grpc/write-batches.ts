@@ -46,9 +46,14 @@ export class WriteBatches {
   }
 
   readonly #writeNext = (): void => {
-    const batch = this.#takeBatch();
+    const batch = this.#waiting;
     let bytes = 0;
-    for (const { byteLength } of batch) bytes += byteLength;
+    let count = 0;
+    while (count < batch.length && bytes < BATCH_BYTES) {
+      bytes += batch[count]?.length ?? 0;
+      count += 1;
+    }
+    this.#waiting = count < batch.length ? batch.splice(count) : [];
     this.#batchBytes = bytes;
     this.#write(batch, this.#onSent);
     // The end can follow the last batch without waiting for the network to take it.
@@ -63,18 +68,6 @@ export class WriteBatches {
     this.#batchBytes = undefined;
     this.#finish();
   };
-
-  #takeBatch(): readonly Uint8Array[] {
-    const waiting = this.#waiting;
-    let bytes = 0;
-    let count = 0;
-    while (count < waiting.length && bytes < BATCH_BYTES) {
-      bytes += waiting[count]?.byteLength ?? 0;
-      count += 1;
-    }
-    this.#waiting = waiting.splice(count);
-    return waiting;
-  }
 
   #finish(): void {
     const onEnd = this.#onEnd;

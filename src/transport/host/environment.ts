@@ -44,7 +44,7 @@ export function realEnvironment(
     random: Math.random,
     memory: PROCESS_MEMORY,
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
-    now: () => monotonicMs(),
+    now: monotonicMs,
     wallClockMs: () => Date.now(),
     setTimer(onTimeout, delayMs) {
       const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));

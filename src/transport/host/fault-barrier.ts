@@ -105,6 +105,7 @@ export class FaultBarrier {
   #listener(what: string, listener: LinkListener, link: () => Link | undefined): LinkListener {
     const onEnd: LinkListener["onEnd"] = (end) =>
       void this.#attempt(what, () => listener.onEnd(end));
+    const onDrained = listener.onDrained.bind(listener);
     return {
       onFrame: (frame) => {
         try {
@@ -116,7 +117,7 @@ export class FaultBarrier {
         }
       },
       onOverdue: () => void this.#attempt(what, () => listener.onOverdue?.()),
-      onDrained: () => void this.#attempt(what, () => listener.onDrained()),
+      onDrained: () => void this.#attempt(what, onDrained),
       onEnd,
     };
   }
