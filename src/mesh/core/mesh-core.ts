@@ -28,16 +28,17 @@ interface Runner {
   readonly nextAtMs: (() => number) | undefined;
   /** Its deadline when it was last asked. */
   atMs: number;
+  /** Whether it has had an input since then. */
+  isConcerned: boolean;
 }
 
 /** The services of one peer, as one pure state machine. */
 export class MeshCore {
   readonly context: ServiceContext;
-  readonly #services: AnyService[] = [];
+  /** Whether an input has concerned all services since {@link nextTimeoutMs}. */
+  concernsAll = false;
   readonly #all: Runner[] = [];
-  readonly #alone = new Map<AnyService | undefined, readonly Runner[]>();
-  /** The services that an input has concerned since {@link nextTimeoutMs}: none, one or all. */
-  #concerned: readonly Runner[] | undefined;
+  readonly #runners = new Map<AnyService | undefined, Runner>();
   /** The first deadline that concerns all services. */
   #dueAtMs = Number.POSITIVE_INFINITY;
   readonly #routes = new Map<string, FrameRoute>();
@@ -68,16 +69,16 @@ export class MeshCore {
 
   /** Services are called in the order in which they were added. */
   add<Frame extends Message>(service: Service<Frame>): void {
-    this.#services.push(service);
     const runner = {
       service,
       timesOutAlone: service.timesOutAlone === true,
       update: service.update?.bind(service),
       nextAtMs: service.nextAtMs?.bind(service),
       atMs: Number.POSITIVE_INFINITY,
+      isConcerned: false,
     };
     this.#all.push(runner);
-    this.#alone.set(service, [runner]);
+    this.#runners.set(service, runner);
     this.concern();
     for (const [type, handle] of Object.entries<FrameRoute["handle"]>(service.frames ?? {})) {
       this.#routes.set(type, { service, handle });
@@ -86,9 +87,9 @@ export class MeshCore {
 
   /** Includes a service in the next steps; by default, all of them. */
   concern(service?: AnyService): void {
-    const runners = this.#alone.get(service) ?? this.#all;
-    const isFirst = this.#concerned === undefined || this.#concerned === runners;
-    this.#concerned = isFirst ? runners : this.#all;
+    const runner = this.#runners.get(service);
+    if (runner === undefined) this.concernsAll = true;
+    else runner.isConcerned = true;
   }
 
   onLinkReady(link: ReadyLink, now: number): void {
@@ -127,35 +128,33 @@ export class MeshCore {
 
   onFact(fact: MeshFact, now: number): void {
     this.concern();
-    for (const service of this.#services) {
+    for (const { service } of this.#all) {
       if ("link" in fact && !isServedOn(fact.link, service)) continue;
       service.facts?.[fact.type]?.(fact as never, now);
     }
   }
 
   onTimeout(now: number): void {
-    const alone =
-      now < this.#dueAtMs ? this.#all.find(({ atMs }) => now >= atMs)?.service : undefined;
-    this.concern(alone);
-    for (const service of alone ? [alone] : this.#services) service.onTimeout?.(now);
+    if (now >= this.#dueAtMs) this.concern();
+    for (const runner of this.#all) {
+      runner.isConcerned ||= now >= runner.atMs;
+      if (this.concernsAll || runner.isConcerned) runner.service.onTimeout?.(now);
+    }
   }
 
   /** When {@link onTimeout} has something to do; undefined for never. */
   nextTimeoutMs(): number | undefined {
-    for (const runner of this.#concerned ?? []) runner.atMs = runner.nextAtMs?.() ?? Infinity;
-    this.#concerned = undefined;
     // Any service may have asked for a link.
     let atMs = this.context.links.nextAtMs();
     this.#dueAtMs = atMs;
     for (const runner of this.#all) {
+      if (this.concernsAll || runner.isConcerned) runner.atMs = runner.nextAtMs?.() ?? Infinity;
+      runner.isConcerned = false;
       atMs = Math.min(atMs, runner.atMs);
       if (!runner.timesOutAlone) this.#dueAtMs = Math.min(this.#dueAtMs, runner.atMs);
     }
+    this.concernsAll = false;
     return atMs === Number.POSITIVE_INFINITY ? undefined : atMs;
-  }
-
-  get concernsAll(): boolean {
-    return this.#concerned === this.#all;
   }
 
   get effectCount(): number {
@@ -166,9 +165,11 @@ export class MeshCore {
   step(now: number): readonly MeshEffect[] {
     // After a stall, shards must notice it before a request reaches them.
     if (now >= this.#dueAtMs) this.concern();
-    const runners = this.#concerned;
-    for (const { update } of runners ?? []) update?.(now, runners !== this.#all);
-    if (this.#concerned !== runners) return this.step(now);
+    const { concernsAll } = this;
+    for (const { update, isConcerned } of this.#all) {
+      if (concernsAll || isConcerned) update?.(now, !concernsAll);
+    }
+    if (this.concernsAll !== concernsAll) return this.step(now);
     const effects = this.#effects;
     if (effects.length > 0) this.#effects = [];
     return effects;

@@ -51,7 +51,7 @@ export interface Service<Frame extends Message = never> {
   readonly frames?: ServiceFrames<Frame>;
   readonly facts?: ServiceFacts;
   /**
-   * Called after each input, except the frames and calls of one other service. The members may have changed, unless
+   * Called after each input, except the frames and calls of other services. The members may have changed, unless
    * the inputs were only its own.
    */
   update?(now: number, hadOnlyOwnInput: boolean): void;

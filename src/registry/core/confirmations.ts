@@ -225,8 +225,9 @@ export class Confirmations {
     for (const waiter of waiters) {
       const spares: Spares = (address, confirmed) =>
         !this.#isBehind(address) && waiter.spares?.(address, confirmed) === true;
-      if (confirmation.isComplete(spares, waiter.ignores) && waiters.delete(waiter))
-        waiter.onDone(now);
+      if (!confirmation.isComplete(spares, waiter.ignores) || !waiters.delete(waiter)) continue;
+      this.#parts.context.updateAll();
+      waiter.onDone(now);
     }
   }
 

@@ -40,6 +40,7 @@ const MAX_UNSENT = 4_096;
 /** The registry of one peer. */
 export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   readonly capability = CAPABILITIES.registry;
+  readonly timesOutAlone = true;
   readonly #context: RegistryContext;
   readonly #own: OwnerEntries;
   readonly #links: RegistryLinks;
@@ -72,6 +73,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     "registry-acks": this.#handler((_, frame, now) => this.#confirmations.onAcks(frame, now)),
     // It comes over any link, which need not carry the registry from then on.
     "registry-ahead": (_, frame, now) => {
+      this.#context.updateAll();
       this.#activate(now);
       this.#recent.onAhead(frame, now);
     },
@@ -100,7 +102,10 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       copies,
       links,
       batching: this.#batching,
-      onChanged: (owner, changes, now) => this.#recent.onCopyChanged(owner, changes, now),
+      onChanged: (owner, changes, now) => {
+        mesh.updateAll();
+        this.#recent.onCopyChanged(owner, changes, now);
+      },
     });
     const hasReached = (head: Head): boolean => this.#copies.hasReached(head);
     this.#recent = new RecentSubscriptions({ context, copies, index: this, hasReached });
@@ -145,6 +150,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     spares?: Spares,
     ignores?: Waiter["ignores"],
   ): () => void {
+    this.#context.updateAll();
     this.#activate(now);
     return this.#confirmations.add({ onDone, spares, ignores }, now);
   }
@@ -192,6 +198,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (!this.#isActive) return;
     this.#followMembers(now);
     this.#links.onTimeout();
+    if (now >= this.#recent.nextAtMs) this.#context.updateAll();
     this.#recent.onTimeout(now);
     this.#copies.onTimeout(now);
     if (now >= this.#ownAtMs) this.#sendBatch(true, now);
@@ -225,6 +232,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     if (hasOwn) {
       this.#commit();
       this.#confirmations.sendRequest(now);
+      this.#confirmations.update(now);
     }
     this.#links.sendAnnouncements(now);
     this.#confirmations.relay(now);
@@ -251,7 +259,6 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   }
 
   #activate(now: number): void {
-    this.#context.updateAll();
     const wasActive = this.#isActive;
     this.#isActive = true;
     this.#followMembers(now);
