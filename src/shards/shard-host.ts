@@ -332,7 +332,9 @@ export class ShardHost<State = unknown> {
     const isBroken = now < this.#aside.untilMs;
     this.#claims.update({ ...this.#standing(), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
-    const tickAtMs = this.#claims.size > 0 ? now + stallMs / 2 : Number.POSITIVE_INFINITY;
+    // All groups tick at the same moments, and so share their wake-ups.
+    const tickMs = Math.ceil(stallMs / 2);
+    const tickAtMs = this.#claims.size > 0 ? (Math.floor(now / tickMs) + 1) * tickMs : Infinity;
     this.nextAtMs = Math.min(
       tickAtMs,
       this.#claims.nextAtMs(),

@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "073561b6abee4c66 after 13628 steps, suspicion: seed 1",
+        "64161b66ed3d2596 after 13190 steps, suspicion: seed 1",
         "716bc4269888e714 after 4049 steps, suspicion: seed 2",
         "81b87d6fcb67750e after 10743 steps, suspicion: seed 3",
         "64ead271840d32a0 after 127825 steps, suspicion: seed 17",
-        "7a170320869d68b8 after 37067 steps, suspicion: seed 119",
+        "8b2bb84fa71b1877 after 36672 steps, suspicion: seed 119",
         "664144ab4b7ab93f after 13775 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
