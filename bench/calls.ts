@@ -1,5 +1,5 @@
 // The function calls of one lone call, summed over a caller and two holders on real sockets.
-// V8 counts them, so a busy machine changes only the small share of the timers.
+// V8 counts them. A busy machine adds some, because more timers fire during each call.
 //   --contender gossip   also revisions, or folders with a build, separated by commas
 //   --only get,increment,request
 //   --count 500          calls of each kind

@@ -1,22 +1,25 @@
-// The work of the `peers` suite and one case of `messages`, by this checkout and another commit in turns.
+// The work of the `peers` suite and one case of `messages`, by this checkout and another build.
+// As root, both clusters run at the same time. All else runs in short turns.
 // It fails if a median of this checkout is more than 15 % worse.
 //
-//   --with HEAD^   --runs 3   --peers 100
+//   --with HEAD^   a revision, or a folder with a build; gossip shows how well two equal builds agree
+//   --runs 3   --peers 100
 
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { buildRevision, ROOT } from "../scripts/revision.js";
+import { ROOT } from "../scripts/revision.js";
 import { median } from "../src/simulator/experiments/statistics.js";
 import { importFigures } from "./install/measure.js";
-import { buildHosts, oursIn } from "./peers/contenders.js";
+import { buildHosts, type Contender, oursIn } from "./peers/contenders.js";
 import { type Findings, measureContender } from "./peers/work.js";
+import { checkoutOf, importBuilt } from "./support/builds.js";
 import { canMakeNamespaces } from "./support/namespace.js";
 import { printTable } from "./support/report.js";
+import { inTurns } from "./support/turns.js";
 
 const TOLERANCE = 1.15;
 
-type Run = Findings & { readonly importMs: number; readonly messageUs: number };
+type Run = Findings & { readonly importMs: number[]; readonly messageUs: number };
 
 const FIGURES: readonly (readonly [keyof Run, string])[] = [
   ["joinS", "all joined, s"],
@@ -36,13 +39,17 @@ const { values } = parseArgs({
     peers: { type: "string", default: "100" },
   },
 });
-const other = await buildRevision(values.with);
+const other = await checkoutOf(values.with);
+const hasTopics = "topic" in (await importBuilt(other)).Peer.prototype;
 const hasNamespaces = canMakeNamespaces();
 buildHosts([]);
 const [before, after]: [Run[], Run[]] = [[], []];
 for (let run = 0; run < Number(values.runs); run += 1) {
-  before.push(await measure(other.source));
-  after.push(await measure(ROOT));
+  const findings = await measureClusters();
+  const imports = await inTurns([other, ROOT], 2, (each) => importFigures(each, "gossip").importMs);
+  const messagesUs = measureMessagesUs();
+  for (const [index, runs] of [before, after].entries())
+    runs.push({ ...findings[index], importMs: imports[index], messageUs: messagesUs[index] });
 }
 const compared = FIGURES.filter(([key]) => hasNamespaces || key !== "bytesPerS").map(
   ([key, what]) => {
@@ -52,25 +59,28 @@ const compared = FIGURES.filter(([key]) => hasNamespaces || key !== "bytesPerS")
   },
 );
 printTable(
-  ["median (range)", other.name, "this", "ratio"],
+  ["median (range)", values.with, "this", "ratio"],
   compared.map(({ cells }) => cells),
 );
 process.exit(compared.every(({ ratio }) => ratio <= TOLERANCE) ? 0 : 1);
 
-async function measure(checkout: string): Promise<Run> {
+/** Without namespaces, the two would need the same ports. */
+async function measureClusters(): Promise<Findings[]> {
+  const contenders = [oursIn(other), oursIn(ROOT)];
   const extent = { peers: Number(values.peers), stops: 0 };
-  const findings = await measureContender(oursIn(checkout), extent, hasNamespaces);
-  return { ...findings, ...importFigures(checkout, "gossip"), messageUs: messageUsOf(checkout) };
+  const measure = (each: Contender) => measureContender(each, extent, hasNamespaces);
+  if (hasNamespaces) return await Promise.all(contenders.map(measure));
+  return (await inTurns(contenders, 1, measure)).flat();
 }
 
 /** The inverse of the messages a second, so that less is better, as in every other row. */
-function messageUsOf(checkout: string): number {
-  if (!existsSync(`${checkout}/bench/messages.ts`)) return Number.POSITIVE_INFINITY;
-  const flags = "--only topics --systems gossip --processes 3 --values bytes --rounds 1".split(" ");
-  const argv = ["--import", "tsx", `${checkout}/bench/messages.ts`, ...flags];
-  const table = execFileSync(process.execPath, argv, { encoding: "utf8" });
-  const [, perSecond = ""] = /bytes\D+([\d,]+)/.exec(table) ?? [];
-  return 1e6 / Number(perSecond.replaceAll(",", ""));
+function measureMessagesUs(): number[] {
+  const flags = "--only topics --processes 3 --values bytes --messages 50000".split(" ");
+  const argv = ["--import", "tsx", `${ROOT}/bench/messages.ts`, ...flags];
+  const systems = hasTopics ? `gossip,gossip@${other}` : "gossip";
+  const table = execFileSync(process.execPath, [...argv, "--systems", systems]).toString();
+  const [, ours = "", theirs = "0"] = /bytes \| ([\d,]+) \|(?: ([\d,]+))?/.exec(table) ?? [];
+  return [theirs, ours].map((perSecond) => 1e6 / Number(perSecond.replaceAll(",", "")));
 }
 
 /** What did not happen in time counts as endless. */

@@ -1,128 +1,132 @@
 // An Express page with a rate limit, a session and three cached values, on Gossip and on Redis. Needs redis-server.
-// Users ask three replicas at random. The hosts' memory stores share nothing, and show the limit.
-//   --contender gossip,redis,memory
-//   --mix plain,hard   plain: 300 users and 200 items
-//                      hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
-//   --warm-up 40       seconds for each contender; half of that before a second mix
-//   --rounds 3   --seconds 4   --in-flight 64
-//   --profile FOLDER   adds a round, and writes each replica's CPU profiles under load and for lone pages
+// Users ask three replicas at random. For CPU time and lone pages, all contenders serve the same pages at the same
+// time. At saturation they take turns. Ratios are over the first contender.
+//   --contender redis,gossip   also memory (which shares nothing), revisions, and folders with a build;
+//                              gossip,gossip shows how well two equal builds agree
+//   --mix plain,wide,hard      plain: 300 users and 200 items; wide: the same with 10,000 users
+//                              hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
+//   --only cpu,lone,rate
+//   --round-trip-ms 0          between the replicas and to Redis, such as 0.5. It takes a core: use it with --only lone
+//   --warm-up 25000            pages; a quarter of that before a further mix
+//   --pages 15000              for the CPU time; a tenth of that for lone pages
+//   --rounds 6   --seconds 2   --in-flight 64   for the rate at saturation
+//   --profile FOLDER           adds each replica's CPU profiles under load and for lone pages
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../src/simulator/experiments/statistics.js";
-import { type Child, fork } from "../test/support/child.js";
-import { startBroker } from "./messages/brokers.js";
-import { load } from "./pages/load.js";
+import { askAll, saturate } from "./pages/load.js";
 import { MIXES, type Mix, requestsOf } from "./pages/mixes.js";
-import { type Figures, printColumns } from "./support/report.js";
+import { Network } from "./pages/network.js";
+import { startTeam, type Team } from "./pages/team.js";
+import { cpuMsOf } from "./peers/process-figures.js";
+import { printTable } from "./support/report.js";
+import { inTurns, pairedRatio } from "./support/turns.js";
 
-const REPLICAS = 3;
-/** Precedes each measurement, so that the work that a contender defers is counted too. */
-const LEAD_IN_MS = 1_000;
+/** For each contender, while all serve at the same time. */
+const CLIENTS = 16;
+const LONE_SHARE = 0.1;
 
 const { values: flags } = parseArgs({
   options: {
-    contender: { type: "string", default: "gossip,redis,memory" },
-    mix: { type: "string", default: "plain,hard" },
-    "warm-up": { type: "string", default: "40" },
-    rounds: { type: "string", default: "3" },
-    seconds: { type: "string", default: "4" },
+    contender: { type: "string", default: "redis,gossip" },
+    mix: { type: "string", default: "plain,wide,hard" },
+    only: { type: "string", default: "cpu,lone,rate" },
+    "round-trip-ms": { type: "string", default: "0" },
+    "warm-up": { type: "string", default: "25000" },
+    pages: { type: "string", default: "15000" },
+    rounds: { type: "string", default: "6" },
+    seconds: { type: "string", default: "2" },
     "in-flight": { type: "string", default: "64" },
     profile: { type: "string" },
   },
 });
-const inFlight = Number(flags["in-flight"]);
-const roundMs = 1_000 * Number(flags.seconds);
+const pages = Number(flags.pages);
 
-interface Contender {
-  readonly name: string;
-  readonly replicas: readonly Child[];
-  readonly ports: readonly number[];
-  readonly server: Child | undefined;
+await using network = new Network(Number(flags["round-trip-ms"]));
+const teams: Team[] = [];
+for (const name of flags.contender.split(",")) teams.push(await startTeam(name, network));
+const clients = CLIENTS * teams.length;
+
+interface Row {
+  readonly title: string;
+  /** Each team's figures, one for each round. */
+  measure(next: () => string): Promise<number[][]>;
 }
 
-interface Round {
-  readonly perSecond: number;
-  readonly loneMs: number;
+const ROWS: Readonly<Record<string, Row>> = {
+  cpu: {
+    title: "CPU time of a page, ms",
+    async measure(next) {
+      const before = teams.map(usedMsOf);
+      await askAll(teams, next, clients, pages);
+      return teams.map((team, index) => [(usedMsOf(team) - before[index]) / pages]);
+    },
+  },
+  lone: {
+    title: "median time of a lone page, ms",
+    async measure(next) {
+      const timesMs = await askAll(teams, next, 1, LONE_SHARE * pages);
+      return timesMs.map((each) => [median(each)]);
+    },
+  },
+  rate: {
+    title: `pages a second, ${flags["in-flight"]} in flight`,
+    measure: (next) =>
+      inTurns(teams, Number(flags.rounds), (team) =>
+        saturate(team, next, Number(flags["in-flight"]), 1_000 * Number(flags.seconds)),
+      ),
+  },
+};
+
+function usedMsOf({ processes }: Team): number {
+  return cpuMsOf(processes.map(({ pid }) => pid));
 }
 
-async function start(name: string): Promise<Contender> {
-  const broker = await startBroker(name);
-  const file = new URL("pages/replica.ts", import.meta.url);
-  const replicas = Array.from({ length: REPLICAS }, () => fork(file));
-  const ports: number[] = [];
-  let address = broker?.address;
-  for (const replica of replicas) {
-    const started = await replica.call<{ port: number; address?: string }>("start", name, address);
-    address ??= started.address;
-    ports.push(started.port);
-  }
-  await Promise.all(replicas.map((replica) => replica.call("ready")));
-  return { name, replicas, ports, server: broker?.server };
-}
-
-async function fill({ name, replicas }: Contender, mix: Mix): Promise<void> {
+async function fill({ name, replicas }: Team, mix: Mix): Promise<void> {
   const fillers = name === "memory" ? replicas : replicas.slice(0, 1);
   await Promise.all(fillers.map((replica) => replica.call("fill", mix)));
 }
 
-async function measure({ ports }: Contender, next: () => string): Promise<Round> {
-  const busy = await load(ports, next, inFlight, roundMs, LEAD_IN_MS);
-  const lone = await load(ports, next, 1, roundMs / 4, LEAD_IN_MS);
-  return { perSecond: (1_000 * busy.length) / roundMs, loneMs: median(lone) };
+async function rowOf(name: string, next: () => string): Promise<string[]> {
+  const row = ROWS[name];
+  if (row === undefined) throw new Error(`there is no part ${name}: give cpu, lone or rate`);
+  const figures = await row.measure(next);
+  const cells = figures.map((rounds) => {
+    const text = median(rounds).toLocaleString("en", { maximumSignificantDigits: 3 });
+    return `${text} (${pairedRatio(rounds, figures[0]).toFixed(2)})`;
+  });
+  return [row.title, ...cells];
 }
 
-async function profile(contender: Contender, next: () => string, prefix: string): Promise<void> {
-  const { name, replicas, ports } = contender;
-  for (const [kind, lanes] of Object.entries({ busy: inFlight, lone: 1 })) {
+async function profile(next: () => string, prefix: string): Promise<void> {
+  const replicas = teams.flatMap((team) => team.replicas);
+  for (const kind of ["cpu", "lone"]) {
     await Promise.all(replicas.map((replica) => replica.call("startProfile")));
-    await load(ports, next, lanes, roundMs);
-    const fileOf = (index: number): string => `${prefix}-${name}-${kind}-${index}.cpuprofile`;
+    await ROWS[kind].measure(next);
+    const fileOf = (index: number): string => `${prefix}-${kind}-${index}.cpuprofile`;
     await Promise.all(replicas.map((replica, index) => replica.call("saveProfile", fileOf(index))));
   }
 }
 
-function figuresOf(rounds: readonly Round[], redis: readonly Round[] | undefined): Figures {
-  const of = (all: readonly Round[], name: keyof Round) => median(all.map((round) => round[name]));
-  const overRedis = (name: keyof Round) => redis && of(rounds, name) / of(redis, name);
-  const rates = rounds.map(({ perSecond }) => perSecond);
-  return {
-    [`pages a second, ${inFlight} in flight`]: of(rounds, "perSecond"),
-    "pages a second, over Redis": overRedis("perSecond"),
-    "best round over worst": Math.max(...rates) / Math.min(...rates),
-    "median time of a lone page, ms": of(rounds, "loneMs"),
-    "time of a lone page, over Redis": overRedis("loneMs"),
-  };
-}
-
-const contenders: Contender[] = [];
-for (const name of flags.contender.split(",")) contenders.push(await start(name));
-
 for (const [index, mixName] of flags.mix.split(",").entries()) {
   const mix = MIXES[mixName];
-  if (mix === undefined) throw new Error(`there is no mix ${mixName}: give plain or hard`);
+  if (mix === undefined) throw new Error(`there is no mix ${mixName}: give plain, wide or hard`);
   const next = requestsOf(mix);
-  const warmUpMs = Number(flags["warm-up"]) * (index === 0 ? 1_000 : 500);
-  for (const contender of contenders) {
-    await fill(contender, mix);
-    // Lone pages take other paths than batches, which have to be compiled too.
-    await load(contender.ports, next, 1, 0.2 * warmUpMs);
-    await load(contender.ports, next, inFlight, 0.8 * warmUpMs);
-  }
-  // The contenders take turns, so that a slow moment of the machine hits them alike.
-  const rounds = new Map<string, Round[]>(contenders.map(({ name }) => [name, []]));
-  for (let round = 0; round < Number(flags.rounds); round += 1)
-    for (const each of contenders) rounds.get(each.name)?.push(await measure(each, next));
-  const columns = Array.from(rounds, ([name, own]) => [name, figuresOf(own, rounds.get("redis"))]);
-  console.log(`The ${mixName} mix:\n`);
-  printColumns(Object.fromEntries(columns));
+  const warmUpPages = Number(flags["warm-up"]) / (index === 0 ? 1 : 4);
+  await Promise.all(teams.map((team) => fill(team, mix)));
+  // Lone pages take other paths than batches, which have to be compiled too.
+  await askAll(teams, next, 1, (LONE_SHARE / 2) * warmUpPages);
+  await askAll(teams, next, clients, warmUpPages);
+  const roundTripMs = await network.tune();
+  if (roundTripMs !== undefined) console.log(`A round trip takes ${roundTripMs.toFixed(2)} ms.\n`);
+  const rows: string[][] = [];
+  for (const name of flags.only.split(",")) rows.push(await rowOf(name, next));
+  printTable([`the ${mixName} mix`, ...teams.map(({ name }) => name)], rows);
   if (flags.profile === undefined) continue;
   mkdirSync(flags.profile, { recursive: true });
-  for (const contender of contenders) await profile(contender, next, join(flags.profile, mixName));
+  await profile(next, join(flags.profile, mixName));
 }
 
-for (const { replicas, server } of contenders) {
-  await Promise.all(replicas.map((replica) => replica.stop()));
-  await server?.stop();
-}
+for (const { processes } of teams) for (const child of processes) await child.stop();

@@ -1,15 +1,17 @@
 // A store with three holders and one caller, beside Redis and release 0.3.0. Values have 200 bytes. Needs redis-server.
-//   --only rates,journal,memory,stalls
+//   --only rates,builds,journal,memory,stalls
+//   --with a8614dc1   the other revision of `builds`, or a folder with a build; by default release 0.4.0
 
 import { parseArgs } from "node:util";
 import { journalFigures } from "./store/journal.js";
 import { memoryFigures } from "./store/memory.js";
-import { rateFigures } from "./store/rates.js";
+import { buildFigures, rateFigures } from "./store/rates.js";
 import { stallFigures } from "./store/stalls.js";
 import { type Parts, printParts } from "./support/report.js";
 
 const PARTS: Parts = {
   rates: async () => ({ "100,000 keys, 64 calls in flight": await rateFigures() }),
+  builds: async () => ({ [`beside ${flags.with}`]: await buildFigures(flags.with) }),
   journal: async () => ({
     "a journal of 50,000 entries": await journalFigures(50_000),
     "of 500,000": await journalFigures(500_000),
@@ -18,5 +20,7 @@ const PARTS: Parts = {
   stalls: async () => ({ "three holders": await stallFigures() }),
 };
 
-const { values: flags } = parseArgs({ options: { only: { type: "string" } } });
+const { values: flags } = parseArgs({
+  options: { only: { type: "string" }, with: { type: "string", default: "a8614dc1" } },
+});
 await printParts(PARTS, flags.only);

@@ -50,7 +50,7 @@ function newFolder(): string {
   return mkdtempSync(join(FOLDER, "server-"));
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, HOST);
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

@@ -1,34 +1,76 @@
 // Asks for pages on bare sockets, because an HTTP client would take much of the replicas' CPU time.
 
 import { connect } from "node:net";
+import type { Team } from "./team.js";
 
-/** The times of the pages that ended within `forMs` after the lead-in. Rejects if a page fails. */
-export async function load(
-  ports: readonly number[],
+/** Precedes each turn, so that the work that a contender defers falls into its own turn. */
+const LEAD_IN_MS = 1_000;
+
+interface Client {
+  /** Rejects if the page fails. */
+  ask(request: string): Promise<void>;
+  close(): void;
+}
+
+/** Each client asks every team for each of its pages. Returns each team's times. */
+export async function askAll(
+  teams: readonly Team[],
   nextRequest: () => string,
-  inFlight: number,
-  forMs: number,
-  leadInMs = 0,
-): Promise<number[]> {
-  const timesMs: number[] = [];
-  const startMs = performance.now() + leadInMs;
+  clientCount: number,
+  pageCount: number,
+): Promise<number[][]> {
+  const timesMs = teams.map((): number[] => []);
+  let left = pageCount;
   const lane = async (): Promise<void> => {
-    const connections = ports.map(open);
-    for (;;) {
+    const clients = teams.map(clientOf);
+    while (left > 0) {
+      left -= 1;
       const request = nextRequest();
-      const askedMs = performance.now();
-      await connections[Math.floor(Math.random() * ports.length)]?.ask(request);
-      const nowMs = performance.now();
-      if (nowMs >= startMs + forMs) break;
-      if (nowMs >= startMs) timesMs.push(nowMs - askedMs);
+      for (const [index, client] of clients.entries()) {
+        const askedMs = performance.now();
+        await client.ask(request);
+        timesMs[index].push(performance.now() - askedMs);
+      }
     }
-    for (const connection of connections) connection.close();
+    for (const client of clients) client.close();
   };
-  await Promise.all(Array.from({ length: inFlight }, lane));
+  await Promise.all(Array.from({ length: clientCount }, lane));
   return timesMs;
 }
 
-function open(port: number): { ask(request: string): Promise<void>; close(): void } {
+/** The pages a second of one team. */
+export async function saturate(
+  team: Team,
+  nextRequest: () => string,
+  inFlight: number,
+  forMs: number,
+): Promise<number> {
+  const startMs = performance.now() + LEAD_IN_MS;
+  let count = 0;
+  const lane = async (): Promise<void> => {
+    const client = clientOf(team);
+    for (let nowMs = 0; nowMs < startMs + forMs; nowMs = performance.now()) {
+      if (nowMs >= startMs) count += 1;
+      await client.ask(nextRequest());
+    }
+    client.close();
+  };
+  await Promise.all(Array.from({ length: inFlight }, lane));
+  return (1_000 * count) / forMs;
+}
+
+/** It asks the replicas at random. */
+function clientOf({ ports }: Team): Client {
+  const connections = ports.map(open);
+  return {
+    ask: (request) => connections[Math.floor(Math.random() * ports.length)].ask(request),
+    close() {
+      for (const connection of connections) connection.close();
+    },
+  };
+}
+
+function open(port: number): Client {
   const buffer = Buffer.alloc(4_096);
   let waiting: { resolve(): void; reject(error: Error): void } | undefined;
   let text = "";

@@ -15,6 +15,7 @@ export interface Mix {
 
 export const MIXES: Readonly<Record<string, Mix>> = {
   plain: { users: 300, items: 200, skew: 0, writeShare: 0 },
+  wide: { users: 10_000, items: 200, skew: 0, writeShare: 0 },
   hard: { users: 50_000, items: 100_000, skew: 1, writeShare: 0.1 },
 };
 

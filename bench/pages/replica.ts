@@ -10,7 +10,7 @@ import { rateLimit } from "express-rate-limit";
 import session from "express-session";
 import { serve } from "../../test/support/child.js";
 import { type Mix, SECRET, sessionIdOf } from "./mixes.js";
-import { CONTENDERS, type Stores } from "./stores.js";
+import { CONTENDERS, type Place, type Stores } from "./stores.js";
 
 const LIFETIME_MS = 3_600_000;
 const FILL_LANES = 256;
@@ -55,14 +55,12 @@ async function writeAll(count: number, write: (index: number) => Promise<unknown
 }
 
 serve({
-  async start(name: string, address?: string) {
-    const open = CONTENDERS[name];
-    if (!open) throw new Error(`there is no contender ${name}: give gossip, redis or memory`);
-    stores = await open(address);
+  async start(kind: string, place: Place) {
+    stores = await CONTENDERS[kind](place);
     const server = application(stores).listen(0, "127.0.0.1");
     server.keepAliveTimeout = LIFETIME_MS;
     await once(server, "listening");
-    return { port: (server.address() as AddressInfo).port, address: stores.peer?.address };
+    return (server.address() as AddressInfo).port;
   },
   ready: () => stores.peer?.ready(),
   async fill({ users, items }: Mix) {

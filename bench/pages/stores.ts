@@ -1,16 +1,10 @@
 // Each contender's stores, with default options.
 
-import KeyvRedis from "@keyv/redis";
-import { RedisStore as RedisSessions } from "connect-redis";
 import { MemoryStore, type Store } from "express-rate-limit";
 import session from "express-session";
-import { Peer } from "gossip";
-import { sessionStore } from "gossip/express-session";
-import { keyvStore } from "gossip/keyv";
-import { expressRateLimitStore } from "gossip/rate-limit";
+import type { Peer } from "gossip";
 import { Keyv } from "keyv";
-import { RedisStore as RedisCounters } from "rate-limit-redis";
-import { createClient } from "redis";
+import { importBuilt } from "../support/builds.js";
 
 export interface Stores {
   readonly sessions: { set(id: string, data: object, onDone: (error: unknown) => void): void };
@@ -19,10 +13,28 @@ export interface Stores {
   readonly peer?: Peer;
 }
 
-/** Each takes the address of its server, or of a seed. */
-export const CONTENDERS: Readonly<Record<string, (address?: string) => Promise<Stores>>> = {
-  async gossip(seed) {
-    const peer = await Peer.start({ address: "127.0.0.1:0", seeds: seed ? [seed] : [] });
+/** Where a replica runs. */
+export interface Place {
+  readonly checkout: string;
+  /** The address of its server, or of another member. */
+  readonly seed: string | undefined;
+  readonly address: string;
+  readonly advertiseAddress: string;
+}
+
+type Adapters = typeof import("gossip/express-session") &
+  typeof import("gossip/keyv") &
+  typeof import("gossip/rate-limit");
+
+/** Each loads only its own libraries. */
+export const CONTENDERS: Readonly<Record<string, (place: Place) => Promise<Stores>>> = {
+  async gossip({ checkout, seed, ...addresses }) {
+    const adapter = (name: string) => importBuilt<Adapters>(checkout, `adapters/${name}.js`);
+    const { sessionStore } = await adapter("express-session");
+    const { expressRateLimitStore } = await adapter("rate-limit");
+    const { keyvStore } = await adapter("keyv");
+    const library = await importBuilt(checkout);
+    const peer = await library.Peer.start({ ...addresses, seeds: seed ? [seed] : [] });
     return {
       sessions: sessionStore(peer),
       counters: expressRateLimitStore(peer),
@@ -30,9 +42,13 @@ export const CONTENDERS: Readonly<Record<string, (address?: string) => Promise<S
       peer,
     };
   },
-  async redis(address) {
+  async redis({ seed }) {
+    const { createClient } = await import("redis");
+    const { RedisStore: RedisSessions } = await import("connect-redis");
+    const { RedisStore: RedisCounters } = await import("rate-limit-redis");
+    const { default: KeyvRedis } = await import("@keyv/redis");
     // One connection for all three, so that their commands share its writes.
-    const client = await createClient({ url: `redis://${address}` }).connect();
+    const client = await createClient({ url: `redis://${seed}` }).connect();
     return {
       sessions: new RedisSessions({ client }),
       counters: new RedisCounters({ sendCommand: (...command) => client.sendCommand(command) }),

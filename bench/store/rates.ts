@@ -5,10 +5,13 @@ import { Redis } from "ioredis";
 import { median } from "../../src/simulator/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { startBroker } from "../messages/brokers.js";
+import { checkoutOf } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
+import { inTurns, pairedRatio } from "../support/turns.js";
 import { newDataDir, olderRelease, startCluster } from "./cluster.js";
 
 const ROUNDS = { warmUp: 3, measured: 7, ms: 600 };
+const SHORT_ROUNDS = { warmUp: 6, measured: 16, ms: 200 };
 const KEYS = 100_000;
 
 type Workload = readonly [caller: Child, kind: string, inFlight: number, keys: number];
@@ -83,4 +86,21 @@ export async function rateFigures(): Promise<Figures> {
     "time of a lone get, over a plain request": rate.request / rate.loneGet,
     "time of a lone set, over a plain request": rate.request / rate.loneSet,
   };
+}
+
+/** Gets and sets with 64 in flight, beside another build. */
+export async function buildFigures(build: string): Promise<Figures> {
+  await using ours = await startCluster();
+  await using theirs = await startCluster(undefined, `${await checkoutOf(build)}/dist/index.js`);
+  const callers = [ours.caller, theirs.caller];
+  await Promise.all(callers.map((caller) => caller.call("fill", KEYS, ["set"])));
+  const figures: Record<string, number> = {};
+  for (const kind of ["get", "set"]) {
+    const rateOf = (caller: Child) => caller.call<number>("rate", kind, 64, KEYS, SHORT_ROUNDS.ms);
+    await inTurns(callers, SHORT_ROUNDS.warmUp, rateOf);
+    const [own, other] = await inTurns(callers, SHORT_ROUNDS.measured, rateOf);
+    figures[`${kind}s a second`] = median(own);
+    figures[`${kind}s, over the other build`] = pairedRatio(own, other);
+  }
+  return figures;
 }

@@ -1,0 +1,54 @@
+// The network between the replicas, and to Redis.
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { median } from "../../src/simulator/experiments/statistics.js";
+import { type Child, fork } from "../../test/support/child.js";
+
+const HOST = "127.0.0.1";
+const TUNING = { steps: 4, echoes: 500 };
+
+/** Plain loopback, or a relay that gives it a longer round trip. */
+export class Network implements AsyncDisposable {
+  readonly #roundTripMs: number;
+  readonly #relay: Child | undefined;
+
+  constructor(roundTripMs: number) {
+    this.#roundTripMs = roundTripMs;
+    this.#relay = roundTripMs > 0 ? fork(new URL("relay.ts", import.meta.url)) : undefined;
+  }
+
+  /** Where others reach what listens at that address. */
+  async wayTo(address: string): Promise<string> {
+    if (this.#relay === undefined) return address;
+    return `${HOST}:${await this.#relay.call("relayTo", Number(address.split(":")[1]))}`;
+  }
+
+  /** The relay takes time itself, so its delay is set by an echo. Returns that echo's last round trip. */
+  async tune(): Promise<number | undefined> {
+    if (this.#relay === undefined) return undefined;
+    const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
+    await once(echo.listen(0, HOST), "listening");
+    const port = await this.#relay.call<number>("relayTo", (echo.address() as AddressInfo).port);
+    for (let step = 0; step < TUNING.steps; step += 1)
+      await this.#relay.call("addDelay", (this.#roundTripMs - (await roundTripMsTo(port))) / 2);
+    return await roundTripMsTo(port).finally(() => echo.close());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#relay?.stop();
+  }
+}
+
+async function roundTripMsTo(port: number): Promise<number> {
+  const socket = connect({ host: HOST, port, noDelay: true });
+  const timesMs: number[] = [];
+  while (timesMs.length < TUNING.echoes) {
+    const startMs = performance.now();
+    socket.write("x");
+    await once(socket, "data");
+    timesMs.push(performance.now() - startMs);
+  }
+  socket.end();
+  return median(timesMs) ?? 0;
+}
