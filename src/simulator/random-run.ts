@@ -260,6 +260,7 @@ class RandomWorld {
   /** Crowded machines are promised no short times, but must be at rest a minute after the last fault. */
   #checkOverloadEnds(): void {
     const { sim, checkers } = this;
+    checkers.expectOverloadEnds();
     const restAtMs = sim.nowMs + AGREEMENT_WITHIN_MS;
     if (checkers.checkAgreement(AGREEMENT_WITHIN_MS) === undefined) return;
     sim.runFor(Math.max(restAtMs - sim.nowMs, SETTLE_PERIODS * this.#shape.pingPeriodMs));

@@ -62,9 +62,11 @@ test("an overloaded machine is idle a minute after a stall, and health reports t
   for (const peer of fullest) sim.pause(peer);
   sim.runFor(8_000);
   for (const peer of fullest) sim.resume(peer);
-  sim.runFor(8_000);
-  const wasSeen = sim.peers.some(seesCongestion);
-  sim.runFor(52_000);
+  let wasSeen = false;
+  for (let second = 0; second < 60; second += 1) {
+    sim.runFor(1_000);
+    wasSeen ||= sim.peers.some(seesCongestion);
+  }
   const before = sum(sim, "dials");
   sim.runFor(10_000);
   expect(sum(sim, "dials") - before).toBeLessThan(10);
@@ -77,8 +79,7 @@ function congested(): Simulator {
   for (const peer of paused) sim.pause(peer);
   sim.runFor(20_000);
   for (const peer of paused) sim.resume(peer);
-  sim.expectAgreement({ withinMs: 2_000 });
-  expect(sim.peers.some(seesCongestion)).toBe(true);
+  expect(sim.runUntil(() => sim.peers.some(seesCongestion), { withinMs: 2_000 })).toBeDefined();
   return sim;
 }
 
@@ -88,7 +89,8 @@ test("the doctor reports a peer's congestion with a remedy", () => {
   const { warnings } = peer.runtime.engine;
   const report = { warnings, askedAt: 0, answeredAt: 0, unreachable: [], queues: {} };
   const examined = new Map([[address, { type: "reported", report, sentAt: 0, receivedAt: 0 }]]);
-  expect(findingsOf(peer.details(), examined)).toMatchObject([
+  const findings = findingsOf(peer.details(), examined);
+  expect(findings.filter(({ check }) => check === "warning")).toMatchObject([
     {
       address,
       severity: "warning",
@@ -100,11 +102,19 @@ test("the doctor reports a peer's congestion with a remedy", () => {
 
 test.each([
   ["crash", 1_000],
-  ["killHost", 14_000],
-])("a congestion does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
+  ["killHost", 4_000],
+])("an earlier pause does not hold up the detection of a %s beyond %i ms", (fault, withinMs) => {
   const sim = congested();
+  sim.expectAgreement({ withinMs: 2_000 });
+  sim.runFor(1_000);
   sim[fault](sim.peer(1));
   sim.expectAgreement({ withinMs });
+});
+
+test("a vanished zone is removed without the long wait for members that still answer", () => {
+  const sim = settled(21);
+  for (const peer of sim.peers.slice(-7)) sim.killHost(peer);
+  sim.expectAgreement({ withinMs: 5_500 });
 });
 
 test("a minority that hears only itself removes nobody from the majority's lists", () => {

@@ -207,12 +207,8 @@ export const JUST_DEAD_PERIODS = 3;
 export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 
 /** How much longer a dial waits for its hello once TCP has connected. Its target pays for it even if it is given up. */
-export const HELLO_GRACE_MS = 30_000;
-/** How long a late hello counts as a sign of congestion. */
-export const CONGESTION_MEMORY_MS = 10_000;
-/** In congestion, the pause between two dials that become overdue, and between two probes of a silent suspect. */
-export const CONGESTED_PAUSE_MS = 5_000;
-/** For this long after late hellos, late acks prolong a congestion. On their own they may be due to packet loss. */
-export const CONGESTION_TAIL_MS = 60_000;
+export const HELLO_GRACE_MS = 120_000;
+/** The pause after an overdue dial, by the number of dials that are overdue. */
+export const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: HELLO_GRACE_MS };
 /** How long a late ack still counts as an answer. An overloaded member must be able to clear a suspicion. */
 export const LATE_ACK_MS = 30_000;

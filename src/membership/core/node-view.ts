@@ -221,7 +221,7 @@ export class NodeView {
   /** The problems that need an operator, with what to do. */
   warnings(now: number): string[] {
     const { warnings, control } = this.#parts;
-    return [...warnings.messages(now), ...control.congestion.warnings(now)];
+    return [...warnings.messages(now), ...control.congestion.warnings];
   }
 
   /** Lifeguard's score of our own health: 0 is good, 8 is worst. */

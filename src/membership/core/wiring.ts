@@ -66,6 +66,7 @@ export function wire(options: NodeOptions, now: number) {
     newcomers,
     massJoin,
     detector,
+    prober,
     selfCorrection,
     exchanges,
     admission,

@@ -27,11 +27,11 @@ export class Calm {
     this.count += 1;
   }
 
-  /** True if no fault is active, and none has occurred for `durationMs`. */
-  isFor(durationMs: number): boolean {
+  /** True if no fault is active, and none has occurred for `durationMs`. The state of `exempt` does not count. */
+  isFor(durationMs: number, exempt?: SimProcess): boolean {
     const { network, processes, nowMs } = this.#sim;
     if (nowMs - this.#disturbedAtMs < durationMs || !network.isSound) return false;
-    return processes.every(isSound);
+    return processes.every((process) => process === exempt || isSound(process));
   }
 }
 

@@ -143,6 +143,15 @@ export class CheckerSet implements StepObserver {
     this.#recovery?.check(() => this.groups);
   }
 
+  /**
+   * The same for crowded machines, without advancing time.
+   *
+   * @internal
+   */
+  expectOverloadEnds(): void {
+    this.#recovery?.expectOverloadEnds(() => this.groups);
+  }
+
   /** Advances time until all peers agree, and records a violation if they do not in time. */
   checkAgreement(withinMs: number): number | undefined {
     const tookMs = this.#state.checkAgreement(withinMs, () => this.#agree());

@@ -1,5 +1,5 @@
-// Checks the promised times: without faults, all peers see an update, a crash, a vanished host, a leave or a join in
-// time.
+// Checks the promised times: without faults, all peers see an update, a crash, a vanished host, a pause, a leave or a
+// join in time.
 
 import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
@@ -18,6 +18,7 @@ const SETTLED_MS = 5_000;
 const ACTS: Readonly<Partial<Record<FaultKind, PromisedAct>>> = {
   crash: "crash",
   "kill-host": "vanish",
+  pause: "pause",
   leave: "leave",
   restart: "join",
 };
@@ -65,7 +66,7 @@ export class PromisedTimesChecker implements StepObserver {
     const withinMs = promisedMs(act, basis);
     const said = words.of(subject);
     const check = (): void => {
-      if (calm.count !== expected || !calm.isFor(0)) return;
+      if (calm.count !== expected || !calm.isFor(0, act === "pause" ? subject : undefined)) return;
       // A later update has its own deadline.
       if (act === "update" && (subject.isLeaving || words.of(subject) !== said)) return;
       for (const [index, observer] of observers.entries()) {
@@ -103,6 +104,7 @@ export class PromisedTimesChecker implements StepObserver {
         return listed !== undefined && subject.peer.members().has(observer.advertised);
       case "crash":
       case "vanish":
+      case "pause":
       case "leave":
         return listed === undefined;
       default:

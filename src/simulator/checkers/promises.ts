@@ -10,12 +10,15 @@ export interface PromiseBasis {
 }
 
 /** An act that all peers must see within a promised time. */
-export type PromisedAct = "update" | "crash" | "vanish" | "leave" | "join";
+export type PromisedAct = "update" | "crash" | "vanish" | "pause" | "leave" | "join";
 
 /** Tombstones expire at multiples of this, so that peers forget together. */
 export const EXPIRY_STEP_MINUTES = 10;
 /** A process notices a stall that exceeds a ping period by this much. */
 export const NOTICED_STALL_MS = 1_000;
+
+/** The time after its last pause within which the members of a crowded machine are on all lists. */
+export const OVERLOAD_ENDS_MS = 60_000;
 
 /** The longest pause between two dials of a seed that answers. */
 export const SEED_REDIAL_MS = 45_000;
@@ -35,6 +38,7 @@ export function promisedMs(act: PromisedAct, basis: PromiseBasis): number {
       // Broken links and a closed port. In a cluster of two, no watcher confirms it.
       return 1_000 + pingPeriodMs + 12 * roundTripMs;
     case "vanish":
+    case "pause":
       // A watcher's next probe, its timeout, and the longest suspicion: that of a peer which hears nobody else, and so
       // has longer timeouts.
       return (

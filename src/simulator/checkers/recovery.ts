@@ -6,7 +6,7 @@ import type { FaultKind, StepObserver } from "../world/observers.js";
 import type { SimProcess } from "../world/processes.js";
 import type { SimPeer } from "../world/sim-peer.js";
 import type { Simulator } from "../world/simulator.js";
-import { recoveryMs, rejoinBackoffMs, SEED_REDIAL_MS } from "./promises.js";
+import { OVERLOAD_ENDS_MS, recoveryMs, rejoinBackoffMs, SEED_REDIAL_MS } from "./promises.js";
 import type { Reach } from "./reach.js";
 import type { Violate } from "./violation.js";
 
@@ -16,6 +16,17 @@ const FEW_SILENT = 3;
 const MISS_MEMORY_MS = 30_000;
 /** Faults that make probes late although no path is cut. */
 const HINDRANCES: ReadonlySet<FaultKind> = new Set(["block", "slow", "narrow", "forget", "sleep"]);
+/** Faults that can earn a member on a crowded machine a rejoin back-off. A lack of CPU must not. */
+const LINE_FAULTS: ReadonlySet<FaultKind> = new Set([
+  "cut",
+  "refuse",
+  "lose",
+  "block",
+  "narrow",
+  "forget",
+  "sleep",
+  "hostile",
+]);
 
 /** The dependencies of {@link RecoveryChecker}. */
 export interface RecoveryContext {
@@ -41,6 +52,7 @@ export class RecoveryChecker implements StepObserver {
   readonly #hindered = new Set<SimProcess>();
   /** A liar invents members, which miss everyone's probes. */
   #wasDeceived = false;
+  #hadLineFault = false;
   #isChanged = false;
 
   constructor(context: RecoveryContext) {
@@ -58,6 +70,7 @@ export class RecoveryChecker implements StepObserver {
   onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
     if (kind !== "heal") this.#splitOff.clear();
     if (kind === "hostile") this.#wasDeceived = true;
+    if (LINE_FAULTS.has(kind)) this.#hadLineFault = true;
     if (HINDRANCES.has(kind)) for (const process of processes) this.#hindered.add(process);
   }
 
@@ -91,6 +104,21 @@ export class RecoveryChecker implements StepObserver {
     const [observer, subject] = [late.observer.address, late.subject.address];
     const when = `${Math.round(sim.nowMs - startMs)} ms after the faults`;
     violate("recovery", `${observer} does not list ${subject} ${when}`, { observer, subject });
+  }
+
+  /** Call it when all faults have ended on crowded machines. It checks the lists when their time is up. */
+  expectOverloadEnds(groups: () => readonly (readonly SimPeer[])[]): void {
+    const { sim, violate } = this.#context;
+    if (this.#hadLineFault || !sim.network.isSound) return;
+    sim.after(OVERLOAD_ENDS_MS, () => {
+      const [late] = groups().flatMap(absencesAmong);
+      if (late === undefined) return;
+      const [observer, subject] = [late.observer.address, late.subject.address];
+      violate("recovery", `${observer} does not list ${subject} a minute after an overload`, {
+        observer,
+        subject,
+      });
+    });
   }
 
   /** The bound grows if a member learns of another failure meanwhile. */

@@ -10,6 +10,9 @@ const ACTS = 3;
 const PERIODS_BETWEEN = 60;
 /** Long enough for all the consequences of an act. */
 const LEAST_BETWEEN_MS = 8_000;
+/** Long enough for dials to become overdue, and for the promised times to apply again. */
+const PAUSE_MS = 5_100;
+const REPEATED_PAUSE_SHARE = 1 / 5;
 
 /** Plays a few acts, one after the other. */
 export function playEpilogue(stage: Stage, random: Random): void {
@@ -21,11 +24,22 @@ export function playEpilogue(stage: Stage, random: Random): void {
     const [actor, returning] = [pick(running, random), pick(stopped, random)];
     const draw = random();
     if (actor === undefined) return;
-    if (returning !== undefined && draw < 0.3) sim.restart(returning);
+    if (act === ACTS - 1 && random() < REPEATED_PAUSE_SHARE) pauseTwice(stage, actor, running);
+    else if (returning !== undefined && draw < 0.3) sim.restart(returning);
     else if (returning !== undefined && draw < 0.4) forget(actor, returning);
     else actOut(stage, actor, draw, act);
     sim.runFor(betweenMs);
   }
+}
+
+/** A pause of two members must not delay the detection of the next one. */
+function pauseTwice({ sim }: Stage, actor: SimPeer, running: readonly SimPeer[]): void {
+  const pair = [actor, ...running.filter((peer) => peer !== actor).slice(-1)];
+  for (const peer of pair) sim.pause(peer);
+  sim.runFor(PAUSE_MS);
+  for (const peer of pair) sim.resume(peer);
+  sim.runFor(PAUSE_MS);
+  sim.pause(actor);
 }
 
 /** An operator removes a dead member from all lists before it expires. */

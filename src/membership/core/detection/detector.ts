@@ -180,7 +180,6 @@ export class Detector implements Module {
     } else {
       // Dead members never answer, so the fault is ours or our network's.
       this.#isolation.onOwnFault(now);
-      this.#context.control.congestion.onLateAck(address, sentAtMs, now);
     }
     this.#onAnswered(address, now);
   }
@@ -322,9 +321,6 @@ export class Detector implements Module {
 
   /** One suspicion coordinator is enough; the others wait for its outcome. */
   #askDelayMs(address: string, result: Confirmation, checkMs: number, now: number): number {
-    // A slow member usually answers meanwhile, and its watchers are spared the dials.
-    const patienceMs = this.#context.control.congestion.patienceMs(now);
-    if (result === "silent" && patienceMs > 0) return patienceMs / 2;
     const askedAtMs = this.#askedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     if (now - askedAtMs < COORDINATOR_PATIENCE_MS) return COORDINATOR_PATIENCE_MS;
     if (result !== "refused") return 0;
@@ -356,8 +352,6 @@ export class Detector implements Module {
     this.#end(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
-    // In congestion, late acks say nothing about a member's line.
-    if (this.#context.control.congestion.isSeen(now)) return;
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
   }
 

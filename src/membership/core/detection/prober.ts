@@ -34,6 +34,10 @@ export class Prober implements Module {
 
   readonly facts: FactHandlers = {
     exchange: ({ link, address }, now) => this.probeOver(link, address, true, now),
+    period: (_, now) => this.#recheckCongestion(now),
+    linked: ({ link, hello, isFirst }, now) => {
+      if (isFirst && link.isOutbound) this.#noteDelay(hello.address, now - link.openedAtMs, now);
+    },
     "link-ended": (ended) => this.#onLinkEnded(ended),
     "member-changed": ({ change }, now) => this.#onMemberChanged(change, now),
     stalled: ({ durationMs }) =>
@@ -44,8 +48,9 @@ export class Prober implements Module {
     this.#context = context;
   }
 
-  /** Probes a member, over a new link if there is none. */
+  /** Probes a member, over a new link if there is none. In congestion, one probe at a time is enough. */
   probe(address: string, now: number): void {
+    if (this.#context.control.congestion.isSeen && this.pending.isProbing(address)) return;
     const link = this.#context.control.linkTo(address, now);
     if (link !== undefined) this.probeOver(link, address, false, now);
   }
@@ -81,8 +86,11 @@ export class Prober implements Module {
   }
 
   #timeoutMs(address: string, { isReady }: LinkState, now: number): number {
-    const { timing, health, newcomers } = this.#context;
-    const timeoutMs = timing.probeTimeoutMs * health.factor;
+    const { timing, health, newcomers, control } = this.#context;
+    const timeoutMs = Math.max(
+      timing.probeTimeoutMs * health.factor,
+      control.congestion.patienceMs,
+    );
     // Otherwise peers that all join through this member at once would suspect it, and each would redial it.
     if (newcomers.joiningThrough(now) === address) {
       return Math.max(timeoutMs, Math.min(NEWCOMER_MS, JOIN_PROBE_PERIODS * timing.pingPeriodMs));
@@ -102,6 +110,7 @@ export class Prober implements Module {
       const roundTripMs = probe.isOnReadyLink ? now - sentAtMs : undefined;
       peerStatistics.onAnswered(probe.address, roundTripMs, isTimely);
     }
+    this.#noteDelay(address, now - sentAtMs, now);
     this.pending.noteOutcome(probe, answer.comparison.type);
     table.setUnreachable(address, false);
     // Our table equals another's, so the members that we could not reach are live: it would hold them as dead.
@@ -118,6 +127,23 @@ export class Prober implements Module {
       isExchange,
       isTimely,
     });
+  }
+
+  #noteDelay(address: string, tookMs: number, now: number): void {
+    const { control, links } = this.#context;
+    const wasSeen = control.congestion.isSeen;
+    control.congestion.onAnswer(address, tookMs, now);
+    if (wasSeen || !control.congestion.isSeen) return;
+    // If the member has only paused, this ends the congestion within a round trip.
+    const link = links.to(address);
+    if (link !== undefined) this.probeOver(link, address, false, now);
+  }
+
+  /** Only a slow member's ack can show that a congestion is over. */
+  #recheckCongestion(now: number): void {
+    const { congestion } = this.#context.control;
+    const address = congestion.isSeen ? congestion.slowMembers.at(-1) : undefined;
+    if (address !== undefined) this.probe(address, now);
   }
 
   #onMissed(address: string, sentAtMs: number): void {

@@ -4,7 +4,6 @@
 import {
   ACK_PATIENCE_MS,
   ASK_ALL_MS,
-  CONGESTED_PAUSE_MS,
   COORDINATOR_PATIENCE_MS,
   FIRST_ASKED,
   JUST_DEAD_PERIODS,
@@ -179,22 +178,20 @@ export class Suspicion {
   }
 
   #lookAgain(now: number): void {
-    const { isolation, timing, checks, congestion, probeAfresh } = this.#context;
+    const { isolation, timing, checks, probeAfresh } = this.#context;
     const isProven = isolation.isProven(now);
     const isBack = isProven && !this.#wasProven;
     if (now < this.#lookAtMs && !isBack) return;
     // Other peers answer us again, so the member must be probed once more before any declaration.
     if (isBack) this.#soundSinceMs = now;
     this.#wasProven = isProven;
-    const pauseMs = (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
-    const isSpared = this.ownResult === "silent" && congestion.isSeen(now);
-    this.#lookAtMs = now + (isSpared ? Math.max(pauseMs, CONGESTED_PAUSE_MS) : pauseMs);
+    this.#lookAtMs = now + (isProven ? 1 : UNPROVEN_PAUSE) * timing.probeTimeoutMs;
     // A link would also find a member that is back, but an overloaded peer cannot afford one for each look.
     if (this.ownResult === "refused" && this.#context.health.score > 1)
       return checks.recheckPort(this.#record.address, now);
     checks.begin(this.#record.address, undefined, now);
     // The link may be at fault instead of the member. The checks that others request do not wait for this.
-    if (now >= this.#askAtMs || !isSpared) probeAfresh(this.#record.address, now);
+    probeAfresh(this.#record.address, now);
   }
 
   /** A watcher that does not answer us gets checked itself. */
@@ -309,7 +306,7 @@ export class Suspicion {
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
     // In congestion all watchers find a slow member silent, so their agreement proves little.
-    const patienceMs = this.ownResult === "silent" ? congestion.patienceMs(now) : 0;
+    const patienceMs = this.ownResult === "silent" ? congestion.patienceMs : 0;
     return Math.max(waitMs * health.factor, patienceMs);
   }
 

@@ -60,6 +60,8 @@ export class Reconnects implements Module {
     const { table, wallClock, dials, random, timing, health } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
+    // Members that were only slow return by themselves.
+    if (this.#context.control.congestion.isSeen) return;
     const failed = table.failed();
     // A few peers dial each failed member, however many could. An overloaded peer leaves it to the others.
     const share = (RECONNECTING * failed.length) / table.liveCount / health.factor;
@@ -85,7 +87,7 @@ export class Reconnects implements Module {
     const { control, dials, links, exchanges } = this.#context;
     for (let address = dials.take(now); address !== undefined; address = dials.take(now)) {
       if (links.readyTo(address) === undefined) {
-        // Without budget the address is dropped. A later period or exchange suggests it again.
+        // An address that must wait is dropped. A later period or exchange suggests it again.
         if (now < control.congestion.dialAtMs(address, now)) dials.end(address);
         else control.open(address, { type: "dial" }, true, now);
         continue;

@@ -1,124 +1,118 @@
-// The one budget for dials into an overload. A dial costs its target as much as many frames, and a missed ack causes
-// dials, so without it healthy members would keep an overloaded machine overloaded.
+// Keeps healthy members from keeping an overloaded machine overloaded. A missed ack causes dials, and a dial costs its
+// target as much as many frames.
 //
-// A dial is overdue if its target's kernel has accepted it and no hello has come in time. A crashed or vanished member
-// accepts nothing, so it is never taken for congestion.
+// Only answers show congestion, so a member that has crashed, vanished or paused is never taken for it. After a pause
+// a member answers late once, and its next ack ends the congestion.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
-import {
-  CONGESTED_PAUSE_MS,
-  CONGESTION_MEMORY_MS,
-  CONGESTION_TAIL_MS,
-  HELLO_GRACE_MS,
-} from "../../../base/core/native-timing.js";
-import { RateLimit } from "../../../base/core/rate-limit.js";
+import { LATE_ACK_MS, OVERDUE_BACKOFF } from "../../../base/core/native-timing.js";
+import { backoffMs } from "../../../base/core/random.js";
 import type { LinkState } from "./link-table.js";
 import type { ModuleContext } from "./module.js";
 
 /** One slow member says nothing about the others. */
 const SLOW_MEMBERS = 2;
 const PATIENCE_FACTOR = 3;
-const DIALS_AT_ONCE = 2;
-/** Each overdue dial lengthens the pause after the next one, up to this factor. Dials slow down, but never stop. */
-const MAX_COST = 6;
 
-/** What one peer sees of congestion, and the dials that it may make meanwhile. */
+/** What one peer sees of congestion, and the dials that it may make. */
 export class Congestion {
-  readonly #context: ModuleContext<"table">;
-  readonly #budget = new RateLimit(1_000 / CONGESTED_PAUSE_MS, 0, DIALS_AT_ONCE);
-  readonly #charged = new Map<LinkState, number>();
+  readonly #context: ModuleContext<"table" | "links">;
+  /** The dials that wait for their hello. */
+  readonly #opening = new Set<LinkState>();
+  /** Those that the target's kernel has accepted, and whose time is up, oldest first. */
   readonly #overdue = new Set<LinkState>();
-  /** The latest members that answered late, oldest first. */
-  readonly #late = new Map<string, { atMs: number; readonly tookMs: number }>();
-  #tailEndMs = Number.NEGATIVE_INFINITY;
+  /** The latest answer of each slow member, oldest first. */
+  readonly #slow = new Map<string, { atMs: number; readonly tookMs: number }>();
+  /** After a stall, our own machine may be the overloaded one, until an ack comes promptly. */
+  #waryUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ModuleContext<"table">) {
+  constructor(context: ModuleContext<"table" | "links">) {
     this.#context = context;
   }
 
-  /** True while several members have greeted late. They were slow, and not stopped. */
-  isProven(now: number): boolean {
-    if (this.#late.size < SLOW_MEMBERS) return false;
-    return [...this.#late.values()].every(({ atMs }) => now - atMs < CONGESTION_MEMORY_MS);
+  /** The members that answer slowly, the latest last. */
+  get slowMembers(): string[] {
+    return [...this.#slow.keys()];
+  }
+
+  get isSeen(): boolean {
+    if (this.#slow.size < SLOW_MEMBERS) return false;
+    // A peer that has failed without a stall has a bad line, which patience would hide.
+    return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#waryUntilMs);
   }
 
   /** How long a silent member may merely be slow. It grows with the delays, so a mild congestion holds up no failover. */
-  patienceMs(now: number): number {
-    if (!this.isProven(now)) return 0;
-    const tookMs = Math.max(...Array.from(this.#late.values(), (late) => late.tookMs));
-    const patienceMs = Math.min(PATIENCE_FACTOR * tookMs, HELLO_GRACE_MS);
-    return Math.max(patienceMs, this.#context.timing.maxSuspicionMs);
-  }
-
-  /** Also true while several listed members have yet to greet. Paused ones are soon unlisted. */
-  isSeen(now: number): boolean {
-    if (this.isProven(now)) return true;
-    if (this.#overdue.size < SLOW_MEMBERS) return false;
-    const listed = this.#overdueAddresses().filter((each) => this.#context.table.live(each));
-    return listed.length >= SLOW_MEMBERS;
+  get patienceMs(): number {
+    if (!this.isSeen) return 0;
+    const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
+    return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
   }
 
   /** For the peer's health. */
-  warnings(now: number): string[] {
-    if (!this.isProven(now)) return [];
-    const late = [...this.#late.keys()].join(" and ");
+  get warnings(): string[] {
+    if (!this.isSeen) return [];
+    const late = this.slowMembers.slice(-SLOW_MEMBERS).join(" and ");
     return [
       `this peer sees congestion, because ${late} answer late, so it dials less and waits longer for silent members: check the CPU load of their machines and of this one`,
     ];
   }
 
-  /** When the address may be dialled; `now` if at once. */
-  dialAtMs(address: string, now: number): number {
-    if (this.isSeen(now) && this.#overdueAddresses().includes(address))
-      return now + CONGESTED_PAUSE_MS;
-    return this.#isCharged(address, now) ? this.#budget.nextAtMs(now) : now;
+  /** True while this peer makes one dial at a time, and so keeps the links that it has. */
+  isSparing(now: number): boolean {
+    return this.isSeen || now < this.#waryUntilMs;
   }
 
-  onDial(link: LinkState, now: number): void {
-    if (!this.#isCharged(link.address ?? "", now)) return;
-    const cost = this.isSeen(now) ? Math.min(1 + this.#overdue.size, MAX_COST) : 1;
-    if (this.#budget.take(now, cost)) this.#charged.set(link, cost);
+  /** `now` if the address may be dialled, and otherwise the time to ask again. */
+  dialAtMs(address: string, now: number): number {
+    const { table, links, timing } = this.#context;
+    const againAtMs = now + timing.probeTimeoutMs;
+    if (this.#opening.size > 0 && this.isSparing(now)) return againAtMs;
+    const dials = links.allTo(address).filter((link) => this.#opening.has(link));
+    if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
+    // Detection needs the first dial to a listed member.
+    if (dials.length === 0 && table.live(address) !== undefined) return now;
+    const latest = [...this.#overdue].at(-1);
+    if (latest === undefined) return now;
+    const pauseMs = backoffMs(this.#overdue.size, OVERDUE_BACKOFF);
+    return now < latest.openedAtMs + pauseMs ? againAtMs : now;
+  }
+
+  onDial(link: LinkState): void {
+    this.#opening.add(link);
   }
 
   onOverdue(link: LinkState): void {
     this.#overdue.add(link);
-    this.#charged.delete(link);
   }
 
-  onGreeted(link: LinkState, now: number): void {
-    if (this.#overdue.has(link)) {
-      this.#noteLate(link.address ?? "", link.openedAtMs, now);
-      if (this.isProven(now)) this.#tailEndMs = now + CONGESTION_TAIL_MS;
-    }
-    this.onEnded(link);
-  }
-
-  /** A backlog that is too short for overdue dials still causes suspicions, which would keep it from draining. */
-  onLateAck(address: string, sentAtMs: number, now: number): void {
-    if (now < this.#tailEndMs) this.#noteLate(address, sentAtMs, now);
-  }
-
-  /** A dial that was never overdue has added to no backlog, and is refunded. */
-  onEnded(link: LinkState): void {
+  /** The link has its hello, or has ended. */
+  onDialEnded(link: LinkState): void {
+    this.#opening.delete(link);
     this.#overdue.delete(link);
-    this.#budget.giveBack(this.#charged.get(link) ?? 0);
-    this.#charged.delete(link);
   }
 
-  /** A peer that stalls is part of the backlog, and hears of nothing meanwhile. */
-  delayBy(durationMs: number): void {
-    for (const late of this.#late.values()) late.atMs += durationMs;
+  /** A member has answered a probe or a dial. Short delays begin no congestion, because packet loss causes them too. */
+  onAnswer(address: string, tookMs: number, now: number): void {
+    const { timing, limits } = this.#context;
+    if (tookMs <= timing.probeTimeoutMs) {
+      this.#waryUntilMs = Number.NEGATIVE_INFINITY;
+      if (this.#slow.has(address)) this.#slow.clear();
+    } else if (this.isSeen || tookMs >= timing.linkTimeoutMs) {
+      setLatest(this.#slow, address, { atMs: now, tookMs }, limits.maxLinks);
+    }
   }
 
-  #noteLate(address: string, askedAtMs: number, now: number): void {
-    setLatest(this.#late, address, { atMs: now, tookMs: now - askedAtMs }, SLOW_MEMBERS);
+  /** A peer that stalls hears of nothing meanwhile. */
+  onStall(durationMs: number, now: number): void {
+    for (const answer of this.#slow.values()) answer.atMs += durationMs;
+    if (durationMs > this.#context.timing.probeTimeoutMs) this.#waryUntilMs = now + LATE_ACK_MS;
   }
 
-  #isCharged(address: string, now: number): boolean {
-    return this.isSeen(now) || this.#overdueAddresses().includes(address);
-  }
-
-  #overdueAddresses(): string[] {
-    return [...new Set(Array.from(this.#overdue, ({ address = "" }) => address))];
+  /** Forgets old answers, and the members that have no link on which to show that they are prompt again. */
+  prune(now: number): void {
+    for (const [address, { atMs }] of this.#slow) {
+      const isLinked = this.#context.links.to(address) !== undefined;
+      if (!isLinked || now - atMs > LATE_ACK_MS) this.#slow.delete(address);
+    }
   }
 }

@@ -66,7 +66,7 @@ export class Handshake implements Module {
     const { table, links, control, timing, state, outbox } = this.#context;
     const { address, generation, process, capabilities, originals } = hello;
     this.#reply(link, now);
-    control.congestion.onGreeted(link, now);
+    control.congestion.onDialEnded(link);
     links.noteBypass(link, now - timing.maxSuspicionMs, now);
     link.capabilities = capabilities;
     control.askToKeep(link);

@@ -46,8 +46,11 @@ export class LinkControl implements Module {
   };
 
   readonly facts: FactHandlers = {
-    period: (_, now) => this.#closeIdle(now),
-    stalled: ({ durationMs }) => this.congestion.delayBy(durationMs),
+    period: (_, now) => {
+      this.congestion.prune(now);
+      this.#closeIdle(now);
+    },
+    stalled: ({ durationMs }, now) => this.congestion.onStall(durationMs, now),
     "member-changed": ({ change }) => this.#onMemberChanged(change),
   };
 
@@ -70,7 +73,7 @@ export class LinkControl implements Module {
     // The other purposes have callers that wait for the outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
-    this.congestion.onDial(link, now);
+    this.congestion.onDial(link);
     outbox.emit({ type: "open-link", linkId: link.id, address, timeoutMs, graceMs, foundBy });
     this.send(link, this.hello(link, now));
     if (wantsExchange) outbox.report({ type: "exchange", link, address });
@@ -125,7 +128,7 @@ export class LinkControl implements Module {
     return this.openOther(address, now) ?? held;
   }
 
-  /** The same for messages and for settling a closed port. A first link never waits for the budget, or a failover would. */
+  /** The same for messages and for settling a closed port. A first link never waits for other dials, or a failover would. */
   urgentLinkTo(address: string, now: number): LinkState | undefined {
     const link = this.linkTo(address, now);
     if (link !== undefined || this.#context.links.isFull) return link;
@@ -141,7 +144,7 @@ export class LinkControl implements Module {
     return isInDoubt ? this.openOther(address, now) : undefined;
   }
 
-  /** Opens a new link, unless the link limit is reached or the budget for congestion is spent. */
+  /** Opens a new link, unless the link limit is reached or the dial must wait for others. */
   openOther(address: string, now: number): LinkState | undefined {
     if (this.#context.links.isFull || now < this.congestion.dialAtMs(address, now))
       return undefined;
@@ -266,7 +269,7 @@ export class LinkControl implements Module {
     const { links, outbox } = this.#context;
     links.delete(link.id);
     this.#requestRates.delete(link.id);
-    this.congestion.onEnded(link);
+    this.congestion.onDialEnded(link);
     if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
     const isLast = links.to(link.address ?? "") === undefined;
     outbox.report({ type: "link-ended", link, end, reason, isLast });
@@ -282,7 +285,12 @@ export class LinkControl implements Module {
 
   #closeIdle(now: number): void {
     const { links, table, timing } = this.#context;
-    const context = { links, neighbours: table.neighbours(), pingPeriodMs: timing.pingPeriodMs };
+    const context = {
+      links,
+      neighbours: table.neighbours(),
+      pingPeriodMs: timing.pingPeriodMs,
+      keepsIdle: this.congestion.isSparing(now) && links.hasSpareRoom,
+    };
     for (const link of links.values()) {
       const lifetime = lifetimeOf(link, context, now);
       if (lifetime.type === "close") this.close(link, lifetime.reason);
@@ -293,7 +301,7 @@ export class LinkControl implements Module {
   /**
    * Tells a member that is no longer listed, and closes the links that we opened or that have stalled. If the member
    * comes back, nothing waits behind their backlog, and the outdated declarations in it never arrive. A member that
-   * leaves closes its own links.
+   * leaves closes its own links. A dial stays, because a paused member pays for it anyway, and can return over it.
    */
   #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;
@@ -302,7 +310,7 @@ export class LinkControl implements Module {
     if (link === undefined) return;
     this.sendRecord(link, after, table.get(address)?.isDoubted);
     for (const each of links.allTo(address)) {
-      if (each.isOutbound || each.missed > 0) this.close(each, after.status);
+      if (each.isReady && (each.isOutbound || each.missed > 0)) this.close(each, after.status);
     }
   }
 }

@@ -21,6 +21,8 @@ export interface LinkLifetimeContext {
   readonly links: LinkTable;
   readonly neighbours: ReadonlySet<string>;
   readonly pingPeriodMs: number;
+  /** In congestion, an idle link may still await answers, and is costly to open again. */
+  readonly keepsIdle: boolean;
 }
 
 const KEEP: LinkLifetime = { type: "keep" };
@@ -32,6 +34,8 @@ export function lifetimeOf(
   now: number,
 ): LinkLifetime {
   const { links, neighbours, pingPeriodMs } = context;
+  // The transport times a dial out.
+  if (link.isOutbound && !link.isReady) return KEEP;
   const isNeighbour = neighbours.has(link.address ?? "");
   const isKept = link.isForMessages && !isNeighbour && links.hasSpareRoom;
   const staleMs = Math.max(
@@ -45,10 +49,11 @@ export function lifetimeOf(
   if (isReplaced || silentMs > staleMs) {
     return { type: "close", reason: "nothing comes over it" };
   }
-  if (!link.isOutbound && !link.isReady && now - link.openedAtMs > IDLE_LINK_MS) {
+  if (!link.isReady && now - link.openedAtMs > IDLE_LINK_MS) {
     return { type: "refuse", reason: "no hello came in time" };
   }
-  if (!link.isOutbound || !link.isReady || link.address === undefined) return KEEP;
+  if (!link.isOutbound || link.address === undefined) return KEEP;
+  if (context.keepsIdle) return KEEP;
   const isUnneeded = !isNeighbour && !isKept && now - link.usedAtMs > IDLE_LINK_MS;
   const isSecond =
     links.isSuperfluous(link) &&

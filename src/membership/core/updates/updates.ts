@@ -3,6 +3,7 @@
 import { Histogram } from "../../../base/core/histogram.js";
 import type { Detector } from "../detection/detector.js";
 import type { LocalHealth } from "../detection/local-health.js";
+import type { Prober } from "../detection/prober.js";
 import type { Exchanges } from "../exchanges/exchanges.js";
 import type { Rumors } from "../links/frames.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -31,6 +32,7 @@ export interface UpdatesContext
   readonly newcomers: Newcomers;
   readonly massJoin: MassJoin;
   readonly detector: Detector;
+  readonly prober: Prober;
   readonly selfCorrection: SelfCorrection;
   readonly health: LocalHealth;
   readonly exchanges: Exchanges;
@@ -54,6 +56,8 @@ export class Updates implements Module {
   readonly #reporterTrust: ReporterTrust;
   readonly #disputedInfo = new DisputedInfo();
   readonly #changeRates = new ChangeRates();
+  /** When a listed member last failed. */
+  #failedAtMs = Number.NEGATIVE_INFINITY;
 
   readonly frames: FrameHandlers = {
     rumors: (link, rumors, now) => this.#onRumors(link, rumors, now),
@@ -71,7 +75,10 @@ export class Updates implements Module {
     "peer-lost": ({ address, cause }, now) => {
       if (cause === "broken") this.#onPeerLost(address, now);
     },
-    "probe-missed": (_, now) => this.#reporterTrust.onMissed(now),
+    "probe-missed": ({ address, sentAtMs }, now) => this.#onMissed(address, sentAtMs, now),
+    "member-changed": ({ change: { wasListed, after } }, now) => {
+      if (wasListed && after?.status === "failed") this.#failedAtMs = now;
+    },
     stalled: ({ durationMs }) => this.#failureReports.delayBy(durationMs),
   };
 
@@ -159,6 +166,28 @@ export class Updates implements Module {
     }
     this.#failureReports.hasten(waiting, now);
     this.onTimeout(now);
+  }
+
+  /** The member no longer answers us, so a report of its failure waits no longer here than where nobody watches it. */
+  #onMissed(address: string, sentAtMs: number, now: number): void {
+    this.#reporterTrust.onMissed(now);
+    const report = this.#failureReports.of(address);
+    if (report?.isDoubted !== true || this.#context.table.liveCount <= FULL_MESH_MEMBERS) return;
+    this.#failureReports.hasten(report, Math.max(now, sentAtMs + this.#doubtedGraceMs(now)));
+  }
+
+  /**
+   * The time that a member gets to refute an unconfirmed failure. When a zone is lost, its watchers cannot rule out that
+   * they are deaf, so all its failures come as reports. Once one of them stands, the others are likely to.
+   */
+  #doubtedGraceMs(now: number): number {
+    const { table, timing, control } = this.#context;
+    const isOneOfMany =
+      table.liveCount > FULL_MESH_MEMBERS && now - this.#failedAtMs < timing.graceMs;
+    return Math.max(
+      isOneOfMany ? timing.probeTimeoutMs : timing.graceMs,
+      control.congestion.patienceMs,
+    );
   }
 
   nextAtMs(): number {
@@ -328,14 +357,17 @@ export class Updates implements Module {
   ): boolean {
     const { table, rumors, rejections, timing } = this.#context;
     const isDoubted = claimKind !== "passed";
+    const isUnconfirmed = isDoubted && record.status === "failed";
+    const usualMs = isUnconfirmed ? this.#doubtedGraceMs(now) : timing.graceMs;
     // Against a member that answers us, such a claim is worth no more than a suspicion that nobody confirms.
-    const isWeak =
-      isDoubted && record.status === "failed" && this.#isAnswering(record.address, now);
-    const graceMs = isWeak && from !== undefined ? timing.maxSuspicionMs : timing.graceMs;
+    const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
+    const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
     const held = this.#failureReports.hold({ record, from, isDoubted, reason }, now, graceMs);
     if (held === "too-many") rejections.add("too-many-failure-reports", from ?? record.address);
     if (held !== "held") return false;
     if (from !== undefined) this.#tellSubject(record);
+    // Its latest ack may be many turns old.
+    if (isWeak) this.#context.prober.probe(record.address, now);
     const known = table.get(record.address)?.record ?? record;
     if (passOn) rumors.add(wholeRecord(mergeRecords(known, record)), from, true, now);
     return true;
