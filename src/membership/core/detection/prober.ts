@@ -131,10 +131,10 @@ export class Prober implements Module {
 
   #noteDelay(address: string, tookMs: number, now: number): void {
     const { control, links } = this.#context;
-    const wasSeen = control.congestion.isSeen;
+    const wasSlow = control.congestion.isSlow(address);
     control.congestion.onAnswer(address, tookMs, now);
-    if (wasSeen || !control.congestion.isSeen) return;
-    // If the member has only paused, this ends the congestion within a round trip.
+    if (wasSlow || !control.congestion.isSlow(address)) return;
+    // If the member has only paused, this clears it within a round trip.
     const link = links.to(address);
     if (link !== undefined) this.probeOver(link, address, false, now);
   }

@@ -2,7 +2,7 @@
 // target as much as many frames.
 //
 // Only answers show congestion, so a member that has crashed, vanished or paused is never taken for it. After a pause
-// a member answers late once, and its next ack ends the congestion.
+// a member answers late once, and its next ack clears it.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { LATE_ACK_MS, OVERDUE_BACKOFF } from "../../../base/core/native-timing.js";
@@ -33,6 +33,10 @@ export class Congestion {
   /** The members that answer slowly, the latest last. */
   get slowMembers(): string[] {
     return [...this.#slow.keys()];
+  }
+
+  isSlow(address: string): boolean {
+    return this.#slow.has(address);
   }
 
   get isSeen(): boolean {
@@ -96,7 +100,8 @@ export class Congestion {
     const { timing, limits } = this.#context;
     if (tookMs <= timing.probeTimeoutMs) {
       this.#waryUntilMs = Number.NEGATIVE_INFINITY;
-      if (this.#slow.has(address)) this.#slow.clear();
+      // One by one: if all peers resumed their dials at once, the overload would return.
+      this.#slow.delete(address);
     } else if (this.isSeen || tookMs >= timing.linkTimeoutMs) {
       setLatest(this.#slow, address, { atMs: now, tookMs }, limits.maxLinks);
     }
