@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "64161b66ed3d2596 after 13190 steps, suspicion: seed 1",
-        "1440467ad72078a5 after 3939 steps, suspicion: seed 2",
+        "166f31d2a34af9c5 after 13239 steps, suspicion: seed 1",
+        "180134bff99cdbcb after 3945 steps, suspicion: seed 2",
         "e923758589efc26b after 10693 steps, suspicion: seed 3",
         "3da19d9c43eba7f8 after 127640 steps, suspicion: seed 17",
         "69e6149d2cfc941f after 34712 steps, suspicion: seed 119",
-        "d087d5e7c9297374 after 13565 steps, suspicion: seed 4000000000",
+        "17a69dad5d29fc13 after 13598 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
