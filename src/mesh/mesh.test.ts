@@ -117,3 +117,18 @@ test("a service that times out alone wakes no other, unless that is due too", ()
   expect(alone.onTimeout.mock.calls).toEqual([[5], [10]]);
   expect(other.onTimeout.mock.calls).toEqual([[10]]);
 });
+
+test("after the first step of all services in a turn, the others share one, unless something is to be done", async () => {
+  const environment = { ...ENVIRONMENT, defer: queueMicrotask };
+  const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
+  const service = { update: vi.fn() };
+  mesh.add(service);
+  for (let count = 0; count < 10; count += 1) await mesh.run(() => {});
+  expect(service.update).toHaveBeenCalledTimes(1);
+  await vi.waitFor(() => expect(service.update).toHaveBeenCalledTimes(2));
+
+  const call = vi.fn();
+  await mesh.run(() => {});
+  await mesh.run(() => mesh.context.later(call));
+  expect(call).toHaveBeenCalled();
+});

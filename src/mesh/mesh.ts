@@ -46,6 +46,8 @@ export class Mesh implements MessageSide {
   #isDrainDue = false;
   /** A service was called during the current step, so another step must follow. */
   #isStepDue = false;
+  /** Set from a step of all services until the end of its turn of the event loop. */
+  #turn: { hasWaitingStep: boolean } | undefined;
   #isStopped = false;
 
   constructor(base: MeshBase, environment: Environment, limits: Limits) {
@@ -241,10 +243,31 @@ export class Mesh implements MessageSide {
     else this.#environment.defer(this.#drainNow);
   }
 
+  /**
+   * A step of all services is costly, and a member that is behind would take one for each frame. So after the first of
+   * a turn, the others share one at its end. Nothing that is ready to be carried out waits for that.
+   */
   readonly #drainNow = (): void => {
+    const { concernsAll, effectCount } = this.#core;
     this.#isDrainDue = false;
+    if (concernsAll && this.#turn === undefined) this.#beginTurn();
+    else if (concernsAll && effectCount === 0 && this.#turn !== undefined) {
+      this.#turn.hasWaitingStep = true;
+      return;
+    }
     this.#settle();
   };
+
+  #beginTurn(): void {
+    const { nextTurn, defer } = this.#environment;
+    if (nextTurn === undefined || defer === undefined) return;
+    const turn = { hasWaitingStep: false };
+    this.#turn = turn;
+    void nextTurn().then(() => {
+      this.#turn = undefined;
+      if (turn.hasWaitingStep) defer(() => this.#settle());
+    });
+  }
 
   #endSent(): void {
     const sent = this.#sent;

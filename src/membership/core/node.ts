@@ -175,11 +175,12 @@ export class Node extends NodeView {
    * {@link hasEffects}, so the driver hands them on without a step. Returns false if they must go through {@link handle}.
    */
   passMessages(linkId: number, frame: Frame, now: number): boolean {
-    const { links, stalls, input } = this.#parts;
+    const { links, stalls } = this.#parts;
     const link = links.get(linkId);
     if (link === undefined || !link.isReady || link.missed > 0) return false;
-    if (now >= stalls.dueAtMs) return false;
-    input.now = now;
+    const { dueAtMs } = stalls;
+    this.#enter(now);
+    stalls.dueAtMs = dueAtMs;
     link.heardAtMs = now;
     link.usedAtMs = now;
     this.#dispatcher.onFact({ type: "heard", link, frame }, now);
