@@ -72,7 +72,7 @@ export class StoreCore {
     this.#context = {
       ...host,
       timers,
-      silence: new Silence(host.mesh.links, timers, host.silenceMs),
+      silence: new Silence(host.mesh.links, timers, host.silenceMs, host.patience),
       gate: this.gate,
       stamps,
       usage: this.usage,
@@ -130,7 +130,7 @@ export class StoreCore {
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     this.#hasInput = true;
     channel.endBurst();
-    this.#context.silence.onHeard(link.address);
+    this.#context.silence.onHeard(link.address, now);
     shiftFrame(frame, channel.senderClock.offsetOf(frame.clockMs, clockAt(now)));
     this.#handle(channel, frame, now);
   }

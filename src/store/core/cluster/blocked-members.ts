@@ -11,6 +11,7 @@ import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
 import { dialectOf } from "../compat/dialect.js";
 import type { StoreFrame } from "../model/store-frames.js";
+import { Patience } from "./patience.js";
 import { TICKS_UNTIL_SILENT } from "./silence.js";
 
 /** The key is the silent member's address, and the value is `doubt` or `witness`. */
@@ -39,13 +40,12 @@ interface Watch {
 /** The search of one peer, for all its stores. */
 export class BlockedMembers {
   nextAtMs = Infinity;
+  readonly patience = new Patience();
   readonly #context: BlockedMembersContext;
-  readonly #tickMs: number;
   readonly #watches = new Map<string, Watch>();
 
   constructor(context: BlockedMembersContext) {
     this.#context = context;
-    this.#tickMs = context.silenceMs / TICKS_UNTIL_SILENT;
   }
 
   /** The one member that witnesses call silent. Those that announce a blocked thread themselves do not count. */
@@ -63,7 +63,11 @@ export class BlockedMembers {
 
   /** For each frame of a store, and for a member that has gone. */
   onHeard(address: string, now: number): void {
-    if (this.#watches.size === 0 || !this.#watches.delete(address)) return;
+    const watch = this.#watches.get(address);
+    if (watch === undefined) return;
+    this.#watches.delete(address);
+    if (this.#context.mesh.membership.statusOf(address) === "live")
+      this.patience.onAnswered(address, watch.ticks, now);
     this.#context.mesh.links.release(address, "keeping");
     this.#context.registry.delete(SILENT_TABLE, address, now);
   }
@@ -87,13 +91,14 @@ export class BlockedMembers {
     this.#watches.set(address, { ticks: 0, doubtedTicks: 0 });
     links.want(address, now, "keeping");
     this.#send(link.linkId, "ping");
-    this.nextAtMs = Math.min(this.nextAtMs, now + this.#tickMs);
+    this.nextAtMs = Math.min(this.nextAtMs, now + this.#tickMsAt(now));
   }
 
   update(now: number): void {
     if (this.nextAtMs !== Infinity) return;
-    const pingAtMs = this.#context.oldestCallAtMs() + TICKS.untilPing * this.#tickMs;
-    this.nextAtMs = Math.max(now + this.#tickMs, this.#watches.size > 0 ? now : pingAtMs);
+    const tickMs = this.#tickMsAt(now);
+    const pingAtMs = this.#context.oldestCallAtMs() + TICKS.untilPing * tickMs;
+    this.nextAtMs = Math.max(now + tickMs, this.#watches.size > 0 ? now : pingAtMs);
   }
 
   onTimeout(now: number): void {
@@ -106,8 +111,12 @@ export class BlockedMembers {
     );
     for (const [address, watch] of this.#watches)
       this.#judge(address, watch, missed.length <= 1, now);
-    for (const address of awaitedSince(now - TICKS.untilPing * this.#tickMs))
+    for (const address of awaitedSince(now - TICKS.untilPing * this.#tickMsAt(now)))
       this.watch(address, now);
+  }
+
+  #tickMsAt(now: number): number {
+    return (this.patience.factorAt(now) * this.#context.silenceMs) / TICKS_UNTIL_SILENT;
   }
 
   #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {

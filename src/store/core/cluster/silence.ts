@@ -3,6 +3,7 @@
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
 import type { Timers } from "../model/timers.js";
+import { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /** From then on the mesh watches the link, and looks for another way. */
@@ -23,11 +24,16 @@ export class Silence {
   readonly tickMs: number;
   readonly #links: ReadyLinks;
   readonly #timers: Timers;
+  readonly #patience: Patience;
   readonly #waiters: Waiter[] = [];
   /** By address: the ticks since the member was last heard. */
   readonly #ticks = new Map<string, number>();
 
-  constructor(links: ReadyLinks, timers: Timers, silenceMs: number) {
+  /** Under a stretched patience, several ticks count as one. */
+  #tickPart = 0;
+
+  constructor(links: ReadyLinks, timers: Timers, silenceMs: number, patience: Patience) {
+    this.#patience = patience;
     this.tickMs = silenceMs / TICKS_UNTIL_SILENT;
     this.#links = links;
     this.#timers = timers;
@@ -47,9 +53,14 @@ export class Silence {
     return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }
 
-  onHeard(address: string): void {
+  onHeard(address: string, now: number): void {
     const ticks = this.#ticks.get(address);
     if (ticks === undefined) return;
+    this.#patience.onAnswered(address, ticks, now);
+    this.#end(address, ticks);
+  }
+
+  #end(address: string, ticks: number): void {
     this.#ticks.delete(address);
     if (ticks >= TICKS_UNTIL_WATCHED) this.#links.release(address);
     if (ticks >= TICKS_UNTIL_SILENT) this.#onChange(address);
@@ -63,10 +74,13 @@ export class Silence {
     const awaited = new Set(this.#waiters.flatMap((waiter) => [...waiter.onTick(now)]));
     const isUsed = (address: string): boolean =>
       this.#waiters.some((waiter) => waiter.hasUseFor?.(address));
-    for (const address of this.#ticks.keys()) {
+    for (const [address, ticks] of this.#ticks) {
       if (!awaited.has(address) && !(this.isSilent(address) && isUsed(address)))
-        this.onHeard(address);
+        this.#end(address, ticks);
     }
+    this.#tickPart += 1 / this.#patience.factorAt(now);
+    if (this.#tickPart < 1) return;
+    this.#tickPart -= 1;
     for (const address of awaited) {
       const ticks = (this.#ticks.get(address) ?? 0) + 1;
       this.#ticks.set(address, ticks);

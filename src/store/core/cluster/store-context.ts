@@ -8,6 +8,7 @@ import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
 import type { Timers } from "../model/timers.js";
 import type { Channel } from "./channel.js";
 import type { MissingHolders } from "./missing-holders.js";
+import { Patience } from "./patience.js";
 import type { Silence } from "./silence.js";
 import type { StampClock } from "./stamp-clock.js";
 import type { StoreDirectory } from "./store-directory.js";
@@ -35,6 +36,7 @@ export interface StoreHost {
   readonly guard: MemoryGuard;
   /** A member that owes an answer for this long counts as silent. */
   readonly silenceMs: number;
+  readonly patience: Patience;
   /** Whether calls must wait, because this process has stood still and may have been replaced. */
   isPaused(shard: number, now: number): boolean;
   /** The same, for all shards. */

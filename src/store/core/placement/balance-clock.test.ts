@@ -17,7 +17,7 @@ test("holders that keep changing put the balance off for five minutes at most", 
 test.each([
   ["three members", 3, [], 0],
   ["a member that was slow", 3, [1], 5_000],
-  ["many members", 24, [], 7_500],
+  ["many members", 10, [], 10_000],
 ])(
   "the balance of a small store waits as long as it should with %s",
   (_, length, unreachable, dueMs) => {

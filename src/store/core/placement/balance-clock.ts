@@ -9,7 +9,7 @@ const QUIET_MS = 60_000;
 const LONGEST_WAIT_MS = 300_000;
 const AFTER_SILENCE_MS = 5_000;
 /** Every member hears of each move, so among many holders even a cheap balance lets a change pass first. */
-const SETTLING = { perHolderMs: 500, mostMs: 10_000 };
+const SETTLING_MS = 10_000;
 
 /** The time for the balance of one store. */
 export class BalanceClock {
@@ -48,11 +48,11 @@ export class BalanceClock {
       .sort()
       .join();
     if (holders === this.#holders) return;
-    const settlingMs = (sites.length - FEW_HOLDERS) * SETTLING.perHolderMs;
+    const settlingMs = sites.length > FEW_HOLDERS ? SETTLING_MS : 0;
     this.#holders = holders;
     this.#changedAtMs = now;
     this.#firstChangedAtMs = Math.min(this.#firstChangedAtMs, now);
-    this.#calmAtMs = Math.max(this.#calmAtMs, now + Math.min(SETTLING.mostMs, settlingMs));
+    this.#calmAtMs = Math.max(this.#calmAtMs, now + settlingMs);
   }
 
   onBalanced(): void {
