@@ -2,7 +2,7 @@
 
 import type { Socket } from "node:net";
 import { connect, type TLSSocket } from "node:tls";
-import { TLS_REFUSAL_REASONS, type TlsDecision, tlsDecision } from "./tls-refusal.js";
+import { keysDecision, TLS_REFUSAL_REASONS, type TlsDecision } from "./tls-refusal.js";
 import { MORE_KEYS, RUNTIME_FAULT, type SharedKey, type TransportKeys } from "./transport-keys.js";
 
 /** The key to offer, and whether another is left to try. */
@@ -63,8 +63,5 @@ function decisionOf(error: NodeJS.ErrnoException): TlsDecision {
   }
   // Node's codes for a certificate that it does not trust have no prefix.
   if (!/^(ERR_|E[A-Z]+$)/.test(code)) return NO_KEY;
-  const decision = tlsDecision(error);
-  if (decision.cause !== "by-other") return decision;
-  const reason = `it broke off the handshake (${code}): it may have no keys, or be ending; see its log`;
-  return { cause: "by-other", reason };
+  return keysDecision(error);
 }

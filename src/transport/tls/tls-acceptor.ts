@@ -5,6 +5,7 @@ import { Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import { TlsIdentity } from "./tls-identity.js";
 import {
+  keysDecision,
   TLS_REFUSAL_REASONS,
   type TlsDecision,
   type TlsFailure,
@@ -134,9 +135,10 @@ export class TlsAcceptor {
   }
 
   /** Without a key in common, OpenSSL looks for a certificate of ours, and reports that there is none. */
-  #keyDecision({ code = "" }: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
-    const isKeyFault = /NO_SUITABLE_SIGNATURE|NO_SHARED_CIPHER|BINDER/.test(code);
-    if (!isKeyFault || !(this.#options.tls instanceof TransportKeys)) return undefined;
+  #keyDecision(error: NodeJS.ErrnoException, socket: TLSSocket): TlsDecision | undefined {
+    if (!(this.#options.tls instanceof TransportKeys)) return undefined;
+    const isKeyFault = /NO_SUITABLE_SIGNATURE|NO_SHARED_CIPHER|BINDER/.test(error.code ?? "");
+    if (!isKeyFault) return keysDecision(error);
     const cause = this.#offers.has(socket) ? "wrong-key" : "no-key";
     return { cause, reason: TLS_REFUSAL_REASONS[cause] };
   }

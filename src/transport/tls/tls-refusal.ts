@@ -86,7 +86,7 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
 };
 
 const HINT =
-  "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there say why";
+  "it may not trust our certificate, not find its own name in ours, or have stopped waiting for this peer; its log and the metric gossip_tls_refused_total there say why";
 
 /** Classifies a handshake error. `refused` is the fault that Node found in the certificate. */
 export function tlsDecision(
@@ -101,6 +101,14 @@ export function tlsDecision(
     return { cause: "unsound", reason: `${TLS_REFUSAL_REASONS.unsound} (${code})` };
   }
   return { cause: "by-other", reason: `it broke off the handshake (${told(error)}): ${HINT}` };
+}
+
+/** The same for a peer with shared keys, which has no certificate to blame. */
+export function keysDecision(error: NodeJS.ErrnoException): TlsDecision {
+  const decision = tlsDecision(error);
+  if (decision.cause !== "by-other") return decision;
+  const reason = `it broke off the handshake (${told(error)}): it may have no keys, be ending, or have stopped waiting while this peer was blocked; see its log`;
+  return { cause: "by-other", reason };
 }
 
 /** The result for a connection that the other side closed right after the handshake. */

@@ -67,6 +67,17 @@ test("links are encrypted", async () => {
   expect(seen).not.toMatch(/first-member|127\.0\.0\.1|HTTP\/2/);
 });
 
+test("a handshake that its caller gives up is not blamed on a certificate", async () => {
+  const logger = new RecordingLogger();
+  const member = await startPeer({ keys: [NEW], logger });
+  const caller = connectTcp(portOf(member), "127.0.0.1").on("error", () => {});
+  onTestFinished(() => void caller.destroy());
+  // The start of a TLS record.
+  caller.end(Uint8Array.of(22, 3, 1, 1, 0, 1));
+  await eventually(() => expect(logger.messages.join()).toMatch(/broke off the handshake/));
+  expect(logger.messages.join()).not.toMatch(/certificate/);
+});
+
 describe("an outsider is refused in both directions, with the reason", () => {
   test.each([
     [
