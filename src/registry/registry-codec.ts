@@ -69,7 +69,7 @@ function writeRegistryFrame(writer: ByteWriter, frame: RegistryFrame): void {
   if ("hasMore" in frame) writer.flag(REGISTRY.hasMore, frame.hasMore);
   if ("asker" in frame) writer.text(REGISTRY.asker, frame.asker);
   if ("round" in frame) writer.number(REGISTRY.round, frame.round);
-  if ("isRelayed" in frame) writer.flag(REGISTRY.isRelayed, frame.isRelayed);
+  if ("isRelayed" in frame) writer.flag(REGISTRY.isRelayed, frame.isRelayed === true);
 }
 
 function writeChanges(writer: ByteWriter, changes: readonly Bundle[]): void {
@@ -117,13 +117,12 @@ function readRegistryFrame(
     return undefined;
   }
   if (type === "registry-fetch") return { type, head, offset };
-  if (type === "registry-confirm") {
-    return { type, head, round, isRelayed: fields.flag(REGISTRY.isRelayed) };
-  }
+  const isRelayed = fields.flag(REGISTRY.isRelayed);
+  if (type === "registry-confirm") return { type, head, round, isRelayed };
   const hasMore = fields.flag(REGISTRY.hasMore);
   if (type === "registry-ahead") return { type, head, round, changes, hasMore };
   const from = fields.safeInteger(REGISTRY.from);
-  return { type, head, from, offset, changes, hasMore };
+  return { type, head, from, offset, changes, hasMore, ...(isRelayed && { isRelayed }) };
 }
 
 function readHeads(fields: NativeFields): Head[] {

@@ -39,8 +39,8 @@ interface HeardRequest {
   readonly linkId: number;
   /** The links that have brought it. Undefined once it has been passed on, or if it need not be. */
   heardOn: Set<number> | undefined;
-  /** The overlay may be broken, so a retry also takes the spare links. */
-  readonly mayBeRetry: boolean;
+  /** The overlay may be broken, so a retry also takes the spare links, unless all members are linked. */
+  readonly takesSpares: boolean;
   isAcknowledged: boolean;
   acks: Head[];
 }
@@ -135,8 +135,9 @@ export class Confirmations {
     if (last !== undefined && generation < last.head.generation && !this.#isListed(frame.head))
       return;
     const heardOn = frame.isRelayed ? new Set([linkId]) : undefined;
-    const mayBeRetry = last?.head.seq === frame.head.seq;
-    const request = { frame, linkId, heardOn, mayBeRetry, isAcknowledged: false, acks: [] };
+    const isRetry = last?.head.seq === frame.head.seq;
+    const takesSpares = isRetry && context.direct.addresses === undefined;
+    const request = { frame, linkId, heardOn, takesSpares, isAcknowledged: false, acks: [] };
     setLatest(this.#heard, owner, request, context.maxMembers);
     this.#open.add(owner);
     this.#isDue = true;
@@ -241,10 +242,16 @@ export class Confirmations {
     });
   }
 
-  /** A new round voids the acknowledgements that are on their way, so a busy registry waits until none arrive. */
+  /**
+   * A new round voids the acknowledgements that are on their way, so a busy registry waits until none arrive. So does
+   * one that has asked each of many members itself.
+   */
   #retry(now: number): void {
-    const stalledAtMs = this.#progressAtMs + BUSY_RETRY_PAUSES * this.#parts.batching.pauseMs(now);
-    if (now >= stalledAtMs || !this.#parts.batching.isBusy(now)) this.#ask(true, now);
+    const { batching, context, links } = this.#parts;
+    const stalledAtMs = this.#progressAtMs + BUSY_RETRY_PAUSES * batching.pauseMs(now);
+    const mayWait =
+      batching.isBusy(now) || (context.direct.addresses !== undefined && links.reachesAll);
+    if (now >= stalledAtMs || !mayWait) this.#ask(true, now);
     else this.#retryAtMs = Math.min(stalledAtMs, now + RETRY_BACKOFF.baseMs);
   }
 
@@ -266,7 +273,7 @@ export class Confirmations {
     if (request?.heardOn === undefined) return;
     for (const link of links.used.values()) {
       const { linkId, address } = link;
-      if (!request.mayBeRetry && links.isSpare(link, now)) continue;
+      if (!request.takesSpares && links.isSpare(link, now)) continue;
       if (!request.heardOn.has(linkId) && address !== asker) context.send(linkId, request.frame);
     }
     request.heardOn = undefined;

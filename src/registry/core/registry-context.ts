@@ -2,6 +2,7 @@
 
 import type { RejectionReason } from "../../base/core/rejection.js";
 import type { CapableMembers } from "../../mesh/core/capable-members.js";
+import type { DirectMembers } from "./direct-members.js";
 import type { RegistryFrame } from "./registry-frames.js";
 
 /** The member list and the links, as the registry uses them. */
@@ -10,6 +11,7 @@ export interface RegistryContext {
   readonly blocked: ReadonlySet<string>;
   readonly maxMembers: number;
   readonly members: CapableMembers;
+  readonly direct: DirectMembers;
   generation(): number;
   /** The time of day, in milliseconds since 2024. */
   wallMs(now: number): number;

@@ -79,7 +79,7 @@ export class RegistryCopies {
     const fetch = link.fetches.get(owner);
     if (fetch !== undefined && page.from <= fetch.seq) this.#onPage(link, fetch, page, now);
     else if (page.offset === 0 && !page.hasMore)
-      this.#apply(link, { ...page, changes: unbundled(page.changes) }, now);
+      this.#apply({ ...page, changes: unbundled(page.changes) }, this.#needsRelay(link, page), now);
   }
 
   onLinksChanged(): void {
@@ -176,10 +176,20 @@ export class RegistryCopies {
     }
     this.#endFetch(link, head.owner);
     if (isTooLarge) this.#refuse(head.owner, now);
-    else this.#apply(link, received, now);
+    else this.#apply(received, this.#needsRelay(link, page), now);
   }
 
-  #apply(source: RegistryLink, { head, from, changes: given }: Delta, now: number): void {
+  /** Whether some member may hear of these changes only from us. */
+  #needsRelay(source: RegistryLink, { head, isRelayed = false }: ChangesFrame): boolean {
+    const { context, links } = this.#parts;
+    // In a small cluster, the owner's own frames are then on their way.
+    if (source.address !== head.owner)
+      return context.direct.addresses === undefined || !links.reaches([head.owner]);
+    // An older release does not say it, so our own links have to tell.
+    return source.takesBundles ? isRelayed : !links.reachesAll;
+  }
+
+  #apply({ head, from, changes: given }: Delta, needsRelay: boolean, now: number): void {
     const { copies, links, onChanged } = this.#parts;
     const { owner } = head;
     const copy = copies.get(owner) ?? new OwnerEntries(owner, head.generation);
@@ -194,7 +204,7 @@ export class RegistryCopies {
     // A neighbour may be between `from` and our head, so the log needs all changes, not only those made.
     copy.advance(head.seq, from === 0 || changes.length === 0 ? undefined : changes);
     copies.set(owner, copy);
-    links.announce(owner, source.address !== owner || !links.reachesAll, now);
+    links.announce(owner, needsRelay, now);
     onChanged(owner, made, now);
   }
 

@@ -35,6 +35,8 @@ export interface ChangesFrame {
   readonly offset: number;
   readonly changes: readonly Bundle[];
   readonly hasMore: boolean;
+  /** The owner has no link to some member, so receivers announce the changes at once. */
+  readonly isRelayed?: boolean;
 }
 
 /** Asks every member to acknowledge once its copy of the asker's entries has reached `head`. */

@@ -18,7 +18,7 @@ import {
 } from "./registry-frames.js";
 
 /** Announcements that only repair a loss wait for this many of the pauses between batches. */
-const LAZY_PAUSES = 10;
+const LAZY_PAUSES = { toNeighbours: 10, toAll: 50 };
 
 /** Our fetch of one owner's entries. */
 export interface Fetch {
@@ -57,6 +57,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   readonly #batching: Batching;
   /** Owners with a change that the neighbours may hear of only from us. */
   readonly #urgent = new Set<string>();
+  /** The addresses of the links in use, once they are asked for. */
+  #linked: Set<string> | undefined;
   #urgentAtMs = Number.POSITIVE_INFINITY;
   #lazyAtMs = Number.POSITIVE_INFINITY;
 
@@ -66,7 +68,13 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     batching: Batching,
     onChange: () => void,
   ) {
-    super(context, { open: (link, now) => this.#open(link, now), onChange });
+    super(context, {
+      open: (link, now) => this.#open(link, now),
+      onChange: () => {
+        this.#linked = undefined;
+        onChange();
+      },
+    });
     this.#context = context;
     this.#copies = copies;
     this.#batching = batching;
@@ -75,14 +83,17 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   /** Whether there is a link in use to every member. */
   get reachesAll(): boolean {
     const members = this.#context.members.generations;
-    if (members.size > this.used.size) return false;
-    const linked = new Set(Array.from(this.used.values(), ({ address }) => address));
-    return [...members.keys()].every((address) => linked.has(address));
+    return members.size <= this.used.size && this.reaches(members.keys());
   }
 
-  /** A link to a former neighbour that another feature keeps open. The overlay reaches all members without it. */
+  /** A link to a member that is no neighbour. The overlay reaches all members without it. */
   isSpare({ address, usedSinceMs }: RegistryLink, now: number): boolean {
-    return now - usedSinceMs > IDLE_LINK_MS && !this.#context.members.neighbours.has(address);
+    const { members, direct } = this.#context;
+    if (members.neighbours.has(address)) return false;
+    return (
+      now - usedSinceMs > IDLE_LINK_MS ||
+      (direct.addresses !== undefined && this.reaches(members.neighbours))
+    );
   }
 
   /** Whether our batches also go to a member that is no neighbour, as they do after a join. */
@@ -96,7 +107,7 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   /** Sends our own changes unasked if they fit one page. Otherwise readers fetch them. */
   push(delta: Delta): void {
     const plainPage = pageOf(delta, 0);
-    const bundledPage = pageOf(inBundles(delta), 0);
+    const bundledPage = { ...pageOf(inBundles(delta), 0), isRelayed: !this.reachesAll };
     for (const link of this.used.values()) {
       const page = link.takesBundles ? bundledPage : plainPage;
       if (page.hasMore || !this.#context.hasRoom(link.linkId)) this.#sendHeads(link, [delta.head]);
@@ -106,7 +117,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
 
   announce(owner: string, isUrgent: boolean, now: number): void {
     for (const { unannounced } of this.used.values()) unannounced.add(owner);
-    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + LAZY_PAUSES * this.#batching.pauseMs(now));
+    const pauses = this.#context.direct.addresses ? LAZY_PAUSES.toAll : LAZY_PAUSES.toNeighbours;
+    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + pauses * this.#batching.pauseMs(now));
     if (!isUrgent) return;
     this.#urgent.add(owner);
     this.#urgentAtMs = Math.min(this.#urgentAtMs, now);
@@ -146,12 +158,20 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   update(now: number): void {
-    this.follow(this.#context.members.neighbours, now);
+    const { direct, members } = this.#context;
+    this.follow(direct.addresses ?? members.neighbours, now);
     this.sendPages(now);
+  }
+
+  reaches(addresses: Iterable<string>): boolean {
+    this.#linked ??= new Set(Array.from(this.used.values(), ({ address }) => address));
+    for (const address of addresses) if (!this.#linked.has(address)) return false;
+    return true;
   }
 
   #open(ready: ReadyLink, now: number): RegistryLink {
     const link = new RegistryLink(ready);
+    this.#linked = undefined;
     link.usedSinceMs = now;
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     this.#sendHeads(link, heads);
@@ -165,7 +185,7 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     transfer.offset += page.changes.length;
     if (page.hasMore) link.window.proceed(() => this.#sendPage(link, owner));
     else link.transfers.delete(owner);
-    this.#context.send(link.linkId, page);
+    this.#context.send(link.linkId, { ...page, isRelayed: !this.reachesAll });
     return PAGE_BYTES;
   }
 

@@ -16,6 +16,7 @@ import type {
 } from "../../mesh/core/service.js";
 import { Batching } from "./batching.js";
 import { Confirmations, type OnConfirmed, type Waiter } from "./confirmations.js";
+import { DirectMembers } from "./direct-members.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
 import { RecentSubscriptions } from "./recent-subscriptions.js";
 import type { RegistryContext } from "./registry-context.js";
@@ -89,6 +90,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       ...membership,
       maxMembers: mesh.limits.maxMembers,
       members: new CapableMembers(mesh, this.capability),
+      direct: new DirectMembers(mesh),
     };
     this.#context = context;
     this.#own = new OwnerEntries(context.address, 0);
@@ -275,6 +277,7 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
     }
     if (!hasChanged) return;
     this.#confirmations.recheck();
+    this.#context.direct.onMembersChanged(now);
     this.#recent.onMembersChanged(now);
     this.#copies.onMembersChanged(now);
   }

@@ -104,8 +104,8 @@ describe("golden hashes", { timeout: 120_000 }, () => {
       [
         "4985a831d8a61689 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
         "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
-        "4b62ea8873f04a6c after 11126 steps, suspicion: a partition under loss, between zones, with encryption",
-        "3b469268b409145f after 14819 steps, suspicion: troubled processes among originals",
+        "c8bc978913815537 after 10886 steps, suspicion: a partition under loss, between zones, with encryption",
+        "c1603c8dc5dbde66 after 14476 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "166f31d2a34af9c5 after 13239 steps, suspicion: seed 1",
+        "0e57f414329d7729 after 13238 steps, suspicion: seed 1",
         "180134bff99cdbcb after 3945 steps, suspicion: seed 2",
         "e923758589efc26b after 10693 steps, suspicion: seed 3",
-        "3da19d9c43eba7f8 after 127640 steps, suspicion: seed 17",
-        "69e6149d2cfc941f after 34712 steps, suspicion: seed 119",
+        "e55ead8054ef91af after 144428 steps, suspicion: seed 17",
+        "0618074a3c8b0ab8 after 35414 steps, suspicion: seed 119",
         "17a69dad5d29fc13 after 13598 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",

@@ -1,0 +1,26 @@
+// The registry of a cluster that is larger than a full mesh, but small enough for a link to each member.
+
+import { Simulator } from "gossip/simulator";
+import { expect, test } from "vitest";
+
+test("a change takes one frame for each of 20 members, and still reaches one that is cut off at once", async () => {
+  const sim = new Simulator({ seed: 1, peers: 20 });
+  const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
+  const frames = () =>
+    sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
+  const write = async (key) => {
+    const before = frames();
+    registries[0].set("t", key, Uint8Array.of(1));
+    await sim.runForAsync(50);
+    const readers = registries.filter(({ core }) => core.ownersOf("t", key).size > 0).length;
+    return { readers, frames: frames() - before };
+  };
+  await write("first");
+  await sim.runForAsync(15_000);
+  expect(await write("direct")).toEqual({ readers: 20, frames: 19 });
+
+  sim.partition([sim.peer(0)], [sim.peer(7)]);
+  await write("lost on the link");
+  await sim.runForAsync(15_000);
+  expect(await write("relayed")).toMatchObject({ readers: 20 });
+});
