@@ -29,7 +29,7 @@ export class SilentLinks implements Module {
 
   readonly facts: FactHandlers = {
     heard: ({ link, frame }, now) => {
-      this.onHeard(link);
+      this.#silences.delete(link);
       if (frame.type !== "messages" || frame.data.length < FRAME_BYTES / 2) return;
       link.bulkAtMs = now;
       // On a narrow line the sender's own probe waits behind its messages, so it must hear from us meanwhile.
@@ -44,10 +44,6 @@ export class SilentLinks implements Module {
 
   constructor(context: SilentLinksContext) {
     this.#context = context;
-  }
-
-  onHeard(link: LinkState): void {
-    this.#silences.delete(link);
   }
 
   /** Expects to hear from a link. Returns true if that needs an earlier timeout. */

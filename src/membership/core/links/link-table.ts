@@ -42,8 +42,6 @@ export interface LinkState {
   heardAtMs: number;
   /** When it last received a large piece of the message stream. */
   bulkAtMs: number;
-  /** When the modules were last told of one. */
-  handledAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
   /** When a new link to the same process became ready while this one brought no answer. */
@@ -243,7 +241,6 @@ export class LinkTable {
       usedAtMs: now,
       heardAtMs: now,
       bulkAtMs: Number.NEGATIVE_INFINITY,
-      handledAtMs: now,
       missed: 0,
       bypassedAtMs: Number.NEGATIVE_INFINITY,
       linksToldAtMs: Number.NEGATIVE_INFINITY,
