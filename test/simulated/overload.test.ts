@@ -111,6 +111,22 @@ test.each([
   sim.expectAgreement({ withinMs });
 });
 
+test("distant members do not prolong the congestion after a pause, and a later split heals", () => {
+  const zoneOf = (index: number): string => (index % 4 < 2 ? "near" : "far");
+  const network = { zoneLatency: { "far near": { oneWayMs: 280, jitterMs: 1 } } };
+  const sim = settled(8, { zoneOf, network });
+  const far = sim.peers.filter(({ index }) => zoneOf(index) === "far");
+  for (const peer of far) sim.pause(peer);
+  sim.runFor(5_000);
+  for (const peer of far) sim.resume(peer);
+  sim.runFor(45_000);
+  expect(sim.peers.some(seesCongestion)).toBe(false);
+  sim.partition(sim.peers.slice(0, 4), sim.peers.slice(4));
+  sim.runFor(30_000);
+  sim.heal();
+  sim.expectAgreement({ withinMs: 60_000 });
+});
+
 test("a vanished zone is removed without the long wait for members that still answer", () => {
   const sim = settled(21);
   for (const peer of sim.peers.slice(-7)) sim.killHost(peer);

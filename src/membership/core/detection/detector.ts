@@ -116,6 +116,7 @@ export class Detector implements Module {
         probe,
         probePort: (address) =>
           context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
+        patienceMs: () => context.control.congestion.patienceMs,
         onResult: (...found) => this.#onResult(...found),
       },
       timing.probeTimeoutMs,

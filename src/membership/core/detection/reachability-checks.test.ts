@@ -21,6 +21,7 @@ beforeEach(() => {
     {
       probe: (address) => void done.push(`probe ${address}`),
       probePort: (address) => void done.push(`probePort ${address}`),
+      patienceMs: () => 0,
       onResult: (address, result, askers) => {
         done.push(`${result} ${address}`);
         told.push(askers);
@@ -61,8 +62,12 @@ test("a member that refuses every link is probed again at most twice", () => {
   expect(doneNow()).toEqual([`silent ${BOB}`]);
 });
 
-test("a check outlasts a long probe timeout", () => {
-  const patient = new ReachabilityChecks({ probe() {}, probePort() {}, onResult() {} }, 10_000);
+test.each([
+  ["a long probe timeout", 10_000, 0],
+  ["a probe in congestion", 500, 20_000],
+])("a check outlasts %s", (_, probeTimeoutMs, patienceMs) => {
+  const context = { probe() {}, probePort() {}, patienceMs: () => patienceMs, onResult() {} };
+  const patient = new ReachabilityChecks(context, probeTimeoutMs);
   patient.begin(BOB, undefined, NOW);
   expect(patient.nextAtMs()).toBe(NOW + 20_000);
 });

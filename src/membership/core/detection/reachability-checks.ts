@@ -35,6 +35,8 @@ export interface CheckContext {
   /** Sends a probe, opening a link if there is none. */
   probe(address: string, now: number): void;
   probePort(address: string, now: number): void;
+  /** A probe's timeout in congestion. A check that ended sooner would find every slow member silent. */
+  patienceMs(): number;
   onResult(
     address: string,
     result: ProbeResult,
@@ -163,7 +165,7 @@ export class ReachabilityChecks {
       refusals: 0,
       relinks: 0,
       portProbeAtMs: undefined,
-      endAtMs: now + this.#timeoutMs,
+      endAtMs: now + Math.max(this.#timeoutMs, this.#context.patienceMs()),
     };
     this.#checks.set(address, check);
     return check;

@@ -24,6 +24,7 @@ export interface ReconnectsContext
 export class Reconnects implements Module {
   readonly #context: ReconnectsContext;
   #atMs: number;
+  #soughtAtMs = Number.NEGATIVE_INFINITY;
 
   readonly facts: FactHandlers = {
     "dial-ended": ({ address, purpose }, now) => {
@@ -60,8 +61,9 @@ export class Reconnects implements Module {
     const { table, wallClock, dials, random, timing, health } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
-    // Members that were only slow return by themselves.
-    if (this.#context.control.congestion.isSeen) return;
+    // Members that were only slow return by themselves, but a split must heal even if a congestion lasts.
+    if (now - this.#soughtAtMs < this.#context.control.congestion.patienceMs) return;
+    this.#soughtAtMs = now;
     const failed = table.failed();
     // A few peers dial each failed member, however many could. An overloaded peer leaves it to the others.
     const share = (RECONNECTING * failed.length) / table.liveCount / health.factor;

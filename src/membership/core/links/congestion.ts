@@ -23,6 +23,8 @@ export class Congestion {
   readonly #overdue = new Set<LinkState>();
   /** The latest answer of each slow member, oldest first. */
   readonly #slow = new Map<string, { atMs: number; readonly tookMs: number }>();
+  /** Short delays expire with the latest long one, or distant members would prolong a congestion for ever. */
+  #longDelayAtMs = Number.NEGATIVE_INFINITY;
   /** After a stall, our own machine may be the overloaded one, until an ack comes promptly. */
   #waryUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -70,7 +72,7 @@ export class Congestion {
   dialAtMs(address: string, now: number): number {
     const { table, links, timing } = this.#context;
     const againAtMs = now + timing.probeTimeoutMs;
-    if (this.#opening.size > 0 && this.isSparing(now)) return againAtMs;
+    if (this.isSparing(now) && this.#awaitsHello(now)) return againAtMs;
     const dials = links.allTo(address).filter((link) => this.#opening.has(link));
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
     // Detection needs the first dial to a listed member.
@@ -79,6 +81,12 @@ export class Congestion {
     if (latest === undefined) return now;
     const pauseMs = backoffMs(this.#overdue.size, OVERDUE_BACKOFF);
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
+  }
+
+  /** A dial that outlasts our patience probably leads to a paused member, and must not hold up the others. */
+  #awaitsHello(now: number): boolean {
+    const withinMs = this.isSeen ? this.patienceMs : LATE_ACK_MS;
+    return [...this.#opening].some(({ openedAtMs }) => now - openedAtMs < withinMs);
   }
 
   onDial(link: LinkState): void {
@@ -103,12 +111,14 @@ export class Congestion {
       // One by one: if all peers resumed their dials at once, the overload would return.
       this.#slow.delete(address);
     } else if (this.isSeen || tookMs >= timing.linkTimeoutMs) {
-      setLatest(this.#slow, address, { atMs: now, tookMs }, limits.maxLinks);
+      if (tookMs >= timing.linkTimeoutMs) this.#longDelayAtMs = now;
+      setLatest(this.#slow, address, { atMs: this.#longDelayAtMs, tookMs }, limits.maxLinks);
     }
   }
 
   /** A peer that stalls hears of nothing meanwhile. */
   onStall(durationMs: number, now: number): void {
+    this.#longDelayAtMs += durationMs;
     for (const answer of this.#slow.values()) answer.atMs += durationMs;
     if (durationMs > this.#context.timing.probeTimeoutMs) this.#waryUntilMs = now + LATE_ACK_MS;
   }
