@@ -13,6 +13,9 @@ import type { ModuleContext } from "./module.js";
 /** One slow member says nothing about the others. */
 const SLOW_MEMBERS = 2;
 const PATIENCE_FACTOR = 3;
+/** The limit on open dials after a short delay, and its duration. Without it, dials pile up before a congestion shows. */
+const STRAINED_DIALS = 4;
+const STRAINED_MS = 10_000;
 
 /** What one peer sees of congestion, and the dials that it may make. */
 export class Congestion {
@@ -23,6 +26,8 @@ export class Congestion {
   readonly #overdue = new Set<LinkState>();
   /** The latest answer of each slow member, oldest first. */
   readonly #slow = new Map<string, { atMs: number; readonly tookMs: number }>();
+  /** When an answer last came late, but within a link timeout. */
+  #shortDelayAtMs = Number.NEGATIVE_INFINITY;
   /** Short delays expire with the latest long one, or distant members would prolong a congestion for ever. */
   #longDelayAtMs = Number.NEGATIVE_INFINITY;
   /** After a stall, our own machine may be the overloaded one, until an ack comes promptly. */
@@ -72,7 +77,11 @@ export class Congestion {
   dialAtMs(address: string, now: number): number {
     const { table, links, timing } = this.#context;
     const againAtMs = now + timing.probeTimeoutMs;
-    if (this.isSparing(now) && this.#awaitsHello(now)) return againAtMs;
+    // A dial that outlasts our patience probably leads to a paused member, and must not hold up the others.
+    const sinceMs = now - (this.isSeen ? this.patienceMs : LATE_ACK_MS);
+    if (this.isSparing(now) && this.#dialsSince(sinceMs) > 0) return againAtMs;
+    const isStrained = now - this.#shortDelayAtMs < STRAINED_MS;
+    if (isStrained && this.#dialsSince(sinceMs) >= STRAINED_DIALS) return againAtMs;
     const dials = links.allTo(address).filter((link) => this.#opening.has(link));
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
     // Detection needs the first dial to a listed member.
@@ -83,10 +92,8 @@ export class Congestion {
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
   }
 
-  /** A dial that outlasts our patience probably leads to a paused member, and must not hold up the others. */
-  #awaitsHello(now: number): boolean {
-    const withinMs = this.isSeen ? this.patienceMs : LATE_ACK_MS;
-    return [...this.#opening].some(({ openedAtMs }) => now - openedAtMs < withinMs);
+  #dialsSince(sinceMs: number): number {
+    return [...this.#opening].filter(({ openedAtMs }) => openedAtMs > sinceMs).length;
   }
 
   onDial(link: LinkState): void {
@@ -110,10 +117,13 @@ export class Congestion {
       this.#waryUntilMs = Number.NEGATIVE_INFINITY;
       // One by one: if all peers resumed their dials at once, the overload would return.
       this.#slow.delete(address);
-    } else if (this.isSeen || tookMs >= timing.linkTimeoutMs) {
-      if (tookMs >= timing.linkTimeoutMs) this.#longDelayAtMs = now;
-      setLatest(this.#slow, address, { atMs: this.#longDelayAtMs, tookMs }, limits.maxLinks);
+      return;
     }
+    const isLong = tookMs >= timing.linkTimeoutMs;
+    if (isLong) this.#longDelayAtMs = now;
+    else this.#shortDelayAtMs = now;
+    if (!isLong && !this.isSeen) return;
+    setLatest(this.#slow, address, { atMs: this.#longDelayAtMs, tookMs }, limits.maxLinks);
   }
 
   /** A peer that stalls hears of nothing meanwhile. */

@@ -116,7 +116,9 @@ export class Refutation implements Module {
   #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
-    return claimKind !== "passed" && !this.#rejoinBackoff.hasFailedLately(now);
+    // A stall explains the declaration, and a round of probes may wait behind the same load.
+    const hasStalled = now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
+    return (claimKind !== "passed" || hasStalled) && !this.#rejoinBackoff.hasFailedLately(now);
   }
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
