@@ -1,6 +1,7 @@
 // What happens to a cluster while the checkers watch. A sound core passes each scenario.
 
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
+import { playEpilogue } from "../../../src/simulator/faults/epilogue.js";
 import { runRandom } from "../../../src/simulator/random-run.js";
 import { drawShape } from "../../../src/simulator/run-shape.js";
 import { StoreApplications } from "../../../src/simulator/workloads/store-applications.js";
@@ -175,6 +176,16 @@ const NATIVE = {
       stall(sim, 4_000);
       checkers.checkRecovery();
     }
+  }),
+  /** These draws end the epilogue with a second pause of the first peer. */
+  secondPause: scenario((sim) => {
+    playEpilogue({ sim, pingPeriodMs: PING_PERIOD_MS }, () => 0.1);
+    sim.resume(sim.peer(0));
+  }),
+  overload: scenario((sim, checkers) => {
+    stall(sim, 5_000);
+    checkers.expectOverloadEnds();
+    sim.runFor(61_000);
   }),
   /** One peer reaches only one other. */
   islet: scenario(

@@ -17,6 +17,7 @@ import * as detector from "../../../src/membership/core/detection/detector.js";
 import { ReachabilityChecks } from "../../../src/membership/core/detection/reachability-checks.js";
 import * as suspicion from "../../../src/membership/core/detection/suspicion-timeout.js";
 import * as dials from "../../../src/membership/core/discovery/dial-queue.js";
+import { Congestion } from "../../../src/membership/core/links/congestion.js";
 import * as hello from "../../../src/membership/core/links/hello-validation.js";
 import { LinkTable } from "../../../src/membership/core/links/link-table.js";
 import { Node } from "../../../src/membership/core/node.js";
@@ -314,6 +315,11 @@ catches("leave-is-a-leave", "records a failure", "leave", () =>
 );
 catches("promised-times", "sends no rumors", "writes", stub(RumorQueue, "add"));
 catches("promised-times", "ignores link breaks", "crash", stub(ReachabilityChecks, "onLinkBroken"));
+catches("promised-times", "takes a pause for lasting congestion", "secondPause", () =>
+  patch(Congestion, "onAnswer", (sound, [address, tookMs, now], congestion) => {
+    if (!congestion.isSlow(address)) sound(address, tookMs, now);
+  }),
+);
 catches("declared-by-most", "needs only one watcher", "crashFarFromMost", () =>
   patch(suspicion, "confirmationsNeeded", () => 1),
 );
@@ -396,6 +402,7 @@ catches("recovery", "backs off after a stall", "repeatedStalls", () => {
     backoff.confirm(now);
   });
 });
+catches("recovery", "never refutes", "overload", stub(refutation.Refutation, "onClaim"));
 catches("clock", "follows the clock that is furthest ahead", "clockAhead", () =>
   patch(WallClock, "confirm", (_, [offsetsMs], clock) => {
     const furthestMs = Math.max(...offsetsMs);
