@@ -119,7 +119,7 @@ test("a service that times out alone wakes no other, unless that is due too", ()
 });
 
 test("after the first step of all services in a turn, the others share one, unless something is to be done", async () => {
-  const environment = { ...ENVIRONMENT, defer: queueMicrotask };
+  const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);
   const service = { update: vi.fn() };
   mesh.add(service);

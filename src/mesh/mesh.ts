@@ -18,6 +18,9 @@ import type { FrameCodec, MessageLimits } from "./message-codec.js";
 import { MessageCodec } from "./message-codec.js";
 import { TUNNEL_CODEC } from "./tunnel-codec.js";
 
+/** The end of a turn is never reported if a test has faked the timers meanwhile. */
+const LONGEST_TURN_MS = 200;
+
 /** What membership provides to the mesh. */
 export interface MeshBase {
   readonly links: MessageLinks;
@@ -47,7 +50,7 @@ export class Mesh implements MessageSide {
   /** A service was called during the current step, so another step must follow. */
   #isStepDue = false;
   /** Set from a step of all services until the end of its turn of the event loop. */
-  #turn: { hasWaitingStep: boolean } | undefined;
+  #turn: { readonly endsByMs: number; hasWaitingStep: boolean } | undefined;
   #isStopped = false;
 
   constructor(base: MeshBase, environment: Environment, limits: Limits) {
@@ -250,21 +253,23 @@ export class Mesh implements MessageSide {
   readonly #drainNow = (): void => {
     const { concernsAll, effectCount } = this.#core;
     this.#isDrainDue = false;
-    if (concernsAll && this.#turn === undefined) this.#beginTurn();
-    else if (concernsAll && effectCount === 0 && this.#turn !== undefined) {
+    if (!concernsAll) return this.#settle();
+    const now = this.#environment.now();
+    if (this.#turn === undefined || now >= this.#turn.endsByMs) this.#beginTurn(now);
+    else if (effectCount === 0) {
       this.#turn.hasWaitingStep = true;
       return;
     }
     this.#settle();
   };
 
-  #beginTurn(): void {
+  #beginTurn(now: number): void {
     const { nextTurn, defer } = this.#environment;
     if (nextTurn === undefined || defer === undefined) return;
-    const turn = { hasWaitingStep: false };
+    const turn = { endsByMs: now + LONGEST_TURN_MS, hasWaitingStep: false };
     this.#turn = turn;
     void nextTurn().then(() => {
-      this.#turn = undefined;
+      if (this.#turn === turn) this.#turn = undefined;
       if (turn.hasWaitingStep) defer(() => this.#settle());
     });
   }

@@ -18,6 +18,10 @@ test("a change takes one frame for each of 20 members, and still reaches one tha
   await write("first");
   await sim.runForAsync(15_000);
   expect(await write("direct")).toEqual({ readers: 20, frames: 19 });
+  const before = frames();
+  await sim.runForAsync(5_000);
+  // Announcements repair a loss, and go only to neighbours.
+  expect(frames() - before).toBeLessThanOrEqual(20 * 8);
 
   sim.partition([sim.peer(0)], [sim.peer(7)]);
   await write("lost on the link");

@@ -18,7 +18,7 @@ import {
 } from "./registry-frames.js";
 
 /** Announcements that only repair a loss wait for this many of the pauses between batches. */
-const LAZY_PAUSES = { toNeighbours: 10, toAll: 50 };
+const LAZY_PAUSES = 10;
 
 /** Our fetch of one owner's entries. */
 export interface Fetch {
@@ -38,6 +38,10 @@ export class RegistryLink extends ReplicaLink<Fetch> {
   readonly unannounced = new Set<string>();
   readonly takesBundles: boolean;
   usedSinceMs = 0;
+  /** It has been one of the links to all members of a small cluster. */
+  wasDirect = false;
+  /** It was spare, and went without an announcement. */
+  isBehind = false;
 
   constructor(link: ReadyLink) {
     super(link);
@@ -116,9 +120,14 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   announce(owner: string, isUrgent: boolean, now: number): void {
-    for (const { unannounced } of this.used.values()) unannounced.add(owner);
-    const pauses = this.#context.direct.addresses ? LAZY_PAUSES.toAll : LAZY_PAUSES.toNeighbours;
-    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + pauses * this.#batching.pauseMs(now));
+    // In a small cluster, only a change that needs relaying is worth a frame on every link.
+    const isForAll =
+      !this.#copies.has(owner) || (isUrgent && this.#context.direct.addresses !== undefined);
+    for (const link of this.used.values()) {
+      if (!isForAll && link.wasDirect && this.isSpare(link, now)) link.isBehind = true;
+      else link.unannounced.add(owner);
+    }
+    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + LAZY_PAUSES * this.#batching.pauseMs(now));
     if (!isUrgent) return;
     this.#urgent.add(owner);
     this.#urgentAtMs = Math.min(this.#urgentAtMs, now);
@@ -160,6 +169,11 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   update(now: number): void {
     const { direct, members } = this.#context;
     this.follow(direct.addresses ?? members.neighbours, now);
+    const { neighbours } = members;
+    for (const link of this.used.values()) {
+      link.wasDirect ||= direct.addresses !== undefined;
+      if (link.isBehind && neighbours.has(link.address)) this.#sendAllHeads(link);
+    }
     this.sendPages(now);
   }
 
@@ -173,9 +187,14 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     const link = new RegistryLink(ready);
     this.#linked = undefined;
     link.usedSinceMs = now;
-    const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
-    this.#sendHeads(link, heads);
+    this.#sendAllHeads(link);
     return link;
+  }
+
+  #sendAllHeads(link: RegistryLink): void {
+    const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
+    link.isBehind = false;
+    this.#sendHeads(link, heads);
   }
 
   #sendPage(link: RegistryLink, owner: string): number {

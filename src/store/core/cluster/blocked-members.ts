@@ -105,7 +105,10 @@ export class BlockedMembers {
     if (now < this.nextAtMs) return;
     const { awaitedSince, mesh } = this.#context;
     this.nextAtMs = Infinity;
-    for (const watch of this.#watches.values()) watch.ticks += 1;
+    for (const [address, watch] of this.#watches) {
+      watch.ticks += 1;
+      this.patience.onWaiting(address, watch.ticks, now);
+    }
     const missed = [...this.#watches].filter(
       ([address, { ticks }]) => ticks >= TICKS.untilDoubt && !mesh.blocked.has(address),
     );

@@ -10,5 +10,5 @@ test.each([
   for (let count = 1; count <= 20; count += 1)
     patience.onAnswered(`member ${count % members}`, 5, count * everyMs);
   expect(patience.factorAt(20 * everyMs)).toBe(factor);
-  expect(patience.factorAt(20 * everyMs + 15_000)).toBe(1);
+  expect(patience.factorAt(20 * everyMs + 1_000)).toBe(1);
 });

@@ -84,6 +84,7 @@ export class Silence {
     for (const address of awaited) {
       const ticks = (this.#ticks.get(address) ?? 0) + 1;
       this.#ticks.set(address, ticks);
+      this.#patience.onWaiting(address, ticks, now);
       if (ticks === TICKS_UNTIL_WATCHED) this.#links.want(address, now);
       if (ticks === TICKS_UNTIL_SILENT) this.#onChange(address);
     }
