@@ -12,7 +12,7 @@ import type { AnyService, MeshEffect } from "./core/mesh-core.js";
 import { MeshCore } from "./core/mesh-core.js";
 import { Paths } from "./core/paths.js";
 import type { Message, Service, ServiceContext } from "./core/service.js";
-import { Tunnel } from "./core/tunnel.js";
+import type { Tunnel } from "./core/tunnel.js";
 import { LinkStreams, type StreamLinks } from "./link-streams.js";
 import type { FrameCodec, MessageLimits } from "./message-codec.js";
 import { MessageCodec } from "./message-codec.js";

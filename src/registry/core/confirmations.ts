@@ -75,6 +75,7 @@ export class Confirmations {
   #retryAtMs = Number.POSITIVE_INFINITY;
   /** When we last asked, or got an acknowledgement that was missing. */
   #progressAtMs = 0;
+  #askedAtMs = 0;
   /** The generation in which each member last acknowledged any request. */
   readonly #acknowledged = new Map<string, number>();
   #queuedAtMs = 0;
@@ -249,15 +250,24 @@ export class Confirmations {
   #retry(now: number): void {
     const { batching, context, links } = this.#parts;
     const stalledAtMs = this.#progressAtMs + BUSY_RETRY_PAUSES * batching.pauseMs(now);
-    const mayWait =
-      batching.isBusy(now) || (context.direct.addresses !== undefined && links.reachesAll);
-    if (now >= stalledAtMs || !mayWait) this.#ask(true, now);
+    const isDirect = context.direct.addresses !== undefined && links.reachesAll;
+    if (isDirect && this.#awaitsNewLink) this.#ask(false, now);
+    else if (now >= stalledAtMs || !(isDirect || batching.isBusy(now))) this.#ask(true, now);
     else this.#retryAtMs = Math.min(stalledAtMs, now + RETRY_BACKOFF.baseMs);
+  }
+
+  /** Whether an awaited member may have missed the request, because its link is younger. */
+  get #awaitsNewLink(): boolean {
+    const { awaited } = this;
+    return [...this.#parts.links.used.values()].some(
+      ({ address, usedSinceMs }) => usedSinceMs > this.#askedAtMs && awaited.includes(address),
+    );
   }
 
   #ask(isRelayed: boolean, now: number): void {
     const { context, links } = this.#parts;
     this.#round += 1;
+    this.#askedAtMs = now;
     this.#progressAtMs = now;
     const head = { owner: context.address, generation: context.generation(), seq: this.#seq };
     for (const linkId of links.used.keys()) {

@@ -3,7 +3,7 @@
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
 import type { Timers } from "../model/timers.js";
-import { Patience } from "./patience.js";
+import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
 /** From then on the mesh watches the link, and looks for another way. */

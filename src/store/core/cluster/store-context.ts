@@ -8,7 +8,7 @@ import type { GuardedStore, MemoryGuard } from "../memory/memory-guard.js";
 import type { Timers } from "../model/timers.js";
 import type { Channel } from "./channel.js";
 import type { MissingHolders } from "./missing-holders.js";
-import { Patience } from "./patience.js";
+import type { Patience } from "./patience.js";
 import type { Silence } from "./silence.js";
 import type { StampClock } from "./stamp-clock.js";
 import type { StoreDirectory } from "./store-directory.js";
