@@ -193,6 +193,8 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
     const { maxFramesPerSecond } = this.#options.limits;
     const rate = new RateLimit(maxFramesPerSecond, this.now());
     const messageRate = new RateLimit(MESSAGE_FRAMES_FACTOR * maxFramesPerSecond, this.now());
+    const rateOf = (frame: Frame | undefined): RateLimit =>
+      frame?.type === "messages" ? messageRate : rate;
     const rejections = new RejectionCounter();
     const caller = this.links.get(linkId)?.caller ?? "";
     const inflation = this.#options.accounts.inflationOf(caller, () => this.now());
@@ -202,8 +204,7 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
         if (this.isStopped || held === undefined) return;
         const frame = this.#options.codec.decode(bytes, rejections, inflation);
         const now = this.now();
-        const limit = frame?.type === "messages" ? messageRate : rate;
-        if (!limit.take(now)) return this.#onTooFast(linkId, held.partner);
+        if (!rateOf(frame).take(now)) return this.#onTooFast(linkId, held.partner);
         for (const rejection of rejections.take()) this.onRejected(rejection, held.partner);
         if (frame === undefined) return;
         if (frame.type === "hello") {
