@@ -12,7 +12,7 @@ import type { ModuleContext } from "./module.js";
 
 /** One slow member says nothing about the others. */
 const SLOW_MEMBERS = 2;
-const PATIENCE_FACTOR = 3;
+const PATIENCE_FACTOR = 6;
 /** The limit on open dials after a short delay, and its duration. Without it, dials pile up before a congestion shows. */
 const STRAINED_DIALS = 4;
 const STRAINED_MS = 10_000;

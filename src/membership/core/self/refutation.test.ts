@@ -26,6 +26,7 @@ class Subject {
     table: this.table,
     history: new History(() => {}),
     counters: new NodeCounters(),
+    health: { score: 0 },
     timing: { probeTimeoutMs: 500 },
     peerStatistics: {
       of: (address) => ({ roundTripMs: WATCHERS.includes(address) ? 1 : undefined }),

@@ -2,6 +2,7 @@
 // of its watchers have acked for as long as the rejoin back-off requires.
 
 import { TROUBLE_MEMORY_MS } from "../../../base/core/native-timing.js";
+import type { LocalHealth } from "../detection/local-health.js";
 import type { Prober } from "../detection/prober.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
@@ -33,6 +34,7 @@ export interface RefutationContext
   extends ModuleContext<"table" | "peerStatistics" | "history" | "memberEvents"> {
   readonly rumorSender: RumorSender;
   readonly prober: Prober;
+  readonly health: LocalHealth;
 }
 
 /** The outcome of one of our probes. */
@@ -116,9 +118,10 @@ export class Refutation implements Module {
   #isMereWord({ status }: MemberRecord, claimKind: ClaimKind, now: number): boolean {
     if (this.#rejoinBackoff.isOn) return false;
     if (status !== "failed") return true;
-    // A stall explains the declaration, and a round of probes may wait behind the same load.
-    const hasStalled = now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
-    return (claimKind !== "passed" || hasStalled) && !this.#rejoinBackoff.hasFailedLately(now);
+    // Repeated stalls explain the declaration, and a round of probes would wait behind the same load.
+    const isOverloaded =
+      this.#context.health.score > 1 && now - this.#stalledAtMs < TROUBLE_MEMORY_MS;
+    return (claimKind !== "passed" || isOverloaded) && !this.#rejoinBackoff.hasFailedLately(now);
   }
 
   #beginRejoinBackoff(claim: MemberRecord, now: number): void {
