@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/OPERATIONS.md describes the metrics.
+# Alert rules for Prometheus. docs/operate/monitoring.md describes the metrics.
 # Targets count as one cluster if their labels `job`, `namespace` and `cluster` are equal or absent.
 groups:
   - name: gossip
@@ -87,7 +87,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.queue }} of {{ $labels.instance }} is nearly full"
-          action: Raise the limit, or find out what fills it; docs/API.md tells what happens beyond.
+          action: Raise the limit, or find out what fills it; docs/reference/api.md#limits tells what happens beyond.
       - alert: GossipCertificateExpiring
         expr: >-
           (gossip_certificate_expiry_timestamp_seconds - time() < 7 * 86400)
@@ -104,7 +104,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} keeps refusing TLS handshakes ({{ $labels.cause }})"
-          action: Its log tells from whom; docs/SECURITY.md tells what the cause means.
+          action: Its log tells from whom; docs/operate/security.md#refused-handshakes tells what the cause means.
       - alert: GossipRejections
         expr: rate(gossip_rejected_total[5m]) > 1
         for: 5m
@@ -112,7 +112,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} rejects what others send ({{ $labels.reason }})"
-          action: Its log tells from whom; docs/API.md tells what the reason means.
+          action: Its log tells from whom; docs/reference/api.md#rejection-reasons tells what the reason means.
       - alert: GossipWorkStopped
         expr: max by (job, namespace, cluster, name) (gossip_shards_stopped) > 0
         for: 5m

@@ -1,4 +1,4 @@
-# examples/shop in any number of containers. See docs/OPERATIONS.md.
+# examples/shop in any number of containers. See docs/operate/platforms.md.
 name: shop
 services:
   shop:

@@ -1,4 +1,4 @@
-# Three agents that find each other through a headless service. See docs/OPERATIONS.md.
+# Three agents that find each other through a headless service. See docs/operate/platforms.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,5 @@
-# The shop in three pods, whose sessions survive the loss of a node and a crash of all containers. See docs/STORE.md.
+# The shop in three pods, whose sessions survive the loss of a node and a crash of all containers. See
+# docs/operate/store-set-ups.md.
 apiVersion: v1
 kind: Service
 metadata:

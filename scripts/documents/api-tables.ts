@@ -7,7 +7,7 @@ import { code, type Sections, table } from "./sections.js";
 
 const OPTIONS = propertyComments("src/peer/options/options.ts", "PeerOptions");
 const LIMITS = propertyComments("src/base/core/limits.ts", "Limits");
-/** A comment that begins with this goes to docs/LEGACY.md. */
+/** A comment that begins with this goes to docs/internals/legacy-protocol.md. */
 const LEGACY = "Legacy protocol: ";
 const DEFAULT = / Default ((2\^)?(\d+(?:,\d{3})*)( [KM]iB)?)(\.)?/;
 const UNITS: Readonly<Record<string, number>> = { " KiB": 2 ** 10, " MiB": 2 ** 20 };

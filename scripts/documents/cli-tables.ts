@@ -1,4 +1,4 @@
-// The tables of docs/CLI.md, from the command tree: commands, flags, settings and exit codes.
+// The tables of docs/reference/command.md, from the command tree: commands, flags, settings and exit codes.
 
 import type { Command, Option } from "commander";
 import { SETTING_KEYS, settingOf } from "../../src/agent/cli/agent/agent-settings.js";

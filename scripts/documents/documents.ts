@@ -6,9 +6,9 @@ import { cliSections } from "./cli-tables.js";
 import { withSections } from "./sections.js";
 
 const DOCUMENTS = Object.entries({
-  "docs/API.md": apiSections(),
-  "docs/CLI.md": cliSections(),
-  "docs/LEGACY.md": legacySections(),
+  "docs/reference/api.md": apiSections(),
+  "docs/reference/command.md": cliSections(),
+  "docs/internals/legacy-protocol.md": legacySections(),
 }).map(([path, sections]) => {
   const text = readFileSync(path, "utf8");
   return { path, text, fresh: withSections(path, text, sections) };

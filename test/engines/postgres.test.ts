@@ -197,9 +197,9 @@ test("a client in place of a pool is refused", () => {
   expect(() => postgresLease(new pg.Client(server.connection()) as never)).toThrow("needs a pool");
 });
 
-test("the program of docs/OWNERSHIP.md writes with its token", async () => {
+test("the program of docs/guides/singletons.md writes with its token", async () => {
   await server.sql("create table billing as select now() as ran_at, 0 as token");
-  const program = blocksOf("docs/OWNERSHIP.md", "ts").find((text) =>
+  const program = blocksOf("docs/guides/singletons.md", "ts").find((text) =>
     text.includes("postgresLease"),
   );
   const { host, port, user, database } = server.connection();

@@ -10,7 +10,9 @@ import { type Host, Network } from "./support/network.js";
 import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-const PROGRAM = blocksOf("docs/GUIDE.md", "ts").find((block) => block.includes("optionsFromEnv()"));
+const PROGRAM = blocksOf("docs/operate/deploys.md", "ts").find((block) =>
+  block.includes("optionsFromEnv()"),
+);
 const REPORT = `console.log([...(await peer.waitFor((members) => members.size === 3)).keys()].sort().join());`;
 const CLI = `${ROOT}dist/cli/main.js`;
 

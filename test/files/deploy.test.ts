@@ -54,7 +54,7 @@ describe("deploy/gossip-agent.service", () => {
   });
 
   test("has the state directory and the credentials that the manual names", () => {
-    const manual = read("docs/OPERATIONS.md");
+    const manual = read("docs/operate/platforms.md");
     expect(manual).toContain(`dataDir: /var/lib/${settingIn("StateDirectory")}\``);
     const names = Array.from(unit.matchAll(/^LoadCredential=(.*)$/gm), ([, name]) => name);
     expect(names).toContain("gossip.key");

@@ -1,4 +1,4 @@
-// The recipes of docs/FRAMEWORKS.md, on the packed package and the real frameworks.
+// The programs of the framework guides, on the packed package and the real frameworks.
 
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,6 +22,7 @@ const HOSTS = [
   "reflect-metadata@0.2.2 rxjs@7.8.2 @types/node@20.19.43 @types/express-session@1.19.0",
   `next@${NEWEST_NEXT} ${REACT.join(" ")} better-auth@1.7.30`,
 ].flatMap((line) => line.split(" "));
+const GUIDES = ["express", "fastify", "nest", "nextjs", "better-auth"];
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
 const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
 const NEXT = "node_modules/next/dist/bin/next";
@@ -31,7 +32,7 @@ const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
 beforeAll(async () => {
   cpSync(`${ROOT}test/packed/frameworks`, FOLDER, { recursive: true });
   for (const code of ["js", "typescript"].flatMap((language) =>
-    blocksOf("docs/FRAMEWORKS.md", language),
+    GUIDES.flatMap((guide) => blocksOf(`docs/guides/${guide}.md`, language)),
   )) {
     const path = join(FOLDER, code.slice("// ".length, code.indexOf("\n")));
     mkdirSync(dirname(path), { recursive: true });

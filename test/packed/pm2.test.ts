@@ -21,7 +21,7 @@ test("a reload, scaling and kill -9 of one or all lose no session, and the singl
   await npmInstall(cwd, "--ignore-scripts", "pm2@7.0.4");
   const [port, first] = await freePorts(7);
   const [url, log] = [`http://127.0.0.1:${port}`, join(cwd, "shop.log")];
-  const config = `${blocksOf("docs/OPERATIONS.md", "js")[0]}
+  const config = `${blocksOf("docs/operate/platforms.md", "js")[0]}
     const [app] = module.exports.apps;
     Object.assign(app, { cwd: "${ROOT}", log_file: "${log}", merge_logs: true, disable_source_map_support: true });
     app.log_date_format = "YYYY-MM-DDTHH:mm:ss.SSS";

@@ -113,7 +113,7 @@ async function sessionStep(request, store) {
   return { count, stored, hasDate: cookie?.expires instanceof Date };
 }
 
-test("the recipe of REDIS.md keeps a user of connect-redis logged in, for as long as before", async () => {
+test("the manual's recipe keeps a user of connect-redis logged in, for as long as before", async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const [before, after] = [
     new (load("connect-redis").RedisStore)({ client: redis }),
@@ -140,7 +140,7 @@ test("the recipe of REDIS.md keeps a user of connect-redis logged in, for as lon
   const script = join(folders[1], "redis-sessions.mjs");
   writeFileSync(
     script,
-    blocksOf("docs/REDIS.md", "js").find((block) => block.includes("scanStream")),
+    blocksOf("docs/start/from-redis.md", "js").find((block) => block.includes("scanStream")),
   );
   const seen = await visit(app.listen(0, "127.0.0.1"), "before before move after");
   expect(seen.map(([, , body]) => body)).toEqual([

@@ -1,4 +1,4 @@
-// A member that lies causes work, but removes others only briefly and a few times. See docs/SECURITY.md.
+// A member that lies causes work, but removes others only briefly and a few times. See docs/operate/security.md.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";

@@ -1,4 +1,4 @@
-// The steps of docs/BACKUP.md, with real directories.
+// The steps of docs/operate/backups.md, with real directories.
 
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";

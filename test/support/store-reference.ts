@@ -1,4 +1,4 @@
-// What docs/STORE.md promises, as a map that never forgets. It checks the calls of one caller in their order.
+// What docs/start/guarantees.md promises, as a map that never forgets. It checks the calls of one caller in their order.
 
 import { strictEqual } from "node:assert";
 import { JSON_MARK } from "../../src/store/core/copy/operations.js";

@@ -36,7 +36,7 @@ export function otherCommands(): [string, () => never][] {
     commands.split(/\s+/).map((command): [string, () => never] => [
       command,
       () => {
-        const message = `gossip/pubsub has no ${command}: use ${counterpart} (see docs/REDIS.md)`;
+        const message = `gossip/pubsub has no ${command}: use ${counterpart} (see docs/start/from-redis.md)`;
         throw new GossipError("INVALID_OPTION", message);
       },
     ]),

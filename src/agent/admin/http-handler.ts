@@ -59,7 +59,7 @@ async function answer(
   sendText(
     response,
     404,
-    `there is nothing at ${path}: the API is described in docs/OPERATIONS.md`,
+    `there is nothing at ${path}: the API is described in docs/reference/admin-api.md`,
   );
 }
 

@@ -1,5 +1,5 @@
 // Accounts for the resources that callers use; all code that admits input asks here first. A caller is an IP
-// address, or the identity in its certificate. No caller is throttled while plenty is left (docs/API.md).
+// address, or the identity in its certificate. No caller is throttled while plenty is left (docs/reference/api.md).
 
 import { bareIp } from "./address.js";
 import { CallerShares } from "./caller-shares.js";

@@ -1,7 +1,7 @@
 // The one error class of the package, with a code from GOSSIP_ERROR_CODES.
-// The comments on the codes are the table in docs/API.md.
+// The comments on the codes are the table in docs/reference/api.md.
 
-/** Every code that a {@link GossipError} can carry. docs/API.md explains each. */
+/** Every code that a {@link GossipError} can carry. docs/reference/api.md explains each. */
 export const GOSSIP_ERROR_CODES = [
   /** An option is unknown, missing, of the wrong type or out of range. The message names it. */
   "INVALID_OPTION",

@@ -1,7 +1,7 @@
 // The reasons for rejecting input from others. Bad input is never fatal: it is counted here.
 
 /**
- * The reasons for which a peer drops or distrusts input from other peers. docs/API.md explains
+ * The reasons for which a peer drops or distrusts input from other peers. docs/reference/api.md explains
  * each.
  */
 export const REJECTION_REASONS = [

@@ -1,4 +1,4 @@
-// The durations of callers' reports; docs/ROUTING.md explains them.
+// The durations of callers' reports; docs/guides/routing.md explains them.
 
 /** How long a caller remembers its calls to a member after the last one. */
 export const OUTCOME_KEPT_MS = 10_000;

@@ -1,5 +1,5 @@
-// The promises in numbers: the table of docs/PROTOCOL.md under "Promises". They are not taken from the core, or a core
-// that broke a promise would be checked against its own behaviour.
+// The promises in numbers: the table of docs/internals/membership-protocol.md under "Promises". They are not taken
+// from the core, or a core that broke a promise would be checked against its own behaviour.
 
 /** The peer settings and network properties that the times depend on. */
 export interface PromiseBasis {

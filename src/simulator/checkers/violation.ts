@@ -30,7 +30,7 @@ const PROMISES = [
 /** What is promised of messages and keys: only applications that publish and ask can tell. */
 const MESSAGE_PROMISES = ["messages", "questions", "owners", "state", "shards", "store"] as const;
 
-/** The invariants, by the names that docs/SIMULATOR.md explains them under. */
+/** The invariants, by the names that docs/internals/simulation.md explains them under. */
 export const INVARIANTS = [...STATE_INVARIANTS, ...PROMISES, ...MESSAGE_PROMISES] as const;
 
 /** One of {@link INVARIANTS}. */

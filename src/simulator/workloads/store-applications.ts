@@ -1,5 +1,5 @@
 // A store in each process of a random run. Its calls come in bursts around the faults, and are excused only as
-// docs/STORE.md excuses them.
+// docs/start/guarantees.md excuses them.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";

@@ -1,4 +1,4 @@
-// The incidents of docs/STORE.md that journals survive.
+// The incidents of docs/start/guarantees.md that journals survive.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../world/sim-peer.js";

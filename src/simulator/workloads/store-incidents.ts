@@ -1,4 +1,4 @@
-// The incidents of docs/STORE.md that need no disk. Each begins with a store at rest.
+// The incidents of docs/start/guarantees.md that need no disk. Each begins with a store at rest.
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../world/sim-peer.js";

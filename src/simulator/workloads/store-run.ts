@@ -1,5 +1,5 @@
 // A store run: a small world of its own, in which one store under load goes through a few incidents. They come one at
-// a time, so that each gets only the excuses that docs/STORE.md gives it.
+// a time, so that each gets only the excuses that docs/start/guarantees.md gives it.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";

@@ -1,6 +1,6 @@
 // Why a TLS handshake failed: what this side refused, or why the other side refused us.
 
-/** Why this side refused another. docs/SECURITY.md says what each means and what to do. */
+/** Why this side refused another. docs/operate/security.md says what each means and what to do. */
 export const TLS_REFUSAL_CAUSES = [
   "untrusted",
   "expired",

@@ -1,10 +1,12 @@
-// docs/OPERATIONS.md lists every GET route of the admin service.
+// docs/reference/admin-api.md lists every GET route of the admin service.
 
 import { expect, test } from "vitest";
 import { read, tableRows } from "../../support/markdown.js";
 
-test("docs/OPERATIONS.md lists each route with its method", () => {
-  const documented = tableRows(read("docs/OPERATIONS.md"), "path").map((row) => row.slice(0, 2));
+test("docs/reference/admin-api.md lists each route with its method", () => {
+  const documented = tableRows(read("docs/reference/admin-api.md"), "path").map((row) =>
+    row.slice(0, 2),
+  );
   const routes = Array.from(
     read("src/agent/admin/plain-routes.ts").matchAll(/Route\(\s*"([^"]+)",\s*method\.(\w)(\w+)/g),
     ([, path, first = "", rest = ""]) => [path, first.toUpperCase() + rest],

@@ -1,17 +1,18 @@
-// The config file of docs/CLI.md is valid, and every command has examples in its help.
+// The config file of docs/reference/command.md is valid, and every command has examples in its help.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { commandsOf } from "../../../scripts/documents/cli-tables.js";
 import { program } from "../../../src/agent/cli/program.js";
 import { gossip } from "../../support/command.js";
+import { read } from "../../support/markdown.js";
 
-const MARKDOWN = readFileSync(new URL("../../../docs/CLI.md", import.meta.url), "utf8");
+const MARKDOWN = read("docs/reference/command.md");
 const COMMANDS = commandsOf(program(), "gossip");
 
-describe("docs/CLI.md", () => {
+describe("docs/reference/command.md", () => {
   test("has a valid config file", async () => {
     const [, yaml = ""] = /```yaml\n(.*?)```/s.exec(MARKDOWN) ?? [];
     const folder = mkdtempSync(join(tmpdir(), "gossip-docs-"));

@@ -121,7 +121,10 @@ test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README'
   for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
 });
 
-test.each(["README.md", "docs/GUIDE.md"])("%s installs the tarball that npm packs", (document) => {
-  const { name, version } = JSON.parse(read("package.json"));
-  expect(read(document).match(/\S+\.tgz/g)).toEqual([`./${name}-${version}.tgz`]);
-});
+test.each(["README.md", "docs/start/tutorial.md"])(
+  "%s installs the tarball that npm packs",
+  (document) => {
+    const { name, version } = JSON.parse(read("package.json"));
+    expect(read(document).match(/\S+\.tgz/g)).toEqual([`./${name}-${version}.tgz`]);
+  },
+);

@@ -57,26 +57,26 @@ async function runGossip(line: string, env: Record<string, string> = {}): Promis
   }
 }
 
-test.each(["README.md", "docs/CLI.md"])(
-  "the agents of %s start and answer",
-  { timeout: 3 * BOUND_MS },
-  async (document) => {
-    const ports = await freePorts(4);
-    const shown = ["7946", "7947", "7980", "7981"];
-    const here = (text: string) =>
-      text.replace(/79\d\d/g, (port) => `${ports[shown.indexOf(port)]}`);
-    const env = {
-      GOSSIP_LISTEN: here("127.0.0.1:7946"),
-      GOSSIP_ADMIN: here("127.0.0.1:7980"),
-      GOSSIP_HANDLERS: "cache-size=echo 1",
-    };
-    for (const line of linesOf(document, /^gossip agent --(name|listen) /))
-      await runGossip(here(line), env);
-  },
-);
+test("the agents of docs/reference/command.md start and answer", {
+  timeout: 3 * BOUND_MS,
+}, async () => {
+  const ports = await freePorts(2);
+  const shown = ["7946", "7980"];
+  const here = (text: string) => text.replace(/79\d\d/g, (port) => `${ports[shown.indexOf(port)]}`);
+  const env = {
+    GOSSIP_LISTEN: here("127.0.0.1:7946"),
+    GOSSIP_ADMIN: here("127.0.0.1:7980"),
+    GOSSIP_HANDLERS: "cache-size=echo 1",
+  };
+  for (const line of linesOf("docs/reference/command.md", /^gossip agent --name /))
+    await runGossip(here(line), env);
+});
 
-test("the replay command of docs/SIMULATOR.md runs", { timeout: 3 * BOUND_MS }, async () => {
-  for (const line of linesOf("docs/SIMULATOR.md", /^gossip simulate --seed/)) await runGossip(line);
+test("the replay command of docs/internals/simulation.md runs", {
+  timeout: 3 * BOUND_MS,
+}, async () => {
+  for (const line of linesOf("docs/internals/simulation.md", /^gossip simulate --seed/))
+    await runGossip(line);
 });
 
 describe.each(DOCUMENTS.filter((document) => programsOf(document).length > 0))("%s", (document) => {
@@ -100,7 +100,7 @@ function programsOf(document: string): string[] {
   );
 }
 
-test("the admin service accepts each curl of docs/OPERATIONS.md", {
+test("the admin service accepts each curl of docs/reference/admin-api.md", {
   timeout: BOUND_MS,
 }, async () => {
   const peer = await startPeer();
@@ -112,7 +112,7 @@ test("the admin service accepts each curl of docs/OPERATIONS.md", {
   await dead.leave();
   await peer.waitFor((members) => members.size === 2);
   await using admin = await startAdmin(peer, { address: "127.0.0.1:0", hasStoreAccess: true });
-  const lines = linesOf("docs/OPERATIONS.md", /^(curl|call)/).map((line) => {
+  const lines = linesOf("docs/reference/admin-api.md", /^(curl|call)/).map((line) => {
     const member = line.includes("Forget") ? dead : live;
     return line.replace(/[\w.-]+:79\d\d/g, (shown) =>
       shown.endsWith(":7980") ? admin.address : member.address,

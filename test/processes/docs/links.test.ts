@@ -1,43 +1,14 @@
 // No link or path in the documents is dead.
 
-import { posix } from "node:path";
 import { describe, expect, test } from "vitest";
-import { DOCUMENTS, exists, read, tableRows } from "../../support/markdown.js";
-
-interface Link {
-  readonly document: string;
-  readonly to: string;
-  /** The file that it leads to, from the root. */
-  readonly file: string;
-  readonly heading: string | undefined;
-}
-
-/** Without what stands in blocks of code. */
-function proseOf(document: string): string {
-  return read(document).replace(/^```[\s\S]*?^```$/gm, "");
-}
-
-function linksOf(document: string): Link[] {
-  const links = proseOf(document).matchAll(/\]\(([^)\s]+)\)|\bsrc="([^"]+)"/g);
-  return Array.from(links, ([, inText, inTag]) => inText ?? inTag ?? "")
-    .filter((to) => !/^[a-z]+:/.test(to))
-    .map((to) => {
-      const [path = "", heading] = to.split("#");
-      const file = path === "" ? document : posix.join(posix.dirname(document), path);
-      return { document, to, file, heading };
-    });
-}
-
-/** As they are written in links. */
-function headingsOf(document: string): Set<string> {
-  const headings = Array.from(proseOf(document).matchAll(/^#+ (.+)$/gm), ([, text = ""]) => text);
-  return new Set(
-    headings.map((text) => {
-      const words = text.replace(/\[([^\]]*)\]\([^)]*\)/g, "$1").toLowerCase();
-      return words.replace(/[^\p{L}\p{N}_\s-]/gu, "").replace(/\s/g, "-");
-    }),
-  );
-}
+import {
+  DOCUMENTS,
+  exists,
+  filesBelow,
+  headingsOf,
+  linksOf,
+  read,
+} from "../../support/markdown.js";
 
 describe.each(DOCUMENTS)("%s", (document) => {
   const links = linksOf(document);
@@ -49,7 +20,7 @@ describe.each(DOCUMENTS)("%s", (document) => {
 
   test("names paths that exist", () => {
     const paths = read(document).match(
-      /(?<=[`\s])(?:src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
+      /(?<=[`\s])(?:docs|src|test|scripts|deploy|proto|examples)\/[\w./-]*[\w/]/g,
     );
     expect((paths ?? []).filter((path) => !exists(path))).toEqual([]);
   });
@@ -62,7 +33,19 @@ describe.each(DOCUMENTS)("%s", (document) => {
   });
 });
 
-test("README.md's table lists every page under docs/", () => {
-  const listed = tableRows(read("README.md"), "page").map(([cell = ""]) => cell.split(/[()]/)[1]);
-  expect(listed.sort()).toEqual(DOCUMENTS.filter((path) => path.startsWith("docs/")).sort());
+test("the index lists every page of the manual", () => {
+  const listed = ["docs/README.md", ...linksOf("docs/README.md").map(({ file }) => file)];
+  const pages = DOCUMENTS.filter((path) => path.startsWith("docs/"));
+  expect(pages.filter((page) => !listed.includes(page))).toEqual([]);
+});
+
+test("messages, alerts and comments name pages and headings that exist", () => {
+  const files = ["src", "proto", "deploy", "examples", "scripts", "bench"].flatMap(filesBelow);
+  const named = files.flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md(#[\w-]+)?/g) ?? []);
+  expect(named).not.toEqual([]);
+  const dead = named.filter((name) => {
+    const [page, heading] = name.split("#");
+    return !exists(page) || (heading !== undefined && !headingsOf(page).has(heading));
+  });
+  expect(dead).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// The examples of docs/SIMULATOR.md run, and print what they are there to show.
+// The examples of docs/guides/simulator.md run, and print what they are there to show.
 
 import { expect, test, vi } from "vitest";
 

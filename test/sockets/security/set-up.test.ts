@@ -1,4 +1,4 @@
-// docs/SECURITY.md does what it says: the block that sets TLS up is run as it stands there, but for the
+// docs/operate/security.md does what it says: the block that sets TLS up is run as it stands there, but for the
 // ports.
 
 import { readFileSync } from "node:fs";
@@ -8,7 +8,10 @@ import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { freePorts } from "../../support/hosts.js";
 
-const MARKDOWN = readFileSync(new URL("../../../docs/SECURITY.md", import.meta.url), "utf8");
+const MARKDOWN = readFileSync(
+  new URL("../../../docs/operate/security.md", import.meta.url),
+  "utf8",
+);
 const BOUND_MS = 60_000;
 
 /** The commands of the block that begins with the authority. */

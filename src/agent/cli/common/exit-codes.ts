@@ -22,7 +22,7 @@ export type ExitCode =
   | typeof EXIT_REFUSED
   | typeof EXIT_CRITICAL;
 
-/** The meaning of each code; docs/CLI.md has the same table. */
+/** The meaning of each code; docs/reference/command.md has the same table. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   [EXIT_OK]: "success",
   [EXIT_FAILURE]: "the command failed",

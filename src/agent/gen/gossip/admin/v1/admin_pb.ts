@@ -2579,7 +2579,7 @@ export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
  */
 export type RequestFailure = Message<"gossip.admin.v1.RequestFailure"> & {
   /**
-   * Such as "no-handler" or "timed-out"; says whether the handler may have run: see docs/MESSAGES.md.
+   * Such as "no-handler" or "timed-out"; says whether the handler may have run: see docs/guides/requests.md.
    *
    * @generated from field: string reason = 1;
    */
@@ -3900,7 +3900,7 @@ export type Finding = Message<"gossip.admin.v1.Finding"> & {
   severity: string;
 
   /**
-   * The kind of fault, such as "clock": see docs/OPERATIONS.md.
+   * The kind of fault, such as "clock": see docs/operate/troubleshooting.md.
    *
    * @generated from field: string check = 2;
    */
@@ -4279,7 +4279,7 @@ export const AdminService: GenService<{
     output: typeof ListStoreKeysResponseSchema;
   },
   /**
-   * Streams a store as the file that docs/CLI.md describes.
+   * Streams a store as the file that docs/operate/backups.md describes.
    *
    * @generated from rpc gossip.admin.v1.AdminService.ExportStore
    */
