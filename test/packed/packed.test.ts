@@ -1,6 +1,14 @@
 // The packed packages work in an application's tools: Node, TypeScript, bundlers and test runners.
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -8,6 +16,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findRelease, install } from "../../scripts/other-node.js";
 import { GOSSIP, ENTRIES as OWN_ENTRIES, ROOT } from "../files/packages.js";
 import { start } from "../support/child.js";
+import { DOCUMENTS, linksOf } from "../support/markdown.js";
 import { makeProjects, newProject, node, npmInstall, run } from "./projects.js";
 
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-packed-"));
@@ -55,19 +64,25 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("are at most 8, with 12 MB", () => {
+  test("are at most 8, with 14 MB", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
     const sizes = filesIn(modules).map((path) => statSync(join(modules, path)).size);
-    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(12e6);
+    expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14e6);
   });
 
-  test("have the contracts and licences, and no source map, document or test", () => {
+  test("have the contracts and licences, and no source map or test", () => {
     const files = filesIn(join(BARE, "node_modules/gossip"));
     const wanted = ["LICENSE", "dist/THIRD-PARTY-LICENSES.txt", ...shipped("proto", "schemas")];
     expect(files).toEqual(expect.arrayContaining(wanted));
-    expect(files.filter((path) => /\.(map|md)$|\.test\./.test(path))).toEqual(["README.md"]);
+    expect(files.filter((path) => /\.map$|\.test\./.test(path))).toEqual([]);
+  });
+
+  test("have the manual, and every file that it links to", () => {
+    const wanted = [...DOCUMENTS, ...DOCUMENTS.flatMap(linksOf).map(({ file }) => file)];
+    const installed = join(BARE, "node_modules/gossip");
+    expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
   });
 
   test("gossip-agent keeps its files and its command", async () => {
