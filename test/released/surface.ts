@@ -112,14 +112,21 @@ function typeNames(build: BuiltRevision): Names {
 /** The flags and variables in the help of a command and of its subcommands. */
 async function commandNames(build: BuiltRevision, path: readonly string[]): Promise<Names> {
   const help = await outputOf(gossip(build, [...path, "--help"]));
-  const section = (title: string) => help.split(`\n${title}:\n`)[1]?.split("\n\n")[0] ?? "";
+  const sections = (heading: RegExp) =>
+    help
+      .split("\n\n")
+      .filter((paragraph) => heading.test(paragraph))
+      .join("\n");
   const subject = ["gossip", ...path].join(" ");
-  const flags = matches(section("Options"), /^ {2}(-[\w-]+(?:, -[\w-]+)?)/gm);
+  const flags = matches(sections(/^Options:$/m), /^ {2}(-[\w-]+(?:, -[\w-]+)?)/gm);
   const names = [
     ...flags.flatMap((both) => both.split(", ")).map((flag) => `flag ${subject}: ${flag}`),
     ...matches(help, /\b(GOSSIP_[A-Z_]+)/g).map((variable) => `variable gossip: ${variable}`),
   ];
-  for (const command of matches(section("Commands"), /^ {2}(?!help)([a-z][\w-]*)/gm)) {
+  for (const command of matches(
+    sections(/^(Commands|\w+ commands):$/m),
+    /^ {2}(?!help)([a-z][\w-]*)/gm,
+  )) {
     names.push(
       `command ${subject}: ${command}`,
       ...(await commandNames(build, [...path, command])),

@@ -32,43 +32,48 @@ import { rootCommand } from "./common/root-command.js";
 import { demoCommand } from "./demo/demo.js";
 import { simulateCommand } from "./simulate/simulate.js";
 
+/** It also gets `completion` and `help`, which libraries add. */
+const LAST_GROUP = "Other commands:";
+
 /** The program, ready to parse. */
 export function program(): Command {
-  const commands = [
-    agentCommand(),
-    membersCommand(),
-    infoCommand(),
-    joinCommand(),
-    leaveCommand(),
-    forgetCommand(),
-    cordonCommand(),
-    uncordonCommand(),
-    readyCommand(),
-    ownerCommand(),
-    shardsCommand(),
-    storesCommand(),
-    storeCommand(),
-    explainCommand(),
-    rttCommand(),
-    requestCommand(),
-    requestAnyCommand(),
-    askCommand(),
-    publishCommand(),
-    subscribeCommand(),
-    mapCommand(),
-    presenceCommand(),
-    eventsCommand(),
-    statsCommand(),
-    topCommand(),
-    doctorCommand(),
-    simulateCommand(),
-    demoCommand(),
-    keysCommand(),
-    certsCommand(),
-    versionCommand(),
-  ];
-  const root = rootCommand(commands);
+  const groups: Record<string, readonly Command[]> = {
+    "Agent commands:": [
+      agentCommand(),
+      infoCommand(),
+      joinCommand(),
+      leaveCommand(),
+      cordonCommand(),
+      uncordonCommand(),
+      readyCommand(),
+    ],
+    "Cluster commands:": [membersCommand(), forgetCommand(), ownerCommand(), shardsCommand()],
+    "Data commands:": [storesCommand(), storeCommand(), mapCommand(), presenceCommand()],
+    "Message commands:": [
+      requestCommand(),
+      requestAnyCommand(),
+      askCommand(),
+      publishCommand(),
+      subscribeCommand(),
+    ],
+    "Diagnostic commands:": [
+      doctorCommand(),
+      explainCommand(),
+      eventsCommand(),
+      topCommand(),
+      statsCommand(),
+      rttCommand(),
+    ],
+    "Security commands:": [keysCommand(), certsCommand()],
+    [LAST_GROUP]: [demoCommand(), simulateCommand(), versionCommand()],
+  };
+  const commands = Object.entries(groups).flatMap(([heading, group]) =>
+    group.map((command) => command.helpGroup(heading)),
+  );
+  const root = rootCommand(commands).commandsGroup(LAST_GROUP);
   addCompletion(root);
+  root.helpCommand(true);
+  root.addHelpText("after", "\nThe manual begins at docs/README.md in the package gossip.");
   return root;
 }
 

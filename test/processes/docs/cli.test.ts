@@ -28,6 +28,16 @@ describe("docs/reference/command.md", () => {
 });
 
 describe("--help", () => {
+  test("describes the product in the words of package.json and the README", () => {
+    const { description } = JSON.parse(read("package.json"));
+    expect(program().description()).toBe(description);
+    expect(read("README.md")).toContain(description);
+  });
+
+  test("leaves no command outside a group", () => {
+    expect(program().helpInformation()).not.toContain("\nCommands:");
+  });
+
   test.each(COMMANDS)("of %s teaches by examples, and lists exit codes", (name, command) => {
     let help = "";
     command.configureOutput({

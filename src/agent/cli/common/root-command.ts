@@ -7,7 +7,9 @@ import { withDeprecatedFlags } from "./deprecated.js";
 /** The root, with these commands. */
 export function rootCommand(commands: readonly Command[]): Command {
   const root = new Command("gossip")
-    .description("Cluster membership, messages and key ownership over gRPC, without a server.")
+    .description(
+      "Cluster membership for Node.js over gRPC, with shared sessions, rate limits, caches, messages and singleton jobs, and no server to run.",
+    )
     .version(VERSION)
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(oneLine(text)) });
