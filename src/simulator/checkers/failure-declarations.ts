@@ -17,6 +17,7 @@ interface ProbeResults {
   declared:
     | {
         readonly address: string;
+        readonly reason: string;
         readonly confirmed: number;
         readonly needed: number;
         readonly atMs: number;
@@ -56,12 +57,13 @@ export class DeclarationChecker implements StepObserver {
     }
   }
 
-  onTableChange(observer: SimPeer, { before, after }: TableChange): void {
+  onTableChange(observer: SimPeer, { before, after, reason }: TableChange): void {
     if (after === undefined) return;
     this.#checkExpiry(observer, after);
     const { declared } = this.#of(observer);
     if (declared?.address !== after.address || before?.status !== "live") return;
-    if (declared.atMs !== observer.host.monotonicMs()) return;
+    // The grace period of another member's report may end in the same step.
+    if (declared.atMs !== observer.host.monotonicMs() || declared.reason !== reason) return;
     if (after.status !== "failed" || declared.confirmed >= declared.needed) return;
     const { address, confirmed, needed } = declared;
     this.#violate(
@@ -91,7 +93,7 @@ export class DeclarationChecker implements StepObserver {
     results.confirmedBy.delete(address);
     if (reason.includes("too rarely") || others.length === 0) return;
     const needed = mostOf(others.length);
-    results.declared = { address, confirmed, needed, atMs: observer.host.monotonicMs() };
+    results.declared = { address, reason, confirmed, needed, atMs: observer.host.monotonicMs() };
   }
 
   #checkExpiry(observer: SimPeer, { address, status, expiresAt }: MemberRecord): void {
