@@ -227,17 +227,21 @@ describe("peers that share a CPU", () => {
     return sim;
   }
 
-  /** The names that peer 3 lists a minute later. */
-  function seenAfterAMinute(sim: Simulator): string[] {
-    sim.runFor(60_000);
-    return namesSeenBy(sim.peer(3));
+  /** The names that peer 3 lists throughout a minute. Slow members may return, once they are seen to be congested. */
+  function alwaysSeen(sim: Simulator): string[] {
+    let names = namesSeenBy(sim.peer(3));
+    for (let second = 0; second < 60; second += 1) {
+      sim.runFor(1_000);
+      names = namesSeenBy(sim.peer(3)).filter((name) => names.includes(name));
+    }
+    return names;
   }
 
   test("wait for each other, so a busy peer's neighbour is removed with it", () => {
     const alone = overloaded({});
-    expect(seenAfterAMinute(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
+    expect(alwaysSeen(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
     const shared = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
-    expect(seenAfterAMinute(shared)).toEqual(["peer-2", "peer-3"]);
+    expect(alwaysSeen(shared)).toEqual(["peer-2", "peer-3"]);
   });
 
   test("lag equally, and peers on another CPU do not", () => {
