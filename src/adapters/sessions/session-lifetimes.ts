@@ -9,7 +9,7 @@ export function expiryOf(session: unknown): number {
 }
 
 function timeOf(expires: Date | string | number | null | undefined): number {
-  return (expires instanceof Date ? expires : new Date(expires || Number.NaN)).getTime();
+  return new Date(expires || Number.NaN).getTime();
 }
 
 export function maxAgeOf(session: unknown): number {

@@ -86,7 +86,7 @@ export const TLS_REFUSAL_REASONS: Readonly<Record<TlsRefusalCause, string>> = {
 };
 
 const HINT =
-  "it may not trust our certificate, not find its own name in ours, or have stopped waiting for this peer; its log and the metric gossip_tls_refused_total there say why";
+  "it may not trust our certificate, or not find its own name in ours; its log and the metric gossip_tls_refused_total there say why";
 
 /** Classifies a handshake error. `refused` is the fault that Node found in the certificate. */
 export function tlsDecision(

@@ -250,8 +250,8 @@ export class Newcomers implements Module {
     const dialled = this.#dialled.get(address);
     if (dialled !== undefined) {
       const isNews = isSaidAfter(record, dialled) && now - dialled.atMs >= CANDIDATE_REDIAL_MS;
-// That dial may have been dropped in a congestion. If it has failed, the queue's back-off applies.
-if (!isNews) return void dials.suggest(address, now);
+      // That dial may have been dropped in a congestion. If it has failed, the queue's back-off applies.
+      if (!isNews) return void dials.suggest(address, now);
     } else if (this.#candidates.of(reporter) >= most) {
       return rejections.add("candidates-full", address);
     } else this.#candidates.add(address, reporter, now);
