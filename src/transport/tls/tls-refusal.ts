@@ -104,7 +104,7 @@ export function tlsDecision(
 }
 
 /** The same for a peer with shared keys, which has no certificate to blame. */
-export function keysDecision(error: NodeJS.ErrnoException): TlsDecision {
+export function keysDecision(error: Error & { code?: string | undefined }): TlsDecision {
   const decision = tlsDecision(error);
   if (decision.cause !== "by-other") return decision;
   const reason = `it broke off the handshake (${told(error)}): it may have no keys, be ending, or have stopped waiting while this peer was blocked; see its log`;
