@@ -268,7 +268,7 @@ export const SCENARIOS = {
   ...Object.fromEntries(
     Object.entries(LEGACY).map(([name, run]) => [`legacy ${name}`, legacy(run)]),
   ),
-  applications: applications(12, 5, { hasShards: false }),
+  applications: applications(12, 7, { hasShards: false }),
   storeHeals,
   shards: applications(6, 10, {}),
   "shards under faults": applications(8, 16, { faults: undefined }),
