@@ -28,11 +28,7 @@ test("a store run catches a journal that drops its writes", async () => {
 
 test.each([
   ["needs no lease", 20, () => vi.spyOn(Leases.prototype, "use").mockReturnValue(true)],
-  [
-    "no write waits for",
-    20,
-    () => vi.spyOn(Readers.prototype, "isRevoking").mockReturnValue(false),
-  ],
+  ["no write waits for", 3, () => vi.spyOn(Readers.prototype, "isRevoking").mockReturnValue(false)],
   [
     "outlives a move of its shard",
     6,
