@@ -129,7 +129,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     handOver: (onDone) => this.#forAll((member) => member.handOver(), onDone),
     flush: (onDone) => {
       this.#isClosed = true;
-      this.#forAll((member) => member.flush(), onDone);
+      this.#forAll((member) => member.flush([...this.members.values()]), onDone);
     },
   };
 

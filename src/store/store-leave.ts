@@ -9,10 +9,13 @@ import type { StoresContext } from "./stores-context.js";
 /** A leaving member offers its last copies to this many others at most. */
 const MAX_HEIR_CANDIDATES = 6;
 
-type Context = Pick<StoresContext, "mesh" | "workers" | "leaveTimeoutMs">;
+type Context = Pick<StoresContext, "mesh" | "workers" | "leaveTimeoutMs"> & {
+  /** All stores of this peer. */
+  readonly stores: readonly StoreState[];
+};
 
 export async function giveCopiesAway(store: StoreState, context: Context): Promise<void> {
-  await drain(store, context.leaveTimeoutMs);
+  await drain(store, context);
   if (shardsWithKeys(store).length === 0 || store.directory.hasTaker) return;
   const candidates = heirCandidates(context);
   if (candidates.length === 0) return;
@@ -20,7 +23,7 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
     context.mesh.run(() => store.core.handOffLastCopies(candidates, resolve)),
   );
   // A candidate may have opened the store meanwhile.
-  await drain(store, context.leaveTimeoutMs);
+  await drain(store, context);
 }
 
 /** For a member without a disk that has left. */
@@ -61,27 +64,31 @@ function heirCandidates(context: Context): string[] {
 }
 
 /** Waits for the member's own calls, and for as long as the new holders take over copies. */
-async function drain(store: StoreState, timeoutMs: number): Promise<void> {
+async function drain(
+  store: StoreState,
+  { stores, leaveTimeoutMs: timeoutMs }: Context,
+): Promise<void> {
   const { calls, copies } = store.core;
   const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
   const left = (): number => calls.size + (store.directory.hasTaker ? listed() : 0);
-  const seen = new Set(currentCopies(store));
+  const allCopies = (): string[] => stores.flatMap((each) => [...currentCopies(each)]);
+  const seen = new Set(allCopies());
   for (let before = left(); before > 0; before = left()) {
     try {
       await store.waits.until(() => left() < before, { timeoutMs }, String);
     } catch {
-      // Its copies may wait behind those of other shards. Otherwise the stop reports what is left.
+      // Its copies may wait behind those of other shards or stores. Otherwise the stop reports what is left.
       const { size } = seen;
-      for (const copy of currentCopies(store)) seen.add(copy);
+      for (const copy of allCopies()) seen.add(copy);
       if (seen.size === size) return;
     }
   }
 }
 
-/** Names them by shard and member, so that a copy that is resynced again and again cannot prolong a leave. */
+/** Names them by shard, member and store, so that a copy that is resynced again and again cannot prolong a leave. */
 function* currentCopies({ directory, shardCount }: StoreState): Generator<string> {
   for (let shard = 0; shard < shardCount; shard += 1) {
     for (const [address, { state }] of directory.copiesOf(shard))
-      if (state === "current") yield `${shard} ${address}`;
+      if (state === "current") yield `${shard} ${address} ${directory.name}`;
   }
 }

@@ -237,9 +237,9 @@ export class StoreMember implements StoreState {
   }
 
   /** The last step of a leave. */
-  flush(): Promise<void> {
+  flush(stores: readonly StoreState[]): Promise<void> {
     this.stage = "flushing";
-    return giveCopiesAway(this, this.#context);
+    return giveCopiesAway(this, { ...this.#context, stores });
   }
 
   stop(): void {

@@ -63,3 +63,17 @@ test("a leave waits for the release of its copies as long as other copies are fi
   await sim.runForAsync(15_000);
   expect(leaver.isRunning).toBe(false);
 });
+
+test("a leave waits for a cache that gives way, for as long as sessions move", async () => {
+  const { sim, store, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
+  const [leaver, ...stayers] = sim.peers;
+  const [cache] = sim.peers.map(({ peer }) =>
+    peer.runtime.features.stores.open("cache", { whenFull: "evict" }, SHARDS),
+  );
+  await run(cache.ready());
+  await run(Promise.all([fill(store, 600), fill(cache, 600)]));
+  for (const stayer of stayers) sim.narrow(stayer, 1_500);
+  await run(leaver.peer.leave());
+  await sim.runForAsync(200);
+  expect(stayers[0].peer.storeStats().map((each) => each.shardsWithoutBackup)).toEqual([0, 0]);
+});
