@@ -19,6 +19,8 @@ const times = <Result>(count: number, call: (index: number) => Result): Result[]
 serve({
   async ready() {
     const peer = await starting;
+    // By then the adapters have opened their stores.
+    await peer.ready();
     await Promise.all(peer.storeStats().map(({ name }) => peer.store(name).ready()));
     return peer.address;
   },

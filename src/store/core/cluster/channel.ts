@@ -25,6 +25,8 @@ import { LinkPace } from "./link-pace.js";
 import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
+/** A leave has this many windows of pages under way, or a flood of calls would get most of the time. */
+const HURRIED_WINDOWS = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
 /** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
 const BURST_BYTES = 256 * 1_024;
@@ -120,9 +122,11 @@ export class Channel {
    * one full page under way at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
-    const bytes = this.#context.isHurried() ? pageBytes : Math.max(pageBytes, workBytes);
-    if (this.#context.givesWay()) return bytes * Math.ceil(WINDOW_BYTES / FRAME_BYTES);
-    return Math.max(bytes, Math.ceil((pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
+    const { isHurried, givesWay } = this.#context;
+    const fullBytes = Math.max(pageBytes, workBytes);
+    const bytes = isHurried() ? Math.min(pageBytes, fullBytes / HURRIED_WINDOWS) : fullBytes;
+    if (givesWay()) return Math.max(bytes, pageBytes) * Math.ceil(WINDOW_BYTES / FRAME_BYTES);
+    return Math.ceil(Math.max(bytes, (pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
   }
 
   /** Sends a frame of its own, behind the writes so far. */
