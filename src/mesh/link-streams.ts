@@ -136,7 +136,7 @@ export class LinkStreams {
   /** Queues a message until {@link flush}, so that the messages for one peer are sent together. */
   add(linkId: number, message: Message): void {
     const stream = this.#streamOf(linkId);
-    if (stream === undefined) return;
+    if (stream === undefined || !stream.carrier.isOpen(linkId)) return;
     stream.outbox.add(message);
     if (!stream.isUnsent) this.#unsent.push(linkId);
     stream.isUnsent = true;
