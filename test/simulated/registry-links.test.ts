@@ -28,3 +28,18 @@ test("a change takes one frame for each of 20 members, and still reaches one tha
   await sim.runForAsync(15_000);
   expect(await write("relayed")).toMatchObject({ readers: 20 });
 });
+
+test("a confirmation that was lost with its link is repeated soon over the next one", async () => {
+  const sim = new Simulator({ seed: 1, peers: 12 });
+  const { registry } = sim.peer(0).peer.runtime.features;
+  registry.set("t", "key", Uint8Array.of(1));
+  await sim.runForAsync(15_000);
+  let isConfirmed = false;
+  void registry.confirmed({}).then(() => {
+    isConfirmed = true;
+  });
+  await sim.runForAsync(0);
+  sim.resetConnections(sim.peer(7));
+  await sim.runForAsync(400);
+  expect(isConfirmed).toBe(true);
+});
