@@ -1,12 +1,11 @@
 // The times to detect a fault and to heal after an overload, in the simulator, beside 0.3.0 and 0.4.0.
 //
 //   --only detection,healing   --seeds 3
-//   --with 3c2cf074,a8614dc1   the commits to compare with (`none` for no other)
+//   --with 3c2cf074,a8614dc1   the commits or built folders to compare with (`none` for no other)
 
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { Simulator } from "gossip/simulator";
-import { buildRevision } from "../scripts/revision.js";
+import { checkoutOf, importBuilt } from "./support/builds.js";
 import { type Figures, printParts } from "./support/report.js";
 import type { Scenario, SimulatorClass } from "./sweep/cluster.js";
 import { DETECTION } from "./sweep/detection.js";
@@ -20,10 +19,10 @@ const { values } = parseArgs({
   },
 });
 const releases: Record<string, SimulatorClass> = { "this checkout": Simulator };
-for (const commit of values.with === "none" ? [] : values.with.split(",")) {
-  const { name, source } = await buildRevision(commit);
-  const entry = pathToFileURL(`${source}/dist/simulator/index.js`);
-  releases[name] = (await import(entry.href)).Simulator;
+for (const name of values.with === "none" ? [] : values.with.split(",")) {
+  const checkout = await checkoutOf(name);
+  const built = await importBuilt<{ Simulator: SimulatorClass }>(checkout, "simulator/index.js");
+  releases[name] = built.Simulator;
 }
 await printParts({ detection: () => sweep(DETECTION), healing: () => sweep(HEALING) }, values.only);
 
