@@ -27,11 +27,14 @@ const OVERLOADS: readonly Overload[] = [
   { peers: 30, crowded: 15, load: 25, pausesS: [1, 1, 1] },
   { peers: 30, crowded: 15, load: 25, pausesS: [60] },
   { peers: 30, crowded: 30, load: 25, pausesS: [10] },
+  { peers: 40, crowded: 5, load: 25, pausesS: [60] },
   { peers: 40, crowded: 10, load: 10, pausesS: [30] },
   { peers: 40, crowded: 30, load: 25, pausesS: [8, 8, 8] },
   { peers: 60, crowded: 30, load: 10, pausesS: [3] },
   { peers: 60, crowded: 30, load: 25, pausesS: [12] },
+  { peers: 100, crowded: 10, load: 25, pausesS: [5] },
   { peers: 100, crowded: 50, load: 25, pausesS: [5] },
+  { peers: 100, crowded: 80, load: 25, pausesS: [8] },
 ];
 
 export const HEALING: Readonly<Record<string, Scenario>> = Object.fromEntries(

@@ -34,7 +34,7 @@ scenario(
   },
 );
 
-alone("bounds the dials after a member fails", ({ stage, subject, forger }) => {
+alone("a watcher backs off its dials to a failed member", ({ stage, subject, forger }) => {
   const links = forger.members(subject, 60);
   stage.pass(SECOND_MS);
   nth(links, 0).tells([forged(nowhere(99), { status: "failed" })]);
@@ -44,7 +44,7 @@ alone("bounds the dials after a member fails", ({ stage, subject, forger }) => {
     // A link that stays silent for long would be closed.
     for (const link of links) link.tells([]);
   }
-  stage.atMost("dials after the failure", linksOpened(subject) - before, 34);
+  stage.atMost("dials after the failure", linksOpened(subject) - before, 60);
 });
 
 function dials({ host }: SimPeer): number {

@@ -74,6 +74,27 @@ test("an overloaded machine is idle a minute after a stall, and health reports t
   expect([sim.agrees, wasSeen, sim.peers.some(seesCongestion)]).toEqual([true, true, false]);
 });
 
+test("only its watchers dial a paused member, about once each", () => {
+  const sim = settled(30);
+  sim.pause(sim.peer(29));
+  const before = sum(sim, "dials");
+  sim.runFor(50_000);
+  // Some dials ask watchers, or mend the overlay.
+  expect(sum(sim, "dials") - before).toBeLessThan(40);
+});
+
+test("a few members on a very slow machine return within a minute of a pause, and stay", () => {
+  const sim = settled(30, { cpuOf: (index: number) => Math.min(index, 26) });
+  const crowded = sim.peers.slice(26);
+  for (const peer of crowded) sim.slow(peer, 200);
+  for (const peer of crowded) sim.pause(peer);
+  sim.runFor(10_000);
+  for (const peer of crowded) sim.resume(peer);
+  sim.runFor(60_000);
+  const isMissing = (): boolean => sim.peers.some(({ listSize }) => listSize < 30);
+  expect(sim.runUntil(isMissing, { withinMs: 20_000 })).toBeUndefined();
+});
+
 function congested(): Simulator {
   const sim = settled(8);
   const paused = sim.peers.slice(-3);

@@ -116,7 +116,7 @@ export class Detector implements Module {
         probe,
         probePort: (address) =>
           context.outbox.emit({ type: "port-probe", address, timeoutMs: timing.probeTimeoutMs }),
-        patienceMs: () => context.control.congestion.patienceMs,
+        patienceMs: (address) => context.control.congestion.patienceWith(address),
         onResult: (...found) => this.#onResult(...found),
       },
       timing.probeTimeoutMs,
@@ -202,6 +202,8 @@ export class Detector implements Module {
   /** Another watcher asks us to check a member. */
   #onIndirectProbe(link: LinkState, ask: IndirectProbe, now: number): void {
     const { table, counters } = this.#context;
+    // The asker has stopped waiting.
+    if (this.#context.control.congestion.isCatchingUp(now)) return;
     counters.indirectProbesServed += 1;
     const { address, seq, qualityCheck } = ask;
     const asker: Asker = { linkId: link.id, seq };
@@ -379,13 +381,15 @@ export class Detector implements Module {
 
   /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
-    const { table, prober, control } = this.#context;
+    const { table, prober, control, timing } = this.#context;
     const isPortClosed = this.#suspicions.get(address)?.ownResult === "refused";
     const link = isPortClosed ? control.urgentLinkTo(watcher, now) : control.linkTo(watcher, now);
     if (link === undefined) return undefined;
     const seq = prober.pending.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;
     link.usedAtMs = now;
+    // Questions would only pile up behind a dial that gets no hello, so this one counts as unanswered.
+    if (!link.isReady && now - link.openedAtMs > timing.linkTimeoutMs / 2) return seq;
     control.send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
     return seq;
   }

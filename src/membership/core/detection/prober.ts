@@ -16,6 +16,9 @@ import type { TableChange } from "../table/membership-table.js";
 import type { LocalHealth } from "./local-health.js";
 import { PendingProbes } from "./pending-probes.js";
 
+/** The pause after a late answer. A probe from every peer in each period would itself keep a congestion going. */
+const RECHECK_PERIODS = 4;
+
 /** The dependencies of {@link Prober}. */
 export interface ProberContext extends ModuleContext<"table" | "peerStatistics" | "links"> {
   readonly control: LinkControl;
@@ -50,8 +53,9 @@ export class Prober implements Module {
 
   /** Probes a member, over a new link if there is none. In congestion, one probe at a time is enough. */
   probe(address: string, now: number): void {
-    if (this.#context.control.congestion.isSeen && this.pending.isProbing(address)) return;
-    const link = this.#context.control.linkTo(address, now);
+    const { control } = this.#context;
+    if (control.congestion.patienceWith(address) > 0 && this.pending.isProbing(address)) return;
+    const link = control.linkTo(address, now);
     if (link !== undefined) this.probeOver(link, address, false, now);
   }
 
@@ -89,7 +93,7 @@ export class Prober implements Module {
     const { timing, health, newcomers, control } = this.#context;
     const timeoutMs = Math.max(
       timing.probeTimeoutMs * health.factor,
-      control.congestion.patienceMs,
+      control.congestion.patienceWith(address),
     );
     // Otherwise peers that all join through this member at once would suspect it, and each would redial it.
     if (newcomers.joiningThrough(now) === address) {
@@ -142,6 +146,7 @@ export class Prober implements Module {
   /** Only a slow member's ack can show that a congestion is over. */
   #recheckCongestion(now: number): void {
     const { congestion } = this.#context.control;
+    if (now - congestion.lateAtMs < RECHECK_PERIODS * this.#context.timing.pingPeriodMs) return;
     const address = congestion.isSeen ? congestion.slowMembers.at(-1) : undefined;
     if (address !== undefined) this.probe(address, now);
   }

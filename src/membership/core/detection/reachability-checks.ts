@@ -36,7 +36,7 @@ export interface CheckContext {
   probe(address: string, now: number): void;
   probePort(address: string, now: number): void;
   /** A probe's timeout in congestion. A check that ended sooner would find every slow member silent. */
-  patienceMs(): number;
+  patienceMs(address: string): number;
   onResult(
     address: string,
     result: ProbeResult,
@@ -165,7 +165,7 @@ export class ReachabilityChecks {
       refusals: 0,
       relinks: 0,
       portProbeAtMs: undefined,
-      endAtMs: now + Math.max(this.#timeoutMs, this.#context.patienceMs()),
+      endAtMs: now + Math.max(this.#timeoutMs, this.#context.patienceMs(address)),
     };
     this.#checks.set(address, check);
     return check;

@@ -306,7 +306,8 @@ export class Suspicion {
       waitMs = isAfterOther ? timing.pingPeriodMs : REFUSED_ALONE_MS;
     }
     // In congestion all watchers find a slow member silent, so their agreement proves little.
-    const patienceMs = this.ownResult === "silent" ? congestion.patienceMs : 0;
+    const patienceMs =
+      this.ownResult === "silent" ? congestion.patienceWith(this.#record.address) : 0;
     return Math.max(waitMs * health.factor, patienceMs);
   }
 

@@ -1,6 +1,5 @@
 // Heals partitions: a peer dials failed members now and then, and the members that its previous boot knew.
 
-import { RECONNECTING } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
 import type { LocalHealth } from "../detection/local-health.js";
@@ -8,6 +7,7 @@ import type { Exchanges } from "../exchanges/exchanges.js";
 import type { LinkControl } from "../links/link-control.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { isMember } from "../table/member-views.js";
+import { FULL_MESH_MEMBERS, NeighbourSearch } from "../table/rings.js";
 
 /** The most recently lost members are dialled in every period: after a split they are the other side. */
 const RECENTLY_LOST = 4;
@@ -58,21 +58,36 @@ export class Reconnects implements Module {
 
   /** Drops expired tombstones, and may queue dials of a random failed member and of the latest ones. */
   #onReconnectPeriod(now: number): void {
-    const { table, wallClock, dials, random, timing, health } = this.#context;
+    const { table, wallClock, dials, random, timing, health, control } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
     // Members that were only slow return by themselves, but a split must heal even if a congestion lasts.
-    if (now - this.#soughtAtMs < this.#context.control.congestion.patienceMs) return;
+    if (now - this.#soughtAtMs < control.congestion.patienceMs) return;
     this.#soughtAtMs = now;
-    const failed = table.failed();
-    // A few peers dial each failed member, however many could. An overloaded peer leaves it to the others.
-    const share = (RECONNECTING * failed.length) / table.liveCount / health.factor;
-    const address = failed[randomIndex(failed.length, random)];
-    if (address !== undefined && random() < share) dials.suggest(address, now);
-    if (failed.length > RECENTLY_LOST && random() < RECONNECTING / table.liveCount) {
-      for (const recent of this.#recentlyLost(failed)) dials.suggest(recent, now);
+    const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
+    // Always the same few peers dial a member, so they know of the dials that it has yet to answer.
+    const watched = this.#watchedOf(failed);
+    const address = watched[randomIndex(watched.length, random)];
+    // An overloaded peer leaves it to the others.
+    if (address !== undefined && random() < watched.length / health.factor)
+      dials.suggest(address, now);
+    if (failed.length > RECENTLY_LOST) {
+      for (const recent of this.#watchedOf(this.#recentlyLost(failed))) dials.suggest(recent, now);
     }
     this.#seekFormer(now);
+  }
+
+  /** The failed members that we would watch if they came back. */
+  #watchedOf(failed: readonly string[]): readonly string[] {
+    const { table } = this.#context;
+    const own = table.get(table.own.address);
+    if (own === undefined || table.liveCount < FULL_MESH_MEMBERS) return failed;
+    const search = new NeighbourSearch(own);
+    for (const address of table.neighbours()) search.offer(table.get(address) ?? own);
+    return failed.filter((address) => {
+      const entry = table.get(address);
+      return entry !== undefined && search.wouldTake(entry);
+    });
   }
 
   #recentlyLost(failed: readonly string[]): string[] {

@@ -5,8 +5,9 @@
 // a member answers late once, and its next ack clears it.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
-import { LATE_ACK_MS, OVERDUE_BACKOFF } from "../../../base/core/native-timing.js";
+import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
 import { backoffMs } from "../../../base/core/random.js";
+import type { BackoffRange } from "../../../base/core/shared-timing.js";
 import type { LinkState } from "./link-table.js";
 import type { ModuleContext } from "./module.js";
 
@@ -16,22 +17,33 @@ const PATIENCE_FACTOR = 6;
 /** The limit on open dials after a short delay, and its duration. Without it, dials pile up before a congestion shows. */
 const STRAINED_DIALS = 4;
 const STRAINED_MS = 10_000;
+/** The pause before a second dial beside an overdue one, by the number of dials that are overdue. */
+const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: 60_000 };
+
+/** The latest answer of a slow member. */
+interface SlowAnswer {
+  atMs: number;
+  readonly tookMs: number;
+  /** The member has been slow ever since it was held as failed. */
+  readonly isReturning: boolean;
+}
 
 /** What one peer sees of congestion, and the dials that it may make. */
 export class Congestion {
   readonly #context: ModuleContext<"table" | "links">;
   /** The dials that wait for their hello. */
   readonly #opening = new Set<LinkState>();
-  /** Those that the target's kernel has accepted, and whose time is up, oldest first. */
+  /** Those that the target's kernel has accepted, and whose time is up. */
   readonly #overdue = new Set<LinkState>();
   /** The latest answer of each slow member, oldest first. */
-  readonly #slow = new Map<string, { atMs: number; readonly tookMs: number }>();
+  readonly #slow = new Map<string, SlowAnswer>();
   /** When an answer last came late, but within a link timeout. */
   #shortDelayAtMs = Number.NEGATIVE_INFINITY;
   /** Short delays expire with the latest long one, or distant members would prolong a congestion for ever. */
   #longDelayAtMs = Number.NEGATIVE_INFINITY;
   /** After a stall, our own machine may be the overloaded one, until an ack comes promptly. */
   #waryUntilMs = Number.NEGATIVE_INFINITY;
+  #catchesUpUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: ModuleContext<"table" | "links">) {
     this.#context = context;
@@ -40,6 +52,11 @@ export class Congestion {
   /** The members that answer slowly, the latest last. */
   get slowMembers(): string[] {
     return [...this.#slow.keys()];
+  }
+
+  /** When an answer last came late. */
+  get lateAtMs(): number {
+    return Math.max(this.#shortDelayAtMs, this.#longDelayAtMs);
   }
 
   isSlow(address: string): boolean {
@@ -56,7 +73,18 @@ export class Congestion {
   get patienceMs(): number {
     if (!this.isSeen) return 0;
     const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
-    return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
+    return patienceAfter(tookMs);
+  }
+
+  /** The same for one member. One that returns slowly needs patience even alone, or its backlog would fail it again. */
+  patienceWith(address: string): number {
+    const answer = this.#slow.get(address);
+    return Math.max(this.patienceMs, answer?.isReturning ? patienceAfter(answer.tookMs) : 0);
+  }
+
+  /** True just after a long stall, while this peer reads frames that are seconds old. */
+  isCatchingUp(now: number): boolean {
+    return now < this.#catchesUpUntilMs;
   }
 
   /** For the peer's health. */
@@ -84,11 +112,11 @@ export class Congestion {
     if (isStrained && this.#dialsSince(sinceMs) >= STRAINED_DIALS) return againAtMs;
     const dials = links.allTo(address).filter((link) => this.#opening.has(link));
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
-    // Detection needs the first dial to a listed member.
-    if (dials.length === 0 && table.live(address) !== undefined) return now;
-    const latest = [...this.#overdue].at(-1);
+    const latest = dials.at(-1);
     if (latest === undefined) return now;
-    const pauseMs = backoffMs(this.#overdue.size, OVERDUE_BACKOFF);
+    // All watchers of a failed member dial it, and it has about as many as we do.
+    const ofOthers = table.live(address) === undefined ? table.neighbours().size : 0;
+    const pauseMs = backoffMs(this.#overdue.size + ofOthers, OVERDUE_BACKOFF);
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
   }
 
@@ -112,7 +140,7 @@ export class Congestion {
 
   /** A member has answered a probe or a dial. Short delays begin no congestion, because packet loss causes them too. */
   onAnswer(address: string, tookMs: number, now: number): void {
-    const { timing, limits } = this.#context;
+    const { table, timing, limits } = this.#context;
     if (tookMs <= timing.probeTimeoutMs) {
       this.#waryUntilMs = Number.NEGATIVE_INFINITY;
       // One by one: if all peers resumed their dials at once, the overload would return.
@@ -123,21 +151,32 @@ export class Congestion {
     if (isLong) this.#longDelayAtMs = now;
     else this.#shortDelayAtMs = now;
     if (!isLong && !this.isSeen) return;
-    setLatest(this.#slow, address, { atMs: this.#longDelayAtMs, tookMs }, limits.maxLinks);
+    const isReturning =
+      this.#slow.get(address)?.isReturning || table.get(address)?.record.status === "failed";
+    const answer = { atMs: this.#longDelayAtMs, tookMs, isReturning };
+    setLatest(this.#slow, address, answer, limits.maxLinks);
   }
 
   /** A peer that stalls hears of nothing meanwhile. */
   onStall(durationMs: number, now: number): void {
+    const { probeTimeoutMs, linkTimeoutMs } = this.#context.timing;
     this.#longDelayAtMs += durationMs;
     for (const answer of this.#slow.values()) answer.atMs += durationMs;
-    if (durationMs > this.#context.timing.probeTimeoutMs) this.#waryUntilMs = now + LATE_ACK_MS;
+    if (durationMs > probeTimeoutMs) this.#waryUntilMs = now + LATE_ACK_MS;
+    if (durationMs >= linkTimeoutMs) this.#catchesUpUntilMs = now + probeTimeoutMs;
   }
 
   /** Forgets old answers, and the members that have no link on which to show that they are prompt again. */
   prune(now: number): void {
-    for (const [address, { atMs }] of this.#slow) {
+    for (const [address, { atMs, tookMs }] of this.#slow) {
       const isLinked = this.#context.links.to(address) !== undefined;
-      if (!isLinked || now - atMs > LATE_ACK_MS) this.#slow.delete(address);
+      // Its next answer may take as long as the last.
+      const dueAtMs = atMs + Math.min(tookMs, LATE_ACK_MS);
+      if (!isLinked || now - dueAtMs > LATE_ACK_MS) this.#slow.delete(address);
     }
   }
+}
+
+function patienceAfter(tookMs: number): number {
+  return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
 }

@@ -291,6 +291,11 @@ export class LinkControl implements Module {
       pingPeriodMs: timing.pingPeriodMs,
       keepsIdle: this.congestion.isSparing(now) && links.hasSpareRoom,
     };
+    // A slow member still has answers to send.
+    for (const address of this.congestion.slowMembers) {
+      const link = links.to(address);
+      if (link !== undefined) link.usedAtMs = now;
+    }
     for (const link of links.values()) {
       const lifetime = lifetimeOf(link, context, now);
       if (lifetime.type === "close") this.close(link, lifetime.reason);

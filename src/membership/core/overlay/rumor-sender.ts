@@ -9,6 +9,7 @@ import { frameBatches } from "../replication/frame-batches.js";
 import type { RumorBatch } from "../replication/rumor-queue.js";
 import type { MemberRecord } from "../table/member-record.js";
 import { wholeRecord } from "../table/own-member.js";
+import { HeldRumors } from "./held-rumors.js";
 import type { MassJoin } from "./mass-join.js";
 
 /** The dependencies of {@link RumorSender}. */
@@ -20,12 +21,15 @@ export interface RumorSenderContext extends ModuleContext<"table" | "rumors" | "
 /** Sends rumors. */
 export class RumorSender implements Module {
   readonly #context: RumorSenderContext;
+  readonly #held: HeldRumors;
 
   readonly facts: FactHandlers = {
+    period: (_, now) => this.#release("answering", now),
     settled: (_, now) => {
       const { rumors, state, outbox } = this.#context;
+      this.#release("prompt", now);
       if (!rumors.isLone(now) || state.isLeaving || state.hasYielded) return;
-      this.#sendEach(rumors.takeAhead(this.#linked(), now));
+      this.#sendEach(rumors.takeAhead(this.#linked(), now), now);
       outbox.emit({ type: "await-input" });
     },
     "input-read": (_, now) => {
@@ -35,6 +39,7 @@ export class RumorSender implements Module {
 
   constructor(context: RumorSenderContext) {
     this.#context = context;
+    this.#held = new HeldRumors(context);
   }
 
   /** Merges a record that originates here, and tells the others. */
@@ -60,7 +65,7 @@ export class RumorSender implements Module {
 
   /** Sends the queued rumors to these linked peers. */
   flushTo(addresses: readonly string[], now: number): void {
-    this.#sendEach(this.#context.rumors.take(addresses, now));
+    this.#sendEach(this.#context.rumors.take(addresses, now), now);
   }
 
   #linked(): string[] {
@@ -68,11 +73,16 @@ export class RumorSender implements Module {
     return [...table.neighbours()].filter((address) => links.to(address) !== undefined);
   }
 
-  #sendEach(batches: Iterable<[string, RumorBatch]>): void {
+  #sendEach(batches: Iterable<[string, RumorBatch]>, now: number): void {
     for (const [address, batch] of batches) {
       const link = this.#context.links.to(address);
-      if (link !== undefined) this.#send(link, batch);
+      if (link !== undefined && !this.#held.hold(link, batch, now)) this.#send(link, batch);
     }
+  }
+
+  #release(to: "prompt" | "answering", now: number): void {
+    if (this.#held.isEmpty) return;
+    for (const [link, batch] of this.#held.take(to, now)) this.#send(link, batch);
   }
 
   #send(link: LinkState, batch: RumorBatch): void {

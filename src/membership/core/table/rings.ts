@@ -52,6 +52,15 @@ export class NeighbourSearch {
     return isNearer;
   }
 
+  /** Whether a member is nearer than those so far, on any ring. */
+  wouldTake(member: RingMember): boolean {
+    return RING_SEEDS.some(
+      (_, ring) =>
+        this.#isNearer(ring, member, this.#after[ring], false) ||
+        this.#isNearer(ring, member, this.#before[ring], true),
+    );
+  }
+
   /** Takes a member into account on one ring only. */
   offerOn(ring: number, member: RingMember): void {
     if (member.address === this.#around.address) return;

@@ -74,3 +74,35 @@ test.each([
   parts.dispatcher.onFrame(alice, rumorOf(forged(addressOf(9), news)), 0);
   expect(parts.rumors.flushAtMs).toBe(flushAtMs);
 });
+
+test("a silent neighbour gets the newest rumor of each member in one frame, once it answers", () => {
+  const parts = loneParts();
+  const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
+  const others = [addressOf(8), addressOf(9)];
+  for (const address of others) parts.table.merge(forged(address));
+  bob.missed = 1;
+  for (const incarnation of [1, 2]) {
+    for (const address of others) {
+      parts.dispatcher.onFrame(alice, rumorOf(forged(address, { incarnation })), 0);
+      parts.rumorSender.flush(0);
+    }
+  }
+  expect(framesOn(parts, bob)).toEqual([]);
+  bob.missed = 0;
+  parts.dispatcher.onFact({ type: "settled" }, 1);
+  expect(framesOn(parts, bob)).toMatchObject([
+    { records: [{ incarnation: 2 }, { incarnation: 2 }] },
+  ]);
+});
+
+test("a peer drops the rumor of a failure that has waited through its stall, and believes a later one", () => {
+  const parts = loneParts();
+  const alice = linkedMember(parts, ALICE);
+  const failure = rumorOf(forged(BOB, { status: "failed", expiresAt: GENERATION_MINUTES + 60 }));
+  parts.table.merge(forged(BOB));
+  parts.dispatcher.onFact({ type: "stalled", durationMs: 5_000 }, 5_000);
+  parts.dispatcher.onFrame(alice, failure, 5_000);
+  expect(parts.view.lists(BOB)).toBe(true);
+  parts.dispatcher.onFrame(alice, failure, 6_000);
+  expect(parts.view.lists(BOB)).toBe(false);
+});

@@ -206,7 +206,7 @@ export class Updates implements Module {
     const listed = this.#listedUnder(record);
     // A member holds the declaration of others until it refutes it, so only its leave is its own word.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
-      if (this.#isCutOff(from) && record.status === "failed") return false;
+      if (record.status === "failed" && this.#ignoresFailures(source, now)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, `${from} says so`, now);
       }
@@ -333,6 +333,12 @@ export class Updates implements Module {
     if (link === undefined || isHung(link) || !detector.isTrusted(address)) return false;
     const isRecent = now - link.heardAtMs < 2 * timing.pingPeriodMs;
     return isRecent || table.neighbours().has(address);
+  }
+
+  /** A rumor that has waited through our stall may be refuted by now. If it is not, the next exchange brings it. */
+  #ignoresFailures({ from, claimKind }: Source, now: number): boolean {
+    const isOld = claimKind !== "exchanged" && this.#context.control.congestion.isCatchingUp(now);
+    return isOld || this.#isCutOff(from);
   }
 
   /** A reporter that is itself held as failed may be cut off from all the members that it holds as failed. */
