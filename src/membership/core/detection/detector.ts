@@ -355,6 +355,8 @@ export class Detector implements Module {
     this.#end(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
+    // Congestion explains the misses, and a series of probes would add to it.
+    if (this.#context.control.congestion.isSeen) return;
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
   }
 
