@@ -64,8 +64,6 @@ export function nativeTiming(timing: Timing, probeTimeoutMs: number): NativeTimi
 export const FAR_EXCHANGE_PERIODS = 240;
 /** A newcomer's first extra exchange comes after this fraction of a period. The pause then doubles three times. */
 export const FIRST_CATCH_UP_PERIODS = 1 / 16;
-/** The average number of live members that dial each failed one per `reconnectPeriodMs`. */
-export const RECONNECTING = 8;
 /** How long rumors wait to be batched if others were just sent. */
 export const RUMOR_FLUSH_MS = 2;
 /** A rumor is lone if none was sent for this time. */
@@ -208,7 +206,5 @@ export const LINK_BACKOFF: BackoffRange = { baseMs: 250, maxMs: 5_000 };
 
 /** How much longer a dial waits for its hello once TCP has connected. Its target pays for it even if it is given up. */
 export const HELLO_GRACE_MS = 120_000;
-/** The pause after an overdue dial, by the number of dials that are overdue. */
-export const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: HELLO_GRACE_MS };
 /** How long a late ack still counts as an answer. An overloaded member must be able to clear a suspicion. */
 export const LATE_ACK_MS = 30_000;
