@@ -15,7 +15,8 @@ interface Overload {
 }
 
 const WITHIN_S = 90;
-const STEADY_S = 25;
+/** Twice the longest timeout in a congestion, whose end could begin the next one. */
+const STEADY_S = 60;
 /** One round of the watchers' turns. */
 const REST_MS = 15_200;
 
@@ -25,6 +26,7 @@ const OVERLOADS: readonly Overload[] = [
   { peers: 20, crowded: 5, load: 25, pausesS: [3] },
   { peers: 20, crowded: 18, load: 25, pausesS: [20] },
   { peers: 30, crowded: 15, load: 25, pausesS: [1, 1, 1] },
+  { peers: 30, crowded: 15, load: 25, pausesS: [2] },
   { peers: 30, crowded: 15, load: 25, pausesS: [60] },
   { peers: 30, crowded: 30, load: 25, pausesS: [10] },
   { peers: 40, crowded: 5, load: 25, pausesS: [60] },

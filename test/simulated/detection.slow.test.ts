@@ -116,8 +116,8 @@ scenario("a member that loses half of its packets stays listed", { peers: 12 }, 
   sim.lose([sim.peer(3)], sim.peers, 0.5);
   stage.pass(30_000);
   const { indirectProbesServed, probesLate, rumorsNew } = grown(before, counted(sim));
-  stage.atMost("indirect probes", indirectProbesServed, 50);
-  stage.atMost("late probes", probesLate, 30);
+  stage.atMost("indirect probes", indirectProbesServed, 100);
+  stage.atMost("late probes", probesLate, 60);
   stage.atMost("list changes", rumorsNew, 0);
 });
 

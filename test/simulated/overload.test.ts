@@ -155,17 +155,52 @@ test("a vanished zone is removed without the long wait for members that still an
   sim.expectAgreement({ withinMs: 5_500 });
 });
 
+/** Collects the members that any of the observers removes from now on. */
+function removedBy(sim: Simulator, observers): Set<string> {
+  const removed = new Set<string>();
+  sim.observe({
+    onMemberEvent(observer, { type, member }) {
+      if (type === "member-failed" && observers.includes(observer)) removed.add(member.address);
+    },
+  });
+  return removed;
+}
+
 test("a minority that hears only itself removes nobody from the majority's lists", () => {
   const sim = settled(24);
   const deaf = sim.peers.slice(5, 13);
   const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
-  const removed = new Set<string>();
-  sim.observe({
-    onMemberEvent(observer, { type, member }) {
-      if (type === "member-failed" && healthy.includes(observer)) removed.add(member.address);
-    },
-  });
+  const removed = removedBy(sim, healthy);
   sim.cut(healthy, deaf);
   sim.runFor(10_000);
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
+});
+
+const withDelay = (oneWayMs: number) => ({ latency: { oneWayMs, jitterMs: oneWayMs / 5 } });
+
+test("slow members do not hold up the removal of another host", () => {
+  const sim = settled(16, { network: withDelay(30) });
+  const [slow, healthy, lost] = [sim.peers.slice(1, 4), sim.peers.slice(4, 15), sim.peer(15)];
+  for (const peer of slow) sim.pause(peer);
+  sim.runFor(5_000);
+  // They answer late, and never get to answer promptly.
+  for (const peer of slow) sim.resume(peer);
+  sim.runFor(40);
+  for (const peer of slow) sim.pause(peer);
+  sim.runFor(3_000);
+  sim.killHost(lost);
+  const isRemoved = (): boolean => healthy.every(({ native }) => !native.lists(lost.address));
+  expect(sim.runUntil(isRemoved, { withinMs: 5_000 })).toBeDefined();
+});
+
+test("distant members have time to refute the other side of a split, even beside a crash", () => {
+  const sim = settled(34, { network: withDelay(150) });
+  const healthy = sim.peers.slice(4);
+  sim.partition(sim.peers.slice(0, 3), sim.peers.slice(3));
+  sim.runFor(40_000);
+  const removed = removedBy(sim, healthy);
+  sim.heal();
+  sim.crash(sim.peer(3));
+  sim.runFor(10_000);
+  expect(healthy.filter(({ address }) => removed.has(address)).length).toBe(0);
 });

@@ -159,7 +159,10 @@ scenario(
       return subject.peer.detail(address)?.isSuspected === false;
     });
     const counts = others.map(bare);
-    for (const link of links.slice(1)) link.answers = true;
+    for (const link of links.slice(1)) {
+      link.answers = true;
+      link.sends({ type: "probe", seq: 1 });
+    }
     const asks = () => others.some((link, index) => bare(link) > nth(counts, index));
     stage.until("the peer probes other members", asks, 900);
     stage.pass(700);

@@ -125,12 +125,12 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "0e57f414329d7729 after 13238 steps, suspicion: seed 1",
-        "180134bff99cdbcb after 3945 steps, suspicion: seed 2",
-        "e923758589efc26b after 10693 steps, suspicion: seed 3",
-        "e7fc64aabd6a068b after 133097 steps, suspicion: seed 17",
-        "42163f1ca4cc294b after 35445 steps, suspicion: seed 119",
-        "12d479bd61af9bf6 after 13588 steps, suspicion: seed 4000000000",
+        "65c6e7da54bcaa5f after 13177 steps, suspicion: seed 1",
+        "5d9b8e84472cd8ba after 3937 steps, suspicion: seed 2",
+        "a94f0d0a6fbb372e after 10683 steps, suspicion: seed 3",
+        "7cfd2bfdb5bd74a4 after 132414 steps, suspicion: seed 17",
+        "c7127f6da53da6c1 after 35075 steps, suspicion: seed 119",
+        "28cfb76b0d9d8e29 after 13304 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",

@@ -276,9 +276,9 @@ export class Detector implements Module {
   }
 
   /** Probes a member at once, even if a dial has just failed. */
-  #probe(address: string, now: number): void {
+  #probe(address: string, now: number): boolean {
     this.#context.control.backoff.reset(address);
-    this.#context.prober.probe(address, now);
+    return this.#context.prober.probe(address, now);
   }
 
   // Suspicion.
@@ -355,8 +355,6 @@ export class Detector implements Module {
     this.#end(address);
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
-    // Congestion explains the misses, and a series of probes would add to it.
-    if (this.#context.control.congestion.isSeen) return;
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
   }
 
@@ -381,18 +379,19 @@ export class Detector implements Module {
 
   // Indirect probes.
 
-  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
+  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
   #ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined {
     const { table, prober, control, timing } = this.#context;
     const isPortClosed = this.#suspicions.get(address)?.ownResult === "refused";
+    // A slow watcher's answer would come too late, and the question would add to its load.
+    if (!isPortClosed && control.congestion.isSlow(watcher)) return undefined;
     const link = isPortClosed ? control.urgentLinkTo(watcher, now) : control.linkTo(watcher, now);
     if (link === undefined) return undefined;
     const seq = prober.pending.nextSeq();
     const generation = table.get(address)?.record.generation ?? 0;
     link.usedAtMs = now;
-    // Questions would only pile up behind a dial that gets no hello, so this one counts as unanswered.
-    if (!link.isReady && now - link.openedAtMs > timing.linkTimeoutMs / 2) return seq;
-    control.send(link, { type: "indirect-probe", seq, address, generation, qualityCheck });
+    const question = { type: "indirect-probe", seq, address, generation, qualityCheck } as const;
+    control.ask(link, question, timing.linkTimeoutMs, now);
     return seq;
   }
 

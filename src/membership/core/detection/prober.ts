@@ -51,12 +51,15 @@ export class Prober implements Module {
     this.#context = context;
   }
 
-  /** Probes a member, over a new link if there is none. In congestion, one probe at a time is enough. */
-  probe(address: string, now: number): void {
+  /** Probes a member, over a new link if there is none. Returns false if that link cannot be opened now. */
+  probe(address: string, now: number): boolean {
     const { control } = this.#context;
-    if (control.congestion.patienceWith(address) > 0 && this.pending.isProbing(address)) return;
+    // In congestion, one probe at a time is enough.
+    if (control.congestion.patienceWith(address) > 0 && this.pending.isProbing(address))
+      return true;
     const link = control.linkTo(address, now);
     if (link !== undefined) this.probeOver(link, address, false, now);
+    return link !== undefined;
   }
 
   /** Probes a member over that link; with an exchange, the lists are compared too. */
@@ -67,7 +70,7 @@ export class Prober implements Module {
     const { seq } = this.pending.begin(address, link, isExchange, timeoutMs, now);
     counters.probesSent += 1;
     const fingerprint = isExchange ? table.fingerprint : undefined;
-    control.send(link, { type: "probe", seq, fingerprint });
+    control.ask(link, { type: "probe", seq, fingerprint }, timeoutMs, now);
   }
 
   nextAtMs(): number {

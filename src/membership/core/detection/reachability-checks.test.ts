@@ -19,7 +19,7 @@ beforeEach(() => {
   told = [];
   checks = new ReachabilityChecks(
     {
-      probe: (address) => void done.push(`probe ${address}`),
+      probe: (address) => done.push(`probe ${address}`) > 0,
       probePort: (address) => void done.push(`probePort ${address}`),
       patienceMs: () => 0,
       onResult: (address, result, askers) => {
@@ -66,7 +66,12 @@ test.each([
   ["a long probe timeout", 10_000, 0],
   ["a probe in congestion", 500, 20_000],
 ])("a check outlasts %s", (_, probeTimeoutMs, patienceMs) => {
-  const context = { probe() {}, probePort() {}, patienceMs: () => patienceMs, onResult() {} };
+  const context = {
+    probe: () => true,
+    probePort() {},
+    patienceMs: () => patienceMs,
+    onResult() {},
+  };
   const patient = new ReachabilityChecks(context, probeTimeoutMs);
   patient.begin(BOB, undefined, NOW);
   expect(patient.nextAtMs()).toBe(NOW + 20_000);

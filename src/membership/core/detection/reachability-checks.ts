@@ -32,8 +32,8 @@ interface Check {
 
 /** The dependencies of {@link ReachabilityChecks}. */
 export interface CheckContext {
-  /** Sends a probe, opening a link if there is none. */
-  probe(address: string, now: number): void;
+  /** Sends a probe, opening a link if there is none. Returns false if it cannot. */
+  probe(address: string, now: number): boolean;
   probePort(address: string, now: number): void;
   /** A probe's timeout in congestion. A check that ended sooner would find every slow member silent. */
   patienceMs(address: string): number;
@@ -69,7 +69,7 @@ export class ReachabilityChecks {
       return;
     }
     this.#start(address, asker, now);
-    this.#context.probe(address, now);
+    this.#probe(address, now);
   }
 
   /** Checks that a closed port is still closed. One port probe is enough, and far cheaper than a link. */
@@ -86,7 +86,7 @@ export class ReachabilityChecks {
     if (check === undefined || check.portProbeAtMs !== undefined) return;
     if (check.relinks >= MAX_RELINKS) return;
     check.relinks += 1;
-    this.#context.probe(address, now);
+    this.#probe(address, now);
   }
 
   /** The member's link broke, so we check at once whether its port is closed. */
@@ -113,7 +113,7 @@ export class ReachabilityChecks {
     } else if (outcome === "accepted") {
       check.refusals = 0;
       check.relinks += 1;
-      this.#context.probe(address, now);
+      this.#probe(address, now);
     } else {
       check.refusals += 1;
       if (check.refusals >= 2) this.#end(check, "refused", now);
@@ -169,6 +169,11 @@ export class ReachabilityChecks {
     };
     this.#checks.set(address, check);
     return check;
+  }
+
+  /** A member that we could not probe is not silent, so its check ends without a result. */
+  #probe(address: string, now: number): void {
+    if (!this.#context.probe(address, now)) this.#checks.delete(address);
   }
 
   #probePort(check: Check, now: number): void {

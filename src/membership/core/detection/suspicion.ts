@@ -42,7 +42,7 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   lastDeadAtMs(): number;
   /** Also probes over a fresh link, if the existing one brought no answer. */
   probeAfresh(address: string, now: number): void;
-  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if there is no link. */
+  /** Sends a watcher an indirect probe. Returns its sequence number, or undefined if it cannot be asked. */
   ask(watcher: string, address: string, qualityCheck: number, now: number): number | undefined;
   /** Ends the suspicion because the member is alive. */
   clear(address: string, reason: string, now: number): void;

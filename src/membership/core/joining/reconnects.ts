@@ -24,7 +24,6 @@ export interface ReconnectsContext
 export class Reconnects implements Module {
   readonly #context: ReconnectsContext;
   #atMs: number;
-  #soughtAtMs = Number.NEGATIVE_INFINITY;
 
   readonly facts: FactHandlers = {
     "dial-ended": ({ address, purpose }, now) => {
@@ -61,9 +60,7 @@ export class Reconnects implements Module {
     const { table, wallClock, dials, random, timing, health, control } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
-    // Members that were only slow return by themselves, but a split must heal even if a congestion lasts.
-    if (now - this.#soughtAtMs < control.congestion.patienceMs) return;
-    this.#soughtAtMs = now;
+    // A slow member has a link, and returns by itself.
     const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
     // Always the same few peers dial a member, so they know of the dials that it has yet to answer.
     const watched = this.#watchedOf(failed);

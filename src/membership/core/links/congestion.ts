@@ -69,17 +69,18 @@ export class Congestion {
     return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#waryUntilMs);
   }
 
-  /** How long a silent member may merely be slow. It grows with the delays, so a mild congestion holds up no failover. */
-  get patienceMs(): number {
-    if (!this.isSeen) return 0;
-    const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
-    return patienceAfter(tookMs);
-  }
-
-  /** The same for one member. One that returns slowly needs patience even alone, or its backlog would fail it again. */
+  /** How long a silent member may merely be slow. Only one that has answered late gets any patience. */
   patienceWith(address: string): number {
     const answer = this.#slow.get(address);
-    return Math.max(this.patienceMs, answer?.isReturning ? patienceAfter(answer.tookMs) : 0);
+    if (answer === undefined) return 0;
+    // One that returns slowly needs patience even alone, or its backlog would fail it again.
+    return this.isSeen || answer.isReturning ? this.#patienceMs : 0;
+  }
+
+  /** It grows with the delays, so a mild congestion holds up no failover. */
+  get #patienceMs(): number {
+    const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
+    return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
   }
 
   /** True just after a long stall, while this peer reads frames that are seconds old. */
@@ -92,13 +93,8 @@ export class Congestion {
     if (!this.isSeen) return [];
     const late = this.slowMembers.slice(-SLOW_MEMBERS).join(" and ");
     return [
-      `this peer sees congestion, because ${late} answer late, so it dials less and waits longer for silent members: check the CPU load of their machines and of this one`,
+      `this peer sees congestion, because ${late} answer late, so it dials less and waits longer for them: check the CPU load of their machines and of this one`,
     ];
-  }
-
-  /** True while this peer makes one dial at a time, and so keeps the links that it has. */
-  isSparing(now: number): boolean {
-    return this.isSeen || now < this.#waryUntilMs;
   }
 
   /** `now` if the address may be dialled, and otherwise the time to ask again. */
@@ -106,8 +102,9 @@ export class Congestion {
     const { table, links, timing } = this.#context;
     const againAtMs = now + timing.probeTimeoutMs;
     // A dial that outlasts our patience probably leads to a paused member, and must not hold up the others.
-    const sinceMs = now - (this.isSeen ? this.patienceMs : LATE_ACK_MS);
-    if (this.isSparing(now) && this.#dialsSince(sinceMs) > 0) return againAtMs;
+    const sinceMs = now - (this.isSeen ? this.#patienceMs : LATE_ACK_MS);
+    const isSparing = this.isSeen || now < this.#waryUntilMs;
+    if (isSparing && this.#dialsSince(sinceMs) > 0) return againAtMs;
     const isStrained = now - this.#shortDelayAtMs < STRAINED_MS;
     if (isStrained && this.#dialsSince(sinceMs) >= STRAINED_DIALS) return againAtMs;
     const dials = links.allTo(address).filter((link) => this.#opening.has(link));
@@ -175,8 +172,4 @@ export class Congestion {
       if (!isLinked || now - dueAtMs > LATE_ACK_MS) this.#slow.delete(address);
     }
   }
-}
-
-function patienceAfter(tookMs: number): number {
-  return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
 }

@@ -5,6 +5,7 @@ import { forged, GENERATION } from "../../../../test/support/lone-node.js";
 import {
   ALICE,
   BOB,
+  framesOn,
   linkedMember,
   loneParts,
   readyLink,
@@ -16,6 +17,43 @@ test("a second link is opened only after the first missed an answer", () => {
   expect(parts.control.openBeside(ALICE, 0)).toBeUndefined();
   link.missed = 1;
   expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
+});
+
+test("a silent link gets only the probes that still matter, once it is heard from", () => {
+  const parts = loneParts();
+  const link = linkedMember(parts, BOB);
+  link.missed = 1;
+  for (const now of [0, 1_000, 2_000]) parts.prober.probe(BOB, now);
+  expect(framesOn(parts, link)).toEqual([]);
+  parts.dispatcher.onFact({ type: "heard", link, frame: { type: "probe", seq: 1 } }, 2_100);
+  expect(framesOn(parts, link)).toMatchObject([{ type: "probe", seq: 3 }]);
+});
+
+test("a member whose dial must wait is not reported as silent", () => {
+  const parts = loneParts();
+  const asker = linkedMember(parts, ALICE);
+  parts.table.merge(forged(BOB));
+  // After a stall, a peer makes one dial at a time.
+  parts.control.congestion.onStall(1_000, 0);
+  parts.control.openOther("10.0.0.99:7946", 0);
+  parts.dispatcher.onFrame(
+    asker,
+    { type: "indirect-probe", seq: 1, address: BOB, generation: GENERATION, qualityCheck: 0 },
+    0,
+  );
+  parts.detector.onTimeout(60_000);
+  expect(parts.detector.suspected).toBe(0);
+  expect(framesOn(parts, asker)).toEqual([]);
+});
+
+test("a slow watcher is not asked about a silent member", () => {
+  const parts = loneParts();
+  const watcher = linkedMember(parts, ALICE);
+  linkedMember(parts, BOB);
+  parts.control.congestion.onAnswer(ALICE, 5_000, 0);
+  parts.dispatcher.onFact({ type: "probe-missed", address: BOB, sentAtMs: 0 }, 500);
+  expect(parts.detector.suspected).toBe(1);
+  expect(framesOn(parts, watcher).map(({ type }) => type)).not.toContain("indirect-probe");
 });
 
 test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {

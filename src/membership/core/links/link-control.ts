@@ -25,12 +25,19 @@ export type LinkControlContext = ModuleContext<
   "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule"
 >;
 
+/** A question that waits until its link is heard from. */
+interface HeldQuestion {
+  readonly frame: Frame;
+  readonly untilMs: number;
+}
+
 /** Opens and closes links. */
 export class LinkControl implements Module {
   readonly backoff: LinkBackoff;
   readonly congestion: Congestion;
   readonly #context: LinkControlContext;
   readonly #requestRates: RequestRates;
+  readonly #heldQuestions = new Map<LinkState, HeldQuestion[]>();
 
   readonly frames: FrameHandlers = {
     goodbye: (link, { reason }) => {
@@ -49,6 +56,10 @@ export class LinkControl implements Module {
     period: (_, now) => {
       this.congestion.prune(now);
       this.#closeIdle(now);
+    },
+    heard: ({ link }, now) => {
+      if (this.#heldQuestions.size === 0) return;
+      for (const { frame } of this.#takeQuestions(link, now)) this.send(link, frame);
     },
     stalled: ({ durationMs }, now) => this.congestion.onStall(durationMs, now),
     "member-changed": ({ change }) => this.#onMemberChanged(change),
@@ -168,6 +179,23 @@ export class LinkControl implements Module {
     this.#context.outbox.emit({ type: "send", linkId: link.id, frame });
   }
 
+  /**
+   * Sends a frame that asks for an answer. On a silent link it waits here, for at most `timeoutMs`. Otherwise a member
+   * that wakes from a pause would have to answer a pile of questions whose askers have stopped waiting.
+   */
+  ask(link: LinkState, frame: Frame, timeoutMs: number, now: number): void {
+    const isSilent = link.missed > 0 || (!link.isReady && now > link.openedAtMs);
+    if (!isSilent) return this.send(link, frame);
+    const question = { frame, untilMs: now + timeoutMs };
+    this.#heldQuestions.set(link, [...this.#takeQuestions(link, now), question]);
+  }
+
+  #takeQuestions(link: LinkState, now: number): HeldQuestion[] {
+    const held = this.#heldQuestions.get(link) ?? [];
+    this.#heldQuestions.delete(link);
+    return held.filter(({ untilMs }) => now < untilMs);
+  }
+
   /** Sends one peer a record: its own, so that it can refute it, or another member's. */
   sendRecord(link: LinkState, record: MemberRecord, unconfirmed = false): void {
     this.send(link, { type: "rumors", records: [wholeRecord(record)], first: false, unconfirmed });
@@ -269,6 +297,7 @@ export class LinkControl implements Module {
     const { links, outbox } = this.#context;
     links.delete(link.id);
     this.#requestRates.delete(link.id);
+    this.#heldQuestions.delete(link);
     this.congestion.onDialEnded(link);
     if (link.isReady) outbox.emit({ type: "link-over", linkId: link.id });
     const isLast = links.to(link.address ?? "") === undefined;
@@ -285,12 +314,7 @@ export class LinkControl implements Module {
 
   #closeIdle(now: number): void {
     const { links, table, timing } = this.#context;
-    const context = {
-      links,
-      neighbours: table.neighbours(),
-      pingPeriodMs: timing.pingPeriodMs,
-      keepsIdle: this.congestion.isSparing(now) && links.hasSpareRoom,
-    };
+    const context = { links, neighbours: table.neighbours(), pingPeriodMs: timing.pingPeriodMs };
     // A slow member still has answers to send.
     for (const address of this.congestion.slowMembers) {
       const link = links.to(address);
@@ -312,8 +336,7 @@ export class LinkControl implements Module {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;
     const { links, table } = this.#context;
     const link = links.to(address);
-    if (link === undefined) return;
-    this.sendRecord(link, after, table.get(address)?.isDoubted);
+    if (link?.isReady) this.sendRecord(link, after, table.get(address)?.isDoubted);
     for (const each of links.allTo(address)) {
       if (each.isReady && (each.isOutbound || each.missed > 0)) this.close(each, after.status);
     }

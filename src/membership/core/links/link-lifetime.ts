@@ -21,8 +21,6 @@ export interface LinkLifetimeContext {
   readonly links: LinkTable;
   readonly neighbours: ReadonlySet<string>;
   readonly pingPeriodMs: number;
-  /** In congestion, an idle link may still await answers, and is costly to open again. */
-  readonly keepsIdle: boolean;
 }
 
 const KEEP: LinkLifetime = { type: "keep" };
@@ -53,7 +51,6 @@ export function lifetimeOf(
     return { type: "refuse", reason: "no hello came in time" };
   }
   if (!link.isOutbound || link.address === undefined) return KEEP;
-  if (context.keepsIdle) return KEEP;
   const isUnneeded = !isNeighbour && !isKept && now - link.usedAtMs > IDLE_LINK_MS;
   const isSecond =
     links.isSuperfluous(link) &&

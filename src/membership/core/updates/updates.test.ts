@@ -60,21 +60,6 @@ test("a tombstone is learnt only until it expires", () => {
   expect(lone.record(BOB)?.status).toBe("left");
 });
 
-test.each([
-  ["a healthy peer passes a failure on at once", 0, "failed", 2],
-  ["an overloaded peer batches failures", 5, "failed", 1_000],
-  ["an overloaded peer passes a refutation on at once", 5, "live", 2],
-])("%s", (_, score, status, flushAtMs) => {
-  const parts = loneParts();
-  const [alice] = [ALICE, BOB].map((address) => linkedMember(parts, address));
-  const news = { status, incarnation: 1, expiresAt: GENERATION_MINUTES + 60 };
-  parts.table.merge(forged(addressOf(9)));
-  parts.rumorSender.flush(0);
-  parts.health.score = score;
-  parts.dispatcher.onFrame(alice, rumorOf(forged(addressOf(9), news)), 0);
-  expect(parts.rumors.flushAtMs).toBe(flushAtMs);
-});
-
 test("a silent neighbour gets the newest rumor of each member in one frame, once it answers", () => {
   const parts = loneParts();
   const [alice, bob] = [ALICE, BOB].map((address) => linkedMember(parts, address));
@@ -95,14 +80,14 @@ test("a silent neighbour gets the newest rumor of each member in one frame, once
   ]);
 });
 
-test("a peer drops the rumor of a failure that has waited through its stall, and believes a later one", () => {
+test("a peer believes a failure that has waited through its stall, and does not forward it", () => {
   const parts = loneParts();
+  linkedMember(parts, addressOf(9));
   const alice = linkedMember(parts, ALICE);
   const failure = rumorOf(forged(BOB, { status: "failed", expiresAt: GENERATION_MINUTES + 60 }));
   parts.table.merge(forged(BOB));
   parts.dispatcher.onFact({ type: "stalled", durationMs: 5_000 }, 5_000);
   parts.dispatcher.onFrame(alice, failure, 5_000);
-  expect(parts.view.lists(BOB)).toBe(true);
-  parts.dispatcher.onFrame(alice, failure, 6_000);
   expect(parts.view.lists(BOB)).toBe(false);
+  expect(parts.rumors.waiting(BOB)).toBeUndefined();
 });

@@ -2,7 +2,6 @@
 
 import { Histogram } from "../../../base/core/histogram.js";
 import type { Detector } from "../detection/detector.js";
-import type { LocalHealth } from "../detection/local-health.js";
 import type { Prober } from "../detection/prober.js";
 import type { Exchanges } from "../exchanges/exchanges.js";
 import type { Rumors } from "../links/frames.js";
@@ -25,6 +24,9 @@ import { FailureReports } from "./failure-reports.js";
 import type { RecordAdmission } from "./record-admission.js";
 import { ReporterTrust } from "./reporter-trust.js";
 
+/** The longest path of a rumor among thousands of members. */
+const OVERLAY_HOPS = 6;
+
 /** The dependencies of {@link Updates}. */
 export interface UpdatesContext
   extends ModuleContext<"table" | "wallClock" | "history" | "peerStatistics" | "rumors" | "links"> {
@@ -34,7 +36,6 @@ export interface UpdatesContext
   readonly detector: Detector;
   readonly prober: Prober;
   readonly selfCorrection: SelfCorrection;
-  readonly health: LocalHealth;
   readonly exchanges: Exchanges;
   readonly admission: RecordAdmission;
 }
@@ -107,7 +108,7 @@ export class Updates implements Module {
     sentAgeMs: number | undefined,
     now: number,
   ): void {
-    const { table, counters, exchanges } = this.#context;
+    const { table, counters, exchanges, control } = this.#context;
     counters.rumorsReceived += 1;
     const from = link.address ?? "";
     this.#noteOwnWord(sent, link);
@@ -116,15 +117,18 @@ export class Updates implements Module {
     // In a full mesh the origin tells all peers. But a peer without a link to a leaving member, as right after
     // its own start, would declare it failed before the next exchange.
     const isToldToAll = table.liveCount <= FULL_MESH_MEMBERS && first && record.status !== "left";
+    // A failure that has waited through our stall has reached the others long ago, and may be refuted by now.
+    const isOld = record.status === "failed" && control.congestion.isCatchingUp(now);
+    const passOn = !isToldToAll && !isOld;
     const claimKind = unconfirmed ? "reported" : "passed";
-    const isUpdate = this.#learn(record, sent, { from, passOn: !isToldToAll, claimKind }, now);
+    const isUpdate = this.#learn(record, sent, { from, passOn, claimKind }, now);
     if (!isUpdate) return;
     // We trust only our own clock, so the last hop counts as half of our measured round trip.
     const { roundTripMs } = this.#context.peerStatistics.of(from);
     if (sentAgeMs === undefined || roundTripMs === undefined) return;
     const ageMs = sentAgeMs + roundTripMs / 2;
     this.arrivals.add(ageMs);
-    if (!isToldToAll) this.#context.rumors.noteAge(record.address, ageMs);
+    if (passOn) this.#context.rumors.noteAge(record.address, ageMs);
   }
 
   /** An exchange brought a record. We cannot know which watchers confirmed a declaration in it. */
@@ -173,21 +177,29 @@ export class Updates implements Module {
     this.#reporterTrust.onMissed(now);
     const report = this.#failureReports.of(address);
     if (report?.isDoubted !== true || this.#context.table.liveCount <= FULL_MESH_MEMBERS) return;
-    this.#failureReports.hasten(report, Math.max(now, sentAtMs + this.#doubtedGraceMs(now)));
+    this.#failureReports.hasten(
+      report,
+      Math.max(now, sentAtMs + this.#doubtedGraceMs(address, now)),
+    );
   }
 
   /**
    * The time that a member gets to refute an unconfirmed failure. When a zone is lost, its watchers cannot rule out that
    * they are deaf, so all its failures come as reports. Once one of them stands, the others are likely to.
    */
-  #doubtedGraceMs(now: number): number {
+  #doubtedGraceMs(address: string, now: number): number {
     const { table, timing, control } = this.#context;
     const isOneOfMany =
       table.liveCount > FULL_MESH_MEMBERS && now - this.#failedAtMs < timing.graceMs;
-    return Math.max(
-      isOneOfMany ? timing.probeTimeoutMs : timing.graceMs,
-      control.congestion.patienceMs,
-    );
+    const graceMs = isOneOfMany ? Math.min(timing.graceMs, this.#refutationMs()) : timing.graceMs;
+    return Math.max(graceMs, control.congestion.patienceWith(address));
+  }
+
+  /** The time in which a report reaches a running member, and its refutation comes back. */
+  #refutationMs(): number {
+    const { table, timing, peerStatistics } = this.#context;
+    const tripsMs = [...table.neighbours()].map((each) => peerStatistics.of(each).roundTripMs ?? 0);
+    return timing.probeTimeoutMs + OVERLAY_HOPS * Math.max(0, ...tripsMs);
   }
 
   nextAtMs(): number {
@@ -206,7 +218,7 @@ export class Updates implements Module {
     const listed = this.#listedUnder(record);
     // A member holds the declaration of others until it refutes it, so only its leave is its own word.
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
-      if (record.status === "failed" && this.#ignoresFailures(source, now)) return false;
+      if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
         return this.#reportFailure(record, source, `${from} says so`, now);
       }
@@ -248,19 +260,12 @@ export class Updates implements Module {
     // A newcomer with a single link has nobody to pass it on to.
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
-    const pauseMs = isJoin ? massJoin.pauseMs(now) : this.#pauseMsOf(merged);
+    const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
     rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
     // A joining peer hears of newcomers later than the member that it joins through.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
     return true;
-  }
-
-  /** An overloaded peer batches failures, which come in numbers when a machine dies. A refutation never waits. */
-  #pauseMsOf({ status }: MemberRecord): number | undefined {
-    const { health, timing } = this.#context;
-    if (status !== "failed" || health.score < 2) return undefined;
-    return ((health.score - 1) * timing.probeTimeoutMs) / 2;
   }
 
   /**
@@ -335,12 +340,6 @@ export class Updates implements Module {
     return isRecent || table.neighbours().has(address);
   }
 
-  /** A rumor that has waited through our stall may be refuted by now. If it is not, the next exchange brings it. */
-  #ignoresFailures({ from, claimKind }: Source, now: number): boolean {
-    const isOld = claimKind !== "exchanged" && this.#context.control.congestion.isCatchingUp(now);
-    return isOld || this.#isCutOff(from);
-  }
-
   /** A reporter that is itself held as failed may be cut off from all the members that it holds as failed. */
   #isCutOff(reporter: string): boolean {
     const record = this.#context.table.get(reporter)?.record;
@@ -364,7 +363,7 @@ export class Updates implements Module {
     const { table, rumors, rejections, timing } = this.#context;
     const isDoubted = claimKind !== "passed";
     const isUnconfirmed = isDoubted && record.status === "failed";
-    const usualMs = isUnconfirmed ? this.#doubtedGraceMs(now) : timing.graceMs;
+    const usualMs = isUnconfirmed ? this.#doubtedGraceMs(record.address, now) : timing.graceMs;
     // Against a member that answers us, such a claim is worth no more than a suspicion that nobody confirms.
     const isWeak = isUnconfirmed && from !== undefined && this.#isAnswering(record.address, now);
     const graceMs = isWeak ? Math.max(usualMs, timing.maxSuspicionMs) : usualMs;
