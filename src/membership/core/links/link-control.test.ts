@@ -56,6 +56,14 @@ test("a slow watcher is not asked about a silent member", () => {
   expect(framesOn(parts, watcher).map(({ type }) => type)).not.toContain("indirect-probe");
 });
 
+test("an overdue dial does not hide the break of the working link", () => {
+  const parts = loneParts();
+  parts.control.onOverdue(parts.control.openOther(BOB, 0).id, 2_000);
+  parts.control.onEnded(linkedMember(parts, BOB).id, "broken", "reset", 3_000);
+  parts.dispatcher.drain(3_000);
+  expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
+});
+
 test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);

@@ -284,7 +284,9 @@ export class LinkControl implements Module {
       former.delete(address);
       outbox.emit({ type: "dialect", address, dialect: "seed" });
     }
-    if (links.to(address) !== undefined || end === "timed-out" || end === "refused") return;
+    // A link that hangs may lead to an earlier boot, so it is no sign of life.
+    const isLinked = links.allTo(address).some((other) => !isHung(other));
+    if (isLinked || end === "timed-out" || end === "refused") return;
     outbox.report({
       type: "peer-lost",
       address,
