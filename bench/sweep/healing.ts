@@ -31,6 +31,7 @@ const OVERLOADS: readonly Overload[] = [
   { peers: 30, crowded: 30, load: 25, pausesS: [10] },
   { peers: 40, crowded: 5, load: 25, pausesS: [60] },
   { peers: 40, crowded: 10, load: 10, pausesS: [30] },
+  { peers: 40, crowded: 13, load: 25, pausesS: [1] },
   { peers: 40, crowded: 30, load: 25, pausesS: [8, 8, 8] },
   { peers: 60, crowded: 30, load: 10, pausesS: [3] },
   { peers: 60, crowded: 30, load: 25, pausesS: [12] },

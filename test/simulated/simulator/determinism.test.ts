@@ -104,8 +104,8 @@ describe("golden hashes", { timeout: 120_000 }, () => {
       [
         "4985a831d8a61689 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
         "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
-        "22fa7e7aebf67698 after 10750 steps, suspicion: a partition under loss, between zones, with encryption",
-        "25a199fe740487ab after 14425 steps, suspicion: troubled processes among originals",
+        "4667a2fe21b4f728 after 10639 steps, suspicion: a partition under loss, between zones, with encryption",
+        "a21865e624d25e3c after 14259 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",

@@ -30,7 +30,7 @@ interface SlowAnswer {
 
 /** What one peer sees of congestion, and the dials that it may make. */
 export class Congestion {
-  readonly #context: ModuleContext<"table" | "links">;
+  readonly #context: ModuleContext<"table" | "links" | "peerStatistics">;
   /** The dials that wait for their hello. */
   readonly #opening = new Set<LinkState>();
   /** Those that the target's kernel has accepted, and whose time is up. */
@@ -45,7 +45,7 @@ export class Congestion {
   #waryUntilMs = Number.NEGATIVE_INFINITY;
   #catchesUpUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(context: ModuleContext<"table" | "links">) {
+  constructor(context: ModuleContext<"table" | "links" | "peerStatistics">) {
     this.#context = context;
   }
 
@@ -69,12 +69,21 @@ export class Congestion {
     return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#waryUntilMs);
   }
 
-  /** How long a silent member may merely be slow. Only one that has answered late gets any patience. */
+  /** How long a silent member may merely be slow. One that has shown no sign of overload gets no patience. */
   patienceWith(address: string): number {
-    const answer = this.#slow.get(address);
-    if (answer === undefined) return 0;
     // One that returns slowly needs patience even alone, or its backlog would fail it again.
-    return this.isSeen || answer.isReturning ? this.#patienceMs : 0;
+    const isOverloaded = this.isSeen
+      ? this.isSlow(address) || this.#hasJustRefuted(address)
+      : this.#slow.get(address)?.isReturning;
+    return isOverloaded ? this.#patienceMs : 0;
+  }
+
+  /** Such a member has been slow to answer others, if not yet us. */
+  #hasJustRefuted(address: string): boolean {
+    const { table, peerStatistics } = this.#context;
+    const incarnation = table.get(address)?.record.incarnation ?? 0;
+    const { changedAtMs } = peerStatistics.of(address);
+    return incarnation > 0 && this.#longDelayAtMs - changedAtMs < LATE_ACK_MS;
   }
 
   /** It grows with the delays, so a mild congestion holds up no failover. */

@@ -64,6 +64,16 @@ test("an overdue dial does not hide the break of the working link", () => {
   expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
 });
 
+test("in congestion, a member gets patience once it has had to refute a failure", () => {
+  const parts = loneParts();
+  const { congestion } = parts.control;
+  linkedMember(parts, BOB);
+  for (const address of [ALICE, "10.0.0.99:7946"]) congestion.onAnswer(address, 3_000, 0);
+  expect(congestion.patienceWith(BOB)).toBe(0);
+  parts.table.merge(forged(BOB, { incarnation: 1 }));
+  expect(congestion.patienceWith(BOB)).toBe(18_000);
+});
+
 test("every stalled link to a failed member is closed, so that its backlog never arrives", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);

@@ -22,7 +22,7 @@ export const YIELDED_REASON = "another process uses this peer's address, so this
 
 /** The dependencies of {@link LinkControl}. */
 export type LinkControlContext = ModuleContext<
-  "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule"
+  "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule" | "peerStatistics"
 >;
 
 /** A question that waits until its link is heard from. */
