@@ -34,6 +34,23 @@ test("a new member gets its share of a large store only after a quiet minute", a
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 
+test("a holder does not plan twice for the same news", async () => {
+  const { sim, join } = await grown(2, 1);
+  // A released copy stays listed until its member's answer arrives.
+  sim.narrow(sim.peer(1), 2);
+  const { planning } = memberOf(sim.peer(0)).core.holder.mover;
+  const planAt = planning.planAt.bind(planning);
+  const wereKept = new Set();
+  planning.planAt = (now) => {
+    const plan = planAt(now);
+    wereKept.add(planAt(now) === plan);
+    return plan;
+  };
+  join(2);
+  await sim.runForAsync(10_000);
+  expect([...wereKept]).toEqual([true]);
+});
+
 test("while a shard is copied, it has its backup, calls go on, and `ready` does not fail", async () => {
   const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
   await run(fill(store, 800, 20_000));

@@ -41,8 +41,8 @@ export interface Plan {
   readonly survey: Survey;
   readonly situation: Situation;
   readonly shards: readonly ShardPlan[];
-  /** The shards that were open here. */
-  readonly epochs: WeakSet<ShardReplicas>;
+  /** For each shard that was open here: the holders that listed a copy. */
+  readonly listers: WeakMap<ShardReplicas, readonly string[]>;
 }
 
 /** The plans of one holder. */
@@ -129,25 +129,32 @@ export class Planning {
     const shards = planOf(situation);
     if (situation.balances === "copies" && !shards.some(({ reason }) => reason)) clock.onBalanced();
     timers.set("plan", Math.min(survey.validUntilMs, clock.nextChangeAfter(now)));
-    const epochs = new WeakSet([...held.values()].flatMap(({ replicas }) => replicas ?? []));
-    return { survey, situation, shards, epochs };
+    const listers = new WeakMap<ShardReplicas, string[]>();
+    for (const [shard, { replicas }] of held)
+      if (replicas !== undefined) listers.set(replicas, this.#listersOf(shard));
+    return { survey, situation, shards, listers };
+  }
+
+  #listersOf(shard: number): string[] {
+    const { directory } = this.#context;
+    return [...directory.copiesOf(shard).keys()].filter((at) => directory.holders.has(at));
   }
 
   #holdsForOwnShards(plan: Plan, survey: Survey): boolean {
-    const { directory } = this.#context;
     const changed = changedSites(plan.survey, survey);
     // Among few holders, each concerns nearly every shard.
     if (changed.size > 0 && survey.sites.size <= FEW_HOLDERS) return false;
     for (const [shard, { replicas }] of this.#parts.held) {
       if (replicas === undefined) continue;
+      const listers = plan.listers.get(replicas);
+      if (listers === undefined) return false;
       const { sites } = plan.shards[shard] as ShardPlan;
       const { copies } = plan.situation.shards[shard] as ShardState;
       const known = [...sites, ...copies.keys()].map(({ address }) => address);
       const isNew = (address: string): boolean =>
-        !known.includes(address) && directory.holders.has(address);
+        !known.includes(address) && !listers.includes(address);
+      if (this.#listersOf(shard).some(isNew)) return false;
       const isMakeshift = sites.length < 2 || sites.some((site) => !site.mayHold || site.isSilent);
-      if (!plan.epochs.has(replicas) || [...directory.copiesOf(shard).keys()].some(isNew))
-        return false;
       if (isMakeshift ? changed.size > 0 : known.some((address) => changed.has(address)))
         return false;
     }
