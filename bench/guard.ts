@@ -18,6 +18,8 @@ import { printTable } from "./support/report.js";
 import { inTurns } from "./support/turns.js";
 
 const TOLERANCE = 1.15;
+/** With only a few, the medians of two equal builds differ by more than the tolerance. */
+const SAMPLES = { updates: 20, crashes: 10 };
 
 type Run = Findings & { readonly importMs: number[]; readonly messageUs: number };
 
@@ -67,7 +69,7 @@ process.exit(compared.every(({ ratio }) => ratio <= TOLERANCE) ? 0 : 1);
 /** Without namespaces, the two would need the same ports. */
 async function measureClusters(): Promise<Findings[]> {
   const contenders = [oursIn(other), oursIn(ROOT)];
-  const extent = { peers: Number(values.peers), stops: 0 };
+  const extent = { peers: Number(values.peers), stops: 0, samples: SAMPLES };
   const measure = (each: Contender) => measureContender(each, extent, hasNamespaces);
   if (hasNamespaces) return await Promise.all(contenders.map(measure));
   return (await inTurns(contenders, 1, measure)).flat();

@@ -13,10 +13,9 @@ const TIMEOUT_MS = 60_000;
 /** Until what a join leaves behind is done with: our links to the seed close ten seconds after their last use. */
 const SETTLE_MS = 12_000;
 const REST_MS = 10_000;
-const UPDATES = 3;
+const SAMPLES = { updates: 3, crashes: 3 };
 /** Between updates, so that each is alone; no multiple of anybody's interval. */
 const UPDATE_PAUSE_MS = 730;
-const CRASHES = 3;
 const LEAVES = 2;
 /** A crash begins when all know of the one before, or this much later. */
 const NEXT_CRASH_MS = 2_300;
@@ -46,6 +45,8 @@ export interface Extent {
   readonly peers: number;
   /** How often 5 % of the peers are stopped for 5 s of 20. */
   readonly stops: number;
+  /** How many updates and crashes are timed. */
+  readonly samples?: typeof SAMPLES;
   /** Only this after the join; by default all. */
   readonly only?: "nothing" | "rest" | "crash" | undefined;
 }
@@ -78,7 +79,10 @@ export async function measureContender(
   }
 }
 
-async function work(cluster: Cluster, { stops, only }: Extent): Promise<Findings> {
+async function work(
+  cluster: Cluster,
+  { stops, only, samples = SAMPLES }: Extent,
+): Promise<Findings> {
   const joinS = await cluster.join();
   if (joinS === undefined) return NOTHING;
   const joined = { ...NOTHING, joinS, updateS: [], crashS: [], leaveS: [] };
@@ -92,16 +96,18 @@ async function work(cluster: Cluster, { stops, only }: Extent): Promise<Findings
   const rest = await cluster.rest();
   if (only === "rest") return { ...joined, ...rest };
   const updateS: (number | undefined)[] = [];
-  for (let round = 0; round < UPDATES && !isLate(updateS); round += 1) {
+  for (let round = 0; round < samples.updates && !isLate(updateS); round += 1) {
     updateS.push(await cluster.update(7 * round + 1));
     await setTimeout(UPDATE_PAUSE_MS);
   }
-  const others = await cluster.addOthers(CRASHES + LEAVES);
+  const others = await cluster.addOthers(samples.crashes + LEAVES);
   // As when it never joined: nobody could know of what becomes of them.
   if (others === undefined) return { ...NOTHING, joinS, ...rest, updateS };
-  const crashS = await overlapping(others.slice(0, CRASHES), (other) => cluster.crash(other));
+  const crashS = await overlapping(others.slice(0, samples.crashes), (other) =>
+    cluster.crash(other),
+  );
   const leaveS: (number | undefined)[] = [];
-  for (const other of others.slice(CRASHES)) {
+  for (const other of others.slice(samples.crashes)) {
     if (!isLate(leaveS)) leaveS.push(await cluster.leave(other));
   }
   const removals = stops > 0 ? await cluster.stopSome(stops) : {};
