@@ -251,6 +251,17 @@ export class StoreDirectory {
     );
   }
 
+  /** The listing of the holder that has served the shard, and is handing it over to that member. */
+  predecessorOf(address: string, shard: number): Listing | undefined {
+    const atMs = this.claimOf(shard, address)?.origin?.atMs;
+    for (const [at, listing] of this.copiesOf(shard)) {
+      const origin = this.claimOf(shard, at)?.origin;
+      const isGiver = at !== address && origin !== undefined && origin.atMs === atMs;
+      if (isGiver && isServed(listing)) return listing;
+    }
+    return undefined;
+  }
+
   holderOf(shard: number): string | undefined {
     return this.#sources.shards.holderOf(this.group, shard);
   }

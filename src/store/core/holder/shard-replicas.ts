@@ -59,6 +59,7 @@ export class ShardReplicas {
   readonly #backups: ShardBackups;
   /** By earlier epoch: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
   readonly #coveredRounds = new Map<number, number>();
+  readonly #predecessor: Listing | undefined;
   #latestRound: number;
   /** `passed`: the shard serves although journals are absent. */
   #gate: "open" | "closed" | "passed" = "open";
@@ -72,6 +73,10 @@ export class ShardReplicas {
     this.#holderEpoch = newId(context);
     this.#latestRound = this.#holderEpoch;
     this.#backups = new ShardBackups(local.copy, jobs, onDue);
+    this.#predecessor = context.directory.predecessorOf(
+      context.mesh.membership.address,
+      this.#shard,
+    );
     this.#noteCovered(local.listed);
     copies.adopt(local, { holderEpoch: this.#holderEpoch, round: 0, channel: undefined }, now);
   }
@@ -392,7 +397,10 @@ export class ShardReplicas {
   /** A silent copy is not needed once we serve, or if we have one that is as recent. */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
-    const { local, isSilent } = this.#parts;
+    const { context, local, isSilent } = this.#parts;
+    // The predecessor served without the excluded members, so its copy is enough for us too.
+    const hasSucceeded = this.#predecessor && this.#coveredRoundOf(this.#predecessor) === Infinity;
+    if (hasSucceeded && context.directory.excluded.has(address)) return false;
     const isCovered = formerListing && this.#coveredRoundOf(formerListing) >= formerListing.round;
     return !(isSilent(address) && (local.isCurrent || isCovered === true));
   }
