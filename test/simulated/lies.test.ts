@@ -112,3 +112,23 @@ test(
     expect(sim.peers.map((peer) => peer.listSize)).toEqual(sim.peers.map(() => 8));
   },
 );
+
+test.each([true, false])(
+  "a peer that does not list a member forwards its failure as it came (unconfirmed: %s)",
+  (unconfirmed) => {
+    const { sim, liar, victim, honest } = scene(24);
+    sim.crash(victim);
+    sim.runFor(5_000);
+    const forwarded = new Set<boolean>();
+    for (const peer of honest) {
+      new HostileMember(sim, peer).rewrite = (frame) => {
+        if (frame.type === "rumors") forwarded.add(frame.unconfirmed);
+        return frame;
+      };
+    }
+    const records = [wholeRecord({ ...liar.record(victim), incarnation: 1 })];
+    liar.says({ type: "rumors", records, first: true, unconfirmed });
+    sim.runFor(500);
+    expect([...forwarded]).toEqual([unconfirmed]);
+  },
+);

@@ -129,7 +129,7 @@ describe("golden hashes", { timeout: 120_000 }, () => {
         "5d9b8e84472cd8ba after 3937 steps, suspicion: seed 2",
         "a94f0d0a6fbb372e after 10683 steps, suspicion: seed 3",
         "7cfd2bfdb5bd74a4 after 132414 steps, suspicion: seed 17",
-        "c7127f6da53da6c1 after 35075 steps, suspicion: seed 119",
+        "1fe7597fcf873f18 after 35283 steps, suspicion: seed 119",
         "28cfb76b0d9d8e29 after 13304 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3972 steps, immediate: seed 2",

@@ -236,7 +236,7 @@ export class Updates implements Module {
   #merge(
     record: MemberRecord,
     sent: SentRecord | undefined,
-    { from, passOn }: Source,
+    { from, passOn, claimKind }: Source,
     now: number,
   ): boolean {
     const { table, rumors, links, massJoin } = this.#context;
@@ -261,7 +261,10 @@ export class Updates implements Module {
     if (!passOn || !links.hasReadyBeside(from)) return true;
     const isAsSent = waiting === undefined && merged.version === sent?.version;
     const pauseMs = isJoin ? massJoin.pauseMs(now) : undefined;
-    rumors.add(isAsSent ? sent : wholeRecord(merged), from, false, now, pauseMs);
+    // Others may list a member that we do not, so we call its failure confirmed only if we were told so.
+    const isToldConfirmed = record.status === "failed" && claimKind === "passed";
+    const isUnconfirmed = merged.status === "failed" && !isToldConfirmed;
+    rumors.add(isAsSent ? sent : wholeRecord(merged), from, isUnconfirmed, now, pauseMs);
     // A joining peer hears of newcomers later than the member that it joins through.
     const seed = isUnheard ? this.#context.newcomers.joiningThrough(now) : undefined;
     if (seed !== undefined) rumors.noteKnown(record.address, seed);
