@@ -176,6 +176,21 @@ test("a minority that hears only itself removes nobody from the majority's lists
   expect(removed).toEqual(new Set(deaf.map(({ address }) => address)));
 });
 
+test("a minority that is deaf on and off does not blame its late acks on the majority", () => {
+  const sim = new Simulator({ seed: 3, peers: 24, start: "converged" });
+  sim.runFor(5_411);
+  const deaf = sim.peers.slice(1, 9);
+  const healthy = sim.peers.filter((peer) => !deaf.includes(peer));
+  const removed = removedBy(sim, healthy);
+  for (let flap = 0; flap < 3; flap += 1) {
+    sim.cut(healthy, deaf);
+    sim.runFor(3_000);
+    sim.heal();
+    sim.runFor(1_000);
+  }
+  expect(healthy.map(({ address }) => address).filter((each) => removed.has(each))).toEqual([]);
+});
+
 const withDelay = (oneWayMs: number) => ({ latency: { oneWayMs, jitterMs: oneWayMs / 5 } });
 
 test("slow members do not hold up the removal of another host", () => {

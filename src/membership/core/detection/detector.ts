@@ -19,6 +19,7 @@ import type { Newcomers } from "../overlay/newcomers.js";
 import type { RumorSender } from "../overlay/rumor-sender.js";
 import type { ProbeResult } from "../table/history.js";
 import { deadRecord } from "../table/member-record.js";
+import { FULL_MESH_MEMBERS } from "../table/rings.js";
 import { Isolation } from "./isolation.js";
 import type { LocalHealth } from "./local-health.js";
 import type { Prober } from "./prober.js";
@@ -125,6 +126,7 @@ export class Detector implements Module {
       table,
       probe,
       answer: (...answer) => this.#answer(...answer),
+      mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
         if (!table.isDeclaredFailed) this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
@@ -142,7 +144,7 @@ export class Detector implements Module {
       congestion: context.control.congestion,
       checks: this.#checks,
       isolation: this.#isolation,
-      suspects: () => this.#suspicions.keys(),
+      mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
       lastDeadAtMs: () => this.#deadAtMs,
       ask: (...asked) => this.#ask(...asked),
       clear: (...cleared) => this.#clear(...cleared),
@@ -356,6 +358,18 @@ export class Detector implements Module {
     const clearedAtMs = this.#clearedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
     remember(this.#clearedAtMs, address, RELAPSE_MS, now);
     if (now - clearedAtMs < RELAPSE_MS) this.#qualityChecks.beginOwn(address, now);
+  }
+
+  /**
+   * Members that hear only each other confirm each other's suspicions, and replace the watchers that they suspect. So
+   * the confirmations must far outnumber the members that do not answer us. In a full mesh, every receiver of the
+   * declaration watches the member itself.
+   */
+  #mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean {
+    if (this.#context.table.liveCount <= FULL_MESH_MEMBERS) return false;
+    const unheard = new Set([...asked, ...this.#suspicions.keys()]);
+    for (const each of [address, ...confirming]) unheard.delete(each);
+    return confirming.length <= 2 * unheard.size;
   }
 
   /** A declaration that most watchers have not agreed on waits as a failure report. */

@@ -18,12 +18,14 @@ let done: string[];
 let isListed: boolean;
 /** The other watchers, each with the sequence number of its indirect probe. */
 let watchers: Map<string, number>;
+let witnessesNeeded: number;
 let qualityChecks: QualityChecks;
 
 beforeEach(() => {
   done = [];
   isListed = true;
   watchers = new Map([["a", 100]]);
+  witnessesNeeded = 0;
   qualityChecks = new QualityChecks({
     table: {
       live: (address) => (isListed ? newEntry(nativeRecord(address)) : undefined),
@@ -36,6 +38,7 @@ beforeEach(() => {
       done.push(`ask ${watcher} about ${address}, ${probes} probes`);
       return watchers.get(watcher);
     },
+    mayBeDeaf: (_address, _asked, witnesses) => witnesses.length < witnessesNeeded,
     declareFailed: (address) => void done.push(`declareFailed ${address}`),
   });
 });
@@ -218,6 +221,17 @@ describe("a joint quality check", () => {
     expect(qualityChecks.onIndirectResult("c", 102, PROBES, START_MS)).toBe(true);
     expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
     expect(qualityChecks.onIndirectResult("d", 103, PROBES, START_MS)).toBe(false);
+  });
+
+  test("takes one late ack at a further watcher as proof that this peer is not deaf", () => {
+    doneNow();
+    witnessesNeeded = 3;
+    qualityChecks.onIndirectResult("a", 100, LATE, START_MS);
+    qualityChecks.onIndirectResult("b", 101, LATE, START_MS);
+    qualityChecks.onIndirectResult("c", 102, 0, START_MS);
+    expect(doneNow()).toEqual([]);
+    qualityChecks.onIndirectResult("d", 103, 1, START_MS);
+    expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
   });
 
   test("counts each watcher once, and only with the right sequence number", () => {

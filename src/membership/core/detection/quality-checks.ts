@@ -29,7 +29,9 @@ interface QualityCheck {
 /** The other watchers' results, collected after our own quality check. */
 interface JointQualityCheck {
   readonly questions: Map<string, number>;
-  readonly watchers: number;
+  readonly watchers: ReadonlySet<string>;
+  /** The watchers that saw any late ack. Those with a good line see none from a healthy member. */
+  readonly witnesses: string[];
   confirmations: number;
   endAtMs: number;
 }
@@ -41,6 +43,8 @@ export interface QualityCheckContext {
   answer(asker: Asker, result: ProbeResult, late: number): void;
   /** Asks a watcher for a quality check of `probes` probes. Returns the sequence number, if there is a link. */
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
+  /** True if so few of the `asked` confirm that they and we may be the ones who do not hear. */
+  mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   declareFailed(address: string, now: number): void;
 }
 
@@ -92,8 +96,11 @@ export class QualityChecks {
     for (const [address, joint] of this.#joint) {
       if (joint.questions.get(watcher) !== seq) continue;
       joint.questions.delete(watcher);
+      const { watchers, witnesses } = joint;
+      if (late > 0) witnesses.push(watcher);
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
-      if (joint.confirmations >= confirmationsNeeded(joint.watchers)) {
+      const isConfirmed = joint.confirmations >= confirmationsNeeded(watchers.size);
+      if (isConfirmed && !this.#context.mayBeDeaf(address, watchers, witnesses)) {
         this.#joint.delete(address);
         const { table, declareFailed } = this.#context;
         if (table.live(address) !== undefined) declareFailed(address, now);
@@ -112,7 +119,7 @@ export class QualityChecks {
       if (seq !== undefined) questions.set(watcher, seq);
     }
     const endAtMs = now + 2 * QUALITY_CHECK_PROBES * QUALITY_CHECK_STEP_MS;
-    this.#joint.set(address, { questions, watchers: watchers.size, confirmations: 0, endAtMs });
+    this.#joint.set(address, { questions, watchers, witnesses: [], confirmations: 0, endAtMs });
   }
 
   /** The member is dead. If it comes back, its earlier missed probes no longer count. */

@@ -13,7 +13,6 @@ import type { Congestion } from "../links/congestion.js";
 import type { IndirectResult } from "../links/frames.js";
 import type { History, ProbeResult } from "../table/history.js";
 import type { MemberRecord } from "../table/member-record.js";
-import { FULL_MESH_MEMBERS } from "../table/rings.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
 import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
@@ -36,8 +35,8 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   readonly congestion: Congestion;
   readonly checks: ReachabilityChecks;
   readonly isolation: Isolation;
-  /** All members that this peer suspects. */
-  suspects(): Iterable<string>;
+  /** True if so few of the `asked` confirm that they and we may be the ones who do not hear. */
+  mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
   /** When another member last died or was forgotten. */
   lastDeadAtMs(): number;
   /** Also probes over a fresh link, if the existing one brought no answer. */
@@ -259,18 +258,11 @@ export class Suspicion {
     declareFailed(address, this.#reason(watchers.size), isAgreed, now);
   }
 
-  /**
-   * Members that hear only each other confirm each other's suspicions, and replace the watchers that they suspect. So
-   * the confirmations must far outnumber the members that do not answer us. In a full mesh, every receiver of the
-   * declaration watches the member itself.
-   */
+  /** A closed port is an answer, which a deaf peer would not get. */
   #mayBeDeaf(watchers: ReadonlySet<string>): boolean {
-    const { table, suspects } = this.#context;
-    if (this.ownResult === "refused" || table.liveCount <= FULL_MESH_MEMBERS) return false;
-    const unheard = new Set([...watchers, ...this.#unanswering, ...suspects()]);
-    for (const address of [this.#record.address, ...this.#confirmations.keys()])
-      unheard.delete(address);
-    return this.#confirmations.size <= 2 * unheard.size;
+    if (this.ownResult === "refused") return false;
+    const asked = [...watchers, ...this.#unanswering];
+    return this.#context.mayBeDeaf(this.#record.address, asked, [...this.#confirmations.keys()]);
   }
 
   /** A question may have gone down with its link long ago: watchers that are linked now are asked once more. */
