@@ -1,5 +1,6 @@
 // `gossip/events`: invalidates a cache key at every member.
 
+import { inEmptyContext } from "../base/empty-context.js";
 import type { Peer } from "../peer/peer.js";
 import { checkOption } from "./common/option-checks.js";
 
@@ -31,7 +32,7 @@ export function invalidator(peer: Peer, name: string, cache: Cache): (key: strin
       });
     }
   };
-  void follow();
+  void inEmptyContext(follow);
   return (key) => {
     cache.delete(key);
     topic.publish(Buffer.from(key));

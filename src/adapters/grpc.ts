@@ -4,6 +4,7 @@ import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
 import { thrownText } from "../base/core/thrown.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import type { MemberMap } from "../membership/member-map.js";
 import type { MemberChange } from "../peer/members/list-watchers.js";
 import type { Peer } from "../peer/peer.js";
@@ -114,7 +115,7 @@ class PeerResolver implements experimental.Resolver {
   }
 
   updateResolution(): void {
-    if (this.#watch === undefined) void this.#follow();
+    if (this.#watch === undefined) void inEmptyContext(() => this.#follow());
     const { now, setTimer } = this.#peer.environment;
     const waitMs = Math.max(0, this.#toldAtMs + REPEAT_MS - now());
     this.#cancelTimer ??= setTimer(() => this.#tell(true), waitMs);

@@ -4,6 +4,7 @@ import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
@@ -277,7 +278,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #guard(emit: () => void): void {
     try {
-      emit();
+      inEmptyContext(emit);
     } catch (error) {
       this.#log(error);
     }

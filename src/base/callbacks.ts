@@ -1,6 +1,7 @@
 // Calls the application's functions. It catches and counts what they throw or reject with.
 
 import { thrownText } from "./core/thrown.js";
+import { inEmptyContext } from "./empty-context.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 import { printable } from "./printable-text.js";
 
@@ -77,7 +78,7 @@ export class Callbacks {
       onFailed(error);
     };
     try {
-      const value = call();
+      const value = inEmptyContext(call);
       // We do not await the application's promise, but an unhandled rejection would end the process.
       if (typeof value === "object" && value !== null) {
         Promise.resolve(value).then(undefined, fail);

@@ -4,12 +4,16 @@
 
 import { performance } from "node:perf_hooks";
 import * as timers from "node:timers";
+import { detached } from "./empty-context.js";
 
 export let { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
-/** Uses a promise, which tests do not fake. The global function may be faked before this file loads. */
-export function queueMicrotask(callback: () => void): void {
+/**
+ * Calls soon, outside the caller's async context. Uses a promise, which tests do not fake. The global function may be
+ * faked before this file loads.
+ */
+export const queueMicrotask: (callback: () => void) => void = detached((callback) => {
   void SOON.then(callback);
-}
+});
 const SOON = Promise.resolve();
 
 /** Calls after the pending promise callbacks, and before any I/O. */

@@ -3,7 +3,7 @@
 import { onAbort } from "./abort-listeners.js";
 import type { Clock } from "./clock.js";
 import { GossipError, stopped } from "./core/errors.js";
-import { MAX_TIMER_MS } from "./platform-timers.js";
+import { MAX_TIMER_MS, queueMicrotask } from "./platform-timers.js";
 
 declare global {
   /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */
@@ -86,7 +86,7 @@ export class Waits {
   lookSoon(): void {
     if (this.#isLookDue || this.#waits.size === 0) return;
     this.#isLookDue = true;
-    void Promise.resolve().then(() => {
+    queueMicrotask(() => {
       this.#isLookDue = false;
       this.look();
     });

@@ -3,6 +3,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { WakeUpTimer } from "../base/wake-up-timer.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { MessageLinks, MessageSide } from "../membership/driver/message-links.js";
@@ -170,7 +171,8 @@ export class Mesh implements MessageSide {
 
   drain(): void {
     this.#core.concern();
-    this.#settle();
+    // A call such as `peer.update` leads here, and the step also does the work of other calls.
+    inEmptyContext(() => this.#settle());
   }
 
   /** The frames of one read share a step, so their replies share a frame. */

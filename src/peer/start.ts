@@ -5,6 +5,7 @@ import { Callbacks, kept } from "../base/callbacks.js";
 import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { realDisk } from "../base/disk.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
@@ -52,7 +53,7 @@ export async function startListening<Started extends StartablePeer>(
   const options = guarded(resolveOptions(given), callbacks);
   const { signal } = options;
   signal?.throwIfAborted();
-  const starting = kept(begin(options, callbacks, newPeer));
+  const starting = kept(inEmptyContext(() => begin(options, callbacks, newPeer)));
   if (signal === undefined) return await starting;
   const over = new AbortController();
   const givenUp = once(signal, "abort", { signal: over.signal }).then(() => {

@@ -1,11 +1,11 @@
 // The application's handlers: it registers them, runs them for the core, and returns their outcomes.
 
-import { AsyncResource } from "node:async_hooks";
 import { knownOptions } from "../base/call-options.js";
 import { BusyMap } from "../base/core/busy-map.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Payload } from "../base/core/payload.js";
 import { thrownCode, thrownText } from "../base/core/thrown.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { warnOnce } from "../base/logger.js";
 import { isThenable, isTraced, traced } from "../base/traces.js";
 import { decodeHeaders, type MessageHeaders } from "../base/values/headers.js";
@@ -82,11 +82,6 @@ interface Handler {
 
 const HANDLER_OPTIONS = [...FORMAT_OPTIONS, "concurrency", "maxWaiting"];
 const MAX_HANDLER_BOUND = 65_536;
-
-/** Every handler starts from this context, whichever request or socket happened to trigger it. */
-const EMPTY_CONTEXT = new AsyncResource("GossipHandlers");
-// Or Jest reports an open handle. In Bun this call returns nothing.
-EMPTY_CONTEXT.emitDestroy();
 
 /** The context of one request. An AbortController costs as much as the rest of a request, so it is made on demand. */
 export class RunningRequest implements RequestContext {
@@ -315,13 +310,6 @@ export class Handlers {
     // Later, because the core may have just started a waiting request.
     for (const resolve of this.#onSettled.splice(0)) mesh.context.later(resolve);
   }
-}
-
-/** Each call gets its own resource, because `AsyncLocalStorage.enterWith` writes to the current one. */
-export function inEmptyContext<Result>(call: () => Result): Result {
-  return EMPTY_CONTEXT.runInAsyncScope(() =>
-    new AsyncResource("GossipRequest").runInAsyncScope(call),
-  );
 }
 
 function failed(type: FailedOutcome["type"], code: string, reason: string): FailedOutcome {

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -255,7 +256,8 @@ export class ShardGroups implements Feature, Service {
       if (this.latestLosses.push(loss) > MAX_KEPT_LOSSES) this.latestLosses.shift();
     }
     logger.error({ code: error.code }, error.message, error.code);
-    if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
+    if (onError !== undefined)
+      void inEmptyContext(() => callbacks.run("onError", () => onError(error), logger));
     else if (logger === SILENT_LOGGER) process.emitWarning(error);
   }
 

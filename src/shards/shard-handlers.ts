@@ -2,8 +2,9 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { isThenable } from "../base/traces.js";
-import { inEmptyContext, RunningRequest } from "../requests/handlers.js";
+import { RunningRequest } from "../requests/handlers.js";
 import type { Environment } from "../transport/host/environment.js";
 
 /** A handler that holds a lane counts as hung after this time, if its caller has given up. */

@@ -5,6 +5,7 @@ import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
 import { thrownText } from "../base/core/thrown.js";
+import { inEmptyContext } from "../base/empty-context.js";
 import { pause } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { checkedLease, type Lease, Tenure } from "./lease.js";
@@ -167,7 +168,7 @@ class Runner {
     if (this.#hasFault) listeners.push(environment.setTimer(() => this.#setFault(), STEADY_MS));
     this.#lastToken = tenure?.token ?? 0;
     try {
-      await work({ signal, token: this.#lastToken });
+      await inEmptyContext(() => work({ signal, token: this.#lastToken }));
       await aborted;
     } catch (cause) {
       if (!signal.aborted) {

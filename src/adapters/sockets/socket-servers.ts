@@ -4,6 +4,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
+import { inEmptyContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import type { PeerRegistry } from "../../registry/peer-registry.js";
@@ -193,9 +194,11 @@ export class SocketServers {
       for (const remove of removals) remove();
     });
     const subscription = this.#topic.subscribe({ signal });
-    void this.#follow(subscription, false);
-    void this.#follow(this.#olderTopic.subscribe({ signal }), true);
-    void this.#watch(signal);
+    inEmptyContext(() => {
+      void this.#follow(subscription, false);
+      void this.#follow(this.#olderTopic.subscribe({ signal }), true);
+      void this.#watch(signal);
+    });
     const onStarted = (): void => {
       this.starting = undefined;
     };

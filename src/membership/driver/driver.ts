@@ -3,6 +3,7 @@
 
 import type { Rejection, RejectionReason } from "../../base/core/rejection.js";
 import { newRejectedCounts } from "../../base/core/rejection.js";
+import { inEmptyContext } from "../../base/empty-context.js";
 import type { Logger } from "../../base/logger.js";
 import { WakeUpTimer } from "../../base/wake-up-timer.js";
 import type { Environment } from "../../transport/host/environment.js";
@@ -76,7 +77,10 @@ export abstract class Driver<Input, Effect> {
     while (!this.isStopped) {
       const effects = this.#core.takeEffects();
       if (effects.length === 0) break;
-      for (const effect of effects) this.carryOut(effect);
+      // A socket would keep the async context of the call that happens to open it.
+      inEmptyContext(() => {
+        for (const effect of effects) this.carryOut(effect);
+      });
     }
     if (!this.isStopped) this.onSettled?.();
     this.#wakeUp.set(this.isStopped ? undefined : this.#core.nextTimeoutMs(this.now()));

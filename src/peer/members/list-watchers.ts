@@ -4,6 +4,7 @@ import { isMap } from "node:util/types";
 import { onAbort } from "../../base/abort-listeners.js";
 import type { AsyncItems } from "../../base/async-items.js";
 import { GossipError } from "../../base/core/errors.js";
+import { queueMicrotask } from "../../base/platform-timers.js";
 import { type WaitOptions, Waits } from "../../base/waits.js";
 import type { Member } from "../../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../../membership/member-filter.js";
@@ -75,7 +76,7 @@ export class ListWatchers {
   onChanged(): void {
     if (this.#isAsked || this.#watchers.size + this.#waits.size === 0) return;
     this.#isAsked = true;
-    void Promise.resolve().then(() => {
+    queueMicrotask(() => {
       this.#isAsked = false;
       for (const watcher of [...this.#watchers]) watcher.look();
       this.#waits.look();

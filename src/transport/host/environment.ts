@@ -6,6 +6,7 @@ import type { Clock } from "../../base/clock.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { Memory } from "../../base/core/memory.js";
 import type { Random } from "../../base/core/random.js";
+import { detached } from "../../base/empty-context.js";
 import {
   afterTurns,
   callSurely,
@@ -46,15 +47,16 @@ export function realEnvironment(
     uniqueId: () => 1 + Number(randomBytes(8).readBigUInt64LE() >> 12n),
     now: monotonicMs,
     wallClockMs: () => Date.now(),
-    setTimer(onTimeout, delayMs) {
+    // One timer or tick serves many calls, so it must not inherit the async context of the one that sets it.
+    setTimer: detached((onTimeout, delayMs) => {
       const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));
       return () => clearTimeout(timer);
-    },
+    }),
     suggested: new Map(),
-    callSurely,
-    defer: nextTick,
+    callSurely: detached(callSurely),
+    defer: detached(nextTick),
     nextTurn,
-    afterInput: afterTurns,
+    afterInput: detached(afterTurns),
     lookup(name, onEnd) {
       names.lookup(name, (answer) => {
         if (answer.type === "found") return onEnd(answer.addresses);
