@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/clock.js";
 
-type Timer = "sync" | "slow" | "page" | "retry";
+type Timer = "sync" | "slow" | "page" | "retry" | "hand-over";
 
 /** The timers of one journal. After a close, none starts. */
 export class JournalTimers {

@@ -396,6 +396,18 @@ describe("a compaction", () => {
     expect(rig.warn.mock.calls).toEqual([[expect.stringContaining("drops the old copies")]]);
   });
 
+  test("drops large old copies a minute after the hand-over, although nothing is written", async () => {
+    const rig = await opened();
+    rig.write("a", "x".repeat(SPARE_BYTES));
+    rig.isRetiring = true;
+    rig.copy.discard();
+    rig.journal.flush();
+    await rig.clock.advance(59_000);
+    expect(rig.journal.bytes).toBeGreaterThan(SPARE_BYTES);
+    await rig.clock.advance(2_000);
+    expect(rig.files).toEqual([[...HEAD, "complete"]]);
+  });
+
   test("removes the older files only after a sync that began after its last page", async () => {
     const rig = await opened("a", "b", "c");
     rig.write("d");

@@ -23,7 +23,7 @@ import type { SpareSpace } from "./spare-space.js";
 const SYNC_PERIOD_MS = 1_000;
 const CLOCK_STEP_MS = 2_000;
 const SLOW_SYNC_MS = 3_000;
-/** A hand-over that has released no copy for this long is stuck, and no longer holds up compactions. */
+/** A hand-over that has released no copy for this long is over or stuck, and no longer holds up compactions. */
 const HAND_OVER_MS = 60_000;
 const RETRY_BACKOFF = { baseMs: 2_000, maxMs: 60_000 };
 /** A compaction begins when the files have this size. With its own segment they stay below three times the data. */
@@ -83,8 +83,8 @@ export class Journal implements ChangeLog {
   #isAnnouncedQuick = false;
   /** Whether it has stopped only because the other journals are quicker. */
   #hasYielded = false;
-  /** When an old copy was last kept, and the size of the files then. Undefined if they have none. */
-  #kept: { atMs: number; bytes: number } | undefined;
+  /** Whether the files have released copies that the next start would load. */
+  #hasOldCopies = false;
   /** Ends the wait of {@link open} for the last page of its compaction. */
   #onWritten: (() => void) | undefined;
   #retries = 0;
@@ -145,9 +145,11 @@ export class Journal implements ChangeLog {
 
   /** Releases a copy, which the next start still loads. A compaction would drop it, and so gives way. */
   keepAsOld(shard: number): void {
-    const { segments, clock } = this.#parts;
-    const kept = { atMs: clock.now(), bytes: segments.bytes };
-    if (this.#isComplete || !segments.isOpen) this.#kept = kept;
+    const { segments } = this.#parts;
+    if (this.#isComplete || !segments.isOpen) {
+      this.#hasOldCopies = true;
+      this.#timers.set("hand-over", HAND_OVER_MS, () => this.#compactIfDue());
+    }
     if (!segments.isOpen) return;
     this.#write({ type: this.#isComplete ? "keep" : "release", shard });
     if (!this.#isComplete) return;
@@ -179,7 +181,7 @@ export class Journal implements ChangeLog {
   }
 
   onClockStepped(): void {
-    if (this.#parts.segments.isOpen) this.#compactIfDue();
+    this.#compactIfDue();
   }
 
   flush(): void {
@@ -267,8 +269,7 @@ export class Journal implements ChangeLog {
 
   /** Meanwhile the files have copies that memory lacks, so they are not written anew. */
   get #isHandingOver(): boolean {
-    const { clock, isRetiring } = this.#parts;
-    return this.#kept !== undefined && isRetiring() && clock.now() < this.#kept.atMs + HAND_OVER_MS;
+    return this.#hasOldCopies && this.#parts.isRetiring() && this.#timers.has("hand-over");
   }
 
   #compactIfDue(): void {
@@ -278,11 +279,10 @@ export class Journal implements ChangeLog {
 
   get #isCompactionDue(): boolean {
     const { segments, clock, isRetiring } = this.#parts;
-    if (this.#isHandingOver) return false;
-    if (this.#kept !== undefined)
-      return !isRetiring() || segments.bytes > this.#kept.bytes + COMPACTED_AT.spareBytes;
+    if (!segments.isOpen || this.#isHandingOver) return false;
     const isLarge =
       segments.bytes > COMPACTED_AT.timesData * this.#dataBytes + COMPACTED_AT.spareBytes;
+    if (this.#hasOldCopies) return isLarge || !isRetiring();
     // A replay would take a step of the clock as time that has passed for the earlier lifetimes.
     const hasClockStepped = Math.abs(offsetOf(clock) - this.#clockOffsetMs) > CLOCK_STEP_MS;
     return isLarge || hasClockStepped;
@@ -304,11 +304,11 @@ export class Journal implements ChangeLog {
     }
     this.#syncSoon();
     if (!isCompacting) return;
-    if (this.#kept !== undefined && this.#parts.isRetiring())
+    if (this.#hasOldCopies && this.#parts.isRetiring())
       this.#parts.warn(
         "drops the old copies of the shards that this member has handed over, so a backup of its directory will lack them",
       );
-    this.#kept = undefined;
+    this.#hasOldCopies = false;
     this.#bytesSincePage = 0;
     this.#compaction = this.#rewrite(copies());
     this.#writePage(this.#compaction);
