@@ -14,7 +14,7 @@ import type { MeshBase } from "../mesh/mesh.js";
 import { Mesh } from "../mesh/mesh.js";
 import { AnyRequests } from "../requests/any-request.js";
 import { CallReports } from "../routing/call-reports.js";
-import { isWorker, weightOf } from "../routing/core/owner-candidates.js";
+import { weightOf } from "../routing/core/owner-candidates.js";
 import { BLOCKED_REASON } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import type { EngineApi } from "./engine/engine.js";
@@ -260,8 +260,6 @@ export class PeerRuntime {
       mapFile,
       storeFolder: this.setup.storeFolder,
       memoryLimitBytes: options.memoryLimitBytes,
-      workers: () =>
-        [...this.members.live().values()].filter(isWorker).map((member) => member.address),
       metadataOf: (member, key) =>
         this.members.live().get(member)?.info.metadata?.[key]?.toString(),
       limits: options.limits,

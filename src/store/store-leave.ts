@@ -1,7 +1,8 @@
 // The last step of a leave: a member gives its copies to the new holders, or else to members that have not opened the
 // store.
 
-import type { Logger } from "../base/logger.js";
+import { isWorker } from "../routing/core/owner-candidates.js";
+import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
 import { dialectOf } from "./core/compat/dialect.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
@@ -9,7 +10,7 @@ import type { StoresContext } from "./stores-context.js";
 /** A leaving member offers its last copies to this many others at most. */
 const MAX_HEIR_CANDIDATES = 6;
 
-type Context = Pick<StoresContext, "mesh" | "workers" | "leaveTimeoutMs"> & {
+type Context = Pick<StoresContext, "mesh" | "members" | "leaveTimeoutMs"> & {
   /** All stores of this peer. */
   readonly stores: readonly StoreState[];
 };
@@ -26,14 +27,26 @@ export async function giveCopiesAway(store: StoreState, context: Context): Promi
   await drain(store, context);
 }
 
-/** For a member without a disk that has left. */
-export function reportLastCopies(store: StoreState, logger: Logger): void {
+/** For a member that has left. `areSaved`: its data directory has the copies. */
+export function reportLastCopies(
+  store: StoreState,
+  { members, address: own, logger }: Pick<StoresContext, "members" | "address" | "logger">,
+  areSaved: boolean,
+): void {
   const { directory, core, faults, subject } = store;
   const lost = shardsWithKeys(store).filter((shard) => !hasOtherCopy(store, shard));
   if (lost.length === 0 || (core.handoff?.heirCount ?? 0) > 0) return;
+  const doOthersStay = [...members().values()].some(
+    ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
+  );
+  if (areSaved) {
+    const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
+    if (doOthersStay) logger.warn({}, warning);
+    return;
+  }
   const message = `the keys of ${lost.length} shards are lost, because this member has left with their last copies. Give it a dataDir`;
   // The last member of a cluster is expected to take its memory along.
-  const isLastMember = directory.holders.size === 0 && core.handoff === undefined;
+  const isLastMember = !doOthersStay && directory.holders.size === 0 && core.handoff === undefined;
   if (isLastMember) logger.warn({ code: "STATE_LOST" }, `${subject}: ${message}`);
   else faults.report("STATE_LOST", message);
 }
@@ -54,8 +67,9 @@ function shardsWithKeys({ core }: StoreState): number[] {
 /** The oldest member outlasts a bad release, and the youngest a deploy. So those two come first. */
 function heirCandidates(context: Context): string[] {
   const { membership } = context.mesh.context;
-  const youngestFirst = context
-    .workers()
+  const youngestFirst = [...context.members().values()]
+    .filter(isWorker)
+    .map(({ address }) => address)
     .filter((address) => address !== membership.address)
     .filter((address) => dialectOf(membership.capabilitiesOf(address)).canInherit)
     .sort((a, b) => membership.generationOf(b) - membership.generationOf(a));

@@ -249,7 +249,7 @@ export class StoreMember implements StoreState {
     this.loads.stop();
     this.core.calls.stop(this.#context.environment.now());
     this.#disk?.close();
-    if (wasLeaving && this.#disk?.isLoaded !== true) reportLastCopies(this, this.logger);
+    if (wasLeaving) reportLastCopies(this, this.#context, this.#disk?.isLoaded === true);
   }
 
   /** It visits every holder, so the changes of one step share it. */

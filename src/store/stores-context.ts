@@ -3,6 +3,7 @@
 import type { AnyService } from "../mesh/core/mesh-core.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
+import type { AnyRequestsContext } from "../requests/any-request.js";
 import type { Requests } from "../requests/requests.js";
 import type { Standing } from "../shards/core/shard-candidate.js";
 import type { ShardGroups } from "../shards/shard-groups.js";
@@ -16,7 +17,7 @@ import type { StoreFolder } from "./disk/store-folder.js";
 /** Bounds what other members can make this one keep, watch, or look for on its disk. */
 export const MAX_UNOPENED_STORES = 256;
 
-export interface StoresContext extends FeatureContext {
+export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, "members"> {
   readonly registry: PeerRegistry;
   readonly requests: Requests;
   readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
@@ -26,8 +27,6 @@ export interface StoresContext extends FeatureContext {
   standing(): Standing;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
   metadataOf(address: string, key: string): string | undefined;
-  /** The members that take work. Agents that only look are not among them. */
-  workers(): string[];
 }
 
 /** The same, with what all stores share. */

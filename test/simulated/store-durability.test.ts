@@ -1,6 +1,7 @@
 // What survives when several members fail together: the journal, the recovery gate, probation and heirs.
 
 import { describe, expect, test, vi } from "vitest";
+import { SHUTDOWN_REASON } from "../../src/routing/core/working-members.js";
 import { Simulator } from "../../src/simulator/index.js";
 import { settle } from "./support/settle.js";
 
@@ -299,6 +300,33 @@ describe("an old copy", () => {
     await sim.runForAsync(3_000);
     expect(await read()).toEqual([undefined, 50, 2, 7]);
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
+  });
+
+  test("guesses for ten minutes from when it first serves, across a move and a restart", async () => {
+    const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
+    await run(sim.peer(0).peer.leave());
+    await write(1, "missed");
+    await run(sim.peer(1).peer.leave());
+    await sim.runForAsync(3_600_000);
+    await run(start(0).set("k0", "early"));
+    await run(start(2).ready());
+    for (const index of [0, 2]) await run(sim.peer(index).peer.leave());
+    await sim.runForAsync(600_000);
+    await run(start(2).set("k1", "late"));
+    start(1);
+    await sim.runForAsync(3_000);
+    const values = await run(Promise.all(["k0", "k1"].map((key) => stores[2].get(key))));
+    expect(values).toEqual(["missed", "late"]);
+  });
+
+  test("is reported if it adds keys to a store that has opened empty", async () => {
+    const { sim, run, start, errors } = await cluster(3, { running: 2, shards: 1 });
+    for (const index of [0, 1]) await run(sim.peer(index).peer.leave());
+    await run(start(2).ready());
+    await sim.runForAsync(20_000);
+    start(0);
+    await sim.runForAsync(15_000);
+    expect(errors).toEqual([expect.stringMatching(/60 keys were added from an old copy/)]);
   });
 
   test("is in no file that an earlier release would load it from", async () => {
@@ -623,6 +651,18 @@ describe("without a disk", () => {
     await run(sim.peer(0).peer.leave());
     expect([2, 3, 4].filter((index) => shareOf(index)?.bytes > 0)).toHaveLength(2);
     expect(shareOf(1)).toBeUndefined();
+  });
+
+  test.each([
+    ["is cordoned", "new disks", [expect.stringMatching(/are lost/)]],
+    ["shuts down too", SHUTDOWN_REASON, []],
+  ])("a loss is reported only if a member stays: the other %s", async (_, reason, reports) => {
+    const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
+    boot(1);
+    await sim.runForAsync(1_000);
+    await run(sim.peer(1).peer.cordon(reason));
+    await run(sim.peer(0).peer.leave());
+    expect(errors).toEqual(reports);
   });
 
   test("a member with hold: false keeps nothing, and the loss is reported", async () => {

@@ -5,6 +5,7 @@ import { Callbacks } from "../../base/callbacks.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
+import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
@@ -110,7 +111,7 @@ export class Shutdown {
   #announce(): void {
     this.peer?.runtime.announceShutdown();
     try {
-      void this.peer?.cordon("it shuts down", { untilRestart: true });
+      void this.peer?.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {
       // The peer has stopped, or its protocol has no cordon. The leave informs the others.
     }

@@ -4,6 +4,8 @@ import type { Availability } from "../../membership/core/table/availability.js";
 
 /** The reason that a worker announces while its application's thread is blocked. */
 export const BLOCKED_REASON = "its event loop is blocked";
+/** The reason for the cordon that precedes a leave. */
+export const SHUTDOWN_REASON = "it shuts down";
 
 /** Whether a member announces that it takes work, whatever its callers report. */
 export function isTakingWork({ phase, health }: Availability): boolean {

@@ -1,4 +1,4 @@
-// The keys of an operator's run, and the two rules that they must obey.
+// The keys of an operator's run, and the rules that they must obey.
 
 import type { Store } from "../../store/store.js";
 import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
@@ -9,11 +9,14 @@ const KEYS = Array.from({ length: 24 }, (_, index) => `key-${index}`);
 export const LIFETIME_MS = 6 * HOUR_MS;
 /** A holder gathers its reports for a second. */
 const REPORT_MS = 1_500;
+const GUESSING_MS = 600_000;
 
 /** The latest acknowledged write of each key. */
 export class OperatorKeys {
   readonly #cluster: StoreCluster;
   readonly #values = new Map<string, unknown>();
+  readonly #writtenAtMs = new Map<string, number>();
+  readonly #deletedAtMs = new Map<string, number>();
   #lastValue = 0;
 
   constructor(cluster: StoreCluster) {
@@ -28,6 +31,8 @@ export class OperatorKeys {
       this.#lastValue += 1;
       const value = cluster.random() < 0.3 ? undefined : this.#lastValue;
       this.#values.set(key, value);
+      this.#writtenAtMs.set(key, cluster.sim.nowMs);
+      if (value === undefined) this.#deletedAtMs.set(key, cluster.sim.nowMs);
       return value ? store.set(key, value, { ttlMs: LIFETIME_MS }) : store.delete(key);
     });
     await cluster.finish(Promise.all(writes));
@@ -47,6 +52,20 @@ export class OperatorKeys {
       throw new BrokenPromise(`${fault}, and nobody has reported that`);
   }
 
+  /** The keys that were not deleted since then. */
+  undeletedSince(sinceMs: number): string[] {
+    return KEYS.filter((key) => (this.#deletedAtMs.get(key) ?? 0) < sinceMs);
+  }
+
+  /** From ten minutes after an old copy first served, no report excuses the loss of a write to these keys. */
+  async expectLateWrites(keys: readonly string[], servedAtMs: number): Promise<void> {
+    const late = keys.filter(
+      (key) => (this.#writtenAtMs.get(key) ?? 0) >= servedAtMs + GUESSING_MS,
+    );
+    const fault = late.length > 0 && (await this.#firstFault(late));
+    if (fault) throw new BrokenPromise(`a late write was undone: ${fault}`);
+  }
+
   /** A key survives a planned stop wherever it would have survived a kill. */
   async expectNoLess(afterStop: StoreCluster, afterKill: StoreCluster): Promise<void> {
     const [stopped, killed] = [await readAll(afterStop), await readAll(afterKill)];
@@ -56,9 +75,9 @@ export class OperatorKeys {
     }
   }
 
-  async #firstFault(): Promise<string | undefined> {
+  async #firstFault(keys: readonly string[] = KEYS): Promise<string | undefined> {
     const found = await readAll(this.#cluster);
-    const key = KEYS.find((each) => found.get(each) !== this.#values.get(each));
+    const key = keys.find((each) => found.get(each) !== this.#values.get(each));
     return key && `${key} is ${found.get(key)}, and should be ${this.#values.get(key)}`;
   }
 }

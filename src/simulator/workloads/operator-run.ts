@@ -106,26 +106,39 @@ async function rebootAll(operator: Operator): Promise<void> {
 async function stopInTurn(operator: Operator): Promise<void> {
   const { cluster, keys } = operator;
   const [first, ...others] = cluster.shuffled();
+  const stopsBeginAtMs = cluster.sim.nowMs;
   const hasFilledDisk = await stopEach(operator, cluster.shuffled());
+  // A missed delete beats even a late write.
+  const undeleted = keys.undeletedSince(stopsBeginAtMs);
   const changed = others.filter(() => cluster.random() < 0.2);
   const changes = changed.map((peer) => operator.changeDirectory(peer, first));
   // A directory that has gone back in time as a whole cannot know that.
   const isRestored = changes.includes("restore") || changes.includes("copy a backup over");
   const writesEarly = cluster.random() < 0.3;
   const reportsBefore = cluster.lossReports;
+  let servedAtMs: number | undefined;
   for (const peer of [first, ...others]) {
     cluster.start(peer);
     if (peer !== others.at(-1) && cluster.random() < 0.4) continue;
     await operator.settle();
     if (!isRestored) await keys.expectExactOrReported(reportsBefore);
-    if (writesEarly) await operator.write();
-    await operator.wait();
+    servedAtMs ??= cluster.sim.nowMs;
+    await keys.expectLateWrites(undeleted, servedAtMs);
+    if (writesEarly) await writeAroundWait(operator);
+    else await operator.wait();
   }
   if (!hasFilledDisk && changes.length === 0 && !writesEarly) return;
   // The application makes its keys again.
   await operator.settle();
   await operator.maps.expectAgreement();
   await operator.write(1);
+}
+
+/** The wait is mostly long, so that the second writes are no guesses. */
+async function writeAroundWait(operator: Operator): Promise<void> {
+  await operator.write();
+  await operator.wait(0.3);
+  await operator.write();
 }
 
 /** Returns true if a disk was full. */

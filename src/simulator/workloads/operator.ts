@@ -39,10 +39,10 @@ export class Operator {
   }
 
   /** The members pause through most of a long wait, so that it takes few steps. */
-  async wait(): Promise<void> {
+  async wait(shortShare = 0.8): Promise<void> {
     const { cluster } = this;
     const { sim } = cluster;
-    if (cluster.random() < 0.8) return await cluster.run(cluster.drawMs(15_000));
+    if (cluster.random() < shortShare) return await cluster.run(cluster.drawMs(15_000));
     for (const peer of sim.running) sim.pause(peer);
     await cluster.run(LONG_WAIT_MS);
     for (const peer of sim.running) sim.resume(peer);

@@ -52,7 +52,7 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
     const hasChanged = JSON.stringify(own.records ?? []) !== JSON.stringify(expected);
     expect(records).toEqual(expected);
     expect(merge).toMatchObject({
-      losses: { doubted: 0, tooOld: 0, undone: 0, ...losses },
+      losses: { doubted: 0, tooOld: 0, undone: 0, revived: 0, ...losses },
       hasChanged,
     });
   }
@@ -63,6 +63,10 @@ describe("a record that one copy lacks", () => {
 
   test("stays if that copy has not seen it", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
+  });
+
+  test("counts as revived if an old copy adds it to one that has opened empty since", () => {
+    expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
   });
 
   test("goes if that copy has seen it", () => {
@@ -142,6 +146,32 @@ describe("a write to an old value, in a copy that has forked at stamp 11", () =>
     ["a later fork", { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] }],
   ])("yields to %s", (_, other) => {
     expectEitherWay(forked, other, other.records, { undone: 1 });
+  });
+
+  describe("ten minutes after the fork first served", () => {
+    const SERVED_AT = 5e9;
+    const marks = [...forked.marks, mark(SERVED_AT, 11)];
+    const late = { ...guess, stamp: SERVED_AT + 6e8 };
+    const missed = { records: [record(20)] };
+
+    test.each([
+      ["an old value", 11],
+      ["the key's absence", summary().since],
+    ])("prevails over a missed write, also if it relies on %s", (_, guessedSince) => {
+      const records = [{ ...late, guessedSince }];
+      const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
+      expectEitherWay({ records, marks }, missed, records);
+      expectEitherWay({ records: earlier, marks }, missed, missed.records, { undone: 1 });
+    });
+
+    test("still yields to a missed delete", () => {
+      const records = [record(20, { kind: "deleted" })];
+      expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
+    });
+
+    test("prevails in a fork of release 0.5.0, which has no date", () => {
+      expectEitherWay({ ...forked, records: [late] }, missed, [late]);
+    });
   });
 
   test("yields to a missed delete that is forgotten", () => {

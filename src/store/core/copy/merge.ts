@@ -26,6 +26,8 @@ export interface MergeLosses {
   tooOld: number;
   /** Their latest write was a guess, which the other copy refutes. */
   undone: number;
+  /** An old copy has added them to one that opened empty, and they may have been deleted in between. */
+  revived: number;
   /** Two disks disagree on their lifetimes. */
   disputed: number;
 }
@@ -34,7 +36,7 @@ export interface MergeLosses {
 export class Merge {
   /** Whether a record of the copy has changed. */
   hasChanged = false;
-  readonly losses: MergeLosses = { doubted: 0, tooOld: 0, undone: 0, disputed: 0 };
+  readonly losses: MergeLosses = { doubted: 0, tooOld: 0, undone: 0, revived: 0, disputed: 0 };
   readonly #copy: Copy;
   #summary: Summary;
   readonly #source: VersionVector;
@@ -122,8 +124,8 @@ export class Merge {
 
   #survivesLack(record: StoreRecord, having: Side, lacking: Side): boolean {
     const fate = fateOf({ record, side: having }, lacking);
-    if (fate === "doubted" || fate === "tooOld") this.losses[fate] += 1;
-    return fate === "kept";
+    if (fate !== "kept" && fate !== "dropped") this.losses[fate] += 1;
+    return fate === "kept" || fate === "revived";
   }
 
   #finish(clockMs: number): void {

@@ -6,6 +6,9 @@ import type { StoreRecord } from "../model/store-record.js";
 import { compareVersions, lastChangeOf } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
+/** Ten minutes, in stamps. By then the absent copy is more than late, and its values would undo real work. */
+const GUESSING_PERIOD = 600_000_000;
+
 interface History {
   readonly versions: VersionVector;
   readonly isRecovered: boolean;
@@ -15,6 +18,8 @@ interface History {
 export interface Side extends History {
   /** The stamp from which it has served without the other's changes, or Infinity. */
   readonly fork: number;
+  /** From this stamp on, its writes beat the values that it has missed. */
+  readonly guessesEnd: number;
   /** The stamp of the latest delete that it has missed and the other has forgotten, or 0. */
   readonly missedDelete: number;
   /** Whether it was with the other after the terms that the other has dropped. */
@@ -28,25 +33,37 @@ interface Version {
 }
 
 export function sidesOf(a: History, b: History): [Side, Side] {
-  const sideOf = ({ versions, isRecovered }: History, other: VersionVector): Side => ({
-    versions,
-    isRecovered,
-    fork: versions.forkFrom(other),
-    missedDelete: other.latestDeleteMissedBy(versions),
-    isRecent: other.sharesRecentTerm(versions),
-  });
   return [sideOf(a, b.versions), sideOf(b, a.versions)];
 }
 
-/** For a record whose key the other copy lacks. Only `kept` keeps it. */
-export function fateOf(version: Version, lacking: Side): "kept" | "dropped" | "tooOld" | "doubted" {
+function sideOf({ versions, isRecovered }: History, other: VersionVector): Side {
+  const fork = versions.forkFrom(other);
+  return {
+    versions,
+    isRecovered,
+    fork,
+    guessesEnd: versions.firstServedAt(fork) + GUESSING_PERIOD,
+    missedDelete: other.latestDeleteMissedBy(versions),
+    isRecent: other.sharesRecentTerm(versions),
+  };
+}
+
+/** The record stays if it is `kept` or `revived`. */
+type Fate = "kept" | "revived" | "dropped" | "tooOld" | "doubted";
+
+/** For a record whose key the other copy lacks. */
+export function fateOf(version: Version, lacking: Side): Fate {
   const { record, side } = version;
   if (lacking.versions.hasDropped(record)) return "dropped";
   const isBeforeFork = side.fork !== Infinity && lastChangeOf(record) < side.fork;
   if ((side.isRecovered || isBeforeFork) && lacking.versions.hasFolded(record))
     return record.kind === "value" && !side.isRecent ? "tooOld" : "dropped";
+  if (record.kind !== "value") return "kept";
   const knownAt = restsOnOldValue(version) ? side.fork : record.stamp;
-  return record.kind === "value" && knownAt <= side.missedDelete ? "doubted" : "kept";
+  if (knownAt <= side.missedDelete) return "doubted";
+  const hasOpenedEmpty =
+    lacking.versions.isComplete && lacking.versions.since > side.versions.since;
+  return side.versions.isOld && hasOpenedEmpty ? "revived" : "kept";
 }
 
 /** For two versions of a key. */
@@ -63,9 +80,12 @@ export function winnerOf(a: Version, b: Version): { record: StoreRecord; undoesG
 function refutes(version: Version, guess: Version): boolean {
   const { record, side } = version;
   const wasMissed = record.stamp >= guess.side.fork;
-  if (restsOnOldValue(guess)) return wasMissed && record.kind !== "expired";
-  if (record.kind !== "value" || absentSince(guess) === 0) return false;
-  if (wasMissed) return true;
+  if (record.kind !== "value")
+    return record.kind === "deleted" && wasMissed && restsOnOldValue(guess);
+  const beatsGuesses = wasMissed && guess.record.stamp < guess.side.guessesEnd;
+  if (restsOnOldValue(guess)) return beatsGuesses;
+  if (absentSince(guess) === 0) return false;
+  if (beatsGuesses) return true;
   // The key of an old copy may have been deleted long before the other opened empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }

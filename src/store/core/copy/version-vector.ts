@@ -3,6 +3,7 @@
 //
 // A copy that serves although it may have missed changes begins a fork. Its mark is that of a term without changes,
 // whose number is its own stamp. So every release passes it on, and the copies that lack it are not part of the fork.
+// A second such mark dates it: that term's number is the time at which the copy first served.
 //
 // Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
 
@@ -115,9 +116,18 @@ export class VersionVector {
   }
 
   /** The stamp must be just above those of the copy, so that the fork of an older copy has a lower one. */
-  beginFork(stamp: number): void {
+  beginFork(stamp: number, servedAt: number): void {
     this.isOld = false;
     this.see(stamp, stamp);
+    if (servedAt > stamp) this.see(servedAt, stamp);
+  }
+
+  /** The stamp at which a fork first served. One of release 0.5.0 has no date, and counts from its own stamp. */
+  firstServedAt(fork: number): number {
+    const dates = [...this.#marks.values()].filter(
+      ({ term, seen }) => seen === fork && term > fork,
+    );
+    return dates.length > 0 ? Math.min(...dates.map(({ term }) => term)) : fork;
   }
 
   markOld(): void {

@@ -25,6 +25,8 @@ const KEY_LOSSES: Record<keyof MergeLosses, string> = {
     "of a returning data directory were dropped, because it is too old to tell whether they have been deleted since. Empty such a directory before you use it again",
   undone:
     "lost their latest writes, which were made without a copy that has now returned with other changes to them. Start all members together, and empty the data directories that are no longer wanted",
+  revived:
+    "were added from an old copy after the store had opened empty, so deleted or outdated keys may be back. Start the members whose data directories have later copies, or else clear the store",
   disputed:
     "may expire too early or too late, because two members have started with different clocks, and no third decides. Set the clocks before the members start",
 };
@@ -60,7 +62,7 @@ export class Losses {
     if (!isOld) return;
     if (!isUnsure) this.#onCopyMissing("old", now);
     copy.raiseStamp(copy.highestStamp + 1);
-    copy.versions.beginFork(copy.highestStamp);
+    copy.versions.beginFork(copy.highestStamp, this.#context.stamps.at(now));
     copy.logSummary();
   }
 
@@ -70,10 +72,11 @@ export class Losses {
     this.#onCopyMissing("unsure", now);
   }
 
-  onMerged({ doubted, tooOld, undone, disputed }: MergeLosses): void {
+  onMerged({ doubted, tooOld, undone, revived, disputed }: MergeLosses): void {
     this.#count("doubted", doubted);
     this.#count("tooOld", tooOld);
     this.#count("undone", undone);
+    this.#count("revived", revived);
     if (this.#context.directory.journals.size < 3) this.#count("disputed", disputed);
   }
 
