@@ -13,6 +13,7 @@ import { shareOwnership } from "./ownership.js";
 import { compileTypeUses, runPrograms, typeUsesOf } from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
 import { importExport, recoverJournals, reopenStore, rollStore } from "./store.js";
+import { openFailedJournal, openOldCopies, restoreBackup } from "./store-disks.js";
 import { openStored, resumeCursor } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";
@@ -86,6 +87,14 @@ async function checkReleases(): Promise<void> {
         "journals after a crash of all holders": () => recoverJournals(release, build),
         "store exports, both ways": () =>
           importExport(release, build).then(() => importExport(build, release)),
+      }),
+      ...(existsSync(join(release.source, "src/store/disk/manifest.ts")) && {
+        "old copies, both ways": () =>
+          openOldCopies(release, build).then(() => openOldCopies(build, release)),
+        "a failed journal's .old files, both ways": () =>
+          openFailedJournal(release, build).then(() => openFailedJournal(build, release)),
+        "the store's manifest, both ways": () =>
+          restoreBackup(release, build).then(() => restoreBackup(build, release)),
       }),
       ...(entriesOf(release).has("gossip/socket.io") && {
         "socket.io servers of both": () => mixSocketServers(release, build),

@@ -23,24 +23,31 @@ interface Selection {
   readonly testNamePattern?: string;
 }
 
+const REPLACES_AN_INTERNAL = "a journal stays while the process lacks file descriptors";
 const SKIPPED_OF_0_4 = [
-  // It replaces an internal.
-  "a journal stays while the process lacks file descriptors",
+  REPLACES_AN_INTERNAL,
   // It expects a loss of data, which 0.3.0 did not have.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
+];
+
+const PUBLIC_STORE_TESTS = [
+  "test/sockets/adapters/!(lease-records).test.ts",
+  "test/sockets/store-*.test.ts",
+  "test/sockets/admin/stores.test.ts",
+  "test/processes/cli/store*.test.ts",
 ];
 
 /** By release: those that use only the public API. The simulated ones open their stores through an internal. */
 export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
   a8614dc: {
-    include: [
-      "test/sockets/adapters/!(lease-records).test.ts",
-      "test/sockets/store-*.test.ts",
-      "test/sockets/admin/stores.test.ts",
-      "test/processes/cli/store*.test.ts",
-    ],
+    include: PUBLIC_STORE_TESTS,
     maxWorkers: 3,
     testNamePattern: `^(?!.*(${SKIPPED_OF_0_4.join("|")}))`,
+  },
+  "317ca3a": {
+    include: PUBLIC_STORE_TESTS,
+    maxWorkers: 3,
+    testNamePattern: `^(?!.*${REPLACES_AN_INTERNAL})`,
   },
 };
 
