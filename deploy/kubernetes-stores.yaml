@@ -39,7 +39,7 @@ data:
     dataDir: /data/gossip
     stores:
       # After a crash of all pods, their volumes may take a while to attach.
-      sessions: { maxBytes: 256 MiB, recoveryMs: 1 min }
+      sessions: { maxBytes: 256 MiB, recoveryMs: 2 min }
       rate-limits: { maxBytes: 64 MiB }
       cache: { maxBytes: 256 MiB }
     # Every pod can read the figures. Keys, values and actions need the token.
@@ -53,7 +53,7 @@ metadata:
 spec:
   serviceName: store-agents
   replicas: 3
-  # After a full stop the agents wait for each other's journals, so they must start together.
+  # After a full stop the agents wait for each other's journals, so they must start together, unlike with OrderedReady.
   podManagementPolicy: Parallel
   # An update replaces the next pod only when the last one has had time to get its copies.
   minReadySeconds: 30

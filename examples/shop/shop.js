@@ -28,7 +28,8 @@ const prices = new Keyv({ store: keyvStore(peer, { hold }), ttl: 60_000 });
 app.use(rateLimit({ store: expressRateLimitStore(peer, { hold }), limit: Number(RATE_LIMIT) }));
 app.use(
   session({
-    store: sessionStore(peer, { hold }),
+    // With a data directory, a replica that restarts early waits for the others, so that it undoes no logout.
+    store: sessionStore(peer, { hold, recoveryMs: 120_000 }),
     secret: SESSION_SECRET,
     resave: false,
     saveUninitialized: false,

@@ -263,7 +263,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 
   /**
    * Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value.
-   * In a network split one on each side may get it, even with `minMembers`.
+   * In a network split one on each side may get it, even with `minMembers`. If a member with old copies on its disk starts
+   * over ten seconds before the others, it gives a spent token again: set a `recoveryMs` that covers your slowest start.
    */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
     return this.#member.caller.call(

@@ -55,7 +55,7 @@ export function agentCommand(): Command {
       ["gossip agent --name a", "the first peer, on this machine only"],
       ["gossip agent --listen 127.0.0.1:0 --seed 127.0.0.1:7946 --admin none", "a second one"],
       ["gossip agent --listen 0.0.0.0:7946 --seed 10.0.0.5", "for other machines"],
-      ["gossip agent --store sessions --data-dir /var/lib/gossip", "holds a store, with a journal"],
+      ["gossip agent --store carts --data-dir /var/lib/gossip", "holds a store, with a journal"],
       ["gossip agent --config /etc/gossip.yaml --check", "is the file right?"],
       ["gossip agent --check-http http://127.0.0.1:8080/health", "for the service beside it"],
     ],
