@@ -7,6 +7,7 @@ import { thrownText } from "../base/core/thrown.js";
 import { inEmptyContext } from "../base/empty-context.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
+import { isRefusal, warnOfRefusal } from "../base/refusals.js";
 import type { Peer } from "../peer/peer.js";
 import { checkOption } from "./common/option-checks.js";
 import {
@@ -33,6 +34,9 @@ import {
 import { otherCommands, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
 
 export type { PubSubGap };
+
+const OBJECT_WARNING =
+  'publish sends an object as "[object Object]", as ioredis does: use JSON.stringify';
 
 /** Gets the outcome of a call, beside its promise. */
 export type PubSubCallback<Result> = (error: Error | null, result?: Result) => void;
@@ -128,6 +132,8 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   ): Promise<number> {
     return this.#call(callback, () => {
       const encoded = encodeMessage(channel, message);
+      if (isLostAsText(message))
+        void this.#withPeer(async ({ logger }) => warnOnce(logger, OBJECT_WARNING));
       this.#published = this.#withHub((hub) => hub.publish(encoded));
       return this.#published;
     });
@@ -288,8 +294,19 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     const what = "a call or listener of a pub/sub client";
     void this.#withPeer((peer) => {
       const { logger } = peer;
-      if (logger === SILENT_LOGGER) warnOnce(logger, `${what} failed: ${thrownText(error)}`, what);
+      if (logger === SILENT_LOGGER) {
+        if (isRefusal(error)) warnOfRefusal(logger, what, error);
+        else warnOnce(logger, `${what} failed: ${thrownText(error)}`, what);
+      }
       return peer.callOut(what, () => Promise.reject(error));
     });
   };
+}
+
+function isLostAsText(message: unknown): boolean {
+  return (
+    typeof message === "object" &&
+    !ArrayBuffer.isView(message) &&
+    String(message) === "[object Object]"
+  );
 }

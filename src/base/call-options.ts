@@ -3,6 +3,27 @@
 
 import { type Logger, SILENT_LOGGER, warnOnce } from "./logger.js";
 import { mostLike } from "./typo-suggestions.js";
+import { typeText } from "./wrong-input.js";
+
+const NO_CALLBACK = "it calls no callback, so read its result with await or for await";
+
+const LIFETIME = { option: "ttlMs", advice: "give ttlMs, in milliseconds" };
+/** The options of Redis clients, by their names in lower case. */
+const REDIS_OPTIONS = new Map([
+  ["ex", LIFETIME],
+  ["px", LIFETIME],
+  ["expiration", LIFETIME],
+  ["nx", { option: "ifVersion", advice: "give ifVersion: 0" }],
+  ["match", { option: "prefix", advice: "give prefix" }],
+]);
+
+const FLAG_ADVICE = 'give true or false, because even "false" counts as true';
+/** The options for which some calls accept a string, as `process.env` gives it. */
+const STRING_ADVICE = new Map([
+  ["timeoutMs", "give a number"],
+  ["idempotent", FLAG_ADVICE],
+  ["untilRestart", "give true or false"],
+]);
 
 /** Returns the options that are among the `names` of this call, and warns of the others. */
 export function knownOptions<Options extends object>(
@@ -11,15 +32,43 @@ export function knownOptions<Options extends object>(
   names: readonly string[],
   logger: Logger = SILENT_LOGGER,
 ): Options {
+  // `condition && { … }` is no mistake.
+  if (!options) return options;
+  if (typeof options !== "object" || Array.isArray(options)) {
+    const advice =
+      typeof options === "function" ? NO_CALLBACK : `give an object with ${names.join(", ")}`;
+    warnOnce(logger, `${call} ignores ${typeText(options)} in place of its options: ${advice}`);
+    return typeof options === "function" ? options : ({} as Options);
+  }
   let hasOthers = false;
   for (const name in options) {
-    if (names.includes(name) || options[name] === undefined) continue;
-    hasOthers = true;
-    const likely = mostLike(name, names);
-    const advice = likely === undefined ? `it takes ${names.join(", ")}` : `is it ${likely}?`;
-    warnOnce(logger, `${call} ignores the option ${name}: ${advice}`);
+    const value = options[name];
+    if (value === undefined) continue;
+    if (!names.includes(name)) {
+      hasOthers = true;
+      warnOnce(logger, `${call} ignores the option ${name}: ${adviceFor(name, names)}`);
+    } else if (typeof value === "string" && STRING_ADVICE.has(name)) {
+      warnOnce(logger, `the option ${name} of ${call} is a string: ${STRING_ADVICE.get(name)}`);
+    } else if (name === "signal" && value !== null && !("aborted" in Object(value))) {
+      warnOnce(logger, `the option signal of ${call} is no AbortSignal: give controller.signal`);
+    }
   }
   if (!hasOthers) return options;
   const given = names.filter((name) => name in Object(options));
   return Object.fromEntries(given.map((name) => [name, Reflect.get(options, name)])) as Options;
+}
+
+/** Warns of a callback, a second key or a flag of Redis after a call's last argument. */
+export function warnOfExtra(call: string, key: string, extra: unknown, logger: Logger): void {
+  if (typeof extra === "function") warnOnce(logger, `${call} calls no callback: use its result`);
+  // `forEach` passes an index, or the key again, which is no mistake.
+  else if (typeof extra === "string" && extra !== key)
+    warnOnce(logger, `${call} ignores a further string: it takes one key, and no flags`);
+}
+
+function adviceFor(name: string, names: readonly string[]): string {
+  const counterpart = REDIS_OPTIONS.get(name.toLowerCase());
+  if (counterpart !== undefined && names.includes(counterpart.option)) return counterpart.advice;
+  const likely = mostLike(name, names);
+  return likely === undefined ? `it takes ${names.join(", ")}` : `is it ${likely}?`;
 }

@@ -4,6 +4,7 @@ import { onAbort } from "./abort-listeners.js";
 import type { Clock } from "./clock.js";
 import { GossipError, stopped } from "./core/errors.js";
 import { MAX_TIMER_MS, queueMicrotask } from "./platform-timers.js";
+import { optionText } from "./wrong-input.js";
 
 declare global {
   /** Merges with that of Node or the DOM, and lets our types compile in a project that has neither. */
@@ -101,7 +102,7 @@ export class Waits {
   #timer(timeoutMs: number | undefined, onTimeout: () => void): () => void {
     if (timeoutMs === undefined || timeoutMs > MAX_TIMER_MS) return () => {};
     if (timeoutMs >= 0) return this.#environment.setTimer(onTimeout, timeoutMs);
-    const message = `timeoutMs is ${timeoutMs}: give 0 or more milliseconds`;
+    const message = `timeoutMs is ${optionText(timeoutMs)}: give 0 or more milliseconds`;
     throw new GossipError("INVALID_OPTION", message);
   }
 }

@@ -1,10 +1,11 @@
 // The public class `SharedMap`: one map of the core, typed by a schema.
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions } from "../base/call-options.js";
+import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { PrefixObservers } from "../base/core/prefix-index.js";
+import { warnOfRefusal } from "../base/refusals.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValuesContext } from "../base/values/state-values.js";
 import {
@@ -22,6 +23,7 @@ import {
   type ValueOptions,
 } from "../base/values/value-options.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { optionText, typeText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import { type MapId, textOf } from "./core/map-frames.js";
 import type { Maps } from "./core/maps.js";
@@ -83,7 +85,7 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
       expireAfterMs !== undefined &&
       !(Number.isSafeInteger(expireAfterMs) && expireAfterMs > 0)
     ) {
-      const message = `expireAfterMs is ${expireAfterMs}: give a whole number of milliseconds above 0`;
+      const message = `expireAfterMs is ${optionText(expireAfterMs)}: give a whole number of milliseconds above 0`;
       throw new GossipError("INVALID_OPTION", message);
     }
     this.name = name;
@@ -99,13 +101,17 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
   }
 
   /** A copy of the key's value. An invalid value is reported, and reads as undefined. */
-  get(key: string): ReceivedValue<Schema, Value> | undefined {
+  get(key: string): ReceivedValue<Schema, Value> | undefined;
+  get(key: string, extra?: unknown): ReceivedValue<Schema, Value> | undefined {
+    warnOfExtra("map.get", key, extra, this.#parts.logger);
+    this.#values.warnOfKeyType(key);
     const decoded = this.#decode(key, this.#table?.entries.get(key)?.value);
     return decoded?.type === "set" ? decoded.value : undefined;
   }
 
   /** Whether the key has a value, valid or not. */
   has(key: string): boolean {
+    this.#values.warnOfKeyType(key);
     return this.#table?.entries.get(key)?.value !== undefined;
   }
 
@@ -205,19 +211,28 @@ export class SharedMap<Schema extends StandardSchema | undefined = undefined, Va
     };
     if (options === undefined) return write();
     const writeAndWait = async (): Promise<void> => {
+      if (typeof options !== "object" || options === null) {
+        const message = `the options are ${typeText(options)}: give { seenBy: "all" } or none. For a lifetime, open the map with expireAfterMs`;
+        throw new GossipError("INVALID_OPTION", message);
+      }
       knownOptions("a write to a map", options, SEEN_OPTIONS, this.#parts.logger);
       const { seenBy, timeoutMs, signal } = options;
       if (seenBy !== "all") {
         throw new GossipError("INVALID_OPTION", `seenBy is ${String(seenBy)}: a map takes "all"`);
       }
       if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
-        throw new GossipError("INVALID_OPTION", `timeoutMs is ${timeoutMs}: give 0 or more`);
+        throw new GossipError(
+          "INVALID_OPTION",
+          `timeoutMs is ${optionText(timeoutMs)}: give 0 or more`,
+        );
       }
       signal?.throwIfAborted();
       write();
       this.#parts.join.fitInto(timeoutMs, signal !== undefined);
       await waits.writesSeen(this.#id, { timeoutMs, signal });
     };
-    return kept(writeAndWait());
+    return kept(writeAndWait(), (error) =>
+      warnOfRefusal(this.#parts.logger, `a write to the map "${this.name}"`, error),
+    );
   }
 }

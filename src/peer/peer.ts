@@ -8,9 +8,11 @@ import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import type { PeerInfo } from "../base/core/record.js";
+import { warnOfRefusal } from "../base/refusals.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { SEEN_OPTIONS, WAIT_OPTIONS, type WaitOptions } from "../base/waits.js";
+import { typeText } from "../base/wrong-input.js";
 import type { MapOptions, SharedMap } from "../maps/shared-map.js";
 import type { LinkDetail } from "../membership/core/links/link-details.js";
 import type { CallOutcome } from "../membership/core/table/availability.js";
@@ -86,6 +88,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   /** @internal */
   readonly limits: Limits;
   readonly #runtime: PeerRuntime;
+  readonly #onRequestFailed = (error: unknown): void =>
+    warnOfRefusal(this.logger, "a request", error);
 
   private constructor(setup: PeerSetup) {
     const runtime = new PeerRuntime(setup);
@@ -293,9 +297,9 @@ export class Peer extends PeerView implements AsyncDisposable {
     value?: ResultOf<Task>,
     options: RequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
-    const address = typeof to === "string" ? to : to.address;
     let answer: Promise<AnswerOf<Result>>;
     try {
+      const address = addressOf(to);
       const { features, ownership } = this.#asking;
       const { requests } = features;
       const known = knownOptions("request", options, REQUEST_OPTIONS, this.logger);
@@ -306,7 +310,7 @@ export class Peer extends PeerView implements AsyncDisposable {
     } catch (error) {
       answer = Promise.reject(error);
     }
-    return kept(answer);
+    return kept(answer, this.#onRequestFailed);
   }
 
   /**
@@ -329,7 +333,7 @@ export class Peer extends PeerView implements AsyncDisposable {
       const known = withWhere("requestAny", options, ANY_REQUEST_OPTIONS, this.logger);
       return await anyRequests.request(requests.prepare(name, value, known), known);
     };
-    return kept(send() as Promise<AnswerOf<Result>>);
+    return kept(send() as Promise<AnswerOf<Result>>, this.#onRequestFailed);
   }
 
   /**
@@ -363,7 +367,7 @@ export class Peer extends PeerView implements AsyncDisposable {
         this.request(address, name, value, { ...rest, where, timeoutMs, signal, key }),
       );
     };
-    return kept(send());
+    return kept(send(), this.#onRequestFailed);
   }
 
   /**
@@ -630,4 +634,13 @@ export class Peer extends PeerView implements AsyncDisposable {
   async #whileRunning<T>(act: (running: PeerRuntime) => Promise<T>): Promise<T> {
     return await act(this.#running);
   }
+}
+
+function addressOf(to: string | Pick<Member, "address">): string {
+  const address = typeof to === "string" ? to : to?.address;
+  if (typeof address === "string") return address;
+  throw new GossipError(
+    "INVALID_OPTION",
+    `the receiver is ${typeText(to)}: give a member or its address`,
+  );
 }

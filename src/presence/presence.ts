@@ -1,7 +1,7 @@
 // The public class `Presence`: one table of the registry, typed by a schema.
 
 import type { AsyncItems } from "../base/async-items.js";
-import { knownOptions } from "../base/call-options.js";
+import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -82,6 +82,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   set(key: string, value: PublishedValue<Schema, Value>): void;
   set(key: string, value: unknown, options?: unknown): void {
     refuseOptions(options);
+    warnOfExtra("presence.set", key, options, this.#parts.logger);
     const { registry, isClosed } = this.#parts;
     if (isClosed()) throw stopped();
     checkKey(key);
@@ -92,6 +93,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   delete(key: string): void;
   delete(key: string, options?: unknown): void {
     refuseOptions(options);
+    warnOfExtra("presence.delete", key, options, this.#parts.logger);
     const { registry, isClosed } = this.#parts;
     checkKey(key);
     if (isClosed()) return;
@@ -99,7 +101,10 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
   }
 
   /** One entry for each member that has set the key, sorted by address. Invalid values are reported and left out. */
-  get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[] {
+  get(key: string): PresenceEntry<ReceivedValue<Schema, Value>>[];
+  get(key: string, extra?: unknown): PresenceEntry<ReceivedValue<Schema, Value>>[] {
+    warnOfExtra("presence.get", key, extra, this.#parts.logger);
+    this.#values.warnOfKeyType(key);
     const entries: PresenceEntry<ReceivedValue<Schema, Value>>[] = [];
     for (const [member, stored] of this.#registry.ownersOf(this.#table, key)) {
       const decoded = this.#values.decode(key, Buffer.from(stored, "latin1"));
@@ -110,6 +115,7 @@ export class Presence<Schema extends StandardSchema | undefined = undefined, Val
 
   /** Whether any member has set the key. */
   has(key: string): boolean {
+    this.#values.warnOfKeyType(key);
     return this.#registry.ownersOf(this.#table, key).size > 0;
   }
 

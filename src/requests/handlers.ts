@@ -13,6 +13,7 @@ import type { JsonUse } from "../base/values/json-loss.js";
 import { checkedValue, outputOf, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import { isSameOutput, replacementsOf } from "../base/values/schema-output.js";
 import { issuesText, type StandardSchema, validate } from "../base/values/standard-schema.js";
+import { optionText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { PeerRegistry } from "../registry/peer-registry.js";
 import type { ServedRequest } from "./core/incoming-requests.js";
@@ -170,13 +171,13 @@ export class Handlers {
     run: AnyHandler,
     guard: OwnershipGuard = (claim) => claim && this.#context.refusalOf(claim),
   ): HandlerRemoval {
-    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#context.logger);
-    const definition = definitionOf(request, options);
-    const { name } = definition;
     if (typeof run !== "function") {
       const message = "a handler comes after its options: peer.handle(name, {}, handler)";
       throw new GossipError("INVALID_OPTION", message);
     }
+    const options = knownOptions("handle", given ?? {}, HANDLER_OPTIONS, this.#context.logger);
+    const definition = definitionOf(request, options);
+    const { name } = definition;
     const concurrency = checkBound("concurrency", options.concurrency, 1);
     const maxWaiting = checkBound("maxWaiting", options.maxWaiting, 0);
     if (concurrency === Infinity && maxWaiting !== Infinity) {
@@ -319,6 +320,6 @@ function failed(type: FailedOutcome["type"], code: string, reason: string): Fail
 function checkBound(name: string, value: number | undefined, least: number): number {
   if (value === undefined || value === null) return Number.POSITIVE_INFINITY;
   if (Number.isInteger(value) && value >= least && value <= MAX_HANDLER_BOUND) return value;
-  const message = `${name} is ${value}: give a whole number from ${least} to ${MAX_HANDLER_BOUND}`;
+  const message = `${name} is ${optionText(value)}: give a whole number from ${least} to ${MAX_HANDLER_BOUND}`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -9,6 +9,7 @@ import {
   type SchemaOutput,
   type StandardSchema,
 } from "../base/values/standard-schema.js";
+import { unlessString } from "../base/wrong-input.js";
 import { MAX_REQUEST_NAME_LENGTH } from "./core/message.js";
 
 /** The type of a handler's task: its schema's output, or else what its codec decodes, or else bytes. */
@@ -93,7 +94,7 @@ export function definitionOf(request: string | AnyDefinition, options: AnyFormat
   const isDefined = typeof request === "object" && request !== null;
   const name = isDefined ? request.name : request;
   if (typeof name !== "string" || name === "" || name.length > MAX_REQUEST_NAME_LENGTH) {
-    const message = `the name of a request must have 1 to ${MAX_REQUEST_NAME_LENGTH} characters`;
+    const message = `the name of a request must have 1 to ${MAX_REQUEST_NAME_LENGTH} characters${unlessString(name)}`;
     throw new GossipError("INVALID_OPTION", message);
   }
   const defined = isDefined ? request : options;

@@ -10,6 +10,7 @@ import { isTraced, type TracedCall, traced } from "../base/traces.js";
 import { decodeHeaders, encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import { type Codec, checkedValue, payloadOf, sentValue } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import { optionText } from "../base/wrong-input.js";
 import type { MemberFilter } from "../membership/member-filter.js";
 import type { Message } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
@@ -344,7 +345,8 @@ function invalidAnswer(from: string, error: unknown): QuestionReply {
 
 /** Checks how long an answer may take, and fills in the default. */
 export function checkTimeout(timeoutMs = REQUEST_TIMEOUT_MS): number {
-  if (timeoutMs >= 1 && timeoutMs <= MAX_REQUEST_TIMEOUT_MS) return timeoutMs;
-  const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 1 to ${MAX_REQUEST_TIMEOUT_MS}`;
+  // Digits in a string pass, and must not be appended to a time.
+  if (timeoutMs >= 1 && timeoutMs <= MAX_REQUEST_TIMEOUT_MS) return Number(timeoutMs);
+  const message = `timeoutMs is ${optionText(timeoutMs)}: give a number of milliseconds from 1 to ${MAX_REQUEST_TIMEOUT_MS}`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -3,6 +3,7 @@
 import { CAPABILITIES } from "../base/core/capabilities.js";
 import { GossipError } from "../base/core/errors.js";
 import { type Logger, warnOnce } from "../base/logger.js";
+import { optionText, typeText } from "../base/wrong-input.js";
 import type { Member } from "../membership/core/table/member.js";
 import { type MemberFilter, memberPredicateOf } from "../membership/member-filter.js";
 import type { MemberMap } from "../membership/member-map.js";
@@ -104,7 +105,7 @@ export class Ownership {
     if (!Number.isInteger(count) || count < 1) {
       throw new GossipError(
         "INVALID_OPTION",
-        `count is ${count}: give a whole number of at least 1`,
+        `count is ${optionText(count)}: give a whole number of at least 1`,
       );
     }
     const set = this.setOf(where);
@@ -227,7 +228,7 @@ export function ownersOf(keys: readonly string[], set: OwnerSet): ReadonlyMap<st
 /** @throws GossipError INVALID_OPTION unless the key is a string. */
 export function keyHashIn(key: string): number {
   if (typeof key === "string") return keyHashOf(key);
-  throw new GossipError("INVALID_OPTION", "a key must be a string");
+  throw new GossipError("INVALID_OPTION", `a key must be a string, not ${typeText(key)}`);
 }
 
 /** Sorts first the members whose value of `key` has not occurred yet. */

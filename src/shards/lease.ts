@@ -3,6 +3,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { pause, withTimeout } from "../base/timeouts.js";
+import { optionText } from "../base/wrong-input.js";
 import type { Environment } from "../transport/host/environment.js";
 
 /** What a store keeps for one lease. */
@@ -63,7 +64,7 @@ export function checkedLease(lease: Lease): Lease {
     durationMs <= MAX_DURATION_MS
   )
     return lease;
-  const message = `the lease's durationMs is ${durationMs}: give a whole number from ${MIN_DURATION_MS} to ${MAX_DURATION_MS}`;
+  const message = `the lease's durationMs is ${optionText(durationMs)}: give a whole number from ${MIN_DURATION_MS} to ${MAX_DURATION_MS}`;
   throw new GossipError("INVALID_OPTION", message);
 }
 

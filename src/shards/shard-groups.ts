@@ -7,6 +7,7 @@ import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { Waits } from "../base/waits.js";
+import { typeText, unlessString } from "../base/wrong-input.js";
 import { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 import type { Service, ServiceFacts } from "../mesh/core/service.js";
 import type { Feature, FeatureContext, LeaveSteps } from "../mesh/feature.js";
@@ -157,7 +158,7 @@ export class ShardGroups implements Feature, Service {
     if (isName && name.isWellFormed()) return `${kind}/${name}`;
     throw new GossipError(
       "INVALID_OPTION",
-      `the name must be a string of 1 to ${MAX_NAME_LENGTH} characters`,
+      `the name must be a string of 1 to ${MAX_NAME_LENGTH} characters${unlessString(name)}`,
     );
   }
 
@@ -169,10 +170,10 @@ export class ShardGroups implements Feature, Service {
   host<State>(
     group: GroupId,
     count: number,
-    { timeoutMs = DEFAULT_TIMEOUT_MS, onError }: HoldingOptions,
+    { timeoutMs: givenMs = DEFAULT_TIMEOUT_MS, onError }: HoldingOptions,
     lifecycle: Omit<HostedGroup<State>, "group" | "count" | "timeoutMs" | "report">,
   ): ShardHost<State> {
-    checkTimeout(timeoutMs);
+    const timeoutMs = checkTimeout(givenMs);
     if (onError !== undefined) checkFunction("onError", onError);
     if (this.#isLeaving) throw stopped();
     if (this.#hosts.has(group)) {
@@ -307,5 +308,5 @@ export class ShardGroups implements Feature, Service {
 /** @throws GossipError INVALID_OPTION */
 export function checkFunction(name: string, value: unknown): void {
   if (typeof value !== "function")
-    throw new GossipError("INVALID_OPTION", `${name} must be a function`);
+    throw new GossipError("INVALID_OPTION", `${name} must be a function, not ${typeText(value)}`);
 }

@@ -4,7 +4,9 @@ import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
+import { warnOfRefusal } from "../base/refusals.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
+import { optionText } from "../base/wrong-input.js";
 import { MAX_OWNERSHIP_TEXT_LENGTH, type RequestOwnership } from "../requests/core/message.js";
 import type {
   HandlerOptions,
@@ -118,7 +120,7 @@ export class Shards<State = unknown> implements AsyncDisposable {
     if (!isShardCount(count)) {
       throw new GossipError(
         "INVALID_OPTION",
-        `count is ${count}: give a whole number from 1 to ${MAX_SHARD_COUNT}`,
+        `count is ${optionText(count)}: give a whole number from 1 to ${MAX_SHARD_COUNT}`,
       );
     }
     this.name = name;
@@ -223,7 +225,9 @@ export class Shards<State = unknown> implements AsyncDisposable {
     value?: Value | ResultOf<Task>,
     options: ShardRequestOptions<Result> = {},
   ): Promise<AnswerOf<Result>> {
-    return kept(this.#request(key, request, value, options));
+    return kept(this.#request(key, request, value, options), (error) =>
+      warnOfRefusal(this.#groups.context.logger, "a request to a shard", error),
+    );
   }
 
   /** Hands this member's shards to the others, and removes its handlers. It can still send requests. Never rejects. */

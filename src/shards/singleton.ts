@@ -57,14 +57,14 @@ export function startSingleton(
   options: SingletonOptions,
 ): Singleton {
   const { logger } = groups.context;
+  const group = groups.groupOf("singleton", name);
+  checkFunction("a singleton's second argument", work);
   const { lease, timeoutMs = DEFAULT_TIMEOUT_MS } = knownOptions(
     "singleton",
     options,
     ["lease", "timeoutMs", "onError"],
     logger,
   );
-  const group = groups.groupOf("singleton", name);
-  checkFunction("a singleton's second argument", work);
   if (lease !== undefined) checkedLease(lease);
   const { address, environment } = groups.context;
   let runner: Runner | undefined;

@@ -6,6 +6,7 @@ import { warnOnce } from "../base/logger.js";
 import { UNLIMITED_MEMORY } from "../base/process-memory.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { ValueOptions } from "../base/values/value-options.js";
+import { optionText } from "../base/wrong-input.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { Service, ServiceFacts, ServiceFrames } from "../mesh/core/service.js";
 import type { Feature, LeaveSteps } from "../mesh/feature.js";
@@ -197,7 +198,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     const values = new StoreValues(subject, options as ValueOptions<Schema, unknown>, logger);
     const earlier = this.members.get(name);
     const settings = settingsOf(options, earlier?.role === "heir" ? undefined : earlier?.rules);
-    if (typeof hold !== "boolean") throw invalidOption("hold must be true or false");
+    if (typeof hold !== "boolean")
+      throw invalidOption(`hold must be true or false, not ${optionText(hold)}`);
     if (onError !== undefined) checkFunction("onError", onError);
     if (options.journal === true && hold && this.#context.storeFolder === undefined)
       warnOnce(logger, `${subject} has no journal, because its peer has no dataDir`);

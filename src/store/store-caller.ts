@@ -3,6 +3,7 @@
 import { kept } from "../base/callbacks.js";
 import { endOfTurn } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
+import { warnOfRefusal } from "../base/refusals.js";
 import { isTraced, traced } from "../base/traces.js";
 import { CallFigures } from "./call-figures.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";
@@ -40,13 +41,28 @@ export class StoreCaller {
     try {
       if (this.#store.stage !== "running") throw stopped();
       const { name } = this.#store.directory;
-      const operation = make();
+      const operation = this.warnIfRefused(make);
       if (!isTraced(name)) return this.#start(operation, read);
       const call = { type: "store", name, operation: operation.name, headers: {} } as const;
       return kept(traced(call, () => this.#start(operation, read)));
     } catch (error) {
       return kept(Promise.reject(error));
     }
+  }
+
+  /** Runs a check of the application's input. A refusal is also logged, because nobody may await the call. */
+  warnIfRefused<Result>(check: () => Result): Result {
+    try {
+      return check();
+    } catch (error) {
+      throw this.refused(error);
+    }
+  }
+
+  /** Warns of the refusal, and returns it. */
+  refused<Thrown>(error: Thrown): Thrown {
+    warnOfRefusal(this.#context.logger, `a call to ${this.#store.subject}`, error);
+    return error;
   }
 
   #start<Result>(
@@ -64,7 +80,7 @@ export class StoreCaller {
     }
     if (!this.#context.guard.refusesCalls) return kept(this.#send(operation, read));
     this.figures.onFailed("out-of-memory");
-    this.#refusal ??= kept(Promise.reject(this.#outOfMemory()));
+    this.#refusal ??= kept(Promise.reject(this.refused(this.#outOfMemory())));
     return this.#refusal;
   }
 
@@ -126,7 +142,7 @@ export class StoreCaller {
       case "unsupported":
         throw this.#unsupported(operation);
       case "full":
-        throw this.#full();
+        throw this.refused(this.#full());
       default:
         this.figures.onAnswered(operation, result);
         return result;

@@ -1,6 +1,7 @@
 // Checks the options of a store.
 
 import { GossipError } from "../base/core/errors.js";
+import { optionText } from "../base/wrong-input.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
 import { MAX_TIMEOUT_MS } from "./core/copy/receipts.js";
 import { MAX_TTL_MS } from "./core/model/store-frames.js";
@@ -28,19 +29,22 @@ export function settingsOf(given: GivenSettings, earlier: StoreRules | undefined
     recoveryMs,
     journal = whenFull !== "evict",
   } = given;
-  if (typeof journal !== "boolean") throw invalidOption("journal must be true or false");
+  if (typeof journal !== "boolean")
+    throw invalidOption(`journal must be true or false, not ${optionText(journal)}`);
   if (recoveryMs !== undefined && !(typeof recoveryMs === "number" && recoveryMs >= 0))
-    throw invalidOption(`recoveryMs is ${String(recoveryMs)}: give 0 or more milliseconds`);
+    throw invalidOption(`recoveryMs is ${optionText(recoveryMs)}: give 0 or more milliseconds`);
   if (ttlMs !== undefined) lifetimeOf(ttlMs);
   if (!Number.isSafeInteger(maxBytes) || maxBytes < 1)
-    throw invalidOption(`maxBytes is ${String(maxBytes)}: give a whole number above 0`);
+    throw invalidOption(`maxBytes is ${optionText(maxBytes)}: give a whole number above 0`);
   if (!Number.isSafeInteger(nearCacheBytes) || nearCacheBytes < 0)
-    throw invalidOption(`nearCacheBytes is ${String(nearCacheBytes)}: give a whole number, or 0`);
+    throw invalidOption(
+      `nearCacheBytes is ${optionText(nearCacheBytes)}: give a whole number, or 0`,
+    );
   if (whenFull !== "refuse" && whenFull !== "evict")
     throw invalidOption('whenFull must be "refuse" or "evict"');
   if (typeof timeoutMs !== "number" || !(timeoutMs >= 1 && timeoutMs <= MAX_TIMEOUT_MS))
     throw invalidOption(
-      `timeoutMs is ${String(timeoutMs)}: give 1 to ${MAX_TIMEOUT_MS} milliseconds`,
+      `timeoutMs is ${optionText(timeoutMs)}: give 1 to ${MAX_TIMEOUT_MS} milliseconds`,
     );
   if (earlier !== undefined) checkUnchanged(given, earlier);
   return earlier ?? { maxBytes, whenFull, ttlMs, timeoutMs, journal, recoveryMs, nearCacheBytes };
@@ -64,7 +68,7 @@ export function lifetimeOf(ttlMs: number): number {
   if (ttlMs === Infinity) return 0;
   if (typeof ttlMs === "number" && ttlMs > 0) return Math.min(Math.ceil(ttlMs), MAX_TTL_MS);
   throw invalidOption(
-    `ttlMs is ${String(ttlMs)}: give a lifetime above 0 milliseconds, or Infinity`,
+    `ttlMs is ${optionText(ttlMs)}: give a lifetime above 0 milliseconds, or Infinity`,
   );
 }
 

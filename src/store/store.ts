@@ -1,7 +1,7 @@
 // What `peer.store` returns: it checks each call, and turns its answer into a value or an error.
 
 import { AsyncResource } from "node:async_hooks";
-import { knownOptions } from "../base/call-options.js";
+import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
@@ -10,11 +10,12 @@ import { warnOnce } from "../base/logger.js";
 import { json } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { KeyFilter } from "../base/values/state-values.js";
-import { checkKey } from "../base/values/state-values.js";
+import { checkKey, plainPrefix } from "../base/values/state-values.js";
 import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
 import { WAIT_OPTIONS } from "../base/waits.js";
+import { optionText, typeText } from "../base/wrong-input.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import { hashOf, shardOf } from "./core/model/store-frames.js";
@@ -113,7 +114,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /** The value of a key, or undefined. */
-  get(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
+  get(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
+  get(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
+    warnOfExtra("store.get", key, extra, this.#member.logger);
     return this.#member.caller.call(
       () => this.#operation("get", key),
       ({ value }) => this.#decode(key, value),
@@ -162,17 +165,25 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options: GetOrSetOptions = {},
   ): Promise<ReceivedValue<Schema, Value>> {
     const getOrSet = async (): Promise<ReceivedValue<Schema, Value>> => {
-      const { ttlMs, loadTimeoutMs } = this.#known("getOrSet", options, ["ttlMs", "loadTimeoutMs"]);
-      const timeoutMs = loadTimeoutOf(loadTimeoutMs);
-      if (typeof load !== "function")
-        throw invalidOption("getOrSet needs a function that loads the value");
-      const operation = this.#operation("get", key, undefined, ttlMs);
-      let text = await this.#member.caller.call(
+      const { caller } = this.#member;
+      const { operation, timeoutMs } = caller.warnIfRefused(() => {
+        const { ttlMs, loadTimeoutMs } = this.#known("getOrSet", options, [
+          "ttlMs",
+          "loadTimeoutMs",
+        ]);
+        const timeoutMs = loadTimeoutOf(loadTimeoutMs);
+        if (typeof load !== "function")
+          throw invalidOption("getOrSet needs a function that loads the value");
+        return { operation: this.#operation("get", key, undefined, ttlMs), timeoutMs };
+      });
+      let text = await caller.call(
         () => operation,
         ({ value }) => value,
       );
-      const run = async (signal: AbortSignal): Promise<string> =>
-        this.#values.encode(await load({ signal }));
+      const run = async (signal: AbortSignal): Promise<string> => {
+        const value = await load({ signal });
+        return caller.warnIfRefused(() => this.#values.encode(value));
+      };
       // The loader may run after those of other calls, and must still see its own request's context.
       text ??= await this.#member.loads.add({ operation, timeoutMs, run: AsyncResource.bind(run) });
       return this.#values.decode(key, text) as ReceivedValue<Schema, Value>;
@@ -184,8 +195,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   set(
     key: string,
     value: PublishedValue<Schema, Value>,
+    options?: StoreSetOptions,
+  ): Promise<boolean>;
+  set(
+    key: string,
+    value: unknown,
     options: StoreSetOptions = {},
+    extra?: unknown,
   ): Promise<boolean> {
+    warnOfExtra("store.set", key, extra, this.#member.logger);
     return this.#member.caller.call(() => {
       const { ttlMs, ifVersion } = this.#known("set", options, ["ttlMs", "ifVersion"]);
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
@@ -207,7 +225,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         if (Number.isFinite(by)) return this.#operation("increment", key, String(by), ttlMs);
         throw new GossipError(
           "INVALID_VALUE",
-          `increment needs a finite number, not ${String(by)}`,
+          `increment needs a finite number, not ${numberText(by)}`,
         );
       },
       (answer, now) => {
@@ -215,7 +233,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         if (isDone(answer)) return { value: Number(answer.value?.slice(1)), expiresAt };
         const message =
           "increment found a value that is no number, or the sum is too large: delete the key, or use another";
-        throw new GossipError("INVALID_VALUE", message);
+        throw this.#member.caller.refused(new GossipError("INVALID_VALUE", message));
       },
     );
   }
@@ -242,6 +260,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   /** Resolves with true if the key was there. */
   delete(key: string): Promise<boolean>;
   delete(key: string, options?: unknown): Promise<boolean> {
+    warnOfExtra("store.delete", key, options, this.#member.logger);
     // `keys.forEach(store.delete)` passes a number, which is no mistake.
     if (typeof options === "object" && Object.keys(options ?? {}).length > 0) {
       const warning = "store.delete ignores its options: to delete only one version, use deleteIf";
@@ -266,7 +285,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
    * In a network split one on each side may get it, even with `minMembers`. If a member with old copies on its disk starts
    * over ten seconds before the others, it gives a spent token again: set a `recoveryMs` that covers your slowest start.
    */
-  take(key: string): Promise<ReceivedValue<Schema, Value> | undefined> {
+  take(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
+  take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
+    warnOfExtra("store.take", key, extra, this.#member.logger);
     return this.#member.caller.call(
       () => this.#operation("take", key),
       ({ value }) => this.#decode(key, value),
@@ -284,7 +305,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       for (const shards of this.#shardGroups())
         await Promise.all(shards.map((shard) => this.#scan("clear", shard, prefix)));
     };
-    return kept(clear());
+    return kept(clear(), (error) => this.#member.caller.refused(error));
   }
 
   /** The keys, in no order. One that is there all the time is listed once. */
@@ -359,7 +380,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   #prefixOf(call: string, options: KeyFilter): string {
     const { prefix = "" } = this.#known(call, options, ["prefix"]);
     if (prefix !== "") checkName(prefix, "a prefix", MAX_KEY_BYTES);
-    return prefix;
+    return plainPrefix(prefix, this.#member.logger);
   }
 
   #known<Options extends object>(
@@ -370,7 +391,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     if (typeof options === "object" && options !== null)
       return knownOptions(`store.${call}`, options, names, this.#member.logger);
     throw invalidOption(
-      `the options of store.${call} must be an object with ${names.join(" or ")}`,
+      `the options of store.${call} must be an object with ${names.join(" or ")}, not ${typeText(options)}`,
     );
   }
 
@@ -384,12 +405,17 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
 function loadTimeoutOf(givenMs = LOAD_TIMEOUT_MS.byDefault): number {
   const { most } = LOAD_TIMEOUT_MS;
   if (typeof givenMs === "number" && givenMs >= 1 && givenMs <= most) return Math.ceil(givenMs);
-  throw invalidOption(`loadTimeoutMs is ${String(givenMs)}: give 1 to ${most} milliseconds`);
+  throw invalidOption(`loadTimeoutMs is ${optionText(givenMs)}: give 1 to ${most} milliseconds`);
 }
 
 function checkVersion(what: string, version: number): void {
   if (!(Number.isSafeInteger(version + 1) && version >= 0))
-    throw invalidOption(`${what} is ${String(version)}: give the version of an entry, or 0`);
+    throw invalidOption(`${what} is ${numberText(version)}: give the version of an entry, or 0`);
+}
+
+/** Other types are not shown: in this place, a Redis client takes a value or a field. */
+function numberText(given: unknown): string {
+  return typeof given === "number" ? String(given) : typeText(given);
 }
 
 function isDone({ outcome }: Answer): boolean {

@@ -7,6 +7,7 @@ import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
 import { RateLimit } from "../base/core/rate-limit.js";
 import { MAX_TIMER_MS } from "../base/platform-timers.js";
 import type { WaitOptions } from "../base/waits.js";
+import { optionText } from "../base/wrong-input.js";
 import type { FeatureContext } from "../mesh/feature.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
@@ -89,7 +90,7 @@ export class Publisher {
     if (timeoutMs !== undefined && !(timeoutMs >= 0)) {
       throw new GossipError(
         "INVALID_OPTION",
-        `timeoutMs is ${timeoutMs}: give 0 or more milliseconds`,
+        `timeoutMs is ${optionText(timeoutMs)}: give 0 or more milliseconds`,
       );
     }
     signal?.throwIfAborted();

@@ -5,6 +5,7 @@ import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import type { Logger } from "../base/logger.js";
+import { isRefusal, quotingError, warnOfRefusal } from "../base/refusals.js";
 import { isTraced, traced } from "../base/traces.js";
 import { encodeHeaders, type MessageHeaders } from "../base/values/headers.js";
 import type { JsonUse } from "../base/values/json-loss.js";
@@ -23,6 +24,7 @@ import {
 import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
+import { optionText } from "../base/wrong-input.js";
 import type { MessageContent } from "./core/message-batch.js";
 import type { Retention } from "./core/topic-frames.js";
 import { DEFAULT_RETENTION } from "./core/topic-log.js";
@@ -119,7 +121,7 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
    */
   publish(value: PublishedValue<Schema, Value>, options: PublishOptions = NO_OPTIONS): string {
     knownOptions("publish", options, PUBLISH_OPTIONS, this.#parts.logger);
-    return this.#submit("publish", value, options);
+    return this.#submit("publish", value, options ?? NO_OPTIONS);
   }
 
   /**
@@ -132,9 +134,11 @@ export class Topic<Schema extends StandardSchema | undefined = undefined, Value 
   send(value: PublishedValue<Schema, Value>, options: SendOptions = NO_OPTIONS): Promise<string> {
     try {
       knownOptions("send", options, SEND_OPTIONS, this.#parts.logger);
-      return this.#submit("send", value, options);
+      return this.#submit("send", value, options ?? NO_OPTIONS);
     } catch (error) {
-      return Promise.reject(error);
+      if (!isRefusal(error)) return Promise.reject(error);
+      warnOfRefusal(this.#parts.logger, "topic.send", error);
+      return kept(Promise.reject(error));
     }
   }
 
@@ -204,18 +208,19 @@ function checkValue(value: unknown, schema: StandardSchema): void {
       "the schema of a topic must be synchronous, and this one returned a promise",
     );
   }
-  if (result.issues !== undefined)
-    throw invalidValue(`the value does not match the topic's schema: ${issuesText(result.issues)}`);
+  if (result.issues === undefined) return;
+  const summary = "the value does not match the topic's schema";
+  throw quotingError(summary, `${summary}: ${issuesText(result.issues)}`);
 }
 
 function retentionOf(logger: Logger, given: TopicOptions["retain"] = true): Retention | undefined {
   if (typeof given === "boolean") return given ? DEFAULT_RETENTION : undefined;
   if (typeof given !== "object" || given === null)
-    throw invalid("retain must be false, or { messages, bytes, forMs }");
+    throw invalid(`retain must be false, or { messages, bytes, forMs }, not ${optionText(given)}`);
   const known = knownOptions("a topic's retain", given, Object.keys(DEFAULT_RETENTION), logger);
   for (const [name, value] of Object.entries(known)) {
     if (value === undefined || (Number.isSafeInteger(value) && value >= 0)) continue;
-    throw invalid(`retain.${name} is ${value}: give a whole number, 0 or more`);
+    throw invalid(`retain.${name} is ${optionText(value)}: give a whole number, 0 or more`);
   }
   const { messages, bytes, forMs } = DEFAULT_RETENTION;
   return {

@@ -2,6 +2,7 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";
+import { optionText } from "../../base/wrong-input.js";
 
 /** @throws GossipError INVALID_OPTION */
 export function checkOption(name: string, isValid: boolean, advice: string): void {
@@ -11,5 +12,5 @@ export function checkOption(name: string, isValid: boolean, advice: string): voi
 /** @throws GossipError INVALID_OPTION */
 export function checkDuration(name: string, ms: number | undefined): void {
   const isValid = ms === undefined || (typeof ms === "number" && ms >= 0 && ms <= MAX_TIMER_MS);
-  checkOption(name, isValid, `milliseconds from 0 to ${MAX_TIMER_MS}`);
+  checkOption(name, isValid, `milliseconds from 0 to ${MAX_TIMER_MS}, not ${optionText(ms)}`);
 }

@@ -2,6 +2,7 @@
 
 import { GossipError } from "../core/errors.js";
 import { MAX_HEADER_BYTES } from "../core/payload.js";
+import { typeText } from "../wrong-input.js";
 
 /** Text that travels beside a value, such as a trace id. Names are case-sensitive. At most 8 KiB as JSON. */
 export type MessageHeaders = Readonly<Record<string, string>>;
@@ -24,7 +25,8 @@ export function encodeHeaders(headers: MessageHeaders | undefined): Uint8Array |
   if (entries.length === 0) return undefined;
   for (const [name, value] of entries) {
     if (name === "") throw invalid("the name of a header must not be empty");
-    if (typeof value !== "string") throw invalid(`the header "${name}" must be a string`);
+    if (typeof value !== "string")
+      throw invalid(`the header "${name}" must be a string, not ${typeText(value)}`);
   }
   const bytes = TO_UTF8.encode(JSON.stringify(Object.fromEntries(entries)));
   if (bytes.length <= MAX_HEADER_BYTES) return bytes;

@@ -2,9 +2,10 @@
 
 import { isDate, isMap, isNativeError, isSet } from "node:util/types";
 import { kept } from "../callbacks.js";
-import { GossipError } from "../core/errors.js";
+import type { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
 import { type Logger, warnOnce } from "../logger.js";
+import { quotingError } from "../refusals.js";
 import { isSameOutput } from "./schema-output.js";
 import type { StandardSchema } from "./standard-schema.js";
 
@@ -53,7 +54,8 @@ export function jsonOf(value: unknown, use?: JsonUse): string {
 
 function refusal(reason: string, options?: { readonly cause: unknown }): GossipError {
   const message = `the value cannot be sent (${reason}): ${ADVICE}`;
-  return new GossipError("INVALID_VALUE", message, options);
+  const summary = "JSON cannot hold a part of the value, such as a BigInt, a cycle or a Map";
+  return quotingError(summary, message, options);
 }
 
 /** False also where that cannot be told: the schema is asynchronous, or fills in a time or a random id. */

@@ -5,6 +5,7 @@ import { isUint8Array } from "node:util/types";
 import { GossipError } from "../core/errors.js";
 import { NO_PAYLOAD, type Payload } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
+import { quotingError } from "../refusals.js";
 import { type JsonUse, jsonOf } from "./json-loss.js";
 import { issuesText, type StandardSchema, validate } from "./standard-schema.js";
 
@@ -137,6 +138,6 @@ function decoded(data: Uint8Array, codec: Codec): unknown {
 }
 
 function codecFailure(step: keyof Codec, cause: unknown): GossipError {
-  const message = `the codec cannot ${step} the value: ${thrownText(cause)}`;
-  return new GossipError("INVALID_VALUE", message, { cause });
+  const summary = `the codec cannot ${step} the value`;
+  return quotingError(summary, `${summary}: ${thrownText(cause)}`, { cause });
 }

@@ -2,6 +2,7 @@
 
 import { GossipError } from "../core/errors.js";
 import { thrownText } from "../core/thrown.js";
+import { quotingError } from "../refusals.js";
 
 /** A schema of any library that follows Standard Schema. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -57,7 +58,7 @@ export function validate(
 
 function onSchemaThrew(cause: unknown): never {
   const message = `the schema threw instead of reporting an issue: ${thrownText(cause)}`;
-  throw new GossipError("INVALID_VALUE", message, { cause });
+  throw quotingError("the schema threw", message, { cause });
 }
 
 /** A readable description of a value's issues. */

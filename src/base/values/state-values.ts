@@ -8,7 +8,9 @@ import type { Limits } from "../core/limits.js";
 import type { Payload } from "../core/payload.js";
 import { ENCODINGS, MAX_KEY_BYTES } from "../core/payload.js";
 import { thrownText } from "../core/thrown.js";
-import type { KindLogger, Logger } from "../logger.js";
+import { type KindLogger, type Logger, warnOnce } from "../logger.js";
+import { quotingError } from "../refusals.js";
+import { typeText } from "../wrong-input.js";
 import { borrowedPayloadOf, type Codec, checkCodec, sentValue } from "./payload-encoding.js";
 import { checkSchema, issuesText, type StandardSchema, validate } from "./standard-schema.js";
 import { checkName } from "./value-options.js";
@@ -85,6 +87,15 @@ export class StateValues<Value> {
     return stored;
   }
 
+  /** A read with a key that is not a string finds nothing. An absent id is no mistake. */
+  warnOfKeyType(key: unknown): void {
+    if (typeof key === "string" || key === undefined || key === null) return;
+    warnOnce(
+      this.#context.logger,
+      `${this.#what} has no key that is ${typeText(key)}: give a string`,
+    );
+  }
+
   /** Reports a value that does not match. The result never shares memory with `stored`. */
   decode(key: string, stored: Uint8Array): Decoded<Value> {
     try {
@@ -110,7 +121,8 @@ export class StateValues<Value> {
       throw invalid(`the schema of ${this.#what} must be synchronous`);
     }
     if (result.issues === undefined) return result.value;
-    throw invalid(`the value does not match the schema: ${issuesText(result.issues)}`);
+    const summary = "the value does not match the schema";
+    throw quotingError(summary, `${summary}: ${issuesText(result.issues)}`);
   }
 }
 
@@ -128,9 +140,16 @@ export function prefixOf(
   if (typeof options === "object" && options !== null) {
     const names = call === "watch" ? ["prefix", "signal"] : ["prefix"];
     const { prefix = "" } = knownOptions(call, options, names, logger);
-    if (typeof prefix === "string") return prefix;
+    if (typeof prefix === "string") return plainPrefix(prefix, logger);
   }
   throw new GossipError("INVALID_OPTION", 'select keys with an object like { prefix: "user-" }');
+}
+
+/** Returns the prefix, and warns if it looks like a pattern of Redis. */
+export function plainPrefix(prefix: string, logger: Logger): string {
+  if (prefix.endsWith("*"))
+    warnOnce(logger, 'a prefix is not a pattern: its "*" matches only itself');
+  return prefix;
 }
 
 function invalid(message: string): GossipError {

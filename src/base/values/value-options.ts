@@ -3,6 +3,7 @@
 import { GossipError } from "../core/errors.js";
 import { MAX_TOPIC_BYTES } from "../core/payload.js";
 import { isTooLong } from "../protobuf/utf8.js";
+import { unlessString } from "../wrong-input.js";
 import type { Codec } from "./payload-encoding.js";
 import type { SchemaInput, SchemaOutput, StandardSchema } from "./standard-schema.js";
 
@@ -29,7 +30,10 @@ export interface ValueOptions<
 /** @throws GossipError INVALID_OPTION */
 export function checkName(name: string, what: string, maxBytes = MAX_TOPIC_BYTES): void {
   if (typeof name !== "string" || name === "" || isTooLong(name, maxBytes))
-    throw new GossipError("INVALID_OPTION", `${what} must have 1 to ${maxBytes} bytes in UTF-8`);
+    throw new GossipError(
+      "INVALID_OPTION",
+      `${what} must have 1 to ${maxBytes} bytes in UTF-8${unlessString(name)}`,
+    );
   // UTF-8 would replace half a character, and other members would see another name.
   if (!name.isWellFormed())
     throw new GossipError("INVALID_OPTION", `${what} has half of a surrogate pair`);

@@ -1,6 +1,7 @@
 // Tracks pending requests for another member's links.
 
 import { GossipError } from "../../base/core/errors.js";
+import { optionText } from "../../base/wrong-input.js";
 import type { LinkDetail } from "../../membership/core/links/link-details.js";
 import type { LinkInquiryEnded } from "../../membership/core/links/node-io.js";
 import type { MemberDetail } from "../../membership/core/table/member.js";
@@ -75,7 +76,7 @@ export class LinkInquiryWaiters {
 /** Validates the timeout, and fills in the default. */
 export function checkAskTimeout({ timeoutMs = ASK_LINKS_TIMEOUT_MS }: AskLinksOptions): number {
   if (timeoutMs >= 1 && timeoutMs <= MAX_ASK_LINKS_TIMEOUT_MS) return timeoutMs;
-  const message = `timeoutMs is ${timeoutMs}: give a number of milliseconds from 1 to ${MAX_ASK_LINKS_TIMEOUT_MS}`;
+  const message = `timeoutMs is ${optionText(timeoutMs)}: give a number of milliseconds from 1 to ${MAX_ASK_LINKS_TIMEOUT_MS}`;
   throw new GossipError("INVALID_OPTION", message);
 }
 

@@ -2,6 +2,7 @@
 
 import { GossipError } from "../../base/core/errors.js";
 import { Waits } from "../../base/waits.js";
+import { optionText } from "../../base/wrong-input.js";
 import type { FeatureContext } from "../../mesh/feature.js";
 import type { AskMembers } from "../../requests/ask-members.js";
 import { SEEN_QUESTION } from "../../requests/core/message.js";
@@ -109,6 +110,7 @@ export class UpdateAcks {
 function checkCount(seenBy: SeenOptions["seenBy"]): void {
   if (seenBy === "neighbours" || seenBy === "all") return;
   if (Number.isInteger(seenBy) && seenBy >= 0) return;
-  const message = `seenBy is ${String(seenBy)}: give "neighbours", "all" or a whole number`;
+  const given = typeof seenBy === "string" ? `${seenBy} (a string)` : optionText(seenBy);
+  const message = `seenBy is ${given}: give "neighbours", "all" or a whole number`;
   throw new GossipError("INVALID_OPTION", message);
 }

@@ -2,6 +2,7 @@
 
 import type { GossipError } from "../../base/core/errors.js";
 import { type Random, randomIndex } from "../../base/core/random.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
 import type { Store } from "../../store/store.js";
 import type { StoreMember } from "../../store/store-member.js";
 import { brokenInvariant, brokenInvariantAtRest } from "../checkers/store-invariants.js";
@@ -53,11 +54,13 @@ export class StoreCluster {
     const { minMembers, hasDisk, oneWayMs } = shape;
     this.shape = shape;
     this.random = forkRandom(seed, "store run");
+    // A run fills its store on purpose, which is a process warning for a peer without a logger.
+    const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
     this.sim = new Simulator({
       seed,
       peers: MACHINES,
       start: "stopped",
-      options: { minMembers, ...(hasDisk ? { dataDir: "disk" } : {}) },
+      options: { minMembers, logger, ...(hasDisk ? { dataDir: "disk" } : {}) },
       network: { latency: { oneWayMs, jitterMs: 1 } },
     });
     this.#spares = [...this.sim.peers];

@@ -1,0 +1,112 @@
+// No mistake is silent: the habits of Redis clients, and text from `process.env`.
+
+import { json } from "gossip";
+import { pubSubClient } from "gossip/pubsub";
+import * as v from "valibot";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { errorOf, startPeer } from "../support/peers.js";
+
+const nothing = () => {};
+const SECRET = "hunter2";
+const NUMBERS = { schema: v.number() };
+
+function quote(value: unknown): never {
+  throw new Error(`cannot take ${value}`);
+}
+
+async function setUp() {
+  const warnings: string[] = [];
+  const warn = (_: object, message: string) => warnings.push(message);
+  const peer = await startPeer({ logger: { debug: nothing, info: nothing, warn, error: warn } });
+  peer.handle("job", {}, nothing);
+  return {
+    peer,
+    warnings,
+    store: peer.store("cache"),
+    map: peer.map("flags", NUMBERS),
+    topic: peer.topic("news", NUMBERS),
+    presence: peer.presence("users", { codec: json() }),
+  };
+}
+
+/** By a part of the warning that they cause. */
+type Mistakes = Record<string, (parts: Awaited<ReturnType<typeof setUp>>) => unknown>;
+
+const REFUSED: Mistakes = {
+  "ttlMs or ifVersion, not a string": ({ store }) => store.set("key", SECRET, "EX", 60),
+  "a finite number, not a string": ({ store }) => store.increment("key", SECRET),
+  "the version is a string": ({ store }) => store.deleteIf("key", SECRET),
+  "getOrSet needs a function": ({ store }) => store.getOrSet("key", SECRET),
+  "cannot hold undefined": ({ store }) => store.getOrSet("key", nothing),
+  "with prefix, not a string": ({ store }) => store.clear(SECRET),
+  "it is a number: give a string": ({ store }) => store.set(42, SECRET),
+  "it is an array: give a string": ({ store }) => store.delete([SECRET]),
+  "ttlMs is 1000 (a string)": ({ store }) => store.set(SECRET, 1, { ttlMs: "1000" }),
+  "ttlMs is a string": ({ store }) => store.touch("key", SECRET),
+  "takes 1048576": ({ store }) => store.set(SECRET, SECRET.repeat(200_000)),
+  "is full": ({ peer }) => peer.store("small", { maxBytes: 100 }).set("key", SECRET.repeat(200)),
+  "JSON cannot hold": ({ store }) => store.set("key", { toJSON: () => quote(SECRET) }),
+  "the codec cannot encode": ({ peer }) =>
+    peer.store("coded", { codec: { encode: quote, decode: quote } }).set("key", SECRET),
+  "the schema threw": ({ peer }) =>
+    peer.store("typed", { schema: v.custom(quote) }).set("key", SECRET),
+  "open the map with expireAfterMs": ({ map }) => map.set(SECRET, 1, "EX", 60),
+  "does not match the schema": ({ map }) => map.set("key", SECRET, { seenBy: "all" }),
+  "does not match the topic's schema": ({ topic }) => topic.send(SECRET),
+  "the receiver is undefined": ({ peer }) => peer.request(undefined, "job"),
+  "the name of a request": ({ peer }) => peer.requestAny(42),
+  "a request was refused: a key": ({ peer }) => peer.requestOwner(42, "job"),
+  "a shard was refused: a key": ({ peer }) => peer.shards("carts", { count: 1 }).request(42, "job"),
+};
+
+const ACCEPTED: Mistakes = {
+  "store.get calls no callback": ({ store }) => store.get("key", nothing),
+  "it takes one key": ({ store }) => store.delete("key", SECRET),
+  "EX: give ttlMs, in milliseconds": ({ store }) => store.set("key", 1, { EX: 60 }),
+  "has no key that is a number": ({ map }) => map.get(42),
+  "a prefix is not a pattern": ({ map }) => map.keys({ prefix: "user:*" }),
+  "presence.set ignores a further string": ({ presence }) => presence.set("key", 1, "EX", 60),
+  "publish ignores a string": ({ topic }) => topic.publish(1, SECRET),
+  "subscribe ignores a function": ({ topic }) => topic.subscribe(nothing),
+  "timeoutMs of request is a string": ({ peer }) =>
+    peer.request(peer, "job", 1, { timeoutMs: "60000" }),
+  '"false" counts as true': ({ peer }) => peer.requestAny("job", 1, { idempotent: "false" }),
+  "use JSON.stringify": ({ peer }) => pubSubClient(peer).publish("news", { SECRET }),
+};
+
+test.each(Object.entries(REFUSED))("a refused call warns once: %s", async (text, call) => {
+  const parts = await setUp();
+  // Vitest fails on an unhandled rejection.
+  void call(parts);
+  await errorOf(call(parts));
+  expect(parts.warnings).toEqual([expect.stringContaining(text)]);
+  expect(parts.warnings[0]).not.toContain(SECRET);
+});
+
+test.each(Object.entries(ACCEPTED))(
+  "a doubtful call works, and warns once: %s",
+  async (text, call) => {
+    const parts = await setUp();
+    await Promise.all([call(parts), call(parts)]);
+    expect(parts.warnings).toEqual([expect.stringContaining(text)]);
+    expect(parts.warnings[0]).not.toContain(SECRET);
+  },
+);
+
+test("the arguments of forEach, and a loader's own error, cause no warning", async () => {
+  const { store, map, warnings } = await setUp();
+  for (const keys of [["a", "b"], new Set(["a"])]) {
+    keys.forEach(store.delete, store);
+    keys.forEach(map.get, map);
+  }
+  await errorOf(store.getOrSet("key", () => map.set(42, 1)));
+  expect(warnings).toEqual([]);
+});
+
+test("without a logger, refusals that differ in a number are one process warning", async () => {
+  const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
+  onTestFinished(() => emit.mockRestore());
+  const store = (await startPeer()).store("cache");
+  for (const ttlMs of [0, -1.5]) void store.set("key", 1, { ttlMs });
+  expect(emit.mock.calls).toEqual([[expect.stringContaining("ttlMs is 0"), "GossipWarning"]]);
+});
