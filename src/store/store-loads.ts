@@ -5,7 +5,7 @@ import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { pause, withTimeout } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
-import { parallelLoadsAfter } from "./core/holder/key-tokens.js";
+import { parallelLoadsAfter, TOKEN_MARGIN_MS } from "./core/holder/key-tokens.js";
 import type { Operation } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import type { StoreCaller } from "./store-caller.js";
@@ -13,8 +13,6 @@ import type { StoreState } from "./store-state.js";
 
 /** While another member loads, the holder is asked again after this share of the time so far. */
 const ASK_AGAIN = { share: 0.2, leastMs: 2, mostMs: 100 };
-/** A token outlasts its load by this, so that a value that is just in time is stored. */
-const TOKEN_MARGIN_MS = 500;
 /** A call waits for this many loads of others that hang. */
 const AWAITED_LOADS = 3;
 

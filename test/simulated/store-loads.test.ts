@@ -65,7 +65,21 @@ function failing(sim) {
   return { loads, load };
 }
 
-test("failing loads run in parallel up to a bound, and a key that has recovered loads once", async () => {
+test.each([1, 8])(
+  "a database that fails for a second gets one load at a time from %i members",
+  async (count) => {
+    const { sim, stores, run } = await cluster(count);
+    const { loads, load } = failing(sim);
+    const worksAtMs = sim.nowMs + 1_000;
+    const loader = () => (sim.nowMs < worksAtMs ? load() : 1);
+    const calls = range(100).map((index) => stores[index % count].getOrSet("k", loader));
+    const failed = (await run(Promise.allSettled(calls))).filter(({ reason }) => reason);
+    expect(loads.most).toBe(1);
+    expect(failed.length).toBeLessThanOrEqual(10);
+  },
+);
+
+test("loads that keep failing run in parallel up to a bound, and a key that has recovered loads once", async () => {
   const { sim, stores, run } = await cluster(3);
   const { loads, load } = failing(sim);
   const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));
@@ -108,8 +122,9 @@ test("once a key has its value, no call waits for a parallel load that hangs", a
     for (const index of range(10)) sim.after(index / 10, () => call(hang).then(onLateCall));
     return after(sim, 0.6, 1);
   };
-  for (const loader of [load, load, hang, recover, hang]) call(loader);
-  await sim.runForAsync(1_000);
+  const slowLoad = () => after(sim, 2_000).then(load);
+  for (const loader of [slowLoad, load, hang, recover, hang]) call(loader);
+  await sim.runForAsync(3_000);
   expect(onLateCall).toHaveBeenCalledTimes(10);
 });
 

@@ -1,9 +1,13 @@
 // Whose turn it is to load one absent key.
 //
-// Invariant: until a load fails, the key has at most one token.
+// Invariant: until a load hangs or the failures have lasted, the key has at most one token.
 
 /** Spares a database that is in trouble. */
 const MAX_PARALLEL_LOADS = 100;
+/** Parallel loads would fail all waiting calls, so these first wait this long for a brief outage to end. */
+const BRIEF_OUTAGE_MS = 2_000;
+/** A token outlasts its load by this, so that a value that is just in time is stored. */
+export const TOKEN_MARGIN_MS = 500;
 /** A member that waits asks again within this time. */
 const TURN_KEPT_MS = 250;
 /** After this long without a load, a key counts as healthy again. */
@@ -26,10 +30,16 @@ export function parallelLoadsAfter(failures: number): number {
 export class KeyTokens {
   running: readonly Token[] = [];
   readonly #failedMembers = new Set<string>();
+  readonly #firstLoadAtMs: number;
+  /** Without those of a brief outage. */
   #failures = 0;
   #failedAtMs = 0;
   /** The waiting member with the fewest tokens. One is kept for it, because a member whose load ends asks first. */
   #next: { readonly address: string; readonly untilMs: number } | undefined;
+
+  constructor(now: number) {
+    this.#firstLoadAtMs = now;
+  }
 
   find(id: number | undefined): Token | undefined {
     return this.running.find((token) => token.id === id);
@@ -52,8 +62,10 @@ export class KeyTokens {
 
   onFailed(token: Token, now: number): void {
     this.running = this.running.filter((each) => each !== token);
-    this.#failedMembers.add(token.address);
-    this.#failures += 1;
+    const hasLasted = now >= this.#firstLoadAtMs + BRIEF_OUTAGE_MS;
+    const hasHung = now >= token.endsAtMs - TOKEN_MARGIN_MS;
+    if (hasLasted || hasHung) this.#failedMembers.add(token.address);
+    if (hasLasted) this.#failures += 1;
     this.#failedAtMs = now;
   }
 
@@ -61,10 +73,11 @@ export class KeyTokens {
     return this.running.length === 0 && now >= this.#failedAtMs + FAILURES_KEPT_MS;
   }
 
-  /** A member whose loads have not failed never waits for those whose loads have. */
+  /** A healthy member never waits for those whose loads hang or keep failing. */
   #isOnlyHealthy(address: string): boolean {
     const failed = this.#failedMembers;
-    return !failed.has(address) && this.running.every((token) => failed.has(token.address));
+    if (failed.has(address) || this.running.length === 0) return false;
+    return this.running.every((token) => failed.has(token.address));
   }
 
   #countOf(address: string): number {

@@ -23,7 +23,7 @@ export class LoadTokens {
   reserve({ key, ifVersion: id, ttlMs }: Operation, address: string, now: number): boolean {
     this.#expire(key, now);
     if (!this.#keys.has(key) && this.#keys.size >= MAX_KEYS) return false;
-    const tokens = this.#keys.get(key) ?? new KeyTokens();
+    const tokens = this.#keys.get(key) ?? new KeyTokens(now);
     this.#keys.set(key, tokens);
     if (tokens.find(id) !== undefined) return true;
     const generation = this.#membership.generationOf(address);
