@@ -10,6 +10,8 @@ import { Shutdown, type ShutdownOptions } from "./shutdown.js";
 
 /** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
 const ECHO_MS = 500;
+/** A timer that raises the signal sooner has only waited for a clean-up, such as a flush of the logs. */
+const SHORTEST_WATCHDOG_MS = 1_500;
 
 /** The shutdowns of all peers of this process: the last one ends it. */
 const underWay = new Set<Promise<void>>();
@@ -75,17 +77,19 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
 /**
  * Frameworks such as Nest raise the signal again when their hooks have run. A listener cannot tell who sent a signal,
  * so the repeat is dropped where it is sent. Its sender has stopped listening, to get the signal's default action.
- * A signal that a timer sends is a watchdog's, and passes.
+ * A timer's signal is judged by its delay instead: a late one is a watchdog's, and passes.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
   const others = process.listeners(signal).filter((listener) => !ownListeners.has(listener));
   if (others.length === 0) return;
   const kill = process.kill.bind(process);
+  const watchdogFromMs = monotonicMs() + SHORTEST_WATCHDOG_MS;
   expectedRepeat = signal;
   process.kill = (pid, sent = "SIGTERM") => {
     if (pid !== process.pid || sent !== expectedRepeat) return kill(pid, sent);
     const hasWithdrawn = others.some((listener) => !process.listeners(signal).includes(listener));
-    if (!hasWithdrawn || isInTimerCallback()) return kill(pid, sent);
+    const isRepeat = isInTimerCallback() ? monotonicMs() < watchdogFromMs : hasWithdrawn;
+    if (!isRepeat) return kill(pid, sent);
     expectedRepeat = undefined;
     return true;
   };

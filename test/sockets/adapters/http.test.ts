@@ -86,7 +86,8 @@ test("a second signal ends the process at once, whatever the first one waits for
 test.each([
   ["one repeat is ignored", "repeat()", "down\n"],
   ["a repeat after a clean-up is ignored", "pause(1).then(repeat)", "down\n"],
-  ["a watchdog's timer ends the process", "setTimeout(repeat, 1)", ""],
+  ["a repeat from a short timer is ignored", "setTimeout(repeat, 1)", "down\n"],
+  ["a watchdog's timer ends the process", "setTimeout(repeat, 2_000)", ""],
   ["a sender that still listens ends the process", 'process.on("SIGTERM", listener); repeat()', ""],
   ["a second repeat ends the process", "repeat(); repeat()", ""],
   ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
