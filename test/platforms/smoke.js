@@ -97,7 +97,7 @@ test("the README's first program keeps its count through a kill", async () => {
 });
 
 test("a dataDir keeps a second peer out, and its store survives a kill and a stop", async () => {
-  const options = { address: await freeAddress(), dataDir: join(folder, "Zoë's data") };
+  const options = { address: await freeAddress(), dataDir: join(folder, "Zoë's data".repeat(12)) };
   const writer = startProgram(`
     import { Peer } from "gossip";
     const store = (await Peer.start(${JSON.stringify(options)})).store("carts");

@@ -1,6 +1,5 @@
 // The valid values of each peer option, and the error message for an invalid one.
 
-import { resolve } from "node:path";
 import * as v from "valibot";
 import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
 import type { PeerInfo } from "../../base/core/record.js";
@@ -67,9 +66,6 @@ const limitEntries = Object.fromEntries(
   }),
 );
 
-/** The path of a socket in it has to fit into the system's 104 bytes. */
-const MAX_DATA_DIR_BYTES = 90;
-
 const SOURCE = v.custom<TlsSource>(
   (value) => isSource(value) && value.length > 0,
   "must be the path of a PEM file, its text or its bytes",
@@ -127,7 +123,6 @@ export const OPTIONS_SCHEMA = v.strictObject({
       v.string("must be the path of a directory"),
       v.nonEmpty("must not be empty"),
       v.check((path) => !path.includes("\0"), "must not hold a NUL character"),
-      v.check(isShortPath, `must be at most ${MAX_DATA_DIR_BYTES} bytes long as an absolute path`),
     ),
   ),
   ready: v.optional(v.picklist(["auto", "manual"], 'must be "auto" or "manual"')),
@@ -183,7 +178,3 @@ export const OPTIONS_SCHEMA = v.strictObject({
     ),
   ),
 });
-
-function isShortPath(path: string): boolean {
-  return Buffer.byteLength(resolve(path)) <= MAX_DATA_DIR_BYTES;
-}

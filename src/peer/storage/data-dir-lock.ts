@@ -3,7 +3,7 @@
 
 import { createHash } from "node:crypto";
 import { lstat, realpath, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { thrownCode } from "../../base/core/thrown.js";
 import { pause } from "../../base/platform-timers.js";
 import {
@@ -13,6 +13,7 @@ import {
   holdSocket,
   PIPE_FOLDER,
 } from "./local-socket.js";
+import { openSocketFolder } from "./socket-folder.js";
 
 const LOCK_NAME = "lock";
 /** A second lock, held while a peer checks whether the first is stale and removes it. */
@@ -24,14 +25,27 @@ const LOOK_PERIOD_MS = 25;
 /** Takes the lock; undefined if another peer holds it. Rejects on a system error. */
 export async function lockDataDir(dir: string): Promise<HeldSocket | undefined> {
   if (process.platform === "win32") return await lockByPipe(dir);
-  const path = join(dir, LOCK_NAME);
-  return (await holdSocket(path)) ?? (await takeOver(path, join(dir, TURN_NAME)));
+  const folder = await openSocketFolder(dir, TURN_NAME);
+  const path = join(folder.path, LOCK_NAME);
+  let lock: HeldSocket | undefined;
+  try {
+    lock = (await holdSocket(path)) ?? (await takeOver(path, join(folder.path, TURN_NAME)));
+  } finally {
+    if (lock === undefined) await folder.close();
+  }
+  if (lock === undefined) return undefined;
+  const { release } = lock;
+  return { release: () => release().then(folder.close) };
 }
 
 /** Whether a peer uses the directory now. */
 export async function isLocked(dir: string): Promise<boolean> {
-  const path = process.platform === "win32" ? await pipeOf(dir) : join(dir, LOCK_NAME);
-  return (await answerOf(path)) === "held";
+  if (process.platform === "win32") return (await answerOf(await pipeOf(dir))) === "held";
+  const folder = await openSocketFolder(dir, LOCK_NAME).catch(() => undefined);
+  if (folder === undefined) return false;
+  const finding = await answerOf(join(folder.path, LOCK_NAME));
+  await folder.close();
+  return finding === "held";
 }
 
 async function pipeOf(dir: string): Promise<string> {
@@ -88,5 +102,7 @@ async function isSocket(path: string): Promise<boolean> {
     if (thrownCode(error) === "ENOENT") return false;
     throw error;
   }
-  throw new Error(`${path} is in the place of the lock, and is not a peer's lock: remove it`);
+  // The path may be an alias that means nothing outside this process.
+  const file = join(await realpath(dirname(path)), basename(path));
+  throw new Error(`${file} is in the place of the lock, and is not a peer's lock: remove it`);
 }

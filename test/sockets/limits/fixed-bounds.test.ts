@@ -4,7 +4,7 @@
 import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";
 import type { ServerHttp2Stream } from "node:http2";
-import { join, resolve as resolvePath } from "node:path";
+import { join } from "node:path";
 import { afterEach, expect, vi } from "vitest";
 import { ActionGuard } from "../../../src/agent/admin/action-guard.js";
 import { resolveAdminOptions } from "../../../src/agent/admin/options.js";
@@ -278,13 +278,6 @@ function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
 }
 
 const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
-  "Bytes of the absolute path of dataDir": [
-    fixed(90, (bytes) =>
-      isTaken(() =>
-        resolveOptions({ address: ADDRESS, dataDir: resolvePath("/").padEnd(bytes, "d") }),
-      ),
-    ),
-  ],
   "Bytes of the name of a cluster in UTF-8": [
     fixed(256, (bytes) =>
       isTaken(() => {

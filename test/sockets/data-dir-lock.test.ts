@@ -1,0 +1,58 @@
+// The lock of a directory whose path is too long for a socket.
+
+import { linkSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { isLocked, lockDataDir } from "../../src/peer/storage/data-dir-lock.js";
+import { answerOf, holdSocket } from "../../src/peer/storage/local-socket.js";
+import { testFolder } from "../support/folder.js";
+import { startPeer } from "../support/peers.js";
+import { needsPosix } from "../support/platform.js";
+
+const DEEP = join("é".repeat(100), "d".repeat(200));
+
+test("long data directories that differ only at their end each admit one peer", async () => {
+  const folder = join(testFolder(), DEEP);
+  for (const dataDir of [join(folder, "a"), join(folder, "b")]) {
+    await startPeer({ dataDir });
+    await expect(startPeer({ dataDir })).rejects.toMatchObject({ code: "DATA_DIR_IN_USE" });
+  }
+});
+
+describe.each(["linux", "darwin"] as const)("with the alias for %s", (platform) => {
+  function setUp() {
+    needsPosix("sockets that are files");
+    const folder = testFolder();
+    const [dir, short] = [join(folder, DEEP), join(folder, "short")];
+    mkdirSync(dir, { recursive: true });
+    symlinkSync(dir, short);
+    const spy = vi.spyOn(process, "platform", "get").mockReturnValue(platform);
+    onTestFinished(() => spy.mockRestore());
+    return { dir, short };
+  }
+
+  test("the lock is the socket that earlier releases reach by a short path", async () => {
+    const { dir, short } = setUp();
+    const earlier = await holdSocket(join(short, "lock"));
+    expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);
+    await earlier?.release();
+
+    const lock = await lockDataDir(dir);
+    expect(await answerOf(join(short, "lock"))).toBe("held");
+    await lock?.release();
+    expect(await isLocked(dir)).toBe(false);
+  });
+
+  test("a stale lock is taken over, and a release removes only the lock", async () => {
+    const { dir, short } = setUp();
+    writeFileSync(join(dir, "data"), "");
+    const crashed = await holdSocket(join(short, "crashed"));
+    linkSync(join(dir, "crashed"), join(dir, "lock"));
+    await crashed?.release();
+
+    const lock = await lockDataDir(dir);
+    expect(await isLocked(dir)).toBe(true);
+    await lock?.release();
+    expect(readdirSync(dir)).toEqual(["data"]);
+  });
+});
