@@ -68,6 +68,18 @@ describe("the list of members", () => {
     expect(addresses(builder)).toEqual(["a:1"]);
   });
 
+  test("tells apart members that share a name, while they share it", () => {
+    const builder = new MemberSnapshotBuilder();
+    const named = (address: string): Init => ({ address, info: { name: "web" } });
+    const titles = () => Array.from(builder.members().values(), ({ title }) => title);
+    builder.apply(snapshot([named("a:1"), named("a:2")], true, true));
+    expect(titles()).toEqual(["web:1", "web:2"]);
+    builder.apply(changes([named("b:1")], ["a:2"]));
+    expect(titles()).toEqual(["web a:1", "web b:1"]);
+    builder.apply(changes([], ["b:1"]));
+    expect(titles()).toEqual(["web"]);
+  });
+
   test("is counted by status", () => {
     const builder = new MemberSnapshotBuilder();
     const status = MemberStatus.SUSPECTED;

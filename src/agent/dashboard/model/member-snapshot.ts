@@ -2,6 +2,7 @@
 
 import { computed, signal } from "@preact/signals";
 import type { WatchMembersResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { withDistinctTitles } from "./distinct-titles.js";
 import { FLUSH_PERIOD_MS } from "./limits.js";
 import { type MemberView, memberView } from "./member-view.js";
 import { namePartsOf } from "./name-parts.js";
@@ -77,7 +78,7 @@ export class MemberSnapshotBuilder {
 
   /** Returns a copy, because consumers detect changes by identity. */
   members(): MembershipTable {
-    return new Map(this.#members);
+    return withDistinctTitles(this.#members);
   }
 }
 

@@ -16,7 +16,7 @@ export interface MetadataEntry {
 export interface MemberView {
   readonly address: string;
   readonly name: string;
-  /** The name, or the address where there is none. */
+  /** The name, or the address where there is none. The member table extends a title that members share. */
   readonly title: string;
   readonly metadata: readonly MetadataEntry[];
   readonly status: Status;

@@ -10,6 +10,7 @@ import {
   type Happening,
   type HappeningType,
 } from "../model/happening.js";
+import { table } from "../model/member-snapshot.js";
 import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 
 const LANE_PX = 20;
@@ -36,11 +37,11 @@ export function EventStrip({ shown }: { readonly shown: readonly Happening[] }) 
           </span>
         ))}
         <div class="strip-marks">
-          {marks.map(({ id, type, atMs, title }) => (
+          {marks.map(({ id, type, atMs, address, title }) => (
             <span
               key={id}
               class={`strip-mark is-${type}`}
-              title={`${timeOfDay(atMs)} ${title}`}
+              title={`${timeOfDay(atMs)} ${table.value?.get(address)?.title ?? title}`}
               style={{ left: left(atMs), top: `${lanes.indexOf(type) * LANE_PX + LANE_PX / 2}px` }}
             />
           ))}
