@@ -1,6 +1,5 @@
 // What `peer.store` returns: it checks each call, and turns its answer into a value or an error.
 
-import { AsyncResource } from "node:async_hooks";
 import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
@@ -184,8 +183,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
         const value = await load({ signal });
         return caller.warnIfRefused(() => this.#values.encode(value));
       };
-      // The loader may run after those of other calls, and must still see its own request's context.
-      text ??= await this.#member.loads.add({ operation, timeoutMs, run: AsyncResource.bind(run) });
+      text ??= await this.#member.loads.add({ operation, timeoutMs, run });
       return this.#values.decode(key, text) as ReceivedValue<Schema, Value>;
     };
     return kept(getOrSet());

@@ -1,0 +1,91 @@
+// No callback inherits the AsyncLocalStorage context of an unrelated call.
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import { json, type Peer } from "gossip";
+import { invalidator } from "gossip/events";
+import { pubSubClient } from "gossip/pubsub";
+import { expect, onTestFinished, test } from "vitest";
+import { startCluster, startPeer } from "../support/peers.js";
+
+const storage = new AsyncLocalStorage<string>();
+const fail = () => Promise.reject(new Error("failed"));
+
+const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode, decode } });
+
+/** Each one runs within a web request, as does the start of its peers, and causes a call of `note`. */
+const CALLBACKS: Record<string, (note: () => void, peer: Peer, other: Peer) => unknown> = {
+  "a singleton": (note, peer) => peer.singleton("job", note),
+  "a singleton after a crash": async (note, peer, other) => {
+    await new Promise((resolve) => other.singleton("job", resolve));
+    peer.singleton("job", note);
+    await other.stop();
+  },
+  "a shard's open": (note, peer) => peer.shards("carts", { count: 1, open: note }),
+  "a shard's close": async (note, peer) => {
+    await new Promise((open) => peer.shards("carts", { count: 1, open, close: note }));
+    await peer.leave();
+  },
+  onError: (note, peer) => peer.singleton("job", fail, { onError: note }),
+  "a logger": (note) => startPeer({ logger: { debug: note, info: note, warn: note, error: note } }),
+  "a health check": (note) => startPeer({ health: { check: note } }),
+  "a seed source": (note) => startPeer({ cluster: "shop", seeds: [() => note() ?? []] }),
+  "the condition of a wait": (note, peer) => {
+    storage.exit(() => peer.waitFor(() => peer.info.name === "new" && (note() ?? true)));
+    peer.update({ name: "new" });
+  },
+  "a subscription's codec": (note, peer) => {
+    void peer.topic("news", codecThatCalls(note)).subscribe().next();
+    peer.topic("news", { codec: json() }).publish(1);
+  },
+  "a watcher's codec": (note, peer) => {
+    void peer.map("flags", codecThatCalls(note)).watch().next();
+    peer.map("flags", { codec: json() }).set("key", 1);
+  },
+  "a store's codec": async (note, peer) => {
+    await peer.store("cache", { codec: json() }).set("key", 1);
+    await peer.store("cache", codecThatCalls(note)).take("key");
+  },
+  "a pub/sub listener": async (note, peer) => {
+    const client = pubSubClient(peer).on("message", note);
+    await client.subscribe("news");
+    await client.publish("news", "text");
+  },
+  "an invalidated cache": (note, peer, other) => {
+    invalidator(peer, "users", { delete: note, clear: note });
+    invalidator(other, "users", new Map())("key");
+  },
+};
+
+test.each(Object.entries(CALLBACKS))("%s inherits no context", async (_, cause) => {
+  const seen = new Set<string | undefined>();
+  await storage.run("request", async () => {
+    const [peer, other] = await startCluster(2);
+    await cause(() => void seen.add(storage.getStore()), peer, other);
+  });
+  await expect.poll(() => seen.size).toBeGreaterThan(0);
+  expect([...seen]).toEqual([undefined]);
+});
+
+test("a context that one callback enters does not reach the next", async () => {
+  const seen: unknown[] = [];
+  const open = () => {
+    seen.push(storage.getStore());
+    storage.enterWith("shard");
+  };
+  (await startPeer()).shards("carts", { count: 2, open });
+  await expect.poll(() => seen.length).toBe(2);
+  expect(seen).toEqual([undefined, undefined]);
+});
+
+test("a loader that has waited, and its traces, have their own caller's context", async () => {
+  const store = (await startPeer()).store("cache");
+  const fills: unknown[] = [];
+  const onStart = ({ operation }) => operation === "fill" && fills.push(storage.getStore());
+  subscribe("gossip:start", onStart);
+  onTestFinished(() => void unsubscribe("gossip:start", onStart));
+  void storage.run("first", () => store.getOrSet("key", fail));
+  const loaded = storage.run("second", () => store.getOrSet("key", () => storage.getStore()));
+  expect(await loaded).toBe("second");
+  expect(fills.at(-1)).toBe("second");
+});
