@@ -217,7 +217,8 @@ class RandomWorld {
   start(): void {
     const random = forkRandom(this.#seed, "start");
     const { startOverMs, startsConverged } = this.#shape;
-    if (startsConverged) return startConverged(this.sim.peers, this.#shape.failureDetection, true);
+    if (startsConverged)
+      return startConverged(this.sim.peers, this.#shape.failureDetection, this.sim.limits, true);
     for (const process of this.sim.processes) {
       const afterMs = startOverMs * random();
       if (afterMs === 0) process.start();

@@ -2,6 +2,7 @@
 
 import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
+import { CAPABILITIES } from "../../src/base/core/capabilities.js";
 
 test("a change takes one frame for each of 20 members, and still reaches one that is cut off at once", async () => {
   const sim = new Simulator({ seed: 1, peers: 20 });
@@ -43,3 +44,21 @@ test("a confirmation that was lost with its link is repeated soon over the next 
   await sim.runForAsync(400);
   expect(isConfirmed).toBe(true);
 });
+
+test.each([
+  [12, false],
+  [64, true],
+])(
+  "with maxInboundConnections %i, members invite and keep direct links: %s",
+  async (limit, isDirect) => {
+    const options = { limits: { maxInboundConnections: limit } };
+    const sim = new Simulator({ seed: 1, peers: 20, start: "converged", options });
+    const [owner, reader] = [sim.peer(0).peer, sim.peer(7).peer];
+    owner.runtime.features.registry.set("t", "key", Uint8Array.of(1));
+    await sim.runForAsync(5_000);
+    expect(reader.runtime.features.registry.core.ownersOf("t", "key").size).toBe(1);
+    expect(owner.stats().queues.links.length > 12).toBe(isDirect);
+    const announced = reader.runtime.engine.capabilitiesOf(owner.address);
+    expect((announced & CAPABILITIES.registryBundles) !== 0).toBe(isDirect);
+  },
+);

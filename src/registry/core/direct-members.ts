@@ -2,10 +2,12 @@
 // that takes one hop, and far fewer frames than relaying.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
+import {
+  hasRoomForDirectLinks,
+  MAX_DIRECT_MEMBERS,
+} from "../../membership/core/table/member-capabilities.js";
 import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
-
-const MAX_MEMBERS = 32;
 
 type Context = Pick<ServiceContext, "membership" | "links" | "limits">;
 
@@ -30,9 +32,9 @@ export class DirectMembers {
   #find(): Set<string> | undefined {
     const { membership, limits } = this.#context;
     const others = membership.liveMembers();
-    if (others.size < FULL_MESH_MEMBERS) return undefined;
-    if (others.size >= Math.min(MAX_MEMBERS, limits.maxLinks / 2)) return undefined;
-    // An older release does not say when its changes need relaying.
+    if (others.size < FULL_MESH_MEMBERS || !hasRoomForDirectLinks(limits)) return undefined;
+    if (others.size >= Math.min(MAX_DIRECT_MEMBERS, limits.maxLinks / 2)) return undefined;
+    // An older release does not say when its changes need relaying. A member without room withholds the bit too.
     for (const { capabilities } of others.values())
       if ((capabilities & CAPABILITIES.registryBundles) === 0) return undefined;
     return new Set(others.keys());

@@ -1,6 +1,6 @@
 // Starts a simulation whose peers have long since converged, so that each lists all.
 
-import { DEFAULT_LIMITS } from "../../base/core/limits.js";
+import type { Limits } from "../../base/core/limits.js";
 import { startGeneration, startVersion } from "../../base/core/own-record.js";
 import { SharedPeers } from "../../legacy/core/shared-peers.js";
 import { withCapabilities } from "../../membership/core/table/member-capabilities.js";
@@ -13,9 +13,10 @@ import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 export function startConverged(
   peers: readonly SimPeer[],
   failureDetection: FailureDetection,
+  limits: Limits,
   keepsSeeds = false,
 ): void {
-  const bases = failureDetection === "immediate" ? legacyBase(peers) : nativeBase(peers);
+  const bases = failureDetection === "immediate" ? legacyBase(peers) : nativeBase(peers, limits);
   for (const peer of peers) peer.start({}, { ...bases, keepsSeeds });
 }
 
@@ -25,12 +26,10 @@ function legacyBase(peers: readonly SimPeer[]) {
   return { base: new SharedPeers(records) };
 }
 
-function nativeBase(peers: readonly SimPeer[]) {
+function nativeBase(peers: readonly SimPeer[], limits: Limits) {
   const [generation, version] = [startGeneration(EPOCH_MS), startVersion(EPOCH_MS)];
   const records = peers.map(({ address, name }) =>
-    wholeRecord(
-      firstRecord(address, withCapabilities({ name }, DEFAULT_LIMITS), generation, version),
-    ),
+    wholeRecord(firstRecord(address, withCapabilities({ name }, limits), generation, version)),
   );
   return { nativeBase: new SharedMembers(records) };
 }

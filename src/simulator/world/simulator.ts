@@ -61,7 +61,7 @@ export class Simulator {
     this.originals = this.#processes.originals;
     const { start = "seeded" } = options;
     if (start === "seeded") for (const process of this.processes) process.start();
-    if (start === "converged") startConverged(this.peers, this.failureDetection);
+    if (start === "converged") startConverged(this.peers, this.failureDetection, this.limits);
   }
 
   /** The address of the host with that index, in every simulation. */

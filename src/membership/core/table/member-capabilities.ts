@@ -16,6 +16,9 @@ const ASSUMED = CAPABILITIES.requests | CAPABILITIES.topics;
 
 const DIALS_PER_PERIOD = 16;
 
+/** The registry links each pair of up to this many members, if all their records have `registryBundles`. */
+export const MAX_DIRECT_MEMBERS = 32;
+
 /** A live member, as the layers above membership see it. */
 export interface LiveMember {
   /** Start time of its process; a restart raises it. */
@@ -24,12 +27,19 @@ export interface LiveMember {
   readonly capabilities: number;
 }
 
+/** Whether the registry's direct links would leave enough connections for newcomers. */
+export function hasRoomForDirectLinks(limits: Limits): boolean {
+  return limits.maxInboundConnections >= 2 * MAX_DIRECT_MEMBERS;
+}
+
 /**
  * Adds this release's capabilities to an info. Older releases count the key against the metadata limits and would
  * drop the record, so an info without room for it stays as it is.
  */
 export function withCapabilities(info: PeerInfo, limits: Limits): PeerInfo {
-  const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES}` };
+  // The others cannot see our limits. Bundles still arrive, because the hello decides that.
+  const withheld = hasRoomForDirectLinks(limits) ? 0 : CAPABILITIES.registryBundles;
+  const metadata = { ...info.metadata, [CAPABILITIES_KEY]: `${OWN_CAPABILITIES - withheld}` };
   const entries = Object.entries<MetadataValue>(metadata);
   let bytes = 0;
   for (const [key, value] of entries) bytes += bytesOf(key) + bytesOf(value);
