@@ -6,7 +6,6 @@ import { ValuesContext } from "../base/values/state-values.js";
 import { beginningOf } from "../membership/core/discovery/snapshot.js";
 import type { MemberEvent } from "../membership/core/table/member.js";
 import type { EngineListener } from "../membership/driver/driver.js";
-import type { JoinFacts } from "../mesh/core/join.js";
 import { Join } from "../mesh/core/join.js";
 import type { Feature, LeaveStage } from "../mesh/feature.js";
 import { LEGACY_BASE } from "../mesh/legacy-base.js";
@@ -21,7 +20,9 @@ import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
 import type { FeatureHost, Features } from "./features.js";
 import { newFeatures } from "./features.js";
+import { joinFactsOf } from "./join-facts.js";
 import { EventReaders } from "./members/event-queue.js";
+import { GoingAlone } from "./members/going-alone.js";
 import { LinkInquiryWaiters } from "./members/link-inquiry-waiters.js";
 import { ListWatchers } from "./members/list-watchers.js";
 import { MemberList } from "./members/member-list.js";
@@ -33,6 +34,7 @@ import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
 import { serveSelfReport } from "./self-report.js";
+import { StartWarning } from "./start-warning.js";
 import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
@@ -60,6 +62,8 @@ export class PeerRuntime {
   /** All parts that leave, stop or have figures. They stop in this order. */
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
+  readonly #goingAlone: GoingAlone;
+  readonly #startWarning: StartWarning = new StartWarning(this);
   readonly #shutdown = new AbortController();
   /** The info as the application wrote it, without the reserved keys that others also get. */
   info: PeerInfo;
@@ -74,7 +78,7 @@ export class PeerRuntime {
 
   constructor(setup: PeerSetup) {
     const { options, environment } = setup;
-    const { limits } = options;
+    const { limits, isDev } = options;
     const address = advertisedAddress(options, setup.port);
     const members = () => this.members.live();
     this.setup = setup;
@@ -93,7 +97,14 @@ export class PeerRuntime {
     [this.engine, this.mesh] = this.#newEngine(address);
     this.mesh.add(this.join);
     const hasMemory = this.#hasFormerMembers || setup.mapFile?.hasMaps === true;
-    this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, hasMemory);
+    this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, { hasMemory, isDev });
+    this.#goingAlone = new GoingAlone({
+      options,
+      environment,
+      join: this.join,
+      seeds: this.seeds,
+      wrongKeyCount: () => setup.network.figures().tlsRefused["wrong-key"],
+    });
     this.members = new MemberList(this.engine, this.callReports, () => this.checkWake());
     this.linkRequests = new LinkInquiryWaiters(this.engine, this.members);
     this.ownership = new Ownership({
@@ -141,6 +152,7 @@ export class PeerRuntime {
     this.engine.start();
     keeper?.keep(() => this.engine.snapshot());
     this.readiness.begin();
+    this.#watchWait();
   }
 
   /** Whether the peer is leaving or stopping, or has done so. During the hand-over it still runs as usual. */
@@ -223,28 +235,30 @@ export class PeerRuntime {
     return (this.setup.beginning?.formerMembers.length ?? 0) > 0;
   }
 
+  /** Whether members may remember this address. In development, the new process finds the others itself. */
+  get #hasFixedPort(): boolean {
+    const { address, isDev } = this.setup.options;
+    return !isDev && !address.endsWith(":0");
+  }
+
+  #watchWait(): void {
+    this.#startWarning.watch();
+    this.#goingAlone.look();
+  }
+
   #newJoin(): Join {
-    const { options, environment } = this.setup;
-    const facts: JoinFacts = {
-      others: () => this.members.others,
-      leadsToOthers: () => !this.#hasSeeds || this.seeds.leadToOthers,
-      isListComplete: () => this.engine.isListComplete,
-      oldestAgeMs: (now) => {
-        const { liveMembers, wallMs } = this.mesh.context.membership;
-        let oldest = Infinity;
-        for (const { generation } of liveMembers().values()) oldest = Math.min(oldest, generation);
-        return Math.max(0, wallMs(now) - oldest);
-      },
-      seedFaults: () => this.seeds.faults,
-    };
-    const byPort = options.address.endsWith(":0") ? undefined : "fixed-port";
+    const { environment } = this.setup;
+    const byPort = this.#hasFixedPort ? "fixed-port" : undefined;
     const join = new Join(
       { later: (call) => this.mesh.context.later(call), run: (call) => this.mesh.run(call) },
-      facts,
+      joinFactsOf(this, () => this.#hasSeeds),
       this.#hasFormerMembers ? "saved-members" : byPort,
       environment.now(),
     );
-    join.observe(() => this.#onOwnersChanged());
+    join.observe(() => {
+      this.#onOwnersChanged();
+      if (this.#hasSeeds && !this.isStopping && join.isSeeking) this.#watchWait();
+    });
     return join;
   }
 
@@ -268,7 +282,7 @@ export class PeerRuntime {
       stallMs: options.probeTimeoutMs,
       values: this.#values,
       hasFormerMembers: this.#hasFormerMembers,
-      hasFixedPort: !options.address.endsWith(":0"),
+      hasFixedPort: this.#hasFixedPort,
       members: (where) => this.members.live(where),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
@@ -301,6 +315,7 @@ export class PeerRuntime {
       },
       onChanged: () => this.#tellInfo(),
       onAgreed: () => this.#onOwnersChanged(),
+      onWait: () => this.#startWarning.watch(),
     });
   }
 
@@ -423,6 +438,8 @@ export class PeerRuntime {
     this.engine.stop();
     this.#onLeaveEnded();
     this.seeds.stop();
+    this.#goingAlone.stop();
+    this.#startWarning.stop();
     this.setup.workerPorts?.release();
     this.linkRequests.stop();
     await network.close();

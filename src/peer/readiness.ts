@@ -42,6 +42,8 @@ export interface ReadinessContext {
   onChanged(): void;
   /** From now on this peer names owners. */
   onAgreed(): void;
+  /** The application has begun to wait. */
+  onWait(): void;
 }
 
 /** The time for all members to hear that the previous peer is ready. */
@@ -105,6 +107,11 @@ export class Readiness {
     return this.#phase === "ready" && this.#healthFault === undefined;
   }
 
+  /** Whether a call of {@link ready} waits while the peer is cordoned. */
+  get isAwaitedInCordon(): boolean {
+    return this.#waits.size > 0 && this.#cordonReason !== undefined;
+  }
+
   begin(): void {
     this.look();
     this.#healthCheck?.begin();
@@ -143,7 +150,9 @@ export class Readiness {
       const { whyNotJoined } = this.#context;
       return isReady && this.#healthFault === undefined && whyNotJoined() === undefined;
     };
-    return this.#waits.until(isReached, options, () => this.#whyNot());
+    const ready = this.#waits.until(isReached, options, () => this.#whyNot());
+    if (this.#waits.size > 0) this.#context.onWait();
+    return ready;
   }
 
   /** Call when the join, the members or the peer's own faults may have changed. */

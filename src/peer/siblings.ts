@@ -17,11 +17,11 @@ import { markedPorts, markPort } from "./worker-markers.js";
 const MAX_WORKERS = 256;
 const OFFSETS = Array.from({ length: MAX_WORKERS }, (_, offset) => offset);
 
-/** Whether this is a worker whose options leave it free to move. */
-export function mayMove({ listenRetryMs, advertiseAddress }: ResolvedOptions): boolean {
+/** Whether this is a worker, or a process in development, whose options leave it free to move. */
+export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOptions): boolean {
   const advertisedPort = parseAddress(advertiseAddress ?? "")?.port;
   if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
-  if (process.env["pm_id"] !== undefined) return true;
+  if (isDev || process.env["pm_id"] !== undefined) return true;
   if (process.send === undefined) return false;
   return (builtinModule("node:cluster") as unknown as Cluster).isWorker;
 }

@@ -22,9 +22,11 @@ import {
   resolveOptions,
 } from "./options/options.js";
 import { findOwnAddress } from "./options/own-address.js";
+import { ProjectPorts } from "./project-ports.js";
 import { existingWorkerDirs, mayMove, WorkerPorts, workerDirs } from "./siblings.js";
 import { CordonFile } from "./storage/cordon-file.js";
 import { isLocked } from "./storage/data-dir-lock.js";
+import { suitedFirst } from "./storage/project-folders.js";
 import { SnapshotKeeper } from "./storage/snapshot-saving.js";
 import { WorkerNetwork } from "./worker/worker-network.js";
 
@@ -92,7 +94,7 @@ async function begin<Started extends StartablePeer>(
   let options = await withOwnAddress(resolved);
   const { cluster, logger, signal } = options;
   const isMovable = mayMove(options);
-  const ports = isMovable ? WorkerPorts.of(options) : undefined;
+  let ports: ProjectPorts | WorkerPorts | undefined;
   const network = await (options.detector === "worker"
     ? WorkerNetwork.open(options)
     : InThreadNetwork.open(options));
@@ -102,7 +104,8 @@ async function begin<Started extends StartablePeer>(
   let port: number;
   try {
     if (options.dataDir !== undefined) {
-      const dirs = isMovable ? await workerDirs(options.dataDir) : [options.dataDir];
+      let dirs = isMovable ? await workerDirs(options.dataDir) : [options.dataDir];
+      if (options.isDev) dirs = await suitedFirst(options.dataDir, dirs);
       await firstFree(retry, "DATA_DIR_IN_USE", dirs, async (dataDir) => {
         keeper = new SnapshotKeeper({ dataDir, options, environment });
         beginning = await keeper.open();
@@ -111,6 +114,9 @@ async function begin<Started extends StartablePeer>(
         mapFile = new MapFile({ disk: realDisk(dataDir), cluster, logger, environment });
       });
     }
+    // Their random ports may belong to other programs by now.
+    if (options.isDev) beginning &&= { ...beginning, formerMembers: [] };
+    if (isMovable) ports = await sharedPorts(options, resolved.dataDir);
     await cordonFile?.read();
     await mapFile?.read();
     const addresses = ports?.addresses ?? [options.address];
@@ -139,6 +145,7 @@ async function begin<Started extends StartablePeer>(
     mapFile,
     storeFolder: storeFolderOf({ options, environment }, isMovable ? resolved.dataDir : undefined),
     callbacks,
+    warnsOfWaits: true,
   });
   if (
     options.cluster === "" &&
@@ -149,6 +156,14 @@ async function begin<Started extends StartablePeer>(
   network.serveHealth(() => peer.health());
   if (options.waitForSeeds) await joined(peer, signal);
   return peer;
+}
+
+async function sharedPorts(
+  options: ResolvedOptions,
+  sharedDir: string | undefined,
+): Promise<ProjectPorts | WorkerPorts | undefined> {
+  if (options.isDev && sharedDir !== undefined) return await ProjectPorts.of(options, sharedDir);
+  return WorkerPorts.of(options);
 }
 
 /** `sharedDir` is the data directory of all workers, if this process is one. */

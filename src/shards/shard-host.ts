@@ -50,6 +50,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   readonly placement?: Placement;
   /** Whether it opens although this peer has not joined its cluster. */
   readonly opensAlone?: () => boolean;
+  /** Whether it stays closed although this peer counts as joined. */
+  readonly staysClosed?: () => boolean;
   report(error: GossipError): void;
 }
 
@@ -69,6 +71,7 @@ export class ShardHost<State = unknown> {
   readonly #closes = { started: 0, ended: 0 };
   readonly #placement: Placement | undefined;
   readonly #opensAlone: (() => boolean) | undefined;
+  readonly #staysClosed: (() => boolean) | undefined;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   readonly #aside = new StepAside();
   readonly #runFailures = new RunFailures();
@@ -90,6 +93,7 @@ export class ShardHost<State = unknown> {
     this.#context = context;
     this.#group = group;
     this.#opensAlone = hosted.opensAlone;
+    this.#staysClosed = hosted.staysClosed;
     this.#placement = placement;
     this.#timeoutMs = hosted.timeoutMs;
     this.#hasState = hosted.close !== undefined && !group.startsWith("singleton/");
@@ -317,6 +321,7 @@ export class ShardHost<State = unknown> {
 
   #standing(): Standing {
     const own = this.#context.standing();
+    if (this.#staysClosed?.()) return { ...own, isJoined: false, weight: 0 };
     const isAlone = !own.isJoined && this.#opensAlone?.() === true;
     const standing = isAlone ? { ...own, isJoined: true, weight: own.weight || 1 } : own;
     return this.#isRetired ? { ...standing, weight: 0 } : standing;

@@ -11,7 +11,8 @@ type Context = Pick<StoresContext, "join" | "standing">;
 export async function waitForSeeds(store: StoreState, context: Context): Promise<boolean> {
   const { join, standing } = context;
   const timeoutMs = store.rules.recoveryMs ?? DEFAULT_RECOVERY_MS;
-  await store.waits.until(() => join.hasJoined(), { timeoutMs }, String).catch(() => {});
+  const isFound = (): boolean => join.hasJoined() && !join.hasGoneAlone;
+  await store.waits.until(isFound, { timeoutMs }, String).catch(() => {});
   if (store.stage !== "running" || !join.isSeeking || !standing().mayTakeOver) return false;
   store.faults.report(
     "STATE_LOST",

@@ -48,6 +48,8 @@ export class StoreMember implements StoreState {
   role: "heir" | "caller" | "holder" = "heir";
   stage: StoreState["stage"] = "running";
   opensAlone = false;
+  /** As the last holder it waits `recoveryMs` for its seeds, which `aloneAfterMs` must not shorten. */
+  #awaitsSeeds = false;
   readonly #context: MemberContext;
   readonly #disk: StoreDisk | undefined;
   #loading: Promise<void> | undefined;
@@ -270,8 +272,9 @@ export class StoreMember implements StoreState {
   async #holdOnceLoaded(disk: StoreDisk): Promise<void> {
     await this.load();
     if (!this.rules.journal) disk.endJournal();
+    this.#awaitsSeeds = disk.wasLastHolder;
     this.#beginHolding();
-    if (disk.wasLastHolder) void this.#openAloneLater();
+    if (this.#awaitsSeeds) void this.#openAloneLater();
     if (!disk.isLoaded || (disk.journal && disk.journal.fault === undefined)) return;
     await this.ready({}).then(
       () => disk.removeOutdated(),
@@ -281,7 +284,8 @@ export class StoreMember implements StoreState {
 
   async #openAloneLater(): Promise<void> {
     this.opensAlone = await waitForSeeds(this, this.#context);
-    if (this.opensAlone) this.run(() => this.#host?.wake());
+    this.#awaitsSeeds = false;
+    if (this.opensAlone || this.#context.join.hasGoneAlone) this.run(() => this.#host?.wake());
   }
 
   #beginHolding(): void {
@@ -296,7 +300,13 @@ export class StoreMember implements StoreState {
       this.directory.group,
       this.shardCount,
       { onError },
-      { open: () => {}, isInternal: true, opensAlone: () => this.opensAlone, placement: targets },
+      {
+        open: () => {},
+        isInternal: true,
+        opensAlone: () => this.opensAlone,
+        staysClosed: () => this.#awaitsSeeds && this.#context.join.hasGoneAlone,
+        placement: targets,
+      },
     );
   }
 

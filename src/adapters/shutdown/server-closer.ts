@@ -51,12 +51,12 @@ export class ServerCloser {
   }
 
   /** Stops accepting connections, and resolves once no request is running. */
-  async drain(): Promise<void> {
+  async drain(silentMs = SILENT_MS): Promise<void> {
     const startMs = monotonicMs();
     let timer: NodeJS.Timeout | undefined;
     const close = (onDone: () => void): void => {
       const look = (): void => {
-        this.#closeIdle(monotonicMs() - startMs >= SILENT_MS);
+        this.#closeIdle(monotonicMs() - startMs >= silentMs);
         this.#http?.getConnections((error, count) => {
           if (!error && count > 0 && count <= [...this.#sockets].filter(isLasting).length) onDone();
         });

@@ -23,7 +23,7 @@ export interface ShutdownOptions {
   /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
-   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000.
+   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000, or 0 for a lone peer in development.
    * Behind a load balancer, set it above the time the balancer needs to act on a failing `/readyz`.
    */
   readonly noticeMs?: number | undefined;
@@ -88,13 +88,14 @@ export class Shutdown {
   }
 
   async run(): Promise<void> {
-    const { noticeMs = 1_000, timeoutMs, onShutdown } = this.#options;
+    const isHurried = this.peer?.runtime.setup.options.isDev && this.peer.members().size <= 1;
+    const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
     if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
     else this.#announce();
     for (const closer of this.#closers) closer.endKeepAlive();
     await pause(noticeMs);
     this.#noticeEndMs = monotonicMs();
-    const drains = this.#closers.map((closer) => closer.drain());
+    const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
     await this.#inTime(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
     for (const closer of this.#closers) closer.cutRequests();
     // Before `onShutdown`, which may close the database that a shard's `close` writes to.

@@ -85,9 +85,7 @@ export class EngineLog {
     else if (outcome.type === "seed-answered")
       this.#logger.info(fields, `added a new seed ${seed}`);
     else {
-      const isOther = outcome.reason.includes("HTTP status code");
-      const advice = isOther ? " (no peer is there: is it the port of an admin service?)" : "";
-      const message = `seed ${seed} did not answer: ${outcome.reason}${advice}`;
+      const message = `seed ${seed} did not answer: ${outcome.reason}`;
       this.#logger.warn(fields, message, `seed ${seed}`);
     }
   }

@@ -7,7 +7,7 @@ import type { Service, ServiceContext } from "./service.js";
  * - `listening`: it knows no other address, but members may remember its own, so it gives them time to find it;
  * - `met`: it has met members, and its list may still lack some;
  * - `agreed`: its list has matched another member's. This stage is final;
- * - `alone`: it is the first member, or the last.
+ * - `alone`: it is the first member, or the last, or it has stopped waiting for its seeds.
  */
 export type JoinStage = "seeking" | "listening" | "met" | "agreed" | "alone";
 
@@ -53,6 +53,7 @@ export class Join implements Service {
   #reported: JoinStage | undefined;
   #hasAgreed = false;
   #hasJoined = false;
+  #hasGivenUp = false;
 
   constructor(context: JoinContext, facts: JoinFacts, foundBy: FoundBy | undefined, now: number) {
     this.#context = context;
@@ -70,12 +71,25 @@ export class Join implements Service {
       return this.#hasAgreed ? "agreed" : "met";
     }
     if (others === "left") return "alone";
-    if (this.#facts.leadsToOthers()) return "seeking";
+    if (this.#facts.leadsToOthers() && !this.#hasGivenUp) return "seeking";
     return this.#listensUntilMs === Infinity ? "alone" : "listening";
   }
 
   get isSeeking(): boolean {
     return this.stage === "seeking";
+  }
+
+  /** Whether it went on without its cluster, and has not found it since. */
+  get hasGoneAlone(): boolean {
+    return this.#hasGivenUp && this.stage !== "agreed";
+  }
+
+  /** Ends the wait for the seeds, which are still dialled. */
+  goAlone(): void {
+    this.#context.run((now) => {
+      this.#hasGivenUp = true;
+      this.update(now);
+    });
   }
 
   /** Whether this peer came through a seed, and does not know all of the cluster behind it yet. */

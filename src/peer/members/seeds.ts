@@ -54,7 +54,7 @@ export class Seeds {
   readonly #maxSeeds: number;
   readonly #environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">;
   readonly #ends = new Map<string, SeedEnd | undefined>();
-  readonly #hasMemory: boolean;
+  readonly #newLone: () => LoneSeed;
   readonly #lone = new Map<string, LoneSeed>();
   readonly #outcomes = new Map<string, SeedOutcome>();
   readonly #waits: Waits;
@@ -64,9 +64,9 @@ export class Seeds {
     engine: Pick<EngineApi, "address" | "addSeed">,
     maxSeeds: number,
     environment: Pick<Environment, "now" | "wallClockMs" | "setTimer">,
-    hasMemory = false,
+    { hasMemory = false, isDev = false } = {},
   ) {
-    this.#hasMemory = hasMemory;
+    this.#newLone = () => new LoneSeed(hasMemory, isDev);
     this.#waits = new Waits(environment);
     this.#engine = engine;
     this.#maxSeeds = maxSeeds;
@@ -98,6 +98,22 @@ export class Seeds {
     );
   }
 
+  /** Whether this peer is about to become the first member, as in a first rollout. */
+  get seemLone(): boolean {
+    return [...this.#ends.keys()].every((seed) => this.#lone.get(seed)?.seemsLone);
+  }
+
+  get areAllTried(): boolean {
+    return ![...this.#ends.values()].includes(undefined);
+  }
+
+  /** Whether a program answered the latest attempt at a seed, if only with a refusal. */
+  get haveAnswer(): boolean {
+    return [...this.#lone.values()].some(({ findings }) =>
+      [...findings.values()].includes("other"),
+    );
+  }
+
   /** Starts dialling a seed. Returns false if there are too many. */
   dial(seed: string): boolean {
     const isAdded = this.#engine.addSeed(seed);
@@ -116,7 +132,7 @@ export class Seeds {
       environment,
       maxAddresses: options.limits.maxAddressesPerSeed,
       members,
-      isTried: (each) => (this.#lone.get(seed)?.findings.get(each) ?? "other") !== "other",
+      isTried: (each) => this.#lone.get(seed)?.isRuledOut(each) === true,
       suggest: (addresses) => {
         network.suggest?.(seed, addresses);
         this.dial(seed);
@@ -168,7 +184,7 @@ export class Seeds {
     const { seed } = outcome;
     const atMs = this.#environment.wallClockMs();
     if (outcome.findings !== undefined) {
-      const lone = this.#lone.get(seed) ?? new LoneSeed(this.#hasMemory);
+      const lone = this.#lone.get(seed) ?? this.#newLone();
       this.#lone.set(seed, lone);
       const listed = this.#pollers.get(seed)?.state.addresses ?? [];
       lone.onAttempt(outcome.findings, listed, this.#environment.now());

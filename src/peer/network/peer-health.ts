@@ -2,7 +2,9 @@
 
 import type { Join, JoinStage } from "../../mesh/core/join.js";
 import type { EngineApi } from "../engine/engine.js";
+import { GONE_ALONE } from "../members/going-alone.js";
 import type { MemberList } from "../members/member-list.js";
+import type { Seeds } from "../members/seeds.js";
 import type { PeerSetup } from "./peer-setup.js";
 
 /** The result of {@link Peer.health}. */
@@ -27,7 +29,7 @@ export interface PeerHealth {
   /**
    * Current problems that need an operator, with what to do: this machine's clock is far from that of most
    * others, another process uses this peer's address, or a peer of another cluster answers at a former
-   * member's address. Undefined if there are none.
+   * member's address; or it went on alone after `aloneAfterMs`. Undefined if there are none.
    */
   readonly warnings?: readonly string[] | undefined;
   /** How far it distrusts its own timers, as in Lifeguard: 0 is good, 8 is worst. */
@@ -35,11 +37,12 @@ export interface PeerHealth {
 }
 
 /** The sources of a peer's health. */
-interface HealthSources {
-  readonly setup: Pick<PeerSetup, "environment" | "network">;
+export interface HealthSources {
+  readonly setup: Pick<PeerSetup, "environment" | "network" | "options">;
   readonly engine: EngineApi;
   readonly members: MemberList;
   readonly join: Join;
+  readonly seeds: Seeds;
   readonly isEnding: boolean;
 }
 
@@ -47,7 +50,8 @@ const CUT_OFF = "all others that it listed have failed, or it is cut off from th
 
 /** The health of a peer now. */
 export function healthOf(sources: HealthSources): PeerHealth {
-  const { healthScore, warnings } = sources.engine;
+  const { healthScore } = sources.engine;
+  const warnings = [...sources.engine.warnings, ...(sources.join.hasGoneAlone ? [GONE_ALONE] : [])];
   const reason = whyNotJoined(sources);
   const { stage, waitsFor } = sources.join;
   return {
@@ -67,7 +71,10 @@ export function whyNotJoined(sources: HealthSources): string | undefined {
   if (sources.isEnding) return "it is leaving or has stopped";
   const fault = setup.network.tls?.fault(setup.environment.wallClockMs()) ?? engine.whyUnlisted;
   if (fault !== undefined) return fault;
-  if (members.others === "failed") return CUT_OFF;
+  // In development, scripts and other processes often end without a leave.
+  if (members.others === "failed" && !setup.options.isDev) return CUT_OFF;
   if (!join.isSeeking) return undefined;
-  return "it has met no member: check that one of its seeds runs and can be reached from here. To go on alone, start it without seeds";
+  if (sources.seeds.haveAnswer)
+    return "it has met no member: check that its seeds name the ports of peers, and that all have the same keys, TLS and cluster name";
+  return "it has met no member: check that one of its seeds runs and can be reached from here. To go on alone, start it without seeds, or set aloneAfterMs";
 }

@@ -24,7 +24,7 @@ export interface PeerSetup {
   readonly options: ResolvedOptions;
   readonly environment: Environment;
   readonly port: number;
-  /** The ports of a worker of node:cluster or PM2. */
+  /** The ports of a worker of node:cluster or PM2, or of a process in development. */
   readonly workerPorts?: { release(): void } | undefined;
   readonly network: PeerNetwork;
   /** The state that an earlier boot saved. By default it is derived from the clock. */
@@ -36,6 +36,8 @@ export interface PeerSetup {
   readonly mapFile?: MapFile | undefined;
   readonly storeFolder?: StoreFolder | undefined;
   readonly callbacks?: Callbacks | undefined;
+  /** Whether a long wait for the join causes a warning. Simulations cause such waits on purpose. */
+  readonly warnsOfWaits?: boolean | undefined;
   /** Receives each step, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;
 }

@@ -156,6 +156,8 @@ export const OPTIONS_SCHEMA = v.strictObject({
   ownsKeys: v.optional(
     v.picklist(["always", "auto", "never"], 'must be "always", "auto" or "never"'),
   ),
+  aloneAfterMs: milliseconds(0, MAX_TIMER_MS),
+  dev: v.optional(v.boolean("must be true or false")),
   waitForSeeds: v.optional(v.boolean("must be true or false")),
   listenRetryMs: milliseconds(0, 600_000),
   signal: v.optional(

@@ -19,6 +19,7 @@ test("only the address has to be given", () => {
     seedSources: [],
     timing: DEFAULT_TIMING,
     cluster: "",
+    isDev: false,
     isSeedDialectOff: false,
     probeTimeoutMs: 500,
     failureDetection: "suspicion",

@@ -25,6 +25,7 @@ import {
   resolveLimits,
   withCurrentNames,
 } from "./deprecated-options.js";
+import { DEV_LOGGER } from "./dev-logger.js";
 import { checkInfo } from "./info-validation.js";
 import { OPTIONS_SCHEMA } from "./options-schema.js";
 import { PROFILES, type Profile } from "./profiles.js";
@@ -171,6 +172,16 @@ export interface PeerOptions extends DeprecatedOptions {
    * handler, it owns keys only in a cluster without an `"always"` member. `"never"`: it owns none.
    */
   readonly ownsKeys?: OwnsKeys | undefined;
+  /**
+   * A peer that has met no member for this long goes on alone, warns, and keeps dialling its seeds. Default: never.
+   * From 0 to 2,147,483,647. If members do run elsewhere, singletons may run twice, and deleted keys may return.
+   */
+  readonly aloneAfterMs?: number | undefined;
+  /**
+   * Development mode, which `GOSSIP_DEV` sets. Default false. The peer prints warnings, skips the waits of a lone
+   * process, and joins the other processes that were given its `dataDir`.
+   */
+  readonly dev?: boolean | undefined;
   /** Whether `start` waits until a seed has answered and the peer has joined. Default false. */
   readonly waitForSeeds?: boolean | undefined;
   /**
@@ -226,6 +237,8 @@ export interface ResolvedOptions {
   readonly minMembers: number;
   readonly ownerId: string | undefined;
   readonly ownsKeys: OwnsKeys;
+  readonly aloneAfterMs: number | undefined;
+  readonly isDev: boolean;
   readonly waitForSeeds: boolean;
   readonly listenRetryMs: number | undefined;
   readonly signal: AbortSignal | undefined;
@@ -274,13 +287,15 @@ export function resolveOptions(given: PeerOptions): ResolvedOptions {
     minMembers: options.minMembers ?? 1,
     ownerId: options.ownerId,
     ownsKeys: options.ownsKeys ?? "always",
+    aloneAfterMs: options.aloneAfterMs,
+    isDev: options.dev ?? false,
     waitForSeeds: options.waitForSeeds ?? false,
     listenRetryMs: options.listenRetryMs,
     signal: options.signal,
     lookup: options.lookup,
     memoryLimitBytes: options.memoryLimitBytes,
     limits,
-    logger: options.logger ?? SILENT_LOGGER,
+    logger: options.logger ?? (options.dev ? DEV_LOGGER : SILENT_LOGGER),
   };
 }
 

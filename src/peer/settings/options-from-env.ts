@@ -1,9 +1,17 @@
 // A peer's options from the environment.
 
-import { metadataHints } from "../../base/typed-text.js";
+import * as v from "valibot";
+import { metadataHints, unquoted } from "../../base/typed-text.js";
 import type { PeerOptions } from "../options/options.js";
+import { projectDataDir } from "../storage/project-folders.js";
 import { givenVariable, optionsOfSettings, PEER_SETTINGS } from "./peer-settings.js";
-import { parseSetting, type Setting, variableOf } from "./setting-types.js";
+import {
+  parseSetting,
+  type Setting,
+  SWITCH_SCHEMA,
+  type Variables,
+  variableOf,
+} from "./setting-types.js";
 
 /** Slips that would leave a peer unencrypted or alone. Other unknown variables may be the agent's, or Kubernetes'. */
 const SLIPS = [
@@ -14,10 +22,13 @@ const SLIPS = [
   [/^GOSSIP_(ADDR|ADDRESS|BIND|BIND_ADDRESS)$/, "listen"],
 ] as const;
 
+const IN_PRODUCTION =
+  "GOSSIP_DEV is set although NODE_ENV is production: unset it, because it skips the waits that protect a restart, and by default keeps the data in node_modules";
+
 /**
  * Reads the options of {@link Peer.start} from the `GOSSIP_` variables that `gossip agent` reads, such as
  * `GOSSIP_LISTEN`, `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores those that concern only the agent. A probable
- * slip causes a process warning.
+ * slip causes a process warning. `GOSSIP_DEV=true` sets `dev`, a free port, and a data directory in the project.
  *
  * ```ts
  * const peer = await Peer.start({ ...optionsFromEnv(), logger });
@@ -40,7 +51,18 @@ export function optionsFromEnv(
     if (key === undefined || key in settings) continue;
     process.emitWarning(`${name} is not a setting: is it ${variableOf(key)}?`, "GossipWarning");
   }
-  return optionsOfSettings(settings);
+  if (!isDev(variables)) return optionsOfSettings(settings);
+  if (variables["NODE_ENV"] === "production") process.emitWarning(IN_PRODUCTION, "GossipWarning");
+  const defaults = { listen: "127.0.0.1:0", dataDir: projectDataDir() };
+  return { ...optionsOfSettings({ ...defaults, ...settings }), dev: true };
+}
+
+/** A wrong value only warns, because earlier releases ignored this variable. */
+function isDev(variables: Variables): boolean {
+  const result = v.safeParse(SWITCH_SCHEMA, unquoted(variables["GOSSIP_DEV"]?.trim() || "false"));
+  if (result.success) return result.output;
+  process.emitWarning("GOSSIP_DEV is ignored: it must be true or false", "GossipWarning");
+  return false;
 }
 
 /** The setting that an unknown variable probably means. */

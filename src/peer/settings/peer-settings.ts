@@ -166,6 +166,10 @@ export const PEER_SETTINGS = {
     flag: "--min-members <number>",
     description: "the number of members that must be ready before any owns a key",
   }),
+  aloneAfter: duration({
+    flag: "--alone-after <duration>",
+    description: "go on alone if no member is met for this long (default: never)",
+  }),
   ownsKeys: choice(
     {
       flag: "--owns-keys <mode>",
@@ -237,6 +241,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
     dataDir: settings.dataDir,
     ready: settings.ready,
     minMembers: settings.minMembers,
+    aloneAfterMs: settings.aloneAfter,
     ownerId: settings.ownerId,
     ownsKeys: settings.ownsKeys,
     memoryLimitBytes: settings.memoryLimitBytes,

@@ -214,6 +214,7 @@ export const SETTING_OF_OPTION: Readonly<Record<string, SettingKey>> = {
   leaveTimeoutMs: "leaveTimeout",
   dataDir: "dataDir",
   minMembers: "minMembers",
+  aloneAfterMs: "aloneAfter",
   ownerId: "ownerId",
   memoryLimitBytes: "memoryLimitBytes",
   limits: "limits",

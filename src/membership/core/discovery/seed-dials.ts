@@ -2,7 +2,9 @@
 // whether one answered.
 
 import { parseAddress } from "../../../base/core/address.js";
+import { setLatest } from "../../../base/core/latest-entries.js";
 import type { Limits } from "../../../base/core/limits.js";
+import { findingOf, isSkipped, withLikelyCause } from "./seed-failures.js";
 import type { SeedDial, SeedOutcome, SeedSchedule } from "./seed-schedule.js";
 
 /** The result of looking up a seed's name. If there are no addresses, the look-up failed for `reason`. */
@@ -34,8 +36,7 @@ export interface DialFailure {
 const YIELDED =
   "another process uses this peer's address, so this peer stays silent until that process ends";
 
-/** How Node and the simulator report that nothing listens. Silence and a failed handshake read otherwise. */
-const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
+const MAX_REMEMBERED_FAILURES = 256;
 
 /** The dependencies of {@link SeedDials}. */
 export interface SeedDialsContext {
@@ -59,6 +60,8 @@ export class SeedDials {
   readonly #context: SeedDialsContext;
   /** Addresses that do not speak the native protocol, with the seeds that they were dialled for. */
   readonly #untried = new Map<string, readonly string[]>();
+  /** By address: how its latest real dial ended. That stands in for a dial that is skipped. */
+  readonly #failures = new Map<string, DialFailure | undefined>();
   #isEnded = false;
 
   constructor(context: SeedDialsContext) {
@@ -93,7 +96,7 @@ export class SeedDials {
     const addresses = input.addresses.slice(0, limits.maxAddressesPerSeed);
     // A peer may be at an address that is never dialled.
     const skipped = input.addresses[addresses.length];
-    if (skipped !== undefined) schedule.onFound(input.seed, skipped, "other");
+    if (skipped !== undefined) schedule.onFound(input.seed, skipped, "unanswered");
     if (addresses.length > 0) return this.#onAddresses(input.seed, addresses, now);
     // Forget its old addresses: a peer that later takes one of them was never named as a seed.
     schedule.setAddresses(input.seed, []);
@@ -121,9 +124,11 @@ export class SeedDials {
   }
 
   /** A dial for a seed has succeeded or failed. */
-  onDialEnded({ seed, address }: SeedDial, failure: DialFailure | undefined, now: number): void {
-    const isClosed = failure !== undefined && PORT_CLOSED.test(failure.reason);
-    this.#context.schedule.onFound(seed, address, isClosed ? "closed" : "other");
+  onDialEnded({ seed, address }: SeedDial, latest: DialFailure | undefined, now: number): void {
+    const earlier = latest && isSkipped(latest.reason) ? this.#failures.get(address) : undefined;
+    const failure = earlier ?? latest;
+    setLatest(this.#failures, address, failure, MAX_REMEMBERED_FAILURES);
+    this.#context.schedule.onFound(seed, address, failure ? findingOf(failure.reason) : "other");
     this.#endDial(failure ? this.#failed(seed, failure, now) : this.#answered(seed, now), now);
   }
 
@@ -175,7 +180,9 @@ export class SeedDials {
 
   #failed(seed: string, { reason, cause }: DialFailure, now: number): SeedOutcome | undefined {
     const outcome = this.#context.schedule.onFailed(seed, reason, now);
-    return outcome?.type === "seed-failed" ? { ...outcome, cause } : outcome;
+    if (outcome?.type !== "seed-failed") return outcome;
+    const ownCause = outcome.reason === reason ? cause : undefined;
+    return { ...outcome, reason: withLikelyCause(outcome.reason), cause: ownCause };
   }
 
   #tell(outcome: SeedOutcome | undefined): void {

@@ -4,15 +4,13 @@
 import type { Limits } from "../../../base/core/limits.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
 import { SEED_BACKOFF, type Timing } from "../../../base/core/shared-timing.js";
+import { findingOf, type SeedFinding } from "./seed-failures.js";
 
 /** A seed that has gone may restart, and listens only briefly before it acts alone. So it is redialled this often. */
 const REDIAL_MS = 900;
 const REDIAL_FOR_MS = 300_000;
 /** In a large cluster each member redials less often, so that all together dial about 30 times a second. */
 const REDIAL_MS_PER_MEMBER = 30;
-
-/** What the dial of an address found: this peer, a closed port, or anything else. */
-export type SeedFinding = "self" | "closed" | "other";
 
 /** A seed and the state of its current attempt. */
 interface SeedEntry {
@@ -29,6 +27,8 @@ interface SeedEntry {
   /** Whether one of these answers was a whole exchange. */
   exchanged: boolean;
   findings: Map<string, SeedFinding>;
+  /** Why a program refused a dial of the current attempt. That says more than a closed port at another address. */
+  refusal?: string | undefined;
   /** Set by a death that may be the seed's. `address`: the dead member, until it is listed again. */
   redial?: { address: string | undefined; readonly maxMs: number; readonly untilMs: number };
 }
@@ -122,6 +122,7 @@ export class SeedSchedule {
       entry.answered = false;
       entry.exchanged = false;
       entry.findings = new Map();
+      entry.refusal = undefined;
       due.push(entry.seed);
     }
     return due;
@@ -205,9 +206,11 @@ export class SeedSchedule {
   onFailed(seed: string, reason: string, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
     if (entry === undefined) return undefined;
+    if (findingOf(reason) === "other") entry.refusal = reason;
     const isLast = this.#onDialEnded(entry, now);
     if (!isLast) return undefined;
-    return entry.answered ? { type: "seed-answered", seed } : { type: "seed-failed", seed, reason };
+    if (entry.answered) return { type: "seed-answered", seed };
+    return { type: "seed-failed", seed, reason: entry.refusal ?? reason };
   }
 
   /** Returns whether this was the attempt's last dial. */

@@ -1,0 +1,32 @@
+// Interprets the reason for which the dial of a seed failed, as Node and the simulator word it.
+
+/** What the dial of an address found: this peer, a closed port, no answer, or any other program. */
+export type SeedFinding = "self" | "closed" | "unanswered" | "other";
+
+const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
+const UNANSWERED =
+  /^(\S+ )?(connect E[A-Z]+|did not answer|said nothing|too many dials|neither DNS|(no|the) name server)\b/;
+/** A peer with keys or TLS drops a plain connection without a word, and so does a web server. */
+const DROPPED = /^\S+: (the connection was closed|(read|write) (ECONNRESET|EPIPE)|Protocol error)$/;
+
+/** Whether the transport's budget has prevented the dial, which then says nothing about the address. */
+export function isSkipped(reason: string): boolean {
+  return reason.endsWith("too many dials went unanswered");
+}
+
+/** An unknown reason counts as a program's answer, so that no peer goes on alone because of it. */
+export function findingOf(reason: string): SeedFinding {
+  if (PORT_CLOSED.test(reason)) return "closed";
+  return UNANSWERED.test(reason) ? "unanswered" : "other";
+}
+
+/** Adds the likely cause to a reason that names only a symptom. */
+export function withLikelyCause(reason: string): string {
+  if (DROPPED.test(reason))
+    return `${reason.split(" ", 1)[0]} it drops the connection, so this peer probably lacks its keys (GOSSIP_KEYS) or its TLS, or that is the port of an HTTP server`;
+  if (reason.includes("HTTP status code"))
+    return `${reason} (no peer is there: is it the port of an admin service?)`;
+  return reason.includes("does not speak TLS")
+    ? `${reason}, or that is the port of an HTTP server`
+    : reason;
+}

@@ -1,0 +1,27 @@
+// What a peer's membership tells its join.
+
+import type { JoinFacts } from "../mesh/core/join.js";
+import type { Mesh } from "../mesh/mesh.js";
+import type { HealthSources } from "./network/peer-health.js";
+
+/** `hasSeeds` is false until all seeds of the options have been added. */
+export function joinFactsOf(
+  peer: HealthSources & { readonly mesh: Mesh },
+  hasSeeds: () => boolean,
+): JoinFacts {
+  return {
+    others: () => {
+      const { others } = peer.members;
+      return peer.setup.options.isDev && others === "failed" ? "left" : others;
+    },
+    leadsToOthers: () => !hasSeeds() || peer.seeds.leadToOthers,
+    isListComplete: () => peer.engine.isListComplete,
+    oldestAgeMs: (now) => {
+      const { liveMembers, wallMs } = peer.mesh.context.membership;
+      let oldest = Infinity;
+      for (const { generation } of liveMembers().values()) oldest = Math.min(oldest, generation);
+      return Math.max(0, wallMs(now) - oldest);
+    },
+    seedFaults: () => peer.seeds.faults,
+  };
+}

@@ -1,0 +1,73 @@
+// With `aloneAfterMs`, the survivor of two hosts starts without the other.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../src/simulator/index.js";
+import { RecordingLogger } from "../support/recording-logger.js";
+import { settle } from "./support/settle.js";
+
+function twoHosts(more: { minMembers?: number; allow?: () => boolean } = {}) {
+  const logger = new RecordingLogger();
+  const options = { dataDir: "data", aloneAfterMs: 5_000, logger, ...more };
+  const sim = new Simulator({ seed: 1, peers: 2, start: "stopped", options });
+  const seeds = sim.peers.map(({ address }) => address);
+  const start = (index: number) => {
+    sim.restart(sim.peer(index), { seeds });
+    return sim.peer(index).peer;
+  };
+  return { sim, logger, start };
+}
+
+test("it goes on alone in time, names the risk, and joins the other later", async () => {
+  const { sim, logger, start } = twoHosts();
+  const peer = start(0);
+  await sim.runForAsync(4_900);
+  expect(peer.health().stage).toBe("seeking");
+  await settle(sim, peer.ready({ timeoutMs: 1_000 }));
+  await settle(sim, peer.store("sessions").set("ada", 1));
+  expect(logger.messages.filter((text) => text.includes("may run twice"))).toHaveLength(1);
+  expect(peer.health().warnings).toHaveLength(1);
+
+  sim.restart(sim.peer(1), { seeds: [] });
+  await sim.runForAsync(10_000);
+  expect(peer.members().size).toBe(2);
+  expect(peer.health().warnings).toBeUndefined();
+});
+
+test("minMembers prevents it", async () => {
+  const { sim, start } = twoHosts({ minMembers: 2 });
+  const peer = start(0);
+  await sim.runForAsync(30_000);
+  expect(peer.health().stage).toBe("seeking");
+});
+
+test("a member that refuses the link prevents it, until that has been gone for as long", async () => {
+  const { sim, start } = twoHosts({ allow: () => false });
+  start(1);
+  const peer = start(0);
+  await sim.runForAsync(30_000);
+  sim.crash(sim.peer(1));
+  await sim.runForAsync(4_500);
+  expect(peer.health().stage).toBe("seeking");
+  await settle(sim, peer.ready());
+});
+
+test.each([
+  ["the last holder", [1, 0]],
+  ["a holder that left first", [0, 1]],
+])("the store of %s still waits for its recoveryMs", async (_, order) => {
+  const { sim, start } = twoHosts();
+  const open = (index: number) =>
+    start(index).store("sessions", { recoveryMs: 30_000, timeoutMs: 5_000, onError() {} });
+  open(1);
+  await settle(sim, open(0).set("ada", 1));
+  for (const index of order) {
+    await sim.runForAsync(20_000);
+    await settle(sim, sim.peer(index).peer.leave());
+  }
+  const store = open(0);
+  await sim.runForAsync(22_000);
+  expect(sim.peer(0).peer.health().stage).toBe("alone");
+  await expect(settle(sim, store.get("ada"))).rejects.toThrow();
+  await sim.runForAsync(5_000);
+  expect(await settle(sim, store.get("ada"))).toBe(1);
+});

@@ -1,0 +1,82 @@
+// With GOSSIP_DEV, the processes of a project keep their data in it, and find each other.
+
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { optionsFromEnv, type PeerOptions } from "gossip";
+import { afterEach, expect, test, vi } from "vitest";
+import { eventually } from "../support/eventually.js";
+import { testFolder } from "../support/folder.js";
+import { startPeer } from "../support/peers.js";
+
+afterEach(() => void vi.restoreAllMocks());
+
+function optionsIn(folder: string, variables = {}): PeerOptions {
+  const cwd = vi.spyOn(process, "cwd").mockReturnValue(folder);
+  const options = optionsFromEnv({ GOSSIP_DEV: "true", ...variables });
+  cwd.mockRestore();
+  return options;
+}
+
+function newProject(): string {
+  const project = testFolder();
+  writeFileSync(join(project, "package.json"), "{}");
+  mkdirSync(join(project, "scripts"));
+  return project;
+}
+
+test("a restart keeps the data, out of git's sight, and does not listen for members", async () => {
+  const options = optionsIn(newProject());
+  const first = await startPeer(options);
+  await first.store("sessions").set("ada", 1);
+  await first.leave();
+  const next = await eventually(() => startPeer({ ...options, address: first.address }));
+  expect(next.health().stage).toBe("alone");
+  expect(await next.store("sessions").get("ada")).toBe(1);
+  expect(readFileSync(`${options.dataDir}/.gitignore`, "utf8")).toBe("*\n");
+});
+
+test("processes that start together join, and another project stays apart", async () => {
+  const options = optionsIn(newProject());
+  const peers = await Promise.all([options, options, optionsIn(newProject())].map(startPeer));
+  await eventually(() => expect(peers.map((peer) => peer.members().size)).toEqual([2, 2, 1]));
+});
+
+test("a script joins the server whose port it was given, and its crash only causes a warning", async () => {
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const project = newProject();
+  const server = await startPeer(optionsIn(project));
+  await server.store("sessions").set("ada", 1);
+  const script = await startPeer(
+    optionsIn(join(project, "scripts"), { GOSSIP_LISTEN: server.address }),
+  );
+  expect(await script.store("sessions", { hold: false }).get("ada")).toBe(1);
+  await script.stop();
+  await eventually(() => expect(String(write.mock.calls)).toContain(script.address));
+  await server.ready();
+});
+
+test("a server gets its stores back although another program has stopped last", async () => {
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const options = optionsIn(newProject());
+  const server = await startPeer(options);
+  await server.store("sessions").set("ada", 1);
+  const { argv } = process;
+  process.argv = ["node", "script.js"];
+  const script = await startPeer(options).finally(() => (process.argv = argv));
+  await server.stop();
+  await script.leave();
+  expect(await (await startPeer(options)).store("sessions").get("ada")).toBe(1);
+});
+
+test("other variables override it, and it warns in production", () => {
+  const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  const variables = { GOSSIP_DATA_DIR: "data", GOSSIP_ALONE_AFTER: "2s", NODE_ENV: "production" };
+  expect(optionsIn(newProject(), variables)).toMatchObject({
+    dataDir: "data",
+    aloneAfterMs: 2_000,
+  });
+  expect(optionsFromEnv({ GOSSIP_DEV: "false", NODE_ENV: "production" })).toEqual(
+    optionsFromEnv({}),
+  );
+  expect(emit.mock.calls).toEqual([[expect.stringContaining("NODE_ENV"), "GossipWarning"]]);
+});
