@@ -51,3 +51,21 @@ test("a flapping seed causes only a few lines", () => {
   }
   expect(logger.messages).toHaveLength(2 * REPEATS_WRITTEN);
 });
+
+test("the lines of a deploy and a crash say what has happened", () => {
+  const logger = new RecordingLogger();
+  const log = new EngineLog(new RepeatedLogLines(logger, () => 0), "10.0.0.1:7946", 0);
+  const seed = member.address;
+  log.seedOutcome({ type: "seed-answered", seed });
+  log.event({ type: "member-updated", member: { ...member, phase: "cordoned" } });
+  log.event({ type: "member-failed", member, reason: "its port is closed" });
+  log.seedOutcome({ type: "seed-failed", seed, reason: `${seed}: connect ECONNREFUSED` });
+  log.seedOutcome({ type: "seed-answered", seed });
+  expect(logger.messages).toEqual([
+    `added a new seed ${seed}`,
+    `${seed} updated its info: it is cordoned, and takes no new work`,
+    `deleted ${seed} because of a failure: its port is closed`,
+    `seed ${seed} did not answer: connect ECONNREFUSED`,
+    `seed ${seed} answers again`,
+  ]);
+});

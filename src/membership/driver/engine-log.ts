@@ -1,11 +1,12 @@
-// The engine's log lines: member events, seed events and rejected input.
+// The engine's log lines: member events, seed events and rejected input. Log filters may match how these lines
+// begin, so keep their first words.
 
 import { RateLimit } from "../../base/core/rate-limit.js";
 import type { Rejection } from "../../base/core/rejection.js";
 import { type KindLogger, SILENT_LOGGER } from "../../base/logger.js";
 import { hostOf } from "../../base/repeated-log-lines.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
-import type { MemberEvent } from "../core/table/member.js";
+import type { Member, MemberEvent } from "../core/table/member.js";
 
 /** The rate limit on lines about rejected input. Input that is not logged is still counted. */
 const MAX_REJECTION_LINES_PER_SECOND = 10;
@@ -18,6 +19,7 @@ export class EngineLog {
   readonly #rejectionLines: RateLimit;
   /** How the last attempt at each seed ended. */
   readonly #seedOutcomes = new Map<string, SeedOutcome["type"]>();
+  readonly #answeredSeeds = new Set<string>();
 
   constructor(logger: KindLogger, address: string, now: number) {
     this.#logger = logger;
@@ -44,11 +46,12 @@ export class EngineLog {
         break;
       case "member-updated": {
         const isOwn = address === this.#address;
-        this.#logger.info(fields, isOwn ? "update info" : `${address} updated its info`, kind);
+        const update = isOwn ? "update info" : `${address} updated its info`;
+        this.#logger.info(fields, update + stateOf(event.member, isOwn ? "this peer" : "it"), kind);
         break;
       }
       case "member-failed":
-        this.#logger.warn(fields, `deleted ${address} because of ${event.reason}`, kind);
+        this.#logger.warn(fields, `deleted ${address} because of a failure: ${event.reason}`, kind);
         break;
       case "member-left":
         this.#logger.info(fields, `${address} left`, kind);
@@ -82,10 +85,14 @@ export class EngineLog {
     this.#seedOutcomes.set(seed, outcome.type);
     const fields = { ...outcome, address: this.#address };
     if (outcome.type === before) this.#logger.debug(fields, `${seed}: ${outcome.type} again`);
-    else if (outcome.type === "seed-answered")
-      this.#logger.info(fields, `added a new seed ${seed}`);
-    else {
-      const message = `seed ${seed} did not answer: ${outcome.reason}`;
+    else if (outcome.type === "seed-answered") {
+      const isBack = this.#answeredSeeds.has(seed);
+      this.#answeredSeeds.add(seed);
+      const message = isBack ? `seed ${seed} answers again` : `added a new seed ${seed}`;
+      this.#logger.info(fields, message, `seed-answered ${seed}`);
+    } else {
+      const reason = outcome.reason.replace(`${seed}: `, "");
+      const message = `seed ${seed} did not answer: ${reason}`;
       this.#logger.warn(fields, message, `seed ${seed}`);
     }
   }
@@ -104,6 +111,12 @@ export class EngineLog {
     const message = `dropped ${count}: ${reason}, for instance ${example}`;
     this.#logger.warn(fields, message, `dropped ${reason} ${hostOf(source)}`);
   }
+}
+
+/** The end of an update's line, if the member is cordoned or unhealthy. */
+function stateOf({ phase, health }: Member, subject: string): string {
+  if (phase === "cordoned") return `: ${subject} is cordoned, and takes no new work`;
+  return health === "serving" ? "" : `: ${subject} is ${health.replace("-", " ")}`;
 }
 
 /** Leaves out the metadata, which is not meant for every reader of the log. */
