@@ -15,18 +15,19 @@ const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode
 
 /** Each one runs within a web request, as does the start of its peers, and causes a call of `note`. */
 const CALLBACKS: Record<string, (note: () => void, peer: Peer, other: Peer) => unknown> = {
-  "a singleton": (note, peer) => peer.singleton("job", note),
+  "a singleton": async (note) => (await startPeer()).singleton("job", note),
   "a singleton after a crash": async (note, peer, other) => {
     await new Promise((resolve) => other.singleton("job", resolve));
     peer.singleton("job", note);
     await other.stop();
   },
-  "a shard's open": (note, peer) => peer.shards("carts", { count: 1, open: note }),
-  "a shard's close": async (note, peer) => {
+  "a shard's open": async (note) => (await startPeer()).shards("carts", { count: 1, open: note }),
+  "a shard's close": async (note) => {
+    const peer = await startPeer();
     await new Promise((open) => peer.shards("carts", { count: 1, open, close: note }));
-    await peer.leave();
+    await peer.stop();
   },
-  onError: (note, peer) => peer.singleton("job", fail, { onError: note }),
+  onError: async (note) => (await startPeer()).singleton("job", fail, { onError: note }),
   "a logger": (note) => startPeer({ logger: { debug: note, info: note, warn: note, error: note } }),
   "a health check": (note) => startPeer({ health: { check: note } }),
   "a seed source": (note) => startPeer({ cluster: "shop", seeds: [() => note() ?? []] }),
@@ -67,15 +68,15 @@ test.each(Object.entries(CALLBACKS))("%s inherits no context", async (_, cause) 
   expect([...seen]).toEqual([undefined]);
 });
 
-test("a context that one callback enters does not reach the next", async () => {
+test("a context that a singleton enters does not reach its next run", async () => {
   const seen: unknown[] = [];
-  const open = () => {
+  const work = () => {
     seen.push(storage.getStore());
-    storage.enterWith("shard");
+    storage.enterWith("run");
+    return fail();
   };
-  (await startPeer()).shards("carts", { count: 2, open });
-  await expect.poll(() => seen.length).toBe(2);
-  expect(seen).toEqual([undefined, undefined]);
+  (await startPeer()).singleton("job", work, { onError: () => {} });
+  await expect.poll(() => seen.slice(0, 2)).toStrictEqual([undefined, undefined]);
 });
 
 test("a loader that has waited, and its traces, have their own caller's context", async () => {
