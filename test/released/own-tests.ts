@@ -29,6 +29,11 @@ const SKIPPED_OF_0_4 = [
   // It expects a loss of data, which 0.3.0 did not have.
   "a cache write that fails with (STORE_FULL|INVALID_VALUE) deletes the old value",
 ];
+const SKIPPED_OF_0_5 = [
+  REPLACES_AN_INTERNAL,
+  // Its timer of 1 ms cuts a shutdown short and loses data, which 0.4.0 did not.
+  "a watchdog's timer ends the process",
+];
 
 const PUBLIC_STORE_TESTS = [
   "test/sockets/adapters/!(lease-records).test.ts",
@@ -47,7 +52,7 @@ export const STORE_AND_ADAPTER_TESTS: Readonly<Record<string, Selection>> = {
   "317ca3a": {
     include: PUBLIC_STORE_TESTS,
     maxWorkers: 3,
-    testNamePattern: `^(?!.*${REPLACES_AN_INTERNAL})`,
+    testNamePattern: `^(?!.*(${SKIPPED_OF_0_5.join("|")}))`,
   },
 };
 
