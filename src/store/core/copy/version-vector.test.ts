@@ -152,6 +152,14 @@ describe("old terms", () => {
     expect(termsOf(versions)).toEqual([2, 5, ...range(130, 257)]);
   });
 
+  test("stay if they mark or date a fork on which a value rests", () => {
+    const versions = withTerms(257);
+    versions.beginFork(301, 5_000);
+    versions.beginFork(401, 6_000);
+    versions.fold([record(2_570, { term: 257, guessedSince: 301 })]);
+    expect(termsOf(versions)).toEqual([...range(130, 257), 301, 5_000]);
+  });
+
   test("give way, 128 at a time, once a summary is full", () => {
     const versions = withTerms(MAX_TERMS);
     expect(termsOf(versions)).toHaveLength(MAX_TERMS);

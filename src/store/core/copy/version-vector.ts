@@ -170,11 +170,17 @@ export class VersionVector {
     }
   }
 
-  /** Drops old terms that no value has. A dropped term counts as unseen. */
+  /** Drops old terms that no value has, and old forks on which none rests. A dropped term counts as unseen. */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
-    const used = new Set(Array.from(values, ({ term }) => term));
-    for (const mark of this.#oldMarks()) if (!used.has(mark.term)) this.#drop(mark);
+    const terms = new Set<number>();
+    const forks = new Set<number>();
+    for (const { term, guessedSince } of values) {
+      terms.add(term);
+      if (this.isFork(guessedSince)) forks.add(guessedSince);
+    }
+    for (const mark of this.#oldMarks())
+      if (!terms.has(mark.term) && !forks.has(mark.seen)) this.#drop(mark);
   }
 
   #firstForkUnknownTo(other: VersionVector): number {
