@@ -3,7 +3,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { optionsFromEnv, type PeerOptions } from "gossip";
+import { shutDown } from "gossip/http";
 import { afterEach, expect, test, vi } from "vitest";
+import * as timers from "../../src/base/platform-timers.js";
 import { eventually } from "../support/eventually.js";
 import { testFolder } from "../support/folder.js";
 import { startPeer } from "../support/peers.js";
@@ -24,11 +26,13 @@ function newProject(): string {
   return project;
 }
 
-test("a restart keeps the data, out of git's sight, and does not listen for members", async () => {
+test("a restart keeps the data, out of git's sight, and skips both waits", async () => {
   const options = optionsIn(newProject());
   const first = await startPeer(options);
   await first.store("sessions").set("ada", 1);
-  await first.leave();
+  const pause = vi.spyOn(timers, "pause");
+  await shutDown(first);
+  expect(pause.mock.calls[0]).toEqual([0]);
   const next = await eventually(() => startPeer({ ...options, address: first.address }));
   expect(next.health().stage).toBe("alone");
   expect(await next.store("sessions").get("ada")).toBe(1);

@@ -53,7 +53,7 @@ export function optionsFromEnv(
   }
   if (!isDev(variables)) return optionsOfSettings(settings);
   if (variables["NODE_ENV"] === "production") process.emitWarning(IN_PRODUCTION, "GossipWarning");
-  const defaults = { listen: "127.0.0.1:0", dataDir: projectDataDir() };
+  const defaults = { listen: "127.0.0.1:0", dataDir: projectDataDir(process.cwd()) };
   return { ...optionsOfSettings({ ...defaults, ...settings }), dev: true };
 }
 

@@ -9,11 +9,11 @@ import { dirname, join } from "node:path";
 const DATA_FOLDER = join("node_modules", ".cache", "gossip");
 
 /** The data directory beside the nearest `package.json`, or else in the working directory. */
-export function projectDataDir(): string {
-  for (let dir = process.cwd(); dir !== dirname(dir); dir = dirname(dir)) {
+export function projectDataDir(workingDir: string): string {
+  for (let dir = workingDir; dir !== dirname(dir); dir = dirname(dir)) {
     if (existsSync(join(dir, "package.json"))) return join(dir, DATA_FOLDER);
   }
-  return join(process.cwd(), DATA_FOLDER);
+  return join(workingDir, DATA_FOLDER);
 }
 
 /** Puts the folders first that have all stores of this program's last one. A script's folder may lack the sessions. */
