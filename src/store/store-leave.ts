@@ -36,17 +36,19 @@ export function reportLastCopies(
   const { directory, core, faults, subject } = store;
   const lost = shardsWithKeys(store).filter((shard) => !hasOtherCopy(store, shard));
   if (lost.length === 0 || (core.handoff?.heirCount ?? 0) > 0) return;
-  const doOthersStay = [...members().values()].some(
+  const staying = [...members().values()].filter(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
     const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
-    if (doOthersStay) logger.warn({}, warning);
+    // A member with a journal would have taken the copies, unless it leaves too.
+    if (staying.some(({ address }) => !directory.journals.has(address))) logger.warn({}, warning);
     return;
   }
   const message = `the keys of ${lost.length} shards are lost, because this member has left with their last copies. Give it a dataDir`;
   // The last member of a cluster is expected to take its memory along.
-  const isLastMember = !doOthersStay && directory.holders.size === 0 && core.handoff === undefined;
+  const isLastMember =
+    staying.length === 0 && directory.holders.size === 0 && core.handoff === undefined;
   if (isLastMember) logger.warn({ code: "STATE_LOST" }, `${subject}: ${message}`);
   else faults.report("STATE_LOST", message);
 }
