@@ -8,7 +8,7 @@ import { readdirSync } from "node:fs";
  */
 const ORDER = {
   src: `gen base transport membership legacy mesh registry requests topics maps presence routing shards store *
-    peer adapters simulator metrics internal . agent`,
+    peer adapters simulator verification metrics internal . agent`,
   "src/base": "core protobuf . values",
   "src/transport": ". tls dns connections grpc services host",
   "src/membership": "core codec driver .",
@@ -19,7 +19,8 @@ const ORDER = {
     "model compat memory copy cluster placement cache client backup capacity holder .",
   "src/peer": "security storage discovery options settings engine members network worker .",
   "src/adapters": "common stores sessions limiters shutdown next balancing sockets pubsub leases .",
-  "src/simulator": "world checkers faults workloads experiments .",
+  "src/simulator": "world checkers .",
+  "src/verification": "checkers faults workloads experiments .",
   "src/agent": "gen admin dashboard cli",
   "src/agent/cli": "output common agent certs commands demo simulate .",
   "src/agent/dashboard": "public styles model parts views .",
@@ -88,7 +89,7 @@ export default {
       name: "legacy-has-one-user",
       comment: "The legacy protocol may go one day, so no feature stands on it.",
       severity: "error",
-      from: { path: "^src/(?!legacy/|peer/|simulator/)", pathNot: tests },
+      from: { path: "^src/(?!legacy/|peer/|simulator/|verification/)", pathNot: tests },
       to: { path: "^src/legacy/" },
     },
     {

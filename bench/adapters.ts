@@ -3,7 +3,7 @@
 //   --rounds 3   --broadcasts 30000
 
 import { parseArgs } from "node:util";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { fork } from "../test/support/child.js";
 import { startBroker } from "./messages/brokers.js";
 import { printTable } from "./support/report.js";

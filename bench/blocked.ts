@@ -2,7 +2,7 @@
 
 import { Peer } from "gossip";
 import { Simulator } from "gossip/simulator";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { startNode } from "../test/support/child.js";
 import { buildHosts } from "./peers/contenders.js";
 import { SpreadCluster } from "./peers/spread-cluster.js";

@@ -8,7 +8,7 @@
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import { ROOT } from "../scripts/revision.js";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { importFigures } from "./install/measure.js";
 import { buildHosts, type Contender, oursIn } from "./peers/contenders.js";
 import { type Findings, measureContender } from "./peers/work.js";

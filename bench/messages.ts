@@ -8,7 +8,7 @@
 
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
 import { startBroker } from "./messages/brokers.js";
 import { checkoutOf } from "./support/builds.js";

@@ -15,7 +15,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { askAll, saturate } from "./pages/load.js";
 import { MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";

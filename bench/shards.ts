@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { median, quantile } from "../src/simulator/experiments/statistics.js";
+import { median, quantile } from "../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
 import { printColumns } from "./support/report.js";
 

@@ -3,7 +3,7 @@
 //   --systems gossip,nats,redis   --newcomers 3
 
 import { parseArgs } from "node:util";
-import { median } from "../src/simulator/experiments/statistics.js";
+import { median } from "../src/verification/experiments/statistics.js";
 import { type Child, fork } from "../test/support/child.js";
 import { startBroker } from "./messages/brokers.js";
 import { printTable } from "./support/report.js";

@@ -1,6 +1,6 @@
 // One process of the messages benchmark.
 
-import { median } from "../../src/simulator/experiments/statistics.js";
+import { median } from "../../src/verification/experiments/statistics.js";
 import { serve } from "../../test/support/child.js";
 import { CLIENTS, type Client, PAYLOAD } from "./clients.js";
 

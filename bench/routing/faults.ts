@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createAdapter } from "gossip/socket.io";
 import { Server } from "socket.io";
 import { io } from "socket.io-client";
-import { median } from "../../src/simulator/experiments/statistics.js";
+import { median } from "../../src/verification/experiments/statistics.js";
 import { type Backend, DEADLINE_MS, Fleet, type Library, until } from "./fleet.js";
 import type { Row } from "./row.js";
 import { CHECK_INTERVAL_MS, type Order } from "./service.js";

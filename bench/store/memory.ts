@@ -1,6 +1,6 @@
 // What entries of mixed sizes cost one member that holds a whole store.
 
-import { median } from "../../src/simulator/experiments/statistics.js";
+import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { startBroker } from "../messages/brokers.js";
 import type { Figures } from "../support/report.js";

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
-import { median } from "../../src/simulator/experiments/statistics.js";
+import { median } from "../../src/verification/experiments/statistics.js";
 import type { Child } from "../../test/support/child.js";
 import { startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";

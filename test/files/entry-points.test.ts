@@ -54,5 +54,7 @@ test("importing gossip loads no package, and nothing of the agent or the simulat
     }
   }
   expect(sources).toContain("../../src/peer/peer.ts");
-  expect(sources.filter((path) => /src\/(agent|simulator|metrics)\//.test(path))).toEqual([]);
+  expect(
+    sources.filter((path) => /src\/(agent|simulator|verification|metrics)\//.test(path)),
+  ).toEqual([]);
 });

@@ -12,8 +12,8 @@ import { applicationTestsOf, runOwnTests, STORE_AND_ADAPTER_TESTS } from "./own-
 import { shareOwnership } from "./ownership.js";
 import { compileTypeUses, runPrograms, typeUsesOf } from "./programs.js";
 import { mixSocketServers } from "./socket-io.js";
-import { importExport, recoverJournals, reopenStore, rollStore } from "./store.js";
-import { openFailedJournal, openOldCopies, restoreBackup } from "./store-disks.js";
+import { openFailedJournal, openOldCopies, restoreBackup } from "./store/disks.js";
+import { importExport, recoverJournals, reopenStore, rollStore } from "./store/upgrades.js";
 import { openStored, resumeCursor } from "./stored.js";
 import { freeze, missingFrom, namesOf } from "./surface.js";
 import { upgrade } from "./upgrade.js";

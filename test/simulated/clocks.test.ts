@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { runRandom } from "../../src/simulator/random-run.js";
+import { runRandom } from "../../src/verification/random-run.js";
 import { HOUR_MS } from "./support/durations.js";
 import { ListWatch } from "./support/removals.js";
 

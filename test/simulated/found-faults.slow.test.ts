@@ -1,7 +1,7 @@
 // Random runs that found a bug in the core, reduced to the faults that matter.
 
 import { expect, test } from "vitest";
-import { runRandom } from "../../src/simulator/random-run.js";
+import { runRandom } from "../../src/verification/random-run.js";
 
 test.each([
   ["a peer that missed a leave hears of it without a tombstone", 73_000_128, [3, 11, 12]],

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
-import { runRandom } from "../../src/simulator/random-run.js";
+import { runRandom } from "../../src/verification/random-run.js";
 import { eventsOf } from "./support/sim-events.js";
 
 describe("leaving a small cluster", () => {

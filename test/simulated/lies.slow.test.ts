@@ -8,10 +8,10 @@ import type { MemberRecord, RecordStatus } from "../../src/membership/core/table
 import { wholeRecord } from "../../src/membership/core/table/own-member.js";
 import { FULL_MESH_MEMBERS } from "../../src/membership/core/table/rings.js";
 import { type SimPeer, Simulator } from "../../src/simulator/index.js";
-import { DECEIT_NAMES, deceive } from "../../src/simulator/world/deceits.js";
-import { HostileMember } from "../../src/simulator/world/hostile-member.js";
 import { seededRandom } from "../../src/simulator/world/random.js";
 import { EPOCH_MS } from "../../src/simulator/world/sim-peer.js";
+import { DECEIT_NAMES, deceive } from "../../src/verification/faults/deceits.js";
+import { HostileMember } from "../../src/verification/faults/hostile-member.js";
 import { DAY_MINUTES } from "../support/lone-node.js";
 import { DAY_MS } from "./support/durations.js";
 import { expectUnharmedBy, PEERS } from "./support/honest-cluster.js";

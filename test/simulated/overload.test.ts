@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import { findingsOf } from "../../src/agent/admin/findings.js";
-import { machineOf } from "../../src/simulator/faults/crowded-machines.js";
 import { Simulator } from "../../src/simulator/index.js";
+import { machineOf } from "../../src/verification/faults/crowded-machines.js";
 
 const sum = (sim: Simulator, counter: "dials" | "messagesSent"): number =>
   sim.peers.reduce((total, { counters }) => total + counters[counter], 0);

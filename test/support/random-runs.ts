@@ -1,9 +1,9 @@
 // Tests of random runs, by their seeds.
 
 import { expect, test } from "vitest";
-import type { PlannedKind } from "../../src/simulator/faults/fault-plan.js";
-import { type RandomRunResult, runRandom } from "../../src/simulator/random-run.js";
-import { replayCommand, shrink } from "../../src/simulator/shrink.js";
+import type { PlannedKind } from "../../src/verification/faults/fault-plan.js";
+import { type RandomRunResult, runRandom } from "../../src/verification/random-run.js";
+import { replayCommand, shrink } from "../../src/verification/shrink.js";
 
 /** Runs in one test, so that a run that hangs is found out soon. */
 const RUNS_PER_TEST = 5;

@@ -2,7 +2,7 @@
 // loopback has to take about as long.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { median } from "../../src/simulator/experiments/statistics.js";
+import { median } from "../../src/verification/experiments/statistics.js";
 import type { CpuTime, OfStages, Stage } from "./cluster.js";
 import { RealProcesses, type RealRun, runReal, warmUp } from "./real-cluster.js";
 import { runSimulated, type SimulatedRun } from "./simulated-cluster.js";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { MessagesNet } from "../../../test/support/messages-net.js";
 import { seededRandom } from "../../../test/support/seeded-random.js";
-import { MapAccount } from "../../simulator/checkers/map-writes.js";
+import { MapAccount } from "../../verification/checkers/map-writes.js";
 import { MapTable } from "./map-table.js";
 
 const ID = { name: "m", lifetimeMs: 0 };

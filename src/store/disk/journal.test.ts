@@ -1,7 +1,7 @@
 import { describe, expect, test, vi } from "vitest";
 import { ManualClock } from "../../../test/support/manual-clock.js";
-import { receipt, record } from "../../../test/support/store-items.js";
-import { emptyUsage } from "../../../test/support/store-usage.js";
+import { receipt, record } from "../../../test/support/store/items.js";
+import { emptyUsage } from "../../../test/support/store/usage.js";
 import type { GrowingFile } from "../../base/disk.js";
 import { SimDisk } from "../../simulator/world/sim-disk.js";
 import { Copy } from "../core/copy/copy.js";

@@ -1,6 +1,6 @@
 // Whether something grew: what it was once all was warm, against what it is at the end.
 
-import { median } from "../../../src/simulator/experiments/statistics.js";
+import { median } from "../../../src/verification/experiments/statistics.js";
 
 /** What is watched for growth, at each moment that it was looked at. */
 export interface Series {

@@ -1,12 +1,12 @@
 // What happens to a cluster while the checkers watch. A sound core passes each scenario.
 
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
-import { playEpilogue } from "../../../src/simulator/faults/epilogue.js";
-import { runRandom } from "../../../src/simulator/random-run.js";
-import { drawShape } from "../../../src/simulator/run-shape.js";
-import { StoreApplications } from "../../../src/simulator/workloads/store-applications.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
+import { playEpilogue } from "../../../src/verification/faults/epilogue.js";
+import { runRandom } from "../../../src/verification/random-run.js";
+import { drawShape } from "../../../src/verification/run-shape.js";
+import { StoreApplications } from "../../../src/verification/workloads/store-applications.js";
 
 export const PING_PERIOD_MS = 200;
 /** Long enough after the start for the world to count as calm. */

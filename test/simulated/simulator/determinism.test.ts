@@ -3,10 +3,10 @@
 
 import { describe, expect, test } from "vitest";
 import type { FailureDetection } from "../../../src/peer/options/options.js";
-import { runRandom } from "../../../src/simulator/random-run.js";
 import type { Costs } from "../../../src/simulator/world/costs.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
+import { runRandom } from "../../../src/verification/random-run.js";
 
 /** Fixed, so that measuring the real costs anew changes no hash. */
 const COSTS: Costs = {

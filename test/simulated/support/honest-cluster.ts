@@ -3,8 +3,8 @@
 
 import { expect } from "vitest";
 import { type SimPeer, Simulator } from "../../../src/simulator/index.js";
-import { HonestWatch } from "../../../src/simulator/world/honest-watch.js";
-import { HostileMember } from "../../../src/simulator/world/hostile-member.js";
+import { HonestWatch } from "../../../src/verification/faults/honest-watch.js";
+import { HostileMember } from "../../../src/verification/faults/hostile-member.js";
 
 /** Members of the cluster: more than a full mesh. */
 export const PEERS = 12;

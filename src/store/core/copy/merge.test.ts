@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { mark, receipt, record, summary } from "../../../../test/support/store-items.js";
-import { emptyUsage } from "../../../../test/support/store-usage.js";
+import { mark, receipt, record, summary } from "../../../../test/support/store/items.js";
+import { emptyUsage } from "../../../../test/support/store/usage.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Summary } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";

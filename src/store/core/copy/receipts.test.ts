@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { receipt } from "../../../../test/support/store-items.js";
+import { receipt } from "../../../../test/support/store/items.js";
 import type { Receipt } from "../model/store-frames.js";
 import { Receipts } from "./receipts.js";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { mark, record, summary } from "../../../../test/support/store-items.js";
+import { mark, record, summary } from "../../../../test/support/store/items.js";
 import { NO_TERM } from "../compat/floor.js";
 import type { VectorSummary } from "../model/store-frames.js";
 import { MAX_TERMS, VersionVector } from "./version-vector.js";

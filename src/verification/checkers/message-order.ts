@@ -1,0 +1,72 @@
+// Checks the two orders of topics without retention: that of one publisher across its topics, and that a message or
+// request does not overtake its sender's subscriptions.
+
+import type { Peer } from "../../peer/peer.js";
+import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
+import type { Violate } from "../../simulator/checkers/violation.js";
+import type { Simulator } from "../../simulator/world/simulator.js";
+import type { TopicEvent } from "../../topics/subscription.js";
+
+/** How long a subscription is sent ahead at least. */
+const RECENT_MS = 30_000;
+
+interface Subscribed {
+  readonly address: string;
+  readonly generation: number;
+  readonly atMs: number;
+}
+
+/** What one subscriber has read of each publisher, in any topic. */
+export class PublisherOrder {
+  /** By boot of a publisher. */
+  readonly #clocks = new Map<string, number>();
+
+  /** Records an event. Returns what is wrong with it, if anything. */
+  onEvent(event: TopicEvent<unknown>): string | undefined {
+    if (event.type === "gap") return undefined;
+    const boot = event.id.slice(0, event.id.lastIndexOf("/"));
+    const isLate = event.clock <= (this.#clocks.get(boot) ?? -1);
+    this.#clocks.set(boot, event.clock);
+    return isLate ? `was given ${event.id} after a later message of its publisher` : undefined;
+  }
+}
+
+/** Subscriptions that were made just before a message or request, which names them. */
+export class SubscriptionOrder {
+  readonly #sim: Simulator;
+  readonly #violate: Violate;
+  readonly #subscribed = new Map<string, Subscribed>();
+
+  constructor(sim: Simulator, violate: Violate) {
+    this.#sim = sim;
+    this.#violate = violate;
+  }
+
+  subscribe(peer: Peer, name: string): void {
+    const { address, generation } = peer.runtime.mesh.context.membership;
+    // A pattern does not count against `limits.maxTopics`.
+    peer.subscribe(`${name}.*`);
+    this.#subscribed.set(name, { address, generation: generation(), atMs: this.#sim.nowMs });
+  }
+
+  /** A receiver or relay that removes a member forgets its subscriptions. */
+  onRemoved(member: string): void {
+    for (const [name, { address }] of this.#subscribed) {
+      if (address === member) this.#subscribed.delete(name);
+    }
+  }
+
+  onReceived(peer: Peer, name: string): void {
+    const subscribed = this.#subscribed.get(name);
+    if (subscribed === undefined || peer.isEnding) return;
+    const { address, generation, atMs } = subscribed;
+    const { mesh, features } = peer.runtime;
+    const isListed = mesh.context.membership.generationOf(address) === generation;
+    if (!isListed || this.#sim.nowMs - atMs >= RECENT_MS) return;
+    const owners = features.registry.core.ownersOf(SUBSCRIPTION_TABLES.patterns, `${name}.*`);
+    if (owners.has(address)) return;
+    const observer = peer.address;
+    const message = `${observer} got ${name} of ${address} before its subscription`;
+    this.#violate("messages", message, { observer });
+  }
+}

@@ -1,0 +1,87 @@
+// Checks ownership. In a calm cluster all peers name the same owner, which takes work. A request to an owner runs once,
+// at a member that owns the key then, and in the epoch that it was sent with.
+
+import type { Peer } from "../../peer/peer.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+
+const KEY_COUNT = 16;
+const KEYS = Array.from({ length: KEY_COUNT }, (_, index) => keyOf(index));
+
+/** The key of the request with that number. */
+export function keyOf(number: number): string {
+  return `key-${number % KEY_COUNT}`;
+}
+
+/** The requests to the owners of keys, by number. */
+export class OwnerAccount {
+  readonly #violate: (message: string, address: string) => void;
+  /** Where each request ran, if it did. */
+  readonly #ranAt = new Map<number, string>();
+  /** For requests sent with an epoch: the epoch, and the owner in it. */
+  readonly #claims = new Map<
+    number,
+    { readonly epoch: string; readonly owner: string | undefined }
+  >();
+
+  readonly #ownersByEpoch = new Map<string, string>();
+
+  constructor(violate: (message: string, address: string) => void) {
+    this.#violate = violate;
+  }
+
+  /** One epoch stands for one set of owners, at all peers and at all times. */
+  onEpoch(peer: Pick<Peer, "address" | "epoch" | "owner">): void {
+    const { address, epoch } = peer;
+    const owners = KEYS.map((key) => peer.owner(key)?.address).join();
+    if (owners !== (this.#ownersByEpoch.get(epoch) ?? owners)) {
+      this.#violate(
+        `${address} names other owners in epoch ${epoch} than were named before`,
+        address,
+      );
+    }
+    this.#ownersByEpoch.set(epoch, owners);
+  }
+
+  onAsked(number: number, epoch: string, owner: string | undefined): void {
+    this.#claims.set(number, { epoch, owner });
+  }
+
+  /** The handler of a member is given a request to the owner of a key. */
+  onServed(number: number, peer: Pick<Peer, "address" | "epoch" | "owner">): void {
+    const { address } = peer;
+    const present = { epoch: peer.epoch, owner: peer.owner(keyOf(number))?.address };
+    this.onEpoch(peer);
+    const { epoch, owner } = this.#claims.get(number) ?? present;
+    if (owner !== address || epoch !== present.epoch) {
+      const meant = `${owner ?? "nobody"} in epoch ${epoch}`;
+      this.#violate(
+        `request ${number} for ${meant} ran at ${address} in ${present.epoch}`,
+        address,
+      );
+    }
+    const before = this.#ranAt.get(number);
+    if (before !== undefined) {
+      this.#violate(`request ${number} ran at ${address}, and before at ${before}`, address);
+    }
+    this.#ranAt.set(number, address);
+  }
+
+  /** All these peers name the same ready owner for each key. */
+  checkAgreement(peers: readonly SimPeer[]): void {
+    const [first, ...others] = peers;
+    if (first === undefined) return;
+    for (const { peer } of peers) this.onEpoch(peer);
+    for (const key of KEYS) {
+      const owner = first.peer.owner(key);
+      if (owner !== undefined && owner.phase !== "ready") {
+        this.#violate(`${owner.address} owns ${key}, and is ${owner.phase}`, first.address);
+      }
+      for (const { address, peer } of others) {
+        const other = peer.owners(key, { count: 3 })[0]?.address;
+        if (other === owner?.address) continue;
+        const named = `${first.address} names ${owner?.address ?? "nobody"}`;
+        this.#violate(`${address} names ${other ?? "nobody"} for ${key}, ${named}`, address);
+      }
+    }
+  }
+}

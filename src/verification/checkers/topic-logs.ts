@@ -1,0 +1,78 @@
+// Invariants 3, 4 and 5 for topics: in a calm cluster, all peers hold the same of each log.
+
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { type HeldLog, hashOfLogs, keyOf } from "../../topics/core/log-table.js";
+import { BatchReader } from "../../topics/core/message-batch.js";
+import type { TopicLog } from "../../topics/core/topic-log.js";
+
+/** A peer, and its logs by their keys. */
+interface Holder {
+  readonly address: string;
+  readonly logs: ReadonlyMap<string, HeldLog>;
+}
+
+/** Invariant 5: says which peers lag behind a publisher among them. Expired heads are forgotten at different times. */
+export function laggingLogs(peers: readonly SimPeer[]): string[] {
+  const holders = peers.map(holderOf);
+  const written = holders.flatMap(({ logs }) =>
+    [...logs.values()].filter(({ isOwn, log }) => isOwn && log.first <= log.head),
+  );
+  return written.flatMap(({ id, log }) =>
+    holders.flatMap(({ address, logs }) => {
+      const head = logs.get(keyOf(id))?.log.head ?? 0;
+      if (head === log.head) return [];
+      return `${address} has ${head} of ${log.head} messages of ${id.origin} on ${id.topic}`;
+    }),
+  );
+}
+
+/** Invariant 3: says where two peers hold different messages under one id, whichever way each came. */
+export function differingMessages(peers: readonly SimPeer[]): string[] {
+  const [first, ...others] = peers.map(holderOf);
+  if (first === undefined) return [];
+  return others.flatMap(({ address, logs }) =>
+    [...logs.values()].flatMap(({ id, log }) => {
+      const sequence = firstDifference(log, first.logs.get(keyOf(id))?.log);
+      if (sequence === undefined) return [];
+      return `${address} and ${first.address} differ in message ${sequence} of ${id.origin} on ${id.topic}`;
+    }),
+  );
+}
+
+/** Invariant 4: says which peers have equal hashes and different heads. They would never repair each other. */
+export function misleadingHashes(peers: readonly SimPeer[]): string[] {
+  const seen = new Map<number, { readonly address: string; readonly heads: string }>();
+  return peers.map(holderOf).flatMap(({ address, logs }) => {
+    const heads = Array.from(logs.values(), ({ id, log }) => `${log.head} ${keyOf(id)}`)
+      .sort()
+      .join();
+    const hash = hashOfLogs(logs.values());
+    const other = seen.get(hash) ?? { address, heads };
+    seen.set(hash, other);
+    return other.heads === heads
+      ? []
+      : `${address} and ${other.address} have one hash of different logs`;
+  });
+}
+
+function holderOf({ address, topicLogs }: SimPeer): Holder {
+  return { address, logs: new Map(Array.from(topicLogs, (held) => [keyOf(held.id), held])) };
+}
+
+function firstDifference(log: TopicLog, other: TopicLog | undefined): number | undefined {
+  const others = messagesOf(other);
+  for (const [sequence, text] of messagesOf(log))
+    if ((others.get(sequence) ?? text) !== text) return sequence;
+  return undefined;
+}
+
+function messagesOf(log: TopicLog | undefined): Map<number, string> {
+  const messages = new Map<number, string>();
+  for (const batch of log?.from(1) ?? []) {
+    for (const message = new BatchReader(batch); message.advance(); ) {
+      const { sequence, clock, encoding, payload } = message;
+      messages.set(sequence, `${clock} ${encoding} ${Buffer.from(payload).toString("latin1")}`);
+    }
+  }
+  return messages;
+}

@@ -1,0 +1,121 @@
+// A cluster in which every peer subscribes to one topic, and what each of them got, when, and over how many hops.
+
+import { SubscriberAccount } from "../../simulator/checkers/subscribers.js";
+import type { SimProcess } from "../../simulator/world/processes.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Retention } from "../../topics/core/topic-frames.js";
+import type { Budget } from "./budget.js";
+import { Cluster } from "./cluster.js";
+
+/** The delay between any two hosts. */
+export const ONE_WAY_MS = 0.5;
+const TOPIC = "news";
+const WARM_UP_MS = 3_000;
+/** How often a wait checks its condition and its budget. */
+const STEP_MS = 5;
+
+/** The cluster's parameters. */
+export interface AudienceOptions {
+  readonly seed: number;
+  readonly peers: number;
+  readonly lossRate?: number;
+  readonly budget: Budget;
+}
+
+interface Sent {
+  readonly atMs: number;
+  /** By the index of a host. */
+  readonly hops: Uint8Array;
+}
+
+/** A cluster at rest, as the experiments on topics use it. */
+export function restingCluster({ seed, peers, lossRate = 0, budget }: AudienceOptions): Cluster {
+  const network = { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 0 }, lossRate };
+  const cluster = new Cluster({ seed, peers, start: "converged", network });
+  cluster.pass(WARM_UP_MS, budget);
+  return cluster;
+}
+
+/** The subscribers of a cluster. They use the API as an application does. */
+export class Audience {
+  readonly cluster: Cluster;
+  /** From the publication to each delivery. */
+  readonly latenciesMs: number[] = [];
+  /** The id of the latest message that each peer got. */
+  readonly latest: Map<SimPeer, string> = new Map();
+  lastHop = 0;
+  /** Messages that gaps reported. */
+  missed = 0;
+  /** Messages that came twice, out of order, or after a hole without a gap. */
+  faults = 0;
+  readonly #budget: Budget;
+  readonly #sent = new Map<string, Sent>();
+  /** The sender of each peer's latest frame. */
+  readonly #senders = new Map<SimPeer, SimProcess | undefined>();
+
+  constructor(options: AudienceOptions) {
+    this.#budget = options.budget;
+    this.cluster = restingCluster(options);
+    this.cluster.sim.observe({
+      onStep: (peer, kind, other) => {
+        if (kind === "request") this.#senders.set(peer, other);
+      },
+    });
+    for (const peer of this.cluster.sim.peers) void this.#read(peer);
+    this.cluster.startCounting();
+  }
+
+  /** The share of all deliveries that has been made. */
+  get delivered(): number {
+    return this.latenciesMs.length / (this.#sent.size * this.cluster.sim.peers.length);
+  }
+
+  /** How often a message came to a peer, on average; 1 where nothing came twice. */
+  get copies(): number {
+    const { peers } = this.cluster.sim;
+    const logs = peers.flatMap(({ topicLogs }) => [...topicLogs]);
+    const copies = logs.reduce((sum, log) => sum + log.copies, 0);
+    return copies / (this.#sent.size * (peers.length - 1));
+  }
+
+  publish({ peer }: SimPeer, bytes: number, retain?: Partial<Retention>): void {
+    const { sim } = this.cluster;
+    const id = peer.topic(TOPIC, { retain }).publish(new Uint8Array(bytes));
+    this.#sent.set(id, { atMs: sim.nowMs, hops: new Uint8Array(sim.peers.length) });
+  }
+
+  /** Advances time for `durationMs`, or until `isDone`. Returns false if the budget ran out. */
+  async pass(durationMs: number, isDone = (): boolean => false): Promise<boolean> {
+    for (let ms = 0; ms < durationMs && !isDone(); ms += STEP_MS) {
+      if (this.#budget.isSpent) return false;
+      await this.cluster.sim.runForAsync(STEP_MS);
+    }
+    return true;
+  }
+
+  /** The same until every peer has every message. */
+  deliver(withinMs: number): Promise<boolean> {
+    return this.pass(withinMs, () => this.delivered >= 1);
+  }
+
+  async #read(peer: SimPeer): Promise<void> {
+    const account = new SubscriberAccount();
+    for await (const event of peer.peer.topic(TOPIC).subscribe()) {
+      if (account.onEvent(event) !== undefined) this.faults += 1;
+      if (event.type === "gap") this.missed += event.missed;
+      else this.#onMessage(peer, event.id, event.from);
+    }
+  }
+
+  #onMessage(peer: SimPeer, id: string, from: string): void {
+    const sent = this.#sent.get(id);
+    if (sent === undefined) throw new Error(`${peer.address} got ${id}, which nobody published`);
+    this.latest.set(peer, id);
+    this.latenciesMs.push(this.cluster.sim.nowMs - sent.atMs);
+    const sender = this.#senders.get(peer);
+    if (from === peer.address || sender === undefined) return;
+    const hop = 1 + (sent.hops[sender.host.index] ?? 0);
+    sent.hops[peer.index] = hop;
+    this.lastHop = Math.max(this.lastHop, hop);
+  }
+}

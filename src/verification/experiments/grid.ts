@@ -1,0 +1,38 @@
+// A random sample of a grid of runs, stratified by the number of members in trouble. The counts vary a hundredfold with
+// that number, so an unstratified sample would scatter.
+
+import { type Random, randomIndex } from "../../base/core/random.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import type { Scale } from "./experiment.js";
+
+/** Draws up to `count` different items. */
+export function drawSome<T>(items: readonly T[], count: number, random: Random): T[] {
+  const rest = [...items];
+  const drawn: T[] = [];
+  while (rest.length > 0 && drawn.length < count) {
+    drawn.push(...rest.splice(randomIndex(rest.length, random), 1));
+  }
+  return drawn;
+}
+
+/** Draws `perStratum` items from each stratum, in an order in which every prefix is a fair sample. */
+export function drawPart<T>(
+  strata: readonly (readonly T[])[],
+  perStratum: number,
+  seed: number,
+): T[] {
+  const shuffled = strata.map((items, stratum) => {
+    // Its own generator, so that a larger part has all the runs of a smaller one.
+    const random = forkRandom(seed, `stratum ${stratum}`);
+    return drawSome(items, perStratum, random);
+  });
+  const rounds = Math.max(...shuffled.map((items) => items.length));
+  return Array.from({ length: rounds }, (_, round) =>
+    shuffled.flatMap((items) => items.slice(round, round + 1)),
+  ).flat();
+}
+
+/** How many runs of a stratum a scale takes. */
+export function runsPerStratum(scale: Scale, all: number, part: number): number {
+  return { part, tenth: Math.ceil(all / 10), full: all }[scale];
+}

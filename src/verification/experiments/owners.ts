@@ -1,0 +1,208 @@
+// Ownership while the list changes: for how long, and for how many keys, members name different owners.
+
+import { keyHashOf, OwnerSet } from "../../routing/core/owner-set.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Budget } from "./budget.js";
+import { Cluster } from "./cluster.js";
+import type { Experiment, Row } from "./experiment.js";
+
+const PEERS = 100;
+const SIZES = [PEERS, 1_000];
+const NEWCOMER = 10;
+const JOINING = 25;
+const KEYS = Array.from({ length: 2_048 }, (_, index) => `key-${index}`);
+const ONE_WAY_MS = 0.5;
+const WARM_UP_MS = 10_000;
+const WATCHED_MS = 2_500;
+/** The resolution of the measured times. */
+const STEP_MS = 1;
+
+/** The disagreement seen during one event. */
+interface Disagreement {
+  /** The largest share of keys for which two members named different owners. */
+  readonly share: number;
+  /** The most owners named for one key. */
+  readonly owners: number;
+  /** The longest stretch of time with any such key. */
+  readonly forMs: number;
+}
+
+/** The owner of each key; undefined if none is named. */
+type Owners = readonly (string | undefined)[];
+
+/** How one member names owners. Members with the same epoch agree, so each epoch is computed only once. */
+type View = (peer: SimPeer) => { readonly epoch: string; ownerOf(key: string): string | undefined };
+
+const byPhase: View = ({ peer }) => ({
+  epoch: peer.epoch,
+  ownerOf: (key) => peer.owner(key)?.address,
+});
+const byList: View = ({ peer }) => {
+  const set = new OwnerSet([...peer.members().keys()].map((address) => ({ address, weight: 1 })));
+  return { epoch: set.epoch, ownerOf: (key) => set.ownerOf(keyHashOf(key)) };
+};
+
+/** What happens to a cluster at rest, one after the other. */
+const EVENTS: Readonly<Record<string, (cluster: Cluster) => void>> = {
+  "one crashes": ({ sim }) => sim.crash(someOwner(sim)),
+  "one leaves": ({ sim }) => sim.leave(someOwner(sim)),
+  "one joins": ({ sim }) => sim.restart(sim.peer(NEWCOMER)),
+  "one is cordoned": ({ sim }) => void someOwner(sim).peer.cordon(),
+};
+
+/** The experiment. */
+export const owners: Experiment = {
+  name: "owners",
+  summary:
+    "While members come and go: of how many keys do they name different owners, and for how long?",
+  anchor: "rendezvous hashing over the list alone, in the same run",
+  parameters: {
+    peers: PEERS,
+    "of them, join at once": JOINING,
+    "peers at single changes": SIZES,
+    keys: KEYS.length,
+    "one-way delay, ms": ONE_WAY_MS,
+  },
+  budgetSeconds: 60,
+  run({ seed, budget, onProgress }) {
+    const rows: Row[] = [];
+    const total = SIZES.length + 1;
+    const cluster = startedCluster(seed, budget);
+    const joining = cluster.sim.peers.slice(PEERS - JOINING);
+    const [phase, list] = watched(cluster, [byPhase, byList], budget, () => {
+      for (const peer of joining) cluster.sim.restart(peer);
+    });
+    rows.push(...joinRows(phase, list));
+    const runs = [cluster.numbers("join", !budget.isSpent, {})];
+    onProgress(1, total);
+    for (const peers of SIZES) {
+      const calm = calmCluster(seed, peers, budget);
+      for (const [what, happen] of Object.entries(EVENTS)) {
+        const [seen] = watched(calm, [byPhase], budget, () => happen(calm));
+        rows.push({
+          what: `${peers.toLocaleString("en-US")} peers, ${what}: how long two members name different owners`,
+          unit: "ms",
+          goal: { atMost: 10 },
+          ours: seen?.forMs,
+          note: noteOf(seen),
+        });
+      }
+      runs.push(calm.numbers(`${peers} peers`, !budget.isSpent, {}));
+      onProgress(runs.length, total);
+    }
+    return Promise.resolve({ rows, runs, charts: [] });
+  },
+};
+
+/** Of a thousand members some own none of the keys, and their end would show nothing. The seed is never chosen. */
+function someOwner(sim: Cluster["sim"]): SimPeer {
+  const owning = new Set(KEYS.map((key) => sim.peer(0).peer.owner(key)?.address));
+  return sim.running.findLast(({ address }) => owning.has(address)) ?? sim.peer(1);
+}
+
+/** All but the newcomer run, and agree. */
+function calmCluster(seed: number, peers: number, budget: Budget): Cluster {
+  const cluster = new Cluster({
+    seed,
+    peers,
+    start: "converged",
+    optionsOf: (index) => (index === NEWCOMER ? { ready: "auto" } : undefined),
+    network: { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 0 } },
+  });
+  cluster.sim.crash(cluster.sim.peer(NEWCOMER));
+  cluster.pass(WARM_UP_MS, budget);
+  return cluster;
+}
+
+/** All but those that are to join run, and agree. */
+function startedCluster(seed: number, budget: Budget): Cluster {
+  const cluster = new Cluster({
+    seed,
+    peers: PEERS,
+    start: "stopped",
+    options: { ready: "auto" },
+    network: { latency: { oneWayMs: ONE_WAY_MS, jitterMs: 0 } },
+  });
+  for (const peer of cluster.sim.peers.slice(0, PEERS - JOINING)) cluster.sim.restart(peer);
+  cluster.pass(WARM_UP_MS, budget);
+  return cluster;
+}
+
+/** The disagreement under each view from the moment of an event. */
+function watched(
+  { sim }: Cluster,
+  views: readonly View[],
+  budget: Budget,
+  happen: () => void,
+): (Disagreement | undefined)[] {
+  // No time has passed since the last event then, and the cluster is not at rest.
+  if (budget.isSpent) return [];
+  const seen = views.map(() => ({ share: 0, owners: 0, forMs: 0, lastMs: 0 }));
+  // A member's owners change only after it gets an event.
+  const named = views.map(() => new Map<SimPeer, Owners>());
+  const byEpoch = new Map<string, Owners>();
+  const ownersBy = ({ epoch, ownerOf }: ReturnType<View>): Owners => {
+    const found = byEpoch.get(epoch) ?? KEYS.map(ownerOf);
+    byEpoch.set(epoch, found);
+    return found;
+  };
+  const forget = (peer: SimPeer): void => {
+    for (const known of named) known.delete(peer);
+  };
+  const stop = sim.observe({ onMemberEvent: forget, onStart: forget });
+  happen();
+  const startMs = sim.nowMs;
+  while (sim.nowMs < startMs + WATCHED_MS && !budget.isSpent) {
+    sim.runFor(STEP_MS);
+    const there = sim.running.filter((peer) => !peer.isLeaving);
+    for (const [index, view] of views.entries()) {
+      const [one, known] = [seen[index], named[index]];
+      if (one === undefined || known === undefined) continue;
+      for (const peer of there) if (!known.has(peer)) known.set(peer, ownersBy(view(peer)));
+      const [share, most] = differing([...new Set(there.map((peer) => known.get(peer) ?? []))]);
+      one.share = Math.max(one.share, share);
+      one.owners = Math.max(one.owners, most);
+      one.lastMs = share > 0 ? one.lastMs + STEP_MS : 0;
+      one.forMs = Math.max(one.forMs, one.lastMs);
+    }
+  }
+  stop();
+  return budget.isSpent ? [] : seen;
+}
+
+/** The share of keys with several owners, and the most owners of one. */
+function differing(views: readonly Owners[]): [number, number] {
+  let [several, most] = [0, 0];
+  for (let key = 0; key < KEYS.length; key += 1) {
+    const named = new Set(views.map((view) => view[key]));
+    named.delete(undefined);
+    most = Math.max(most, named.size);
+    if (named.size > 1) several += 1;
+  }
+  return [several / KEYS.length, most];
+}
+
+function joinRows(phase: Disagreement | undefined, list: Disagreement | undefined): Row[] {
+  const row = (
+    what: string,
+    unit: Row["unit"],
+    figure: keyof Disagreement,
+    atMost: number,
+  ): Row => ({
+    what: `${JOINING} of ${PEERS} peers join at once: ${what}`,
+    unit,
+    anchor: list?.[figure],
+    goal: { atMost },
+    ours: phase?.[figure],
+    note: noteOf(phase),
+  });
+  return [
+    row("keys with different owners at the peak", "share", "share", 0.02),
+    row("the most owners of one key", "count", "owners", 2),
+    row("the longest time with such keys", "ms", "forMs", 20),
+  ];
+}
+
+function noteOf(seen: Disagreement | undefined): string {
+  return seen === undefined ? "not finished" : `looked at each ${STEP_MS} ms`;
+}

@@ -1,0 +1,61 @@
+// The end of a random run. In a calm, converged cluster, a few acts happen that all peers must see in time. This shows
+// what the earlier faults have left behind.
+
+import { type Random, randomIndex } from "../../base/core/random.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Stage } from "./fault.js";
+
+/** The number of acts, and the ping periods between them. */
+const ACTS = 3;
+const PERIODS_BETWEEN = 60;
+/** Long enough for all the consequences of an act. */
+const LEAST_BETWEEN_MS = 8_000;
+/** Long enough for dials to become overdue, and for the promised times to apply again. */
+const PAUSE_MS = 5_100;
+const REPEATED_PAUSE_SHARE = 1 / 5;
+
+/** Plays a few acts, one after the other. */
+export function playEpilogue(stage: Stage, random: Random): void {
+  const { sim, pingPeriodMs } = stage;
+  const betweenMs = Math.max(LEAST_BETWEEN_MS, PERIODS_BETWEEN * pingPeriodMs);
+  for (let act = 0; act < ACTS; act += 1) {
+    const running = sim.running.filter((peer) => !peer.isLeaving);
+    const stopped = sim.peers.filter((peer) => !peer.isRunning);
+    const [actor, returning] = [pick(running, random), pick(stopped, random)];
+    const draw = random();
+    if (actor === undefined) return;
+    if (act === ACTS - 1 && random() < REPEATED_PAUSE_SHARE) pauseTwice(stage, actor, running);
+    else if (returning !== undefined && draw < 0.3) sim.restart(returning);
+    else if (returning !== undefined && draw < 0.4) forget(actor, returning);
+    else actOut(stage, actor, draw, act);
+    sim.runFor(betweenMs);
+  }
+}
+
+/** A pause of two members must not delay the detection of the next one. */
+function pauseTwice({ sim }: Stage, actor: SimPeer, running: readonly SimPeer[]): void {
+  const pair = [actor, ...running.filter((peer) => peer !== actor).slice(-1)];
+  for (const peer of pair) sim.pause(peer);
+  sim.runFor(PAUSE_MS);
+  for (const peer of pair) sim.resume(peer);
+  sim.runFor(PAUSE_MS);
+  sim.pause(actor);
+}
+
+/** An operator removes a dead member from all lists before it expires. */
+function forget({ peer }: SimPeer, { address }: SimPeer): void {
+  const status = peer.detail(address)?.status;
+  if (status === "failed" || status === "left") peer.forget(address);
+}
+
+function actOut({ sim }: Stage, peer: SimPeer, draw: number, act: number): void {
+  if (draw < 0.45)
+    peer.peer.updateInfo({ name: `${peer.name} in the end`, metadata: { act: `${act}` } });
+  else if (draw < 0.65) sim.crash(peer);
+  else if (draw < 0.8) sim.killHost(peer);
+  else sim.leave(peer);
+}
+
+function pick(peers: readonly SimPeer[], random: Random): SimPeer | undefined {
+  return peers.length === 0 ? undefined : peers[randomIndex(peers.length, random)];
+}

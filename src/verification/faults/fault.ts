@@ -1,0 +1,68 @@
+// A planned fault, and what a kind of fault is: how often it is drawn, and how it happens.
+
+import type { SimProcess } from "../../simulator/world/processes.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Simulator } from "../../simulator/world/simulator.js";
+
+/** One fault of a plan. Its peers are given as fractions, so that a plan fits any cluster size. */
+export interface PlannedFault {
+  /** Its place in the plan, by which it is named on the command line. */
+  readonly number: number;
+  readonly kind: string;
+  readonly atMs: number;
+  readonly durationMs: number;
+  /** Which peer it begins at, from 0 to 1. */
+  readonly place: number;
+  /** How many of the others are concerned too, from 0 to 1. */
+  readonly reach: number;
+  /** From 0 to 1: how strong it is, where that means something. */
+  readonly strength: number;
+}
+
+/** What a run has that faults need to know of. */
+export interface Stage {
+  readonly sim: Simulator;
+  /** The ping period of all peers. */
+  readonly pingPeriodMs: number;
+  /** The time from which on no fault begins, or begins again. */
+  readonly untilMs: number;
+  /** The seeds that peers of the other cluster start with; empty in most runs. */
+  readonly otherSeeds: readonly string[];
+  /** The DNS name that some seeds are given by. */
+  readonly seedName: string;
+  /** The addresses that this name truly stands for. */
+  readonly seedIps: readonly string[];
+}
+
+/** A kind of planned fault. */
+export interface FaultKindSpec {
+  /** Its relative weight when a run's faults are drawn. */
+  readonly weight: number;
+  /** Triggers the fault. Returns false if there was nothing for it to affect. */
+  fire(stage: Stage, fault: PlannedFault): boolean;
+}
+
+/** The peer that a fault begins at. */
+export function firstOf({ sim }: Stage, { place }: PlannedFault): SimPeer {
+  return sim.peer(Math.min(sim.peers.length - 1, Math.floor(place * sim.peers.length)));
+}
+
+/** The consecutive peers that a fault affects; never all of them. */
+export function groupOf(stage: Stage, fault: PlannedFault): SimPeer[] {
+  const { peers } = stage.sim;
+  const { index } = firstOf(stage, fault);
+  const size = Math.min(Math.max(1, peers.length - 1), 1 + Math.floor(fault.reach * peers.length));
+  return Array.from({ length: size }, (_, step) => stage.sim.peer((index + step) % peers.length));
+}
+
+/** All processes outside the group. */
+export function othersOf({ sim }: Stage, group: readonly SimProcess[]): SimProcess[] {
+  const members = new Set(group);
+  return sim.processes.filter((process) => !members.has(process));
+}
+
+/** A pseudo-random fraction for one step of a fault, independent of everything else in the run. */
+export function shareOf({ strength, place }: PlannedFault, step: number): number {
+  const mixed = strength * 7_919 + place * 104_729 + step * 0.618_033_988_75;
+  return mixed - Math.floor(mixed);
+}

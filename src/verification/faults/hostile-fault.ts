@@ -1,0 +1,29 @@
+// A member that lies: it says whatever the wire allows, until its process starts anew as an honest one.
+
+import { randomIndex } from "../../base/core/random.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import { deceive, drawDeceits } from "./deceits.js";
+import { type FaultKindSpec, firstOf, type PlannedFault, type Stage } from "./fault.js";
+import { HostileMember } from "./hostile-member.js";
+
+/** The range of the interval between its lies, in milliseconds. */
+const SHORTEST_MS = 20;
+const LONGEST_MS = 1_000;
+
+/** A peer of the run turns hostile. */
+export const hostileFault: FaultKindSpec = {
+  weight: 1,
+  fire(stage: Stage, fault: PlannedFault) {
+    const { sim } = stage;
+    const peer = firstOf(stage, fault);
+    if (!peer.isRunning || peer.native === undefined || peer.isLeaving) return false;
+    sim.noteHostile(peer);
+    const liar = new HostileMember(sim, peer);
+    const random = forkRandom(sim.seed, "deceits");
+    deceive(liar, drawDeceits(random), SHORTEST_MS + randomIndex(LONGEST_MS, random), random);
+    sim.after(fault.durationMs, () => {
+      if (liar.isActive) sim.restart(peer, { disk: "lost" });
+    });
+    return true;
+  },
+};

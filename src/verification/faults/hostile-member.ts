@@ -1,0 +1,160 @@
+// A simulated peer that has turned hostile. It speaks the protocol perfectly, keeps its links and answers probes like
+// any other, and also sends whatever lies it is given.
+
+import type { Frame, Hello } from "../../membership/core/links/frames.js";
+import { PROTOCOL_VERSION } from "../../membership/core/links/hello-validation.js";
+import type { NodeEffect, NodeInput } from "../../membership/core/links/node-io.js";
+import type { Node } from "../../membership/core/node.js";
+import type { MemberRecord } from "../../membership/core/table/member-record.js";
+import { wholeRecord } from "../../membership/core/table/own-member.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+
+/** The timers of a hostile member. */
+export interface HostileClock {
+  after(delayMs: number, run: () => void): void;
+}
+
+/** Its extra links are numbered from here, which its honest half never reaches. */
+const FIRST_EXTRA_LINK = 2 ** 40;
+const LINK_TIMEOUT_MS = 2_000;
+
+/** A hostile member with an honest member's place in the cluster, until its process ends. */
+export class HostileMember {
+  readonly peer: SimPeer;
+  readonly #clock: HostileClock;
+  readonly #core: Node;
+  /** The remote address of each link; "" for one opened before it turned hostile, which its next frame reveals. */
+  readonly #links = new Map<number, string>();
+  readonly #said: NodeEffect[] = [];
+  #nextExtraLink = FIRST_EXTRA_LINK;
+  /** Rewrites each frame that its honest half would send. */
+  rewrite: (frame: Frame, to: string | undefined) => Frame | undefined = (frame) => frame;
+  /** Records that it has saved, to replay them once they are out of date. */
+  readonly heard: MemberRecord[] = [];
+
+  constructor(clock: HostileClock, peer: SimPeer) {
+    const core = peer.native;
+    if (core === undefined) throw new Error("only a native peer can become hostile");
+    this.#clock = clock;
+    this.peer = peer;
+    this.#core = core;
+    const handle = core.handle.bind(core);
+    const takeEffects = core.takeEffects.bind(core);
+    core.handle = (input, now) => {
+      this.#note(input);
+      handle(input, now);
+    };
+    core.takeEffects = () => {
+      const honest = takeEffects().flatMap((effect) => this.#rewritten(effect));
+      return [...honest, ...this.#said.splice(0)];
+    };
+  }
+
+  /** True while the process that turned hostile is running. */
+  get isActive(): boolean {
+    return this.peer.isRunning && this.peer.native === this.#core;
+  }
+
+  /** The addresses that it has links to. */
+  get linked(): string[] {
+    return [...new Set(this.#links.values())];
+  }
+
+  /** Its honest half's own record. */
+  get own(): MemberRecord {
+    return this.#core.own;
+  }
+
+  /** The hello that its honest half would send. */
+  get hello(): Hello {
+    const { address, own, clusterIds } = this.#core;
+    return {
+      type: "hello",
+      cluster: "",
+      address,
+      generation: own.generation,
+      minVersion: PROTOCOL_VERSION,
+      maxVersion: PROTOCOL_VERSION,
+      originals: [],
+      clock: this.peer.wallMs,
+      process: own.generation,
+      clusterIds,
+      isMerging: false,
+      capabilities: 0,
+    };
+  }
+
+  /** All that its honest half holds. */
+  get records(): readonly MemberRecord[] {
+    return this.#core.records();
+  }
+
+  /** Sends a frame on all its links, or on those that `to` selects. */
+  says(frame: Frame, to: (address: string) => boolean = () => true): void {
+    for (const [linkId, address] of this.#links) {
+      if (to(address)) this.#said.push({ type: "send", linkId, frame });
+    }
+    this.#utter();
+  }
+
+  /** Sends records as if most watchers had agreed on them. */
+  tells(...records: readonly MemberRecord[]): void {
+    const words = { records: records.map(wholeRecord), first: true, unconfirmed: false };
+    this.says({ type: "rumors", ...words });
+  }
+
+  /** Opens one more link, with that hello in place of its own. */
+  links(address: string, hello: Hello): void {
+    const linkId = this.#nextExtraLink;
+    this.#nextExtraLink += 1;
+    this.#links.set(linkId, address);
+    this.#said.push({ type: "open-link", linkId, address, timeoutMs: LINK_TIMEOUT_MS });
+    this.#said.push({ type: "send", linkId, frame: hello });
+    this.#utter();
+  }
+
+  /** Its own record of a member. */
+  record({ address }: SimPeer): MemberRecord {
+    const record = this.records.find((held) => held.address === address);
+    if (record === undefined) throw new Error(`${address} is not known`);
+    return record;
+  }
+
+  /** Repeats an action for as long as its process runs. */
+  every(periodMs: number, act: () => void): void {
+    const again = (): void => {
+      if (!this.isActive) return;
+      act();
+      this.#clock.after(periodMs, again);
+    };
+    this.#clock.after(periodMs, again);
+  }
+
+  /** Makes the driver collect the queued effects, which it does on the peer's next input. */
+  #utter(): void {
+    // Adding its own address as a seed is such an input, and changes nothing.
+    this.peer.peer.addSeed(this.peer.address).catch(() => {});
+  }
+
+  #note(input: NodeInput): void {
+    if (input.type === "frame" && input.frame.type === "hello") {
+      this.#links.set(input.linkId, input.frame.address);
+    } else if (input.type === "link-ended") this.#links.delete(input.linkId);
+    else if (input.type === "frame") this.#noteOlder(input.linkId);
+  }
+
+  #noteOlder(linkId: number): void {
+    if (!this.#links.has(linkId)) this.#links.set(linkId, "");
+  }
+
+  #rewritten(effect: NodeEffect): NodeEffect[] {
+    if (effect.type === "open-link") this.#links.set(effect.linkId, effect.address);
+    if (effect.type === "close-link" || effect.type === "refuse-link") {
+      this.#links.delete(effect.linkId);
+    }
+    if (effect.type !== "send") return [effect];
+    this.#noteOlder(effect.linkId);
+    const frame = this.rewrite(effect.frame, this.#links.get(effect.linkId));
+    return frame === undefined ? [] : [{ ...effect, frame }];
+  }
+}

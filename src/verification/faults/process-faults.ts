@@ -1,0 +1,171 @@
+// Faults of processes and machines: crashes, restarts, pauses, sleep, slowness and wrong clocks.
+
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { type FaultKindSpec, firstOf, groupOf, type PlannedFault, type Stage } from "./fault.js";
+
+const HOUR_MS = 3_600_000;
+/** A rack that is lost with more than this strength never comes back. */
+const LOST_FOR_GOOD = 0.4;
+
+/** Starts a process where none runs, half of the time under another name. */
+function startAgain({ sim }: Stage, { strength, number }: PlannedFault, peer: SimPeer): void {
+  if (peer.isRunning) return;
+  sim.restart(peer, strength < 0.5 ? {} : { name: `${peer.name}-${number}` });
+}
+
+/** By their names in plans. */
+export const PROCESS_FAULTS = {
+  crash: {
+    weight: 3,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      const wasRunning = peer.isRunning;
+      stage.sim.crash(peer);
+      stage.sim.after(fault.durationMs, () => startAgain(stage, fault, peer));
+      return wasRunning;
+    },
+  },
+  "vanished-host": {
+    weight: 2,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      const wasRunning = peer.isRunning;
+      stage.sim.killHost(peer);
+      stage.sim.after(fault.durationMs, () => startAgain(stage, fault, peer));
+      return wasRunning;
+    },
+  },
+  /** A rack, or a whole room, goes dark at once, and its machines come back one after the other, or never. */
+  "lost-rack": {
+    weight: 2,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const group = groupOf(stage, fault).filter((peer) => peer.isRunning);
+      for (const peer of group) sim.killHost(peer);
+      if (fault.strength > LOST_FOR_GOOD) return group.length > 1;
+      for (const [step, peer] of group.entries()) {
+        const share = (step + 1) / group.length;
+        sim.after(fault.durationMs * share, () => startAgain(stage, fault, peer));
+      }
+      return group.length > 1;
+    },
+  },
+  "quick-restart": {
+    weight: 2,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      const wasRunning = peer.isRunning;
+      stage.sim.restart(peer);
+      return wasRunning;
+    },
+  },
+  /** A restart whose data directory was lost, brought back from a backup, or copied from another peer. */
+  "other-disk": {
+    weight: 1,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      const { sim, otherSeeds } = stage;
+      const other = sim.peer((peer.index + 1) % sim.peers.length);
+      const wasRunning = peer.isRunning;
+      // Where there is another cluster, the disk of one of its peers with seeds of ours would make them one.
+      const disks = otherSeeds.length > 0 ? (["lost"] as const) : (["lost", "old", other] as const);
+      const disk = disks[Math.floor(fault.strength * disks.length)];
+      sim.crash(peer);
+      sim.after(fault.durationMs / 4, () => {
+        if (!peer.isRunning) sim.restart(peer, { disk });
+      });
+      return wasRunning;
+    },
+  },
+  pause: {
+    weight: 2,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning) return false;
+      stage.sim.pause(peer);
+      stage.sim.after(fault.durationMs, () => stage.sim.resume(peer));
+      return true;
+    },
+  },
+  /** The lid of a laptop; of two in three, the monotonic clock does not count the time. */
+  sleep: {
+    weight: 2,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning || peer.host.isAsleep) return false;
+      stage.sim.sleep(peer);
+      const countsSleep = fault.strength < 1 / 3;
+      stage.sim.after(fault.durationMs, () => stage.sim.wake(peer, { countsSleep }));
+      return true;
+    },
+  },
+  block: {
+    weight: 1,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning) return false;
+      stage.sim.block(peer);
+      stage.sim.after(fault.durationMs, () => stage.sim.unblock(peer));
+      return true;
+    },
+  },
+  slow: {
+    weight: 1,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning) return false;
+      stage.sim.slow(peer, 1 + 200 * fault.strength);
+      stage.sim.after(fault.durationMs, () => stage.sim.slow(peer, 1));
+      return true;
+    },
+  },
+  /** An hour either way: what a wrong time zone or a battery does. */
+  "clock-jump": {
+    weight: 1,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      stage.sim.jumpClock(peer, (fault.strength - 0.5) * 2 * HOUR_MS);
+      return peer.isRunning;
+    },
+  },
+  /** Up to three days either way, and a restart, since that is when most clocks are read. */
+  "wrong-clock": {
+    weight: 3,
+    fire(stage, fault) {
+      const { sim } = stage;
+      const peer = firstOf(stage, fault);
+      if (!peer.isRunning) return false;
+      const lean = 2 * fault.strength - 1;
+      const byMs = Math.sign(lean) * lean ** 2 * 72 * HOUR_MS;
+      sim.jumpClock(peer, byMs);
+      if (fault.reach < 0.7) sim.restart(peer);
+      sim.after(fault.durationMs, () => sim.jumpClock(peer, -byMs));
+      return true;
+    },
+  },
+  "clock-drift": {
+    weight: 1,
+    fire(stage, fault) {
+      const peer = firstOf(stage, fault);
+      stage.sim.driftClock(peer, 0.9 + 0.2 * fault.strength);
+      stage.sim.after(fault.durationMs, () => stage.sim.driftClock(peer, 1));
+      return peer.isRunning;
+    },
+  },
+  /** All of a group start at once. */
+  stampede: {
+    weight: 1,
+    fire(stage, fault) {
+      const group = groupOf(stage, fault);
+      for (const peer of group) stage.sim.restart(peer);
+      return group.length > 1;
+    },
+  },
+  "cluster-restart": {
+    weight: 1,
+    fire({ sim }) {
+      for (const peer of sim.peers) sim.restart(peer);
+      return sim.peers.length > 1;
+    },
+  },
+} satisfies Readonly<Record<string, FaultKindSpec>>;

@@ -1,0 +1,352 @@
+// One random run: a small cluster in a random world, a plan of faults, every checker, at the end
+// agreement, and then some acts in a calm world.
+
+import type { FailureDetection } from "../peer/options/options.js";
+import { OUTCOME_KEPT_MS } from "../routing/core/routing-timing.js";
+import { CheckerSet } from "../simulator/checkers/checker-set.js";
+import type { Violation } from "../simulator/checkers/violation.js";
+import { startConverged } from "../simulator/world/converged-start.js";
+import { type Costs, MEASURED_COSTS } from "../simulator/world/costs.js";
+import { addressOf } from "../simulator/world/host.js";
+import type { StepObserver } from "../simulator/world/observers.js";
+import { forkRandom } from "../simulator/world/random.js";
+import type { SimPeer } from "../simulator/world/sim-peer.js";
+import { Simulator } from "../simulator/world/simulator.js";
+import { combinedHash } from "../simulator/world/trace.js";
+import { crowdedSlowness, machineOf } from "./faults/crowded-machines.js";
+import { playEpilogue } from "./faults/epilogue.js";
+import {
+  applyFaultPlan,
+  drawFaultPlan,
+  type PlannedKind,
+  type Stage,
+} from "./faults/fault-plan.js";
+import { drawShape, type RunShape } from "./run-shape.js";
+import { Applications, type ApplicationsContext } from "./workloads/applications.js";
+import { playOperatorRun } from "./workloads/operator-run.js";
+import { ShardApplications } from "./workloads/shard-applications.js";
+import { StoreApplications } from "./workloads/store-applications.js";
+import { playStoreRun, type StoreRunResult } from "./workloads/store-run.js";
+
+/** Shards would triple the cost of larger runs. */
+const MOST_PEERS_WITH_SHARDS = 12;
+/** A store run costs about a second. */
+const SEEDS_PER_STORE_RUN = 4;
+const OPERATOR_RUNS = { period: 8, firstSeed: 6 };
+
+/** Identifies a run. Anything that is not given is drawn from the seed. */
+export interface RandomRunOptions {
+  readonly seed: number;
+  readonly peers?: number | undefined;
+  /** Which protocol the peers speak; the command that repeats a run knows the drawn one only. */
+  readonly failureDetection?: FailureDetection | undefined;
+  /** The numbers of the plan's faults that happen; all of them by default. */
+  readonly faults?: readonly number[] | undefined;
+  /** The time, in milliseconds, from which on no fault begins. Default: when the run's faults end. */
+  readonly faultsForMs?: number | undefined;
+  /** Whether its applications have shards, a singleton and a store. Default: in small runs. */
+  readonly hasShards?: boolean | undefined;
+  /** Whether a store run follows, if the seed has one and nothing has failed. Default: no. */
+  readonly hasStoreRun?: boolean | undefined;
+  /** The CPU time and bytes of each operation. Default: as measured. */
+  readonly costs?: Costs | undefined;
+  /** An observer in addition to the checkers. */
+  readonly observer?: StepObserver | undefined;
+}
+
+/** The exception that ended a run. */
+interface ThrownInRun {
+  readonly atMs: number;
+  readonly error: unknown;
+}
+
+/** The result of a run. */
+export interface RandomRunResult {
+  readonly seed: number;
+  readonly peers: number;
+  readonly failureDetection: FailureDetection;
+  /** How many faults the plan has; their numbers begin at 0. */
+  readonly planned: number;
+  /** The faults of the plan that were to happen, by number. */
+  readonly faults: readonly number[];
+  /** The time from which on no fault began, where that was given. */
+  readonly faultsForMs: number | undefined;
+  readonly fired: readonly PlannedKind[];
+  readonly violations: readonly Violation[];
+  /** Undefined where the run came to its end. */
+  readonly thrown: ThrownInRun | undefined;
+  /** The story of the store run, if that has failed. */
+  readonly storeStory?: readonly string[];
+  /** Always empty: every violation is in `violations`. */
+  readonly known: readonly string[];
+  /** Removals of members that ran and were reached by some, but not by most. */
+  readonly doubtfulRemovals: number;
+  readonly traceHash: string;
+  readonly steps: number;
+}
+
+/** How long all may take to agree once the faults have ended, in a run with short ping periods. */
+const AGREEMENT_WITHIN_MS = 60_000;
+const AGREEMENT_PERIODS = 300;
+/** The quiet ping periods before the cost of a cluster at rest is checked. */
+const SETTLE_PERIODS = 50;
+const SEED_NAME = "seeds.test";
+const SEED_PORT = 7_946;
+const PROBE_TIMEOUT_MS = 500;
+
+/** Runs once, and rethrows any exception. The same options give the same result, to the last step. */
+export async function runRandom(options: RandomRunOptions): Promise<RandomRunResult> {
+  const result = await tryRandom(options);
+  if (result.thrown !== undefined) throw result.thrown.error;
+  return result;
+}
+
+/** The same, but an exception becomes part of the result. */
+export async function tryRandom(options: RandomRunOptions): Promise<RandomRunResult> {
+  const { seed, faultsForMs, observer } = options;
+  const shape = drawShape(options);
+  const plan = drawFaultPlan(seed, { ...shape, endMs: shape.faultsEndMs });
+  const chosen = plan
+    .filter(({ number }) => options.faults?.includes(number) ?? true)
+    .filter(({ atMs }) => atMs < (faultsForMs ?? Number.POSITIVE_INFINITY));
+  const untilMs = Math.min(shape.faultsEndMs, faultsForMs ?? shape.faultsEndMs);
+  const { hasShards = shape.peers <= MOST_PEERS_WITH_SHARDS } = options;
+  const world = new RandomWorld(
+    seed,
+    { shape, untilMs, hasShards },
+    options.costs ?? MEASURED_COSTS,
+  );
+  const { sim, checkers } = world;
+  const fired: PlannedKind[] = [];
+  let thrown: ThrownInRun | undefined;
+  try {
+    world.start();
+    if (observer !== undefined) sim.observe(observer);
+    applyFaultPlan(world.stage, chosen, (kind) => fired.push(kind));
+    await world.play();
+  } catch (error) {
+    thrown = { atMs: sim.nowMs, error };
+  }
+  const hasPassed = thrown === undefined && checkers.violations.length === 0;
+  const store = options.hasStoreRun && hasPassed ? await playStoreRunOf(seed) : undefined;
+  return {
+    seed,
+    peers: shape.peers,
+    failureDetection: shape.failureDetection,
+    planned: plan.length,
+    faults: chosen.map(({ number }) => number),
+    faultsForMs,
+    fired,
+    violations: [...checkers.violations],
+    ...(store?.violation && { violations: [store.violation], storeStory: store.story }),
+    known: [],
+    thrown,
+    doubtfulRemovals: checkers.doubtfulRemovals,
+    traceHash: store ? combinedHash([sim.traceHash, store.traceHash]) : sim.traceHash,
+    steps: sim.steps,
+  };
+}
+
+function playStoreRunOf(seed: number): Promise<StoreRunResult> | undefined {
+  if (seed % SEEDS_PER_STORE_RUN === 0) return playStoreRun(seed);
+  return seed % OPERATOR_RUNS.period === OPERATOR_RUNS.firstSeed
+    ? playOperatorRun(seed)
+    : undefined;
+}
+
+/** What a run is like, and when its faults end. */
+interface RunTime {
+  readonly shape: RunShape;
+  readonly untilMs: number;
+  readonly hasShards: boolean;
+}
+
+/** The world of one run. */
+class RandomWorld {
+  readonly sim: Simulator;
+  readonly checkers: CheckerSet;
+  readonly stage: Stage;
+  readonly #applications: Applications | undefined;
+  readonly #shards: ShardApplications | undefined;
+  readonly #stores: StoreApplications | undefined;
+  readonly #seed: number;
+  readonly #shape: RunShape;
+  readonly #untilMs: number;
+  /** The peers that others are told of as seeds, by index, of each of the two clusters. */
+  readonly #seeds: readonly [readonly number[], readonly number[]];
+
+  constructor(seed: number, { shape, untilMs, hasShards }: RunTime, costs: Costs) {
+    this.#seed = seed;
+    this.#shape = shape;
+    this.#untilMs = untilMs;
+    const { peers, originals, strangers, pingPeriodMs } = shape;
+    const ours = peers - strangers;
+    // The first and the last process know each other, and all others know both, so a peer that restarts without memory
+    // has a seed of either kind. A twin is never a seed.
+    const last = originals > 0 ? peers + originals - 1 : ours - 1 - (shape.hasTwin ? 1 : 0);
+    this.#seeds = [[0, last], [ours]];
+    this.sim = this.#simulator(seed, costs);
+    const { sim } = this;
+    const strangerSeeds = strangers > 0 ? [sim.peer(ours).address] : [];
+    this.checkers = new CheckerSet(sim, {
+      pingPeriodMs,
+      probeTimeoutMs: PROBE_TIMEOUT_MS,
+      limits: shape.limits,
+      clusterOf: (peer) => (this.#isStranger(peer, ours) ? 1 : 0),
+    });
+    sim.observe(this.checkers);
+    this.stage = {
+      sim,
+      pingPeriodMs,
+      untilMs,
+      otherSeeds: strangerSeeds,
+      seedName: SEED_NAME,
+      seedIps: shape.usesDns ? this.#seedIps() : [],
+    };
+    if (!shape.hasApplications) return;
+    this.#applications = new Applications(this.#applicationsContext("applications"));
+    this.sim.observe(this.#applications);
+    if (!hasShards) return;
+    this.#shards = new ShardApplications(this.#applicationsContext("shards"));
+    this.sim.observe(this.#shards);
+    this.#stores = new StoreApplications(this.#applicationsContext("store"));
+    this.sim.observe(this.#stores);
+  }
+
+  /** As if they had run for long, all at once, or one after the other in any order. */
+  start(): void {
+    const random = forkRandom(this.#seed, "start");
+    const { startOverMs, startsConverged } = this.#shape;
+    if (startsConverged)
+      return startConverged(this.sim.peers, this.#shape.failureDetection, this.sim.limits, true);
+    for (const process of this.sim.processes) {
+      const afterMs = startOverMs * random();
+      if (afterMs === 0) process.start();
+      else {
+        this.sim.after(afterMs, () => {
+          if (!process.isRunning) this.sim.restart(process);
+        });
+      }
+    }
+  }
+
+  /** The time of the faults, and what has to come after it. */
+  async play(): Promise<void> {
+    const { checkers } = this;
+    const { pingPeriodMs } = this.#shape;
+    for (const peer of this.sim.peers) this.#restoreCpu(peer);
+    await this.#runFor(this.#untilMs);
+    this.#endFaults();
+    if (this.#shape.isCrowded) return this.#checkOverloadEnds();
+    if (this.#shards !== undefined) {
+      await this.#shards.finishLeaves();
+      // A seed may have left meanwhile.
+      this.#endFaults();
+    }
+    checkers.checkRecovery();
+    const withinMs = Math.max(AGREEMENT_WITHIN_MS, AGREEMENT_PERIODS * pingPeriodMs);
+    if (checkers.checkAgreement(withinMs) === undefined) return;
+    // Callers withdraw their reports this long after their last call.
+    const reportsMs = this.#applications === undefined ? 0 : OUTCOME_KEPT_MS;
+    await this.#runFor(reportsMs + SETTLE_PERIODS * pingPeriodMs);
+    // A peer may have been removed meanwhile because a middlebox forgot its links. It comes back by itself.
+    if (checkers.checkAgreement(withinMs) === undefined) return;
+    checkers.checkAtRest();
+    await this.#applications?.checkAtRest();
+    await this.#stores?.checkAndStop();
+    await this.#shards?.checkAndStop();
+    playEpilogue(this.stage, forkRandom(this.#seed, "epilogue"));
+  }
+
+  /** Crowded machines are promised no short times, but must be at rest a minute after the last fault. */
+  #checkOverloadEnds(): void {
+    const { sim, checkers } = this;
+    checkers.expectOverloadEnds();
+    const restAtMs = sim.nowMs + AGREEMENT_WITHIN_MS;
+    if (checkers.checkAgreement(AGREEMENT_WITHIN_MS) === undefined) return;
+    sim.runFor(Math.max(restAtMs - sim.nowMs, SETTLE_PERIODS * this.#shape.pingPeriodMs));
+    if (checkers.checkAgreement(AGREEMENT_WITHIN_MS) !== undefined) checkers.checkAtRest();
+  }
+
+  #restoreCpu(peer: SimPeer): void {
+    const slowness = this.#shape.isCrowded ? crowdedSlowness(this.#shape.peers) : 1;
+    if (peer.host.cpuFactor !== slowness) this.sim.slow(peer, slowness);
+  }
+
+  /** Applications go on meanwhile, where there are any. */
+  async #runFor(durationMs: number): Promise<void> {
+    if (this.#applications === undefined) this.sim.runFor(durationMs);
+    else await this.sim.runForAsync(durationMs);
+  }
+
+  /** Ends all faults, and restarts the seeds, since other peers may know nobody else. */
+  #endFaults(): void {
+    const { sim } = this;
+    sim.heal();
+    for (const peer of sim.peers) {
+      const { host } = peer;
+      if (host.isAsleep) sim.wake(peer);
+      if (host.isPaused) sim.resume(peer);
+      if (host.isBlocked) sim.unblock(peer);
+      this.#restoreCpu(peer);
+      if (host.clockRate !== 1) sim.driftClock(peer, 1);
+      if (host.bytesPerMs !== undefined) sim.narrow(peer, undefined);
+    }
+    if (this.#shape.usesDns) sim.setDns(SEED_NAME, this.#seedIps());
+    const [ours, theirs] = this.#seeds;
+    for (const index of this.#shape.strangers > 0 ? [...ours, ...theirs] : ours) {
+      const process = sim.processes[index];
+      if (process !== undefined && !process.isRunning) sim.restart(process);
+    }
+  }
+
+  #simulator(seed: number, costs: Costs): Simulator {
+    const { peers, originals, strangers, hasTwin } = this.#shape;
+    const { pingPeriodMs, failureDetection, limits, deadRetentionMs, hasDisk } = this.#shape;
+    const ours = peers - strangers;
+    const [seeds, strangerSeeds] = this.#seeds;
+    return new Simulator({
+      seed,
+      peers,
+      originals,
+      start: "stopped",
+      seedsOf: (index) => {
+        const from = index >= ours && index < peers ? strangerSeeds : seeds;
+        return from.filter((seedIndex) => seedIndex !== index);
+      },
+      seedNamesOf: () => (this.#shape.usesDns ? [`${SEED_NAME}:${SEED_PORT}`] : undefined),
+      dns: { [SEED_NAME]: this.#seedIps() },
+      options: {
+        pingPeriodMs,
+        failureDetection,
+        limits,
+        ...(deadRetentionMs === undefined ? {} : { deadRetentionMs }),
+        ...(hasDisk ? { dataDir: "disk" } : {}),
+      },
+      optionsOf: (index) =>
+        hasTwin && index === peers - 1 ? { advertiseAddress: addressOf(peers - 2) } : undefined,
+      ...(this.#shape.isCrowded && { cpuOf: machineOf }),
+      costs,
+      network: this.#shape.network,
+    });
+  }
+
+  #applicationsContext(name: string): ApplicationsContext {
+    const { sim, checkers } = this;
+    return {
+      sim,
+      random: forkRandom(this.#seed, name),
+      endMs: this.#shape.faultsEndMs,
+      untilMs: this.#untilMs,
+      violate: checkers.violate,
+    };
+  }
+
+  #seedIps(): string[] {
+    return this.#seeds[0].map((index) => addressOf(index).replace(/:\d+$/, ""));
+  }
+
+  #isStranger(peer: SimPeer, ours: number): boolean {
+    return peer.index >= ours || peer.name.startsWith("stranger-");
+  }
+}

@@ -1,0 +1,202 @@
+// What one random run is like, all drawn from its seed: how many peers, which protocol, which network,
+// which options, how they find each other and how they start. Faults are drawn apart.
+
+import { DEFAULT_LIMITS, type Limits } from "../base/core/limits.js";
+import { type Random, randomIndex } from "../base/core/random.js";
+import type { FailureDetection } from "../peer/options/options.js";
+import type { NetworkOptions } from "../simulator/world/network.js";
+import { forkRandom } from "../simulator/world/random.js";
+
+/** What is not drawn but given. */
+export interface GivenShape {
+  readonly seed: number;
+  readonly peers?: number | undefined;
+  readonly failureDetection?: FailureDetection | undefined;
+}
+
+/** What one run is like. */
+export interface RunShape {
+  readonly peers: number;
+  readonly originals: number;
+  readonly failureDetection: FailureDetection;
+  readonly pingPeriodMs: number;
+  /** Up to when faults happen. */
+  readonly faultsEndMs: number;
+  readonly network: NetworkOptions;
+  readonly limits: Partial<Limits>;
+  readonly deadRetentionMs: number | undefined;
+  /** Whether peers keep what they know on a disk. */
+  readonly hasDisk: boolean;
+  /** Whether the seeds are given by a DNS name. */
+  readonly usesDns: boolean;
+  /** Over how long the processes start, in any order; 0: together. */
+  readonly startOverMs: number;
+  /** Whether each lists all from the start, as if they had run for long. */
+  readonly startsConverged: boolean;
+  /** The number of peers, the last ones, that form another cluster which this one has no seed for. */
+  readonly strangers: number;
+  /** Whether the last peer advertises the address of the one before it. */
+  readonly hasTwin: boolean;
+  /** Whether one of the peers lies for a while. */
+  readonly hasLiar: boolean;
+  /** Whether the processes have applications that publish and ask. */
+  readonly hasApplications: boolean;
+  /** Whether the peers share three slow machines unevenly, also after the faults. */
+  readonly isCrowded: boolean;
+}
+
+/** A ping period of most runs, and the time in which their faults happen. */
+const FAST_PERIOD_MS = 200;
+const FAST_END_MS = 20_000;
+/** Of runs that take days of virtual time, for what only days show: sleeps, retention, clocks. */
+const SLOW_PERIOD_MS = 200_000;
+const SLOW_END_MS = 75 * 3_600_000;
+const SLOW_SHARE = 1 / 80;
+const MOST_SLOW_PEERS = 5;
+const IMMEDIATE_SHARE = 1 / 8;
+const ORIGINALS_SHARE = 1 / 3;
+const MOST_ORIGINALS = 3;
+const MOST_BESIDE_ORIGINALS = 24;
+const STRANGERS_SHARE = 1 / 12;
+const TWIN_SHARE = 1 / 16;
+/** Two peers at one address keep refuting each other to all members. */
+const MOST_BESIDE_TWIN = 10;
+const LIAR_SHARE = 1 / 4;
+/** With fewer peers, one liar is half of a member's watchers. */
+const FEWEST_BESIDE_LIAR = 5;
+const MOST_BESIDE_LIAR = 60;
+const CONVERGED_SHARE = 1 / 8;
+const APPLICATIONS_SHARE = 7 / 8;
+/** Each asks all others now and then. */
+const MOST_WITH_APPLICATIONS = 24;
+/** Of the runs with only native membership. Applications would need more CPU than a crowded machine has. */
+const CROWDED_SHARE = 1 / 2;
+
+/** Draws the shape of a run. */
+export function drawShape({ seed, peers: given, failureDetection }: GivenShape): RunShape {
+  const random = forkRandom(seed, "shape");
+  const detection = drawIf(random, IMMEDIATE_SHARE) ? "immediate" : "suspicion";
+  const protocol = failureDetection ?? detection;
+  const isSlow = drawIf(random, SLOW_SHARE) && protocol === "suspicion";
+  const drawnPeers = drawSize(random, protocol, isSlow);
+  const peers = given ?? drawnPeers;
+  const groups = drawGroups(random, peers, protocol);
+  const hasLiar = drawLiar(seed, peers, groups) && protocol === "suspicion" && !isSlow;
+  const faultsEndMs = isSlow ? SLOW_END_MS : FAST_END_MS;
+  const isPlain = protocol === "suspicion" && !isSlow && !hasLiar;
+  const hasApplications = drawApplications(seed, peers, groups) && isPlain;
+  return {
+    peers,
+    ...groups,
+    failureDetection: protocol,
+    pingPeriodMs: isSlow ? SLOW_PERIOD_MS : FAST_PERIOD_MS,
+    faultsEndMs,
+    network: drawNetwork(random),
+    limits: drawLimits(random),
+    deadRetentionMs: isSlow ? drawRetention(random) : undefined,
+    hasDisk: drawIf(random, 1 / 2),
+    usesDns: drawIf(random, 1 / 6) && groups.originals === 0 && groups.strangers === 0,
+    startOverMs: drawIf(random, 1 / 4) ? random() * 0.3 * FAST_END_MS : 0,
+    startsConverged: drawConverged(seed, groups),
+    hasLiar,
+    hasApplications,
+    isCrowded: drawCrowded(seed, groups) && isPlain && !hasApplications,
+  };
+}
+
+function drawIf(random: Random, share: number): boolean {
+  return random() < share;
+}
+
+/** Mostly few peers, which find the most bugs for the time. Sometimes too many for a full mesh. */
+function drawSize(random: Random, protocol: FailureDetection, isSlow: boolean): number {
+  const [draw, place] = [random(), random()];
+  const between = (least: number, most: number) => least + Math.floor(place * (most - least + 1));
+  if (isSlow) return between(2, MOST_SLOW_PEERS);
+  if (draw < 0.85 || protocol === "immediate") return between(2, 8);
+  if (draw < 0.97) return between(9, 24);
+  if (draw < 0.998) return between(25, 60);
+  return draw < 0.9998 ? between(61, 200) : 400;
+}
+
+/** Originals merge whatever they hear of, so that other clusters and twins are not beside them. */
+function drawGroups(random: Random, peers: number, protocol: FailureDetection) {
+  const [kind, count] = [random(), random()];
+  const isNative = protocol === "suspicion";
+  const strangers = 1 + Math.floor(count * Math.min(4, peers / 2));
+  let left = kind - ORIGINALS_SHARE;
+  if (left < 0 && peers <= MOST_BESIDE_ORIGINALS) {
+    return { originals: 1 + Math.floor(count * MOST_ORIGINALS), strangers: 0, hasTwin: false };
+  }
+  left -= STRANGERS_SHARE;
+  if (left < 0 && isNative && peers >= 4) return { originals: 0, strangers, hasTwin: false };
+  left -= TWIN_SHARE;
+  const mayHaveTwin = isNative && peers >= 4 && peers <= MOST_BESIDE_TWIN;
+  return { originals: 0, strangers: 0, hasTwin: left < 0 && mayHaveTwin };
+}
+
+/** Drawn from its own generator, so that the rest of the run is the same without it. */
+function drawLiar(seed: number, peers: number, groups: ReturnType<typeof drawGroups>): boolean {
+  const { originals, strangers, hasTwin } = groups;
+  if (originals > 0 || strangers > 0 || hasTwin) return false;
+  if (peers < FEWEST_BESIDE_LIAR || peers > MOST_BESIDE_LIAR) return false;
+  return drawIf(forkRandom(seed, "has liar"), LIAR_SHARE);
+}
+
+/** Drawn from its own generator, as are the next two. */
+function drawConverged(seed: number, groups: ReturnType<typeof drawGroups>): boolean {
+  const { originals, strangers, hasTwin } = groups;
+  if (originals > 0 || strangers > 0 || hasTwin) return false;
+  return drawIf(forkRandom(seed, "starts converged"), CONVERGED_SHARE);
+}
+
+function drawCrowded(seed: number, { originals, hasTwin }: ReturnType<typeof drawGroups>): boolean {
+  return originals === 0 && !hasTwin && drawIf(forkRandom(seed, "is crowded"), CROWDED_SHARE);
+}
+
+function drawApplications(
+  seed: number,
+  peers: number,
+  { strangers, hasTwin }: ReturnType<typeof drawGroups>,
+): boolean {
+  if (strangers > 0 || hasTwin || peers > MOST_WITH_APPLICATIONS) return false;
+  return drawIf(forkRandom(seed, "has applications"), APPLICATIONS_SHARE);
+}
+
+/** A slower line than that would be full for seconds by what one member may write of itself. */
+function drawNetwork(random: Random): NetworkOptions {
+  const latency = { oneWayMs: 0.5 + 20 * random() * random(), jitterMs: 1 };
+  const [tls, lossy, loss, narrow, width] = [random(), random(), random(), random(), random()];
+  return {
+    latency,
+    tls: tls < 1 / 8,
+    lossRate: lossy < 1 / 12 ? 0.03 * loss : 0,
+    ...(narrow < 1 / 12 ? { bytesPerMs: 400 + 4_000 * width ** 2 } : {}),
+  };
+}
+
+/** One run in four has limits low enough to be reached. */
+function drawLimits(random: Random): Partial<Limits> {
+  const [isLow, draw] = [random() < 1 / 4, random()];
+  if (!isLow) return {};
+  const maxMetadataBytes = 1_024 << Math.floor(draw * 4);
+  return {
+    maxMetadataBytes,
+    maxMetadataKeys: 16,
+    maxMessageBytes: 4 * maxMetadataBytes + DEFAULT_LIMITS.maxNameBytes,
+    maxUnsentBytes: 65_536,
+    maxDeadMembers: 2 + Math.floor(draw * 16),
+    maxQueuedEvents: 8,
+    maxTopics: 8,
+    maxPublishers: 16,
+    maxRetainedBytes: 1_048_576,
+    maxQueuedMessages: 16,
+    maxRequests: 8,
+    maxRequestsPerMember: 4,
+  };
+}
+
+function drawRetention(random: Random): number {
+  const longestMinutes = 24 * 60;
+  return 60_000 * (10 + randomIndex(longestMinutes - 10, random));
+}

@@ -1,0 +1,118 @@
+// Tells a failed run as a story: what was done to whom, and what the peers that it is about told of each
+// other, up to the moment at which an invariant broke, or something was thrown.
+
+import type { PeerInfo } from "../base/core/record.js";
+import { thrownText } from "../base/core/thrown.js";
+import type { HistoryStep } from "../membership/core/table/history.js";
+import type { MemberEvent } from "../membership/core/table/member.js";
+import type { Concerned } from "../simulator/checkers/violation.js";
+import type { FaultKind, StepObserver } from "../simulator/world/observers.js";
+import type { SimProcess } from "../simulator/world/processes.js";
+import type { SimPeer } from "../simulator/world/sim-peer.js";
+import { type RandomRunResult, tryRandom } from "./random-run.js";
+
+/** Maximum number of lines in a story. The latest are kept. */
+const MOST_LINES = 40;
+/** Maximum number of processes named in a line. The rest are only counted. */
+const NAMED = 6;
+/** Steps between two peers that lead somewhere. */
+const TOLD_STEPS: ReadonlySet<HistoryStep["type"]> = new Set([
+  "link-broken",
+  "indirect-result",
+  "declared-failed",
+  "out-of-reach",
+]);
+
+/** How a story ends. */
+interface Ending extends Concerned {
+  readonly atMs: number;
+  readonly text: string;
+}
+
+/** The story of a run that failed, line by line. The run is made once more for it. */
+export async function storyOf(failed: RandomRunResult): Promise<string[]> {
+  if (failed.storeStory !== undefined) return [...failed.storeStory];
+  const ending = endingOf(failed);
+  if (ending === undefined) return [];
+  const { seed, peers, failureDetection, faults, faultsForMs } = failed;
+  const narrator = new Narrator(ending);
+  await tryRandom({ seed, peers, failureDetection, faults, faultsForMs, observer: narrator });
+  return narrator.lines();
+}
+
+/** An exception concerns no particular peer, so the story covers all of them. */
+function endingOf({ thrown, violations: [violation] }: RandomRunResult): Ending | undefined {
+  if (thrown !== undefined) {
+    return { atMs: thrown.atMs, text: `THROWN: ${thrownText(thrown.error)}` };
+  }
+  if (violation === undefined) return undefined;
+  return { ...violation, text: `BROKEN: ${violation.invariant}: ${violation.message}` };
+}
+
+/** Notes what matters to one ending. */
+class Narrator implements StepObserver {
+  readonly #ending: Ending;
+  readonly #told: { readonly atMs: number; readonly text: string }[] = [];
+
+  constructor(ending: Ending) {
+    this.#ending = ending;
+  }
+
+  lines(): string[] {
+    const { atMs, text } = this.#ending;
+    const before = this.#told.filter((line) => line.atMs <= atMs);
+    const left = before.length - MOST_LINES;
+    const told = before.slice(Math.max(0, left));
+    return [
+      ...(left > 0 ? [`(${left} earlier steps)`] : []),
+      ...told.map((line) => `${timeOf(line.atMs)}  ${line.text}`),
+      `${timeOf(atMs)}  ${text}`,
+    ];
+  }
+
+  onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
+    const [first] = processes;
+    const nowMs = first?.host.trueMs ?? 0;
+    const named = processes.slice(0, NAMED).map(({ name }) => name);
+    const more = processes.length > NAMED ? ` and ${processes.length - NAMED} more` : "";
+    this.#note(nowMs, `${kind}: ${named.join(", ")}${more}`);
+  }
+
+  onInfoWritten(peer: SimPeer, { name }: PeerInfo): void {
+    if (this.#isAbout(peer.address)) this.#note(peer.host.trueMs, `${peer.name} writes "${name}"`);
+  }
+
+  onMemberEvent(peer: SimPeer, event: MemberEvent): void {
+    const { address } = event.member;
+    if (!this.#isAbout(address) && !this.#isAbout(peer.address)) return;
+    const why = "reason" in event ? ` (${event.reason})` : "";
+    this.#note(peer.host.trueMs, `${peer.name} is told ${event.type} of ${address}${why}`);
+  }
+
+  onHistoryStep(peer: SimPeer, address: string, step: HistoryStep): void {
+    const { observer, subject } = this.#ending;
+    const isBetween = peer.address === observer && (subject === undefined || address === subject);
+    if (!isBetween || !TOLD_STEPS.has(step.type)) return;
+    const what = "result" in step ? `${step.watcher} finds ${step.result}` : reasonOf(step);
+    this.#note(peer.host.trueMs, `${peer.name} on ${address}: ${step.type} ${what}`);
+  }
+
+  /** If the ending names no peer, the story covers all of them. */
+  #isAbout(address: string): boolean {
+    const { observer, subject } = this.#ending;
+    if (observer === undefined && subject === undefined) return true;
+    return address === observer || address === subject;
+  }
+
+  #note(atMs: number, text: string): void {
+    if (this.#told.at(-1)?.text !== text) this.#told.push({ atMs, text });
+  }
+}
+
+function reasonOf(step: HistoryStep): string {
+  return "reason" in step ? `(${step.reason})` : "";
+}
+
+function timeOf(atMs: number): string {
+  return `${(atMs / 1_000).toFixed(3).padStart(10)} s`;
+}

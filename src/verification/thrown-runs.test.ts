@@ -1,0 +1,53 @@
+// A random run that throws has failed: it is shrunk, and its story ends at the exception.
+
+import { afterEach, expect, test, vi } from "vitest";
+import { Simulator } from "../simulator/world/simulator.js";
+import { drawFaultPlan } from "./faults/fault-plan.js";
+import { type RandomRunResult, runRandom, tryRandom } from "./random-run.js";
+import { replayCommand, shrink } from "./shrink.js";
+import { storyOf } from "./story.js";
+
+/** Later crashes are none of the plan. */
+const FAULTS_END_MS = 20_000;
+/** Few faults and peers, and early: to shrink a run takes many. */
+const FAULTS = 3;
+const EARLY_MS = 4_000;
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** Has each crash of a plan throw, with other words for each peer and time. */
+function breakCrashes(): void {
+  const { crash } = Simulator.prototype;
+  vi.spyOn(Simulator.prototype, "crash").mockImplementation(function (this: Simulator, process) {
+    if (this.nowMs < FAULTS_END_MS) throw new Error(`${process.name} at ${this.nowMs}`);
+    crash.call(this, process);
+  });
+}
+
+/** The first run that throws, with some faults beside the crash. */
+async function thrownRun(): Promise<RandomRunResult> {
+  for (let seed = 0; seed < 10_000; seed += 1) {
+    const early = drawFaultPlan(seed, { endMs: FAULTS_END_MS }).filter(
+      ({ atMs }) => atMs < EARLY_MS,
+    );
+    if (early.length !== FAULTS || !early.some(({ kind }) => kind === "crash")) continue;
+    const faults = early.map(({ number }) => number);
+    const result = await tryRandom({ seed, peers: 3, faults });
+    if (result.thrown !== undefined) return result;
+  }
+  return expect.fail("no run threw");
+}
+
+test("a run that throws is shrunk to the cause, and its story ends at the exception", {
+  timeout: 90_000,
+}, async () => {
+  breakCrashes();
+  const failed = await thrownRun();
+  const { seed, peers, faults } = failed;
+  await expect(runRandom({ seed, peers, faults })).rejects.toThrow(/^peer-\d at /);
+  const smallest = await shrink(failed);
+  expect(smallest.thrown?.error).toMatchObject({ message: expect.stringMatching(/^peer-\d at /) });
+  expect(replayCommand(smallest)).toMatch(/ --peers 2 --faults \d+( --faults-for \d+ms)?$/);
+  const story = await storyOf(smallest);
+  expect(story.at(-1)).toMatch(/ s {2}THROWN: peer-\d at [\d.]+$/);
+});

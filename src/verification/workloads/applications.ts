@@ -1,0 +1,378 @@
+// The applications of a random run. Each process publishes, subscribes, asks, answers and works on its keys amid all
+// faults, and reports any broken promise.
+
+import { GossipError } from "../../base/core/errors.js";
+import { type Random, randomIndex } from "../../base/core/random.js";
+import type { MemberEvent } from "../../membership/core/table/member.js";
+import type { HandlerRemoval } from "../../requests/handlers.js";
+import { SubscriberAccount } from "../../simulator/checkers/subscribers.js";
+import type { Violate } from "../../simulator/checkers/violation.js";
+import type { FaultKind, StepObserver } from "../../simulator/world/observers.js";
+import type { SimProcess } from "../../simulator/world/processes.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Simulator } from "../../simulator/world/simulator.js";
+import { Audiences } from "../checkers/audiences.js";
+import { SubscriptionOrder } from "../checkers/message-order.js";
+import { keyOf, OwnerAccount } from "../checkers/owners.js";
+import { QuestionAccount } from "../checkers/questions.js";
+import { differingMessages, laggingLogs, misleadingHashes } from "../checkers/topic-logs.js";
+import { ChatRooms } from "./chat-rooms.js";
+import { RequestBursts } from "./request-bursts.js";
+import { SharedState } from "./shared-state.js";
+import type { WorkloadContext } from "./workload-context.js";
+
+/** All processes subscribe to the first one. */
+const TOPICS = ["news", "prices", "logs", "rest"] as const;
+const QUESTION = "echo";
+/** The request that is sent to the owner of a key. */
+const TASK = "work on a key";
+/** A run has this many application actions, plus a random number below `MORE_ACTS`. */
+const FEWEST_ACTS = 5;
+const MORE_ACTS = 30;
+const MOST_AT_ONCE = 12;
+/** The size of long messages, which are sent in pieces. */
+const LONG_BYTES = 60_000;
+/** Long messages are not published on slower networks, where probes would wait behind them for seconds. */
+const WIDE_BYTES_PER_MS = 10_000;
+const QUESTION_TIMEOUT_MS = 3_000;
+/** The longest time that a slow handler or reader takes per item. */
+const MOST_WORK_MS = 800;
+/** The last published message must reach every present subscriber within this time. */
+const TOLD_WITHIN_MS = 30_000;
+const LOOK_MS = 500;
+
+/** The inputs of a run's applications. */
+export interface ApplicationsContext {
+  readonly sim: Simulator;
+  readonly random: Random;
+  /** When the applications stop acting by themselves. */
+  readonly endMs: number;
+  /** Actions from this time on are skipped, so that a run can be replayed without its later part. */
+  readonly untilMs: number;
+  readonly violate: Violate;
+}
+
+/** A subscriber's position, from which another one can resume. */
+interface Place {
+  readonly topic: string;
+  readonly cursor: string;
+  readonly account: SubscriberAccount;
+}
+
+/** One process, and what its application holds. */
+interface Application {
+  readonly sim: SimPeer;
+  /** The account of the topic that all subscribe to. */
+  readonly account: SubscriberAccount;
+  /** Removes its handler; undefined while it has none. */
+  removal: HandlerRemoval | undefined;
+  place: Place | undefined;
+  isOver: boolean;
+}
+
+/** The applications of all processes. */
+export class Applications implements StepObserver {
+  readonly #context: ApplicationsContext;
+  readonly #questions: QuestionAccount;
+  readonly #owners: OwnerAccount;
+  readonly #order: SubscriptionOrder;
+  readonly #chat: ChatRooms;
+  readonly #state: SharedState;
+  readonly #bursts: RequestBursts;
+  /** By the peer of each process. */
+  readonly #applications = new Map<SimPeer, Application>();
+  readonly #audiences = new Audiences();
+  #asked = 0;
+
+  constructor(context: ApplicationsContext) {
+    const { sim, random, endMs, violate } = context;
+    this.#context = context;
+    const shared: WorkloadContext = {
+      ...context,
+      work: () => this.#work(),
+      audienceOf: (caller) => this.#audiences.begin(caller, [...this.#applications.keys()]),
+    };
+    this.#order = new SubscriptionOrder(sim, violate);
+    this.#chat = new ChatRooms(shared, this.#order);
+    this.#state = new SharedState(shared);
+    this.#questions = new QuestionAccount((message, observer) => {
+      violate("questions", message, { observer });
+    });
+    this.#owners = new OwnerAccount((message, observer) => {
+      violate("owners", message, { observer });
+    });
+    this.#bursts = new RequestBursts(
+      () => this.#work(),
+      (message, observer) => violate("questions", message, { observer }),
+    );
+    const acts = FEWEST_ACTS + randomIndex(MORE_ACTS, random);
+    for (let act = 0; act < acts; act += 1) sim.after(random() * endMs, () => this.#act());
+  }
+
+  onStart(peer: SimPeer): void {
+    if (peer.native === undefined) return;
+    const account = new SubscriberAccount();
+    const removal = this.#handle(peer);
+    const process = peer.peer;
+    process.handle(TASK, {}, (task) => this.#owners.onServed(numberOf(task), process));
+    this.#bursts.handle(process);
+    const application = { sim: peer, account, removal, place: undefined, isOver: false };
+    this.#applications.set(peer, application);
+    this.#chat.onStart(peer);
+    this.#state.onStart(peer);
+    const from = this.#context.random() < 0.5 ? "now" : "retained";
+    void this.#read(application, { topic: TOPICS[0], cursor: from, account });
+  }
+
+  onMemberEvent(observer: SimPeer, { type, member }: MemberEvent): void {
+    if (type !== "member-failed" && type !== "member-left") return;
+    this.#order.onRemoved(member.address);
+    this.#audiences.onRemoved(observer, member.address);
+  }
+
+  onFault(kind: FaultKind, processes: readonly SimProcess[]): void {
+    if (kind === "jump-clock") this.#state.onClockJump(processes);
+  }
+
+  onEnd(peer: SimPeer): void {
+    const application = this.#applications.get(peer);
+    if (application !== undefined) application.isOver = true;
+    this.#applications.delete(peer);
+  }
+
+  /** In a calm cluster, each process's message must reach all others, and its question must be answered by all. */
+  async checkAtRest(): Promise<void> {
+    const { sim, violate } = this.#context;
+    const present = this.#present;
+    const peers = present.map((each) => each.sim);
+    const ids = present.flatMap((each) => this.#publish(each, TOPICS[0], "the last"));
+    for (const each of present) void this.#ask(each, { name: QUESTION, share: 1 });
+    const untold = (): string[] => {
+      if (this.#isBeyondLimit) return [];
+      return [...present.flatMap((each) => untoldOf(each, ids)), ...laggingLogs(peers)];
+    };
+    for (let ms = 0; ms < TOLD_WITHIN_MS && untold().length > 0; ms += LOOK_MS) {
+      await sim.runForAsync(LOOK_MS);
+    }
+    for (const message of [...untold(), ...differingMessages(peers), ...misleadingHashes(peers)]) {
+      violate("messages", message);
+    }
+    this.#owners.checkAgreement(peers);
+    this.#state.beginRest(peers);
+    // This also takes longer than any question.
+    await this.#chat.checkAtRest(peers);
+    this.#questions.checkEnded();
+    await this.#state.checkAtRest(() => this.#present.map((each) => each.sim));
+  }
+
+  get #present(): Application[] {
+    return [...this.#applications.values()].filter((each) => isPresent(each.sim));
+  }
+
+  /** Whether some peer rejected a publisher for lack of room, as its stats show. */
+  get #isBeyondLimit(): boolean {
+    return [...this.#applications.keys()].some(({ peer }) => {
+      return peer.stats().rejected["too-many-publishers"] > 0;
+    });
+  }
+
+  #act(): void {
+    const { sim, random, untilMs } = this.#context;
+    const present = this.#present;
+    const [actor, draw] = [present[randomIndex(Math.max(1, present.length), random)], random()];
+    if (actor === undefined || sim.nowMs >= untilMs) return;
+    actor.sim.host.work(0, () => {
+      if (!actor.isOver && isPresent(actor.sim)) this.#actAs(actor, draw);
+    });
+  }
+
+  #actAs(actor: Application, draw: number): void {
+    const { random } = this.#context;
+    this.#owners.onEpoch(actor.sim.peer);
+    if (random() < 0.4) this.#state.write(actor.sim);
+    if (random() < 0.05) this.#state.storm(this.#present.map((each) => each.sim));
+    if (draw < 0.15) void this.#chat.talk(actor.sim);
+    else if (draw < 0.35) this.#publishSome(actor);
+    else if (draw < 0.4) this.#reportCalls(actor);
+    else if (draw < 0.5) void this.#askByEpoch(actor);
+    else if (draw < 0.55) this.#bursts.send(actor.sim.peer, random() < 0.5);
+    else if (draw < 0.6) void this.#ask(actor, { name: QUESTION, share: 1 });
+    else if (draw < 0.7) void this.#ask(actor, { name: QUESTION, share: 0.3 });
+    else if (draw < 0.75) void this.#ask(actor, { name: "nothing of the kind", share: 0.3 });
+    else if (draw < 0.8) {
+      void this.#ask(actor, { name: QUESTION, share: 0.5, givesUpInMs: 100 * random() });
+    } else if (draw < 0.9) this.#subscribe(actor);
+    else if (draw < 0.95) void this.#rest(actor);
+    else if (draw < 0.97) void this.#askLinks(actor.sim);
+    else if (draw < 0.98) void actor.sim.peer.cordon("for a while");
+    else if (draw < 0.99) actor.sim.peer.uncordon();
+    else void this.#askOwner(actor);
+  }
+
+  #publishSome(actor: Application): void {
+    const { random } = this.#context;
+    const topic = random() < 0.7 ? TOPICS[0] : (TOPICS[randomIndex(TOPICS.length, random)] ?? "");
+    const isLong = random() < 0.1 && this.#isWide;
+    for (let left = randomIndex(MOST_AT_ONCE, random); left >= 0; left -= 1) {
+      this.#publish(actor, topic, isLong ? "x".repeat(LONG_BYTES) : "news");
+    }
+  }
+
+  get #isWide(): boolean {
+    const { network, processes } = this.#context.sim;
+    const isNarrowed = processes.some(({ host }) => host.bytesPerMs !== undefined);
+    return network.bytesPerMs >= WIDE_BYTES_PER_MS && !isNarrowed;
+  }
+
+  /** Returns the id of the published message, or nothing if the queue was full. */
+  #publish({ sim: { peer } }: Application, topic: string, text: string): string[] {
+    try {
+      return [peer.topic(topic).publish(Buffer.from(text))];
+    } catch (error) {
+      if (error instanceof GossipError && error.code === "TOO_MANY_MESSAGES") return [];
+      throw error;
+    }
+  }
+
+  /** Adds a subscriber that resumes from another's cursor, or starts with a topic's retained messages. */
+  #subscribe(actor: Application): void {
+    const { random } = this.#context;
+    const { place } = actor;
+    const topic = TOPICS[randomIndex(TOPICS.length, random)] ?? "";
+    const isNew = place === undefined || random() < 0.3;
+    const start = isNew
+      ? { topic, cursor: "retained", account: new SubscriberAccount() }
+      : { ...place, account: new SubscriberAccount(place.account) };
+    void this.#read(actor, start, random() < 0.5);
+  }
+
+  async #read(application: Application, start: Place, isSlow = false): Promise<void> {
+    const { topic, cursor, account } = start;
+    const { address, peer } = application.sim;
+    for await (const event of peer.topic(topic).subscribe({ from: cursor })) {
+      const wrong = account.onEvent(event);
+      if (wrong !== undefined) {
+        this.#context.violate("messages", `${address} ${wrong}`, { observer: address });
+      }
+      const copy = new SubscriberAccount(account);
+      application.place = { topic, cursor: event.cursor, account: copy };
+      if (isSlow) await this.#work();
+    }
+  }
+
+  #handle({ address, peer }: SimPeer): HandlerRemoval {
+    return peer.handle(QUESTION, { concurrency: 2, maxWaiting: 4 }, (task) => {
+      this.#order.onReceived(peer, `question-${numberOf(task)}`);
+      return this.#answer(address, numberOf(task));
+    });
+  }
+
+  /** Removes the handler for a while. */
+  async #rest(actor: Application): Promise<void> {
+    if (actor.removal === undefined) return;
+    actor.removal();
+    actor.removal = undefined;
+    await this.#work();
+    if (!actor.isOver && isPresent(actor.sim)) actor.removal = this.#handle(actor.sim);
+  }
+
+  async #answer(address: string, number: number): Promise<string> {
+    const draw = this.#context.random();
+    const answer = this.#questions.onServed(number, address);
+    if (draw < 0.1) throw new Error("it does not want to");
+    if (draw < 0.3) await this.#work();
+    return answer;
+  }
+
+  /** Simulates work of a random duration. */
+  #work(): Promise<void> {
+    const { sim, random } = this.#context;
+    return new Promise((resolve) => sim.after(MOST_WORK_MS * random() ** 2, resolve));
+  }
+
+  async #ask(
+    asker: Application,
+    { name, share, givesUpInMs }: { name: string; share: number; givesUpInMs?: number },
+  ): Promise<void> {
+    const { sim, random } = this.#context;
+    const { address, peer } = asker.sim;
+    const members = new Set([...peer.members().keys()].filter(() => random() < share));
+    this.#asked += 1;
+    const number = this.#asked;
+    this.#questions.onAsked(number, address, members);
+    // Only some, because all processes ask at rest.
+    if (number % 3 === 0) this.#order.subscribe(peer, `question-${number}`);
+    const giving = new AbortController();
+    if (givesUpInMs !== undefined) sim.after(givesUpInMs, () => giving.abort());
+    const replies = peer.ask(name, Buffer.from(String(number)), {
+      timeoutMs: QUESTION_TIMEOUT_MS,
+      signal: giving.signal,
+      where: (member) => members.has(member.address),
+    });
+    try {
+      for await (const reply of replies) this.#questions.onReply(number, reply);
+      if (!giving.signal.aborted) this.#questions.onEnded(number);
+    } catch (error) {
+      if (!asker.isOver && !giving.signal.aborted) throw error;
+    }
+    // The asker's process has ended, or it cancelled the question.
+    this.#questions.onGivenUp(number);
+  }
+
+  async #askOwner({ sim: { peer } }: Application): Promise<void> {
+    this.#asked += 1;
+    const [number, key] = [String(this.#asked), keyOf(this.#asked)];
+    try {
+      await peer.requestOwner(key, TASK, Buffer.from(number), { timeoutMs: QUESTION_TIMEOUT_MS });
+    } catch (error) {
+      // Nobody owns the key, or its owner has gone.
+      if (!(error instanceof GossipError)) throw error;
+    }
+  }
+
+  /** Asks by an epoch that may be old by then; now and then it asks a member that is not the owner. */
+  async #askByEpoch({ sim: { peer } }: Application): Promise<void> {
+    this.#asked += 1;
+    const [number, key, epoch] = [this.#asked, keyOf(this.#asked), peer.epoch];
+    const owners = peer.owners(key, { count: 2 });
+    const asked = owners[this.#context.random() < 0.7 ? 0 : 1];
+    if (asked === undefined) return;
+    this.#owners.onAsked(number, epoch, owners[0]?.address);
+    await this.#work();
+    const options = { key, epoch, timeoutMs: QUESTION_TIMEOUT_MS };
+    await peer.request(asked, TASK, Buffer.from(String(number)), options).catch((error) => {
+      if (!(error instanceof GossipError)) throw error;
+    });
+  }
+
+  /** Several processes report calls to this member, most of them failed. */
+  #reportCalls({ sim: { advertised } }: Application): void {
+    for (const { sim: caller } of this.#present.slice(0, MOST_AT_ONCE)) {
+      caller.peer.report(advertised, this.#context.random() < 0.7 ? "failed" : "ok");
+    }
+  }
+
+  async #askLinks({ peer }: SimPeer): Promise<void> {
+    const addresses = [...peer.members().keys()];
+    const address = addresses[randomIndex(addresses.length, this.#context.random)] ?? "";
+    try {
+      await peer.askLinks(address, { timeoutMs: QUESTION_TIMEOUT_MS });
+    } catch (error) {
+      // It may be dead, too far away, or an original.
+      if (!(error instanceof GossipError)) throw error;
+    }
+  }
+}
+
+function numberOf(task: Uint8Array): number {
+  return Number(Buffer.from(task).toString());
+}
+
+function isPresent(peer: SimPeer): boolean {
+  return peer.isRunning && !peer.isLeaving && !peer.hasYielded && peer.native !== undefined;
+}
+
+function untoldOf({ sim: { address }, account }: Application, ids: readonly string[]): string[] {
+  const untold = ids.filter((id) => !account.knows(id));
+  return untold.map((id) => `${address} was not told of ${id}, the last of its publisher`);
+}

@@ -1,0 +1,121 @@
+// The maps of an operator's run, and what they promise about their files.
+
+import { type Random, randomIndex } from "../../base/core/random.js";
+import { FILE_NAME, JOURNAL_NAME } from "../../maps/map-loader.js";
+import type { SharedMap } from "../../maps/shared-map.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { LIFETIME_MS } from "./operator-keys.js";
+import { BrokenPromise, type StoreCluster } from "./store-cluster.js";
+
+const KEYS = ["lasting", "expiring"].flatMap((map) =>
+  Array.from({ length: 6 }, (_, index) => `${map}-${index}`),
+);
+/** A write is on a working disk after this time. */
+const SAVED_MS = 1_100;
+/** Damage among the last bytes of a journal can look like the trace of a crash. */
+const SPARED_BYTES = 40;
+
+/** The latest write of each key, in a map with a lifetime and in one without. */
+export class OperatorMaps {
+  readonly #cluster: StoreCluster;
+  readonly #random: Random;
+  readonly #values = new Map<string, string | undefined>();
+  #writes = 0;
+
+  constructor(cluster: StoreCluster) {
+    this.#cluster = cluster;
+    this.#random = forkRandom(cluster.sim.seed, "operator's maps");
+  }
+
+  /** Sets or deletes that share of the keys, and waits until a kill would keep them. */
+  async write(share: number): Promise<void> {
+    await this.#write(this.#cluster.sim.running, share);
+    await this.#cluster.run(SAVED_MS);
+  }
+
+  /** Leaves the save to the planned stop of these members. */
+  async writeUnsaved(leavers: readonly SimPeer[]): Promise<void> {
+    await this.#write(leavers, 0.1);
+  }
+
+  async expectExact(): Promise<void> {
+    await this.#expectAll((key) => this.#values.get(key));
+  }
+
+  /** Whatever the disks have lost, all members come to read the same. */
+  async expectAgreement(): Promise<void> {
+    await this.#expectAll((key) => read(this.#cluster.sim.running[0], key));
+  }
+
+  /** A planned stop keeps every write. On a full disk, it keeps those that a kill would. */
+  expectKeptByStop(peer: SimPeer, afterStop: StoreCluster, afterKill: StoreCluster): void {
+    for (const [key, value] of this.#values) {
+      const isOwed = !peer.files.isFull || read(afterKill.sim.running[0], key) === value;
+      if (isOwed && read(afterStop.sim.running[0], key) !== value)
+        throw new BrokenPromise(`the planned stop of ${peer.name} has lost the map key ${key}`);
+    }
+  }
+
+  removeFile(peer: SimPeer): void {
+    const name = this.#someFileName();
+    if (peer.files.files.delete(name)) this.#cluster.tell(`removed at ${peer.name}: ${name}`);
+  }
+
+  /** For a stopped member. Returns the damaged content. */
+  perhapsDamageFile(peer: SimPeer): Uint8Array | undefined {
+    const name = this.#someFileName();
+    const bytes = Buffer.concat(peer.files.files.get(name)?.chunks ?? []);
+    if (bytes.length <= SPARED_BYTES || this.#random() < 0.5) return undefined;
+    const at = randomIndex(bytes.length - SPARED_BYTES, this.#random);
+    bytes.writeUInt8(bytes.readUInt8(at) ^ 0xff, at);
+    peer.files.files.set(name, { chunks: [bytes], syncedChunks: 1 });
+    this.#cluster.tell(`damaged at ${peer.name}: byte ${at} of ${name}`);
+    return bytes;
+  }
+
+  expectKeptAside({ name, peer, files }: SimPeer, damaged: Uint8Array): void {
+    if (peer.stats().mapFileFaults === 0)
+      throw new BrokenPromise(`${name} has not reported its damaged map file`);
+    if (![...files.files.values()].some(({ chunks }) => Buffer.concat(chunks).equals(damaged)))
+      throw new BrokenPromise(`${name} has deleted its damaged map file`);
+  }
+
+  async #write(peers: readonly SimPeer[], share: number): Promise<void> {
+    const peer = peers[randomIndex(peers.length, this.#random)] as SimPeer;
+    const writes = KEYS.filter(() => this.#random() < share).map((key) => {
+      this.#writes += 1;
+      const value = this.#random() < 0.3 ? undefined : `write-${this.#writes}`;
+      this.#values.set(key, value);
+      const [map, options] = [mapOf(peer, key), { seenBy: "all" } as const];
+      return value ? map.set(key, Buffer.from(value), options) : map.delete(key, options);
+    });
+    await this.#cluster.finish(Promise.all(writes));
+  }
+
+  async #expectAll(wanted: (key: string) => string | undefined): Promise<void> {
+    const faultAt = (peer: SimPeer): string | undefined => {
+      const key = KEYS.find((each) => read(peer, each) !== wanted(each));
+      return key && `the map key ${key} is ${read(peer, key)} at ${peer.name}, not ${wanted(key)}`;
+    };
+    await this.#cluster.runWhile(() => this.#cluster.sim.running.map(faultAt).find(Boolean));
+  }
+
+  #someFileName(): string {
+    return this.#random() < 0.5 ? FILE_NAME : JOURNAL_NAME;
+  }
+}
+
+export function isMapFile(name: string): boolean {
+  return name.startsWith("maps.");
+}
+
+function mapOf({ peer }: SimPeer, key: string): SharedMap {
+  if (key.startsWith("lasting")) return peer.map("lasting");
+  return peer.map("expiring", { expireAfterMs: LIFETIME_MS });
+}
+
+function read(peer: SimPeer | undefined, key: string): string | undefined {
+  const value = peer && mapOf(peer, key).get(key);
+  return value && Buffer.from(value).toString();
+}

@@ -1,0 +1,157 @@
+// An operator's run: maps and a store with journals go through stops, restores, full disks and wrong clocks. A cluster that keeps
+// running must stay exact, whatever disk joins it. After an outage, each lost or outdated key of the store must be reported.
+
+import { randomIndex } from "../../base/core/random.js";
+import { thrownStack } from "../../base/core/thrown.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { Operator } from "./operator.js";
+import { BrokenPromise, StoreCluster } from "./store-cluster.js";
+import type { StoreRunResult } from "./store-run.js";
+
+const TASK_COUNT = 4;
+/** A member notices a missing file, and writes it again, within this time. */
+const REPAIR_MS = 10_000;
+const TASKS = { restartOne, scaleDown, scaleUp, cleanUp, rebootAll, stopInTurn };
+
+/** The seed alone determines the run. */
+export async function playOperatorRun(seed: number): Promise<StoreRunResult> {
+  const random = forkRandom(seed, "operator's shape");
+  const cluster = new StoreCluster(seed, {
+    members: 2 + randomIndex(3, random),
+    minMembers: 1,
+    shards: 2 + randomIndex(5, random),
+    hasDisk: true,
+    oneWayMs: 0.5 + randomIndex(5, random),
+    valueBytes: 0,
+    maxBytes: undefined,
+  });
+  const { sim, story } = cluster;
+  try {
+    await play(new Operator(cluster));
+    return { violation: undefined, story, traceHash: sim.traceHash };
+  } catch (error) {
+    const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
+    cluster.tell(`BROKEN: store: ${message}`);
+    const violation = { invariant: "store", atMs: sim.nowMs, message } as const;
+    return { violation, story, traceHash: sim.traceHash };
+  }
+}
+
+async function play(operator: Operator): Promise<void> {
+  const { cluster, keys } = operator;
+  cluster.tell(`an operator's run: ${JSON.stringify(cluster.shape)}`);
+  for (let count = 0; count < cluster.shape.members; count += 1) cluster.start(cluster.takeSpare());
+  await operator.settle();
+  await operator.write(1);
+  for (let count = 0; count < TASK_COUNT; count += 1) {
+    const [name, task] = cluster.pick(Object.entries(TASKS));
+    cluster.tell(`task: ${name}`);
+    await task(operator);
+    await operator.settle();
+    await keys.expectExact();
+    await operator.maps.expectExact();
+    await operator.write();
+  }
+}
+
+async function restartOne(operator: Operator): Promise<void> {
+  await scaleDown(operator);
+  await scaleUp(operator);
+}
+
+async function scaleDown(operator: Operator): Promise<void> {
+  const [peer, other] = operator.cluster.shuffled();
+  if (other === undefined) return;
+  await operator.stop([peer]);
+  operator.retired.push(peer);
+  await operator.settle();
+  await operator.write();
+  await operator.wait();
+}
+
+async function scaleUp(operator: Operator): Promise<void> {
+  const { cluster, retired } = operator;
+  const peer = retired.shift();
+  if (peer === undefined) return cluster.start(cluster.takeSpare());
+  if (cluster.random() < 0.6) operator.changeDirectory(peer, cluster.shuffled()[0]);
+  operator.perhapsSetClockWrong(peer);
+  const damaged = operator.maps.perhapsDamageFile(peer);
+  cluster.start(peer);
+  await cluster.run(3_000);
+  if (damaged !== undefined) operator.maps.expectKeptAside(peer, damaged);
+}
+
+/** Files vanish under running members, and then all reboot. */
+async function cleanUp(operator: Operator): Promise<void> {
+  for (const peer of operator.cluster.shuffled()) operator.removeFile(peer);
+  await operator.cluster.run(REPAIR_MS);
+  await rebootAll(operator);
+}
+
+/** Members that stop together leave each key on two disks, so one directory or one clock may be wrong. */
+async function rebootAll(operator: Operator): Promise<void> {
+  const { cluster } = operator;
+  const peers = cluster.shuffled();
+  const [odd, second, third] = peers;
+  await operator.stop(peers);
+  await operator.wait();
+  if (second !== undefined && cluster.random() < 0.5) operator.changeDirectory(odd, second);
+  else if (third !== undefined) operator.perhapsSetClockWrong(odd);
+  for (const peer of peers) cluster.start(peer, peers);
+  await cluster.run(3_000);
+}
+
+/** The members stop and start one by one, at any distance in time, and the store is used in between. */
+async function stopInTurn(operator: Operator): Promise<void> {
+  const { cluster, keys } = operator;
+  const [first, ...others] = cluster.shuffled();
+  const stopsBeginAtMs = cluster.sim.nowMs;
+  const hasFilledDisk = await stopEach(operator, cluster.shuffled());
+  // A missed delete beats even a late write.
+  const undeleted = keys.undeletedSince(stopsBeginAtMs);
+  const changed = others.filter(() => cluster.random() < 0.2);
+  const changes = changed.map((peer) => operator.changeDirectory(peer, first));
+  // A directory that has gone back in time as a whole cannot know that.
+  const isRestored = changes.includes("restore") || changes.includes("copy a backup over");
+  const writesEarly = cluster.random() < 0.3;
+  const reportsBefore = cluster.lossReports;
+  let servedAtMs: number | undefined;
+  for (const peer of [first, ...others]) {
+    cluster.start(peer);
+    if (peer !== others.at(-1) && cluster.random() < 0.4) continue;
+    await operator.settle();
+    if (!isRestored) await keys.expectExactOrReported(reportsBefore);
+    servedAtMs ??= cluster.sim.nowMs;
+    await keys.expectLateWrites(undeleted, servedAtMs);
+    if (writesEarly) await writeAroundWait(operator);
+    else await operator.wait();
+  }
+  if (!hasFilledDisk && changes.length === 0 && !writesEarly) return;
+  // The application makes its keys again.
+  await operator.settle();
+  await operator.maps.expectAgreement();
+  await operator.write(1);
+}
+
+/** The wait is mostly long, so that the second writes are no guesses. */
+async function writeAroundWait(operator: Operator): Promise<void> {
+  await operator.write();
+  await operator.wait(0.3);
+  await operator.write();
+}
+
+/** Returns true if a disk was full. */
+async function stopEach(operator: Operator, peers: readonly SimPeer[]): Promise<boolean> {
+  const { cluster } = operator;
+  const full = peers.filter(() => cluster.random() < 0.2);
+  for (const peer of full) cluster.tell(`the disk of ${peer.name} is full`);
+  for (const peer of full) cluster.sim.fillDisk(peer);
+  for (const peer of peers) {
+    await operator.write();
+    await operator.stop([peer]);
+    await operator.wait();
+  }
+  for (const peer of full) cluster.sim.fillDisk(peer, false);
+  return full.length > 0;
+}

@@ -1,0 +1,169 @@
+// The members of a store run: a few processes that hold one store, and spare machines.
+
+import type { GossipError } from "../../base/core/errors.js";
+import { type Random, randomIndex } from "../../base/core/random.js";
+import { SILENT_LOGGER } from "../../base/logger.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import type { ProcessStart, SimPeer } from "../../simulator/world/sim-peer.js";
+import { Simulator } from "../../simulator/world/simulator.js";
+import type { Store } from "../../store/store.js";
+import type { StoreMember } from "../../store/store-member.js";
+import { brokenInvariant, brokenInvariantAtRest } from "../checkers/store-invariants.js";
+
+const NAME = "sessions";
+const MACHINES = 40;
+const WAIT_MS = 120_000;
+const LOOK_MS = 250;
+
+/** What a store run is like. */
+export interface StoreShape {
+  readonly members: number;
+  readonly minMembers: number;
+  readonly shards: number;
+  readonly hasDisk: boolean;
+  readonly oneWayMs: number;
+  /** The size of the large values. */
+  readonly valueBytes: number;
+  /** Given if the store is nearly full. */
+  readonly maxBytes: number | undefined;
+}
+
+/** One process with its store. */
+export interface StoreProcess {
+  readonly peer: SimPeer;
+  readonly store: Store;
+  readonly member: StoreMember;
+}
+
+/** Ends a run at its first broken promise. */
+export class BrokenPromise extends Error {}
+
+/** The world of one store run. */
+export class StoreCluster {
+  readonly sim: Simulator;
+  readonly shape: StoreShape;
+  readonly random: Random;
+  readonly processes = new Map<SimPeer, StoreProcess>();
+  readonly story: string[] = [];
+  /** How often a member has reported `STATE_LOST`. */
+  lossReports = 0;
+  readonly #spares: SimPeer[];
+  #failure: unknown;
+
+  constructor(seed: number, shape: StoreShape) {
+    const { minMembers, hasDisk, oneWayMs } = shape;
+    this.shape = shape;
+    this.random = forkRandom(seed, "store run");
+    // A run fills its store on purpose, which is a process warning for a peer without a logger.
+    const logger = shape.maxBytes === undefined ? SILENT_LOGGER : { ...SILENT_LOGGER };
+    this.sim = new Simulator({
+      seed,
+      peers: MACHINES,
+      start: "stopped",
+      options: { minMembers, logger, ...(hasDisk ? { dataDir: "disk" } : {}) },
+      network: { latency: { oneWayMs, jitterMs: 1 } },
+    });
+    this.#spares = [...this.sim.peers];
+    this.sim.observe({
+      onEnd: (peer) => this.processes.delete(peer),
+      onFault: (kind, peers) =>
+        this.tell(kind === "heal" ? kind : `${kind}: ${peers.map(({ name }) => name).join(", ")}`),
+    });
+  }
+
+  /** The running members, in a random order. */
+  shuffled(): [SimPeer, ...SimPeer[]] {
+    const peers: SimPeer[] = [];
+    for (const peer of this.processes.keys())
+      peers.splice(randomIndex(peers.length + 1, this.random), 0, peer);
+    return peers as [SimPeer, ...SimPeer[]];
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return items[randomIndex(items.length, this.random)] as Item;
+  }
+
+  /** Short times are drawn more often, because most races are short. */
+  drawMs(mostMs: number): number {
+    const share = this.random();
+    return mostMs * share * share * share;
+  }
+
+  /** A machine on which nothing has run. */
+  takeSpare(): SimPeer {
+    return this.#spares.shift() as SimPeer;
+  }
+
+  start(peer: SimPeer, seeds = this.sim.running, disk?: ProcessStart["disk"]): void {
+    const others = seeds.filter((seed) => seed !== peer);
+    this.sim.restart(peer, { seeds: others.map(({ address }) => address), disk });
+    if (disk !== undefined) this.tell(`its disk: ${typeof disk === "string" ? disk : disk.name}`);
+    const onError = ({ code, message }: GossipError): void => {
+      if (code === "STATE_LOST") this.lossReports += 1;
+      this.tell(`${peer.name} reports: ${message}`);
+    };
+    const { stores } = peer.peer.runtime.features;
+    const store = stores.open(NAME, { maxBytes: this.shape.maxBytes, onError }, this.shape.shards);
+    this.processes.set(peer, { peer, store, member: stores.members.get(NAME) as StoreMember });
+  }
+
+  tell(text: string): void {
+    this.story.push(`${(this.sim.nowMs / 1_000).toFixed(3).padStart(10)} s  ${text}`);
+  }
+
+  /** If the work fails, {@link run} throws its error. */
+  watch(work: Promise<unknown>): void {
+    work.catch((error: unknown) => {
+      this.#failure ??= error;
+    });
+  }
+
+  async run(durationMs: number): Promise<void> {
+    await this.sim.runForAsync(durationMs);
+    if (this.#failure !== undefined) throw this.#failure;
+    for (const { peer, member } of this.processes.values()) {
+      // While a journal is replayed, its copies are counted but not yet listed.
+      if (member.core.copies.all.size === 0) continue;
+      const fault = brokenInvariant(member.core);
+      if (fault !== undefined) throw new BrokenPromise(`at ${peer.name}, ${fault}`);
+    }
+  }
+
+  /** Runs until `obstacle` names none. */
+  async runWhile(obstacle: () => string | false | undefined, lookMs = LOOK_MS): Promise<void> {
+    const endMs = this.sim.nowMs + WAIT_MS;
+    for (let found = obstacle(); found; found = obstacle()) {
+      if (this.sim.nowMs > endMs) throw new BrokenPromise(`after ${WAIT_MS} ms, ${found}`);
+      await this.run(lookMs);
+    }
+  }
+
+  /** Runs until the work has ended. */
+  async finish<Result>(work: Promise<Result>): Promise<Result> {
+    let isOver = false;
+    this.watch(work.then(() => (isOver = true)));
+    await this.runWhile(() => !isOver && "a call has not ended", 50);
+    return await work;
+  }
+
+  /** Why a further crash could lose keys, as an operator would see it. */
+  weakness(): string | undefined {
+    if (!this.sim.agrees) return "the members do not agree";
+    for (const { peer, member } of this.processes.values()) {
+      const { directory } = member;
+      if (directory.holders.size !== this.processes.size) return `${peer.name} misses a holder`;
+      if (!directory.hasAllCopies(this.shape.shards)) return `${peer.name} misses a copy`;
+    }
+    return undefined;
+  }
+
+  /** Why the store is not at rest. */
+  unrest(): string | undefined {
+    const cores = Array.from(this.processes.values(), ({ member }) => member.core);
+    const isMoving = [...this.processes.values()].some(
+      ({ member }) => !member.directory.isAtRest(this.shape.shards),
+    );
+    if (isMoving) return this.weakness() ?? "a move goes on";
+    return this.weakness() ?? brokenInvariantAtRest(cores);
+  }
+}

@@ -1,0 +1,161 @@
+// The incidents of docs/start/guarantees.md that journals survive.
+
+import { randomIndex } from "../../base/core/random.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { StoreCluster, StoreProcess } from "./store-cluster.js";
+import { age, HOUR_MS, type Incident } from "./store-incidents.js";
+import type { StoreLoad } from "./store-load.js";
+
+const RETURN_WITHIN_MS = 8_000;
+const UNSYNCED_MS = 2_000;
+const FILLER_BYTES = 500_000;
+
+export const crashSome: Incident = async (cluster, load) => {
+  await perhapsMoveShards(cluster, load);
+  const peers = cluster
+    .shuffled()
+    .slice(0, 2 + randomIndex(cluster.processes.size, cluster.random));
+  await crash(cluster, load, peers);
+  await bringBack(cluster, load, peers);
+};
+
+/** All crash at once, because a last survivor would write to one journal only. */
+export const loseDisk: Incident = async (cluster, load) => {
+  const peers = cluster.shuffled();
+  await load.burst();
+  for (const peer of peers) cluster.sim.crash(peer);
+  await bringBack(cluster, load, peers, cluster.pick(peers));
+};
+
+export const cutPower: Incident = async (cluster, load) => {
+  for (const peer of cluster.sim.running) cluster.sim.slowDisk(peer, 2 + cluster.drawMs(300));
+  await load.burst();
+  await cluster.run(cluster.random() * 2 * UNSYNCED_MS);
+  const hasNewcomer = await perhapsMoveShards(cluster, load);
+  await load.burst();
+  await blackOut(cluster, load, hasNewcomer);
+};
+
+export const stopAll: Incident = async (cluster, load) => {
+  const peers = cluster.shuffled();
+  if (cluster.shape.minMembers > 1) load.excuses = { timingOut: peers };
+  await load.burst();
+  for (const peer of peers) {
+    cluster.sim.leave(peer);
+    await cluster.run(cluster.drawMs(1_000));
+  }
+  await cluster.runWhile(() => cluster.processes.size > 0 && "a leave goes on");
+  await bringBack(cluster, load, peers);
+};
+
+/** Overwrites one key until a journal begins a new segment. */
+export const crashInCompaction: Incident = async (cluster, load) => {
+  const peers = cluster.shuffled();
+  const { store } = cluster.processes.get(peers[0]) as StoreProcess;
+  const fileNames = (): string => peers.flatMap(({ files }) => [...files.files.keys()]).join();
+  const before = fileNames();
+  const overwrite = async (): Promise<void> => {
+    while (fileNames() === before)
+      await store.set("filler", new Uint8Array(FILLER_BYTES), { ttlMs: 1_000 });
+  };
+  // The crash fails the last write.
+  overwrite().catch(() => {});
+  await load.burst();
+  await cluster.runWhile(() => fileNames() === before && "no compaction has begun", 2);
+  await cluster.run(cluster.drawMs(10));
+  if (cluster.random() < 0.5) return await blackOut(cluster, load);
+  for (const peer of peers) cluster.sim.crash(peer);
+  await bringBack(cluster, load, peers);
+};
+
+/** No call fails, and once the journals are written anew they survive a crash. */
+export const fillDisks: Incident = async (cluster, load) => {
+  const peers = cluster
+    .shuffled()
+    .slice(0, 1 + randomIndex(cluster.processes.size, cluster.random));
+  for (const peer of peers) cluster.sim.fillDisk(peer);
+  await load.burst();
+  await cluster.run(cluster.drawMs(8_000));
+  for (const peer of peers) cluster.sim.fillDisk(peer, false);
+  const isStale = ({ peer }: SimPeer): boolean => peer.storeStats()[0]?.own?.journal === "stale";
+  await cluster.runWhile(() => peers.some(isStale) && "a journal is stale");
+  await crashSome(cluster, load);
+};
+
+/** A slow journal is still written, so it survives a crash. */
+export const slowDisks: Incident = async (cluster, load) => {
+  const { sim, random } = cluster;
+  for (const peer of sim.running) sim.slowDisk(peer, random() * 6_000);
+  await load.burst();
+  await cluster.run(random() * 5_000);
+  await crashSome(cluster, load);
+  await load.check();
+  for (const peer of sim.running) sim.slowDisk(peer, 2);
+  // A sync of several files may be under way, and the next incident may be a power cut.
+  await cluster.run(8_000);
+};
+
+export const returnAfterDays: Incident = async (cluster, load) => {
+  const [peer] = cluster.shuffled();
+  await crash(cluster, load, [peer]);
+  for (let half = 0; half < 2; half += 1) {
+    await load.burst();
+    await age(cluster, load, 36 * HOUR_MS);
+  }
+  await bringBack(cluster, load, [peer]);
+};
+
+async function perhapsMoveShards(cluster: StoreCluster, load: StoreLoad): Promise<boolean> {
+  if (cluster.random() < 0.7) return false;
+  cluster.start(cluster.takeSpare());
+  await load.burst();
+  await cluster.run(cluster.random() * UNSYNCED_MS);
+  return true;
+}
+
+async function crash(cluster: StoreCluster, load: StoreLoad, peers: SimPeer[]): Promise<void> {
+  await load.burst();
+  for (const peer of peers) {
+    cluster.sim.crash(peer);
+    await cluster.run(cluster.drawMs(1_000 / peers.length));
+  }
+}
+
+async function blackOut(
+  cluster: StoreCluster,
+  load: StoreLoad,
+  hasNewcomer = false,
+): Promise<void> {
+  const peers = cluster.shuffled();
+  const cutAtMs = cluster.sim.nowMs;
+  for (const peer of peers) cluster.sim.cutPower(peer);
+  await load.drain();
+  load.excuseSince(cutAtMs - UNSYNCED_MS);
+  // The others may have forgotten the newcomer, which is then merged as after a split.
+  if (hasNewcomer) load.excuses = { isSplit: true };
+  await bringBack(cluster, load, peers);
+}
+
+/** The members return in any order, some at new addresses, and some crash once more during the recovery. */
+async function bringBack(
+  cluster: StoreCluster,
+  load: StoreLoad,
+  peers: SimPeer[],
+  diskless?: SimPeer,
+): Promise<void> {
+  const { sim, random } = cluster;
+  const withinMs = cluster.pick([100, 2_000, RETURN_WITHIN_MS]);
+  const seeds = [...sim.running];
+  for (const former of peers) {
+    const peer = random() < 0.5 ? former : cluster.takeSpare();
+    const movedDisk = peer === former ? undefined : former;
+    const afterMs = random() * withinMs;
+    seeds.push(peer);
+    sim.after(afterMs, () => cluster.start(peer, seeds, former === diskless ? "lost" : movedDisk));
+    if (random() < 0.25)
+      sim.after(afterMs + random() * (withinMs - afterMs), () => cluster.start(peer, seeds));
+  }
+  await load.burst();
+  await cluster.run(withinMs);
+  await load.burst();
+}

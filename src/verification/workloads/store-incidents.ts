@@ -1,0 +1,174 @@
+// The incidents of docs/start/guarantees.md that need no disk. Each begins with a store at rest.
+
+import { randomIndex } from "../../base/core/random.js";
+import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { StoreCluster, StoreProcess } from "./store-cluster.js";
+import type { StoreLoad } from "./store-load.js";
+
+export const HOUR_MS = 3_600_000;
+/** After a day of silence a member drops its list, which splits the cluster for a moment. */
+const LONGEST_PAUSE_MS = 18 * HOUR_MS;
+const OUTAGE_MS = 25_000;
+/** Long enough for a take-over, and too short for a split. */
+const DEAF_MS = 1_450;
+
+export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
+
+/** Pauses all members meanwhile, so that hours take few steps. */
+export async function age(cluster: StoreCluster, load: StoreLoad, byMs: number): Promise<void> {
+  const { sim } = cluster;
+  await load.drain();
+  const awake = sim.running.filter(({ host }) => !host.isPaused);
+  for (const peer of awake) sim.pause(peer);
+  await cluster.run(Math.min(byMs, LONGEST_PAUSE_MS));
+  for (const peer of awake) sim.resume(peer);
+  await load.burst();
+  // The holders sweep their tombstones meanwhile.
+  await cluster.run(6_000);
+  if (byMs > LONGEST_PAUSE_MS) await age(cluster, load, byMs - LONGEST_PAUSE_MS);
+}
+
+/** New members come and as many others leave. With large values, the narrow lines make a move take seconds. */
+export const deploy: Incident = async (cluster, load) => {
+  const { sim, random } = cluster;
+  const leavers = cluster.shuffled().slice(0, 1 + randomIndex(3, random));
+  const newcomers = leavers.map(() => cluster.takeSpare());
+  const narrowed = random() < 0.6 ? [...sim.running, ...newcomers] : [];
+  for (const peer of narrowed) sim.narrow(peer, 400);
+  for (const peer of newcomers) {
+    cluster.start(peer);
+    await load.burst();
+    await cluster.run(cluster.drawMs(2_000));
+  }
+  await cluster.runWhile(() => !sim.agrees && "a new member has not joined");
+  for (const peer of leavers) {
+    await load.burst();
+    sim.leave(peer);
+    await cluster.run(cluster.drawMs(2_000));
+  }
+  await cluster.runWhile(() => leavers.some(({ isRunning }) => isRunning) && "a leave goes on");
+  await load.check();
+  for (const peer of narrowed) sim.narrow(peer, undefined);
+};
+
+/** The second crash comes as soon as each shard has a backup again. */
+export const crashInTurn: Incident = async (cluster, load) => {
+  for (const peer of cluster.shuffled().slice(0, 2)) {
+    await load.burst();
+    await cluster.runWhile(() => cluster.weakness(), 50);
+    if (cluster.random() < 0.7) cluster.sim.crash(peer);
+    else cluster.sim.killHost(peer);
+    await cluster.run(cluster.drawMs(8_000));
+    cluster.start(peer);
+  }
+};
+
+/** A member runs on with its near cache and its shards, but gets no messages. It may be replaced meanwhile. */
+export const deafReader: Incident = async (cluster, load) => {
+  const [reader, writer] = processesOf(cluster);
+  await load.cacheAt(reader);
+  cluster.sim.block(reader.peer);
+  load.writeAndRead(writer, reader);
+  await cluster.run(cluster.pick([200, 600, DEAF_MS]));
+  cluster.sim.unblock(reader.peer);
+};
+
+/** A holder crashes, and one of its readers hears of that only from the others. */
+export const unseenCrash: Incident = async (cluster, load) => {
+  const { sim } = cluster;
+  const [reader, writer, holder] = processesOf(cluster);
+  if (holder === undefined) return await deafReader(cluster, load);
+  await load.cacheAt(reader);
+  sim.partition([reader.peer], [holder.peer]);
+  sim.crash(holder.peer);
+  load.writeAndRead(writer, reader);
+  await load.drain();
+  sim.heal();
+  cluster.start(holder.peer);
+};
+
+/** A holder gives its shards away, and goes on renewing the lease of their reader. */
+export const moveUnderReader: Incident = async (cluster, load) => {
+  const [reader, writer, holder = writer] = processesOf(cluster);
+  await load.cacheAt(reader);
+  cluster.watch(holder.peer.peer.cordon());
+  for (let left = 6; left > 0; left -= 1) {
+    await cluster.run(50);
+    await load.cacheAt(reader);
+  }
+  load.writeAndRead(writer, reader);
+  await load.drain();
+  holder.peer.peer.uncordon();
+  // The shards return meanwhile.
+  await cluster.run(2_000);
+};
+
+export const resetLinks: Incident = async (cluster, load) => {
+  for (let count = 0; count < 4; count += 1) {
+    await load.burst();
+    cluster.sim.resetConnections(cluster.shuffled()[0]);
+    await cluster.run(cluster.drawMs(1_000));
+  }
+};
+
+export const pause: Incident = async (cluster, load) => {
+  const [peer] = cluster.shuffled();
+  load.excuses = { timingOut: [peer] };
+  await load.burst();
+  cluster.sim.pause(peer);
+  await cluster.run(cluster.random() * OUTAGE_MS);
+  await load.burst();
+  cluster.sim.resume(peer);
+  await load.burst();
+};
+
+/** The results of the other members stay exact. */
+export const cutOff: Incident = async (cluster, load) => {
+  const [idle, ...others] = cluster.shuffled();
+  // Of two members, each is cut off.
+  load.excuses = { idle, timingOut: others.length === 1 ? others : [] };
+  await separate(cluster, load, [idle], others);
+};
+
+export const split: Incident = async (cluster, load) => {
+  const peers = cluster.shuffled();
+  const count = 1 + randomIndex(peers.length - 1, cluster.random);
+  load.excuses = { isSplit: true, timingOut: peers };
+  await separate(cluster, load, peers.slice(0, count), peers.slice(count));
+};
+
+/** New members crash 1 to 60 s after each start, together or nearly so. */
+export const crashLoop: Incident = async (cluster, load) => {
+  await age(cluster, load, 5_000 + cluster.drawMs(HOUR_MS));
+  const newcomers = Array.from({ length: cluster.pick([2, 3]) }, () => cluster.takeSpare());
+  for (let round = 0; round < 3; round += 1) {
+    for (const peer of newcomers) cluster.start(peer);
+    await load.burst();
+    await cluster.run(1_000 + cluster.random() * cluster.drawMs(59_000));
+    await load.burst();
+    for (const peer of newcomers) {
+      cluster.sim.crash(peer);
+      await cluster.run(cluster.drawMs(500));
+    }
+  }
+};
+
+function processesOf(cluster: StoreCluster): [StoreProcess, StoreProcess, ...StoreProcess[]] {
+  const processes = cluster.shuffled().map((peer) => cluster.processes.get(peer));
+  return processes as [StoreProcess, StoreProcess];
+}
+
+async function separate(
+  cluster: StoreCluster,
+  load: StoreLoad,
+  some: SimPeer[],
+  others: SimPeer[],
+): Promise<void> {
+  const { sim, random } = cluster;
+  await load.burst();
+  sim.partition(some, others);
+  await cluster.run(random() * OUTAGE_MS);
+  if (random() < 0.3) await age(cluster, load, random() * 30 * HOUR_MS);
+  await load.burst();
+  sim.heal();
+}

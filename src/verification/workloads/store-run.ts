@@ -1,0 +1,106 @@
+// A store run: a small world of its own, in which one store under load goes through a few incidents. They come one at
+// a time, so that each gets only the excuses that docs/start/guarantees.md gives it.
+
+import { randomIndex } from "../../base/core/random.js";
+import { thrownStack } from "../../base/core/thrown.js";
+import type { Violation } from "../../simulator/checkers/violation.js";
+import { forkRandom } from "../../simulator/world/random.js";
+import { BrokenPromise, StoreCluster, type StoreShape } from "./store-cluster.js";
+import {
+  crashInCompaction,
+  crashSome,
+  cutPower,
+  fillDisks,
+  loseDisk,
+  returnAfterDays,
+  slowDisks,
+  stopAll,
+} from "./store-disk-incidents.js";
+import {
+  age,
+  crashInTurn,
+  crashLoop,
+  cutOff,
+  deafReader,
+  deploy,
+  HOUR_MS,
+  type Incident,
+  moveUnderReader,
+  pause,
+  resetLinks,
+  split,
+  unseenCrash,
+} from "./store-incidents.js";
+import { GROUPS, StoreLoad } from "./store-load.js";
+import { balance, faultInMove } from "./store-move-incidents.js";
+
+/** In a nearly full store, the room of a group beside its large value. */
+const GROUP_BYTES = 400;
+
+/** What happened in a store run. */
+export interface StoreRunResult {
+  readonly violation: Violation | undefined;
+  readonly story: readonly string[];
+  readonly traceHash: string;
+}
+
+/** The seed alone determines the run. */
+export async function playStoreRun(seed: number): Promise<StoreRunResult> {
+  const cluster = new StoreCluster(seed, drawStoreShape(seed));
+  const { sim, story } = cluster;
+  try {
+    await play(cluster);
+    return { violation: undefined, story, traceHash: sim.traceHash };
+  } catch (error) {
+    const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
+    cluster.tell(`BROKEN: store: ${message}`);
+    const violation: Violation = { invariant: "store", atMs: sim.nowMs, message };
+    return { violation, story, traceHash: sim.traceHash };
+  }
+}
+
+async function play(cluster: StoreCluster): Promise<void> {
+  const { shape, random } = cluster;
+  const load = new StoreLoad(cluster);
+  cluster.tell(`a store run: ${JSON.stringify(shape)}`);
+  for (let count = 0; count < shape.members; count += 1) cluster.start(cluster.takeSpare());
+  await cluster.runWhile(() => cluster.unrest());
+  await load.fill();
+  if (random() < 0.7) {
+    await load.burst();
+    await age(cluster, load, random() * 12 * HOUR_MS);
+    await load.check();
+  }
+  const ofReaders = { deafReader, unseenCrash, moveUnderReader };
+  const choices = [incidentsOf(shape), ofReaders, incidentsOf(shape), { faultInMove }, { balance }];
+  for (const choice of choices) {
+    const [name, incident] = cluster.pick(Object.entries(choice));
+    cluster.tell(`incident: ${name}`);
+    await incident(cluster, load);
+    await load.check();
+  }
+}
+
+function incidentsOf({ hasDisk, maxBytes }: StoreShape): Record<string, Incident> {
+  const common = { deploy, crashInTurn, resetLinks, pause, cutOff, split };
+  // Probation is promised only as far as there is room, and a compaction takes large writes.
+  const hasRoom = maxBytes === undefined;
+  if (!hasDisk) return { ...common, ...(hasRoom && { crashLoop }) };
+  const onDisk = { crashSome, loseDisk, cutPower, stopAll, fillDisks, slowDisks, returnAfterDays };
+  return { ...common, ...onDisk, ...(hasRoom && { crashInCompaction }) };
+}
+
+function drawStoreShape(seed: number): StoreShape {
+  const random = forkRandom(seed, "store shape");
+  const members = 2 + randomIndex(4, random);
+  const valueBytes = random() < 0.15 ? 50_000 : 200;
+  return {
+    members,
+    minMembers: random() < 0.3 && members > 2 ? Math.floor(members / 2) + 1 : 1,
+    shards: 2 + randomIndex(5, random),
+    hasDisk: random() < 0.7,
+    oneWayMs: 0.5 + Math.floor(10 * random() * random()),
+    valueBytes,
+    maxBytes: random() < 0.3 ? GROUPS * (valueBytes + GROUP_BYTES) : undefined,
+  };
+}

@@ -1,0 +1,95 @@
+// The files that incidents leave behind open in another build. Each build runs in its own simulator, where a disk can
+// fail, and the other gets the bytes.
+
+import { deepEqual, match } from "node:assert/strict";
+import type { BuiltRevision } from "../../../scripts/revision.js";
+import { settle } from "../../simulated/support/settle.js";
+import { load } from "../build.js";
+
+const KEYS = Array.from({ length: 100 }, (_, index) => `key-${index}`);
+
+/** A leaver's copies open as old ones, and yield to those of the member that stopped last. */
+export async function openOldCopies(writer: BuiltRevision, reader: BuiltRevision) {
+  const before = await worldOf(writer);
+  for (const index of [0, 1]) await before.start(index);
+  await before.write("old");
+  const old = await before.leave(0);
+  await before.write("new");
+  const current = await before.leave(1);
+
+  const after = await worldOf(reader, before);
+  await after.start(0, old);
+  await after.expect("old", /may be missing or old/);
+  await after.write("guessed");
+  const forked = await after.leave(0);
+
+  const back = await worldOf(writer, after);
+  await back.start(0, forked);
+  await back.expect("guessed", /^$/);
+  await back.start(1, current);
+  await back.expect("new", /lost their latest writes/);
+}
+
+/** A journal on a full disk keeps the keys that it had. */
+export async function openFailedJournal(writer: BuiltRevision, reader: BuiltRevision) {
+  const before = await worldOf(writer);
+  await before.start(0);
+  await before.write("journaled");
+  before.sim.fillDisk(before.sim.peer(0));
+  await before.write("only in memory");
+  const files = before.filesOf(0);
+  match([...files.keys()].join(), /store-\w+\.\d+\.old/);
+
+  const after = await worldOf(reader, before);
+  await after.start(0, files);
+  await after.expect("journaled", /was stale/);
+}
+
+/** Only the manifest tells a restored backup from the later files beside it. */
+export async function restoreBackup(writer: BuiltRevision, reader: BuiltRevision) {
+  const before = await worldOf(writer);
+  await before.start(0);
+  await before.write("backed up");
+  const backup = await before.leave(0);
+  await before.start(0);
+  await before.write("later");
+  const later = await before.leave(0);
+  const [, manifest] = [...backup].find(([name]) => name.startsWith("snapshot.json.store-"));
+  match(String(Buffer.concat(manifest.chunks)), /^\d+ stopped\n$/);
+
+  const after = await worldOf(reader, before);
+  await after.start(0, new Map([...later, ...backup]));
+  await after.expect("backed up", /a backup has been copied/);
+}
+
+/** Two machines, whose clocks go on from those of the earlier world. Calls go through the latest member. */
+async function worldOf(build: BuiltRevision, earlier?) {
+  const { Simulator } = await load(build, "gossip/simulator");
+  const seed = (earlier?.sim.seed ?? 0) + 1;
+  const sim = new Simulator({ seed, peers: 2, start: "stopped", options: { dataDir: "data" } });
+  await sim.runForAsync(earlier?.sim.nowMs ?? 0);
+  const reports: string[] = [];
+  const onError = ({ message }) => reports.push(message);
+  const store = () => sim.running.at(-1).peer.store("sessions", { onError });
+  const each = (call) => settle(sim, Promise.all(KEYS.map(call)));
+  const filesOf = (index: number) => sim.peer(index).files.clone().files;
+  return {
+    sim,
+    filesOf,
+    async start(index: number, files = new Map()) {
+      for (const [name, file] of files) sim.peer(index).files.files.set(name, file);
+      sim.restart(sim.peer(index), { seeds: sim.running.map(({ address }) => address) });
+      store();
+      await sim.runForAsync(15_000);
+    },
+    async leave(index: number) {
+      await settle(sim, sim.peer(index).peer.leave());
+      return filesOf(index);
+    },
+    write: (value: string) => each((key) => store().set(key, value)),
+    async expect(value: string, report: RegExp) {
+      deepEqual([...new Set(await each((key) => store().get(key)))], [value]);
+      match(reports.join(), report);
+    },
+  };
+}

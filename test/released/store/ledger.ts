@@ -1,0 +1,103 @@
+// Writes to a store through its members, and remembers what they acknowledged.
+
+import { deepEqual, equal } from "node:assert/strict";
+import type { Child } from "../../support/child.js";
+
+const HOUR_MS = 3_600_000;
+/** Each transfer may shift an expiry by its own duration. */
+const EXPIRY_TOLERANCE_MS = 120_000;
+const ROUNDS_PER_CLEAR = 10;
+
+interface Entry {
+  readonly value: unknown;
+  readonly expiresAt?: number | undefined;
+}
+
+/** What a store must contain. */
+export class StoreLedger {
+  rounds = 0;
+  /** Every key ever written; undefined if it must be absent. */
+  readonly #entries = new Map<string, Entry | undefined>();
+
+  /**
+   * Makes each kind of write once; rounds must not overlap. Later rounds change the keys of much earlier ones, so
+   * that one release deletes what the other wrote, and what old files still hold.
+   */
+  async writeRound(member: Child): Promise<void> {
+    const round = this.rounds;
+    const earlier = Math.floor(round / 2);
+    await Promise.all([
+      ...["kept", "replaced", "deleted", "cleared"].map((kind) =>
+        this.#set(member, `${kind}/${round}`),
+      ),
+      this.#set(member, `touched/${round}`, HOUR_MS),
+      this.#set(member, `expired/${round}`, 1),
+      this.#increment(member, `counter/${round % 16}`),
+    ]);
+    this.#entries.set(`expired/${round}`, undefined);
+    await Promise.all([
+      this.#set(member, `replaced/${earlier}`),
+      this.#delete(member, `deleted/${earlier}`),
+      this.#touch(member, `touched/${earlier}`),
+      this.#toggle(member, `toggled/${round % 16}`),
+    ]);
+    if (round % ROUNDS_PER_CLEAR === 0) await this.#clear(member, "cleared/");
+    this.rounds += 1;
+  }
+
+  /** Compares every value and expiry, and the list of keys. No round may be running. */
+  async check(member: Child): Promise<void> {
+    const keys = [...this.#entries.keys()];
+    const entries = await member.call<(Entry | null)[]>("entries", keys);
+    const faults = keys.flatMap((key, index) => {
+      const [found, expected] = [entries[index] ?? undefined, this.#entries.get(key)];
+      const driftMs = Math.abs((found?.expiresAt ?? 0) - (expected?.expiresAt ?? 0));
+      if (found?.value === expected?.value && driftMs < EXPIRY_TOLERANCE_MS) return [];
+      return `${key} is ${JSON.stringify(found)}, and must be ${JSON.stringify(expected)}`;
+    });
+    if (faults.length > 0)
+      throw new Error(
+        `${faults.length} of ${keys.length} keys are wrong:\n${faults.slice(0, 10).join("\n")}`,
+      );
+    const present = keys.filter((key) => this.#entries.get(key) !== undefined);
+    deepEqual((await member.call<string[]>("keys")).sort(), present.sort());
+  }
+
+  async #set(member: Child, key: string, ttlMs?: number): Promise<void> {
+    const value = `${key} of round ${this.rounds}`;
+    equal(await member.call("set", key, value, { ttlMs }), true);
+    this.#entries.set(key, { value, expiresAt: ttlMs && Date.now() + ttlMs });
+  }
+
+  async #increment(member: Child, key: string): Promise<void> {
+    const value = Number(this.#entries.get(key)?.value ?? 0) + 1;
+    const counted = await member.call("increment", key);
+    equal(counted, value, `${key} is ${counted} after ${value} increments`);
+    this.#entries.set(key, { value });
+  }
+
+  async #touch(member: Child, key: string): Promise<void> {
+    equal(await member.call("touch", key, 2 * HOUR_MS), true, `${key} is lost`);
+    const value = this.#entries.get(key)?.value;
+    this.#entries.set(key, { value, expiresAt: Date.now() + 2 * HOUR_MS });
+  }
+
+  async #delete(member: Child, key: string): Promise<void> {
+    const isPresent = this.#entries.get(key) !== undefined;
+    equal(await member.call("delete", key), isPresent, `${key} is ${isPresent ? "lost" : "back"}`);
+    this.#entries.set(key, undefined);
+  }
+
+  #toggle(member: Child, key: string): Promise<void> {
+    return this.#entries.get(key) === undefined
+      ? this.#set(member, key)
+      : this.#delete(member, key);
+  }
+
+  async #clear(member: Child, prefix: string): Promise<void> {
+    await member.call("clear", prefix);
+    for (const key of this.#entries.keys()) {
+      if (key.startsWith(prefix)) this.#entries.set(key, undefined);
+    }
+  }
+}

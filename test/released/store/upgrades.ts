@@ -1,0 +1,192 @@
+// A store loses no acknowledged write and revives no deleted key, through an upgrade and a rollback.
+
+import { deepEqual, ok } from "node:assert/strict";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { StoreStats } from "gossip";
+import type { BuiltRevision } from "../../../scripts/revision.js";
+import { atExit } from "../../support/at-exit.js";
+import { type Child, fork } from "../../support/child.js";
+import { freePorts } from "../../support/hosts.js";
+import { bundled, entriesOf, gossip, outputOf, settle } from "../build.js";
+import { StoreLedger } from "./ledger.js";
+
+const SIZE = 3;
+/** Enough rounds to reach nearly every shard. */
+const ROUNDS = 25;
+
+/** Replaces each holder in place under writes, and then rolls each back. */
+export async function rollStore(release: BuiltRevision, build: BuiltRevision, ending: Ending) {
+  await using holders = new Holders();
+  const ledger = new StoreLedger();
+  await holders.startAll(release, SIZE);
+  await writeDuring(ledger, holders.all, Promise.resolve());
+  for (const next of [build, release]) {
+    for (let index = 0; index < SIZE; index += 1) {
+      const others = holders.all.filter((_, other) => other !== index);
+      await explained(`replacing holder ${index} with ${next.name}`, async () => {
+        await writeDuring(
+          ledger,
+          others,
+          holders.end(index, ending).then(() => holders.backedUp()),
+        );
+        await writeDuring(
+          ledger,
+          others,
+          holders.start(next, index).then(() => holders.backedUp()),
+        );
+        await holders.check(ledger);
+      });
+    }
+  }
+}
+
+/** Stops all holders, and starts the other build on their files, back and forth. */
+export async function reopenStore(release: BuiltRevision, build: BuiltRevision, size: number) {
+  await using holders = new Holders();
+  const ledger = new StoreLedger();
+  for (const [boot, next] of [release, build, release, build, release].entries()) {
+    await explained(`boot ${boot}, of ${next.name}`, async () => {
+      await holders.startAll(next, size);
+      await holders.check(ledger);
+      await writeDuring(ledger, holders.all, Promise.resolve());
+      await holders.check(ledger);
+      const ending = boot < 2 ? "leave" : "stop";
+      await holders.endAll(ending);
+      ok(
+        holders.files.some((file) => /store-\w+\.bin$/.test(file)),
+        "no store file was written",
+      );
+    });
+  }
+}
+
+/** The build starts on the release's journals alone, and continues them. A rollback needs a planned stop. */
+export async function recoverJournals(release: BuiltRevision, build: BuiltRevision) {
+  await using holders = new Holders();
+  const ledger = new StoreLedger();
+  for (const [boot, next] of [release, build, build, release].entries()) {
+    await explained(`boot ${boot}, of ${next.name}`, async () => {
+      await holders.startAll(next, SIZE);
+      await holders.check(ledger);
+      await writeDuring(ledger, holders.all, Promise.resolve());
+      await holders.endAll(boot === 2 ? "leave" : "crash");
+    });
+  }
+}
+
+/** What the command of `writer` exports, that of `reader` imports into an empty store. */
+export async function importExport(writer: BuiltRevision, reader: BuiltRevision) {
+  await using source = new Holders();
+  await using target = new Holders();
+  const ledger = new StoreLedger();
+  await Promise.all([source.startAll(writer, 1), target.startAll(reader, 1)]);
+  await writeDuring(ledger, source.all, Promise.resolve());
+  const exported = await runStoreCommand(writer, source.all[0], "export");
+  await runStoreCommand(reader, target.all[0], "import", exported);
+  await target.check(ledger);
+  await writeDuring(ledger, target.all, Promise.resolve());
+}
+
+async function runStoreCommand(build: BuiltRevision, holder: Child, verb: string, input = "") {
+  const admin = await holder.call<string>("startAdmin", entriesOf(build).get("gossip/admin")?.url);
+  const command = gossip(build, ["store", verb, "sessions", "--admin", admin], {
+    GOSSIP_TIMEOUT: "20s",
+  });
+  command.process.stdin?.end(input);
+  return await outputOf(command);
+}
+
+/** Writes through the members in turn until the change has ended, and for at least `ROUNDS`. */
+async function writeDuring(ledger: StoreLedger, members: Child[], change: Promise<void>) {
+  let isChanging = true;
+  const write = async (): Promise<void> => {
+    for (let round = 0; isChanging || round < ROUNDS; round += 1) {
+      await ledger.writeRound(members[round % members.length] as Child);
+      // Leaves CPU time to a process that is starting.
+      await sleep(5);
+    }
+  };
+  await Promise.all([write(), change.finally(() => (isChanging = false))]);
+}
+
+async function explained(step: string, run: () => Promise<void>): Promise<void> {
+  await run().catch((cause) => {
+    throw new Error(`${step}: ${cause}`, { cause });
+  });
+}
+
+type Ending = "leave" | "stop" | "crash";
+
+/** The processes that hold the store. Each index keeps its address and its data directory. */
+class Holders implements AsyncDisposable {
+  readonly all: Child[] = [];
+  readonly #folder = mkdtempSync(join(tmpdir(), "gossip-"));
+  readonly #program = bundled("store/member.ts", this.#folder);
+  readonly #addresses: string[] = [];
+
+  constructor() {
+    atExit(() => rmSync(this.#folder, { recursive: true, force: true }));
+  }
+
+  get files(): string[] {
+    return readdirSync(this.#folder, { recursive: true, encoding: "utf8" });
+  }
+
+  async startAll(build: BuiltRevision, size: number): Promise<void> {
+    if (this.#addresses.length === 0)
+      this.#addresses.push(...(await freePorts(size)).map((port) => `127.0.0.1:${port}`));
+    await Promise.all(this.#addresses.map((_, index) => this.start(build, index)));
+    await this.backedUp();
+  }
+
+  async start(build: BuiltRevision, index: number): Promise<void> {
+    const options = {
+      address: this.#addresses[index],
+      seeds: this.#addresses.filter((_, other) => other !== index),
+      dataDir: join(this.#folder, String(index)),
+      // A busy machine can stall a process for seconds. A crash closes the port, and needs no timeout.
+      probeTimeoutMs: 10_000,
+    };
+    const url = entriesOf(build).get("gossip")?.url ?? "";
+    const child = fork(this.#program, [url, JSON.stringify(options)]);
+    this.all[index] = child;
+    await child.call("address");
+  }
+
+  async end(index: number, ending: Ending): Promise<void> {
+    const child = this.all[index] as Child;
+    if (ending !== "crash") await child.call(ending);
+    await child.stop();
+  }
+
+  async endAll(ending: Ending): Promise<void> {
+    await Promise.all(this.all.map((_, index) => this.end(index, ending)));
+  }
+
+  /** Waits until every running holder has shards, and each shard a backup, so that one may crash. */
+  backedUp(): Promise<void> {
+    const running = this.all.filter(({ hasEnded }) => !hasEnded);
+    const isSettled = ({ holders, closedShards, shardsWithoutBackup, own }: StoreStats) =>
+      holders.length === running.length &&
+      own?.heldShards !== 0 &&
+      (running.length === 1 ? closedShards : shardsWithoutBackup) === 0;
+    return settle(async () => {
+      const stats = await Promise.all(running.map((child) => child.call<StoreStats>("stats")));
+      return stats.every(isSettled) ? [] : [`the store has not settled: ${JSON.stringify(stats)}`];
+    });
+  }
+
+  async check(ledger: StoreLedger): Promise<void> {
+    for (const child of this.all) {
+      await ledger.check(child);
+      deepEqual(await child.call("errors"), []);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.all.map((child) => child.stop()));
+  }
+}

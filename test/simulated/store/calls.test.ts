@@ -1,0 +1,394 @@
+// Stores in virtual time: what each call does, and what each incident does to acknowledged writes.
+
+import * as v from "valibot";
+import { describe, expect, test } from "vitest";
+import { sessionStore } from "../../../src/adapters/express-session.js";
+import { expressRateLimitStore } from "../../../src/adapters/rate-limit.js";
+import { SILENT_LOGGER } from "../../../src/base/logger.js";
+import { Simulator } from "../../../src/simulator/index.js";
+import { settle } from "../support/settle.js";
+import { cluster, range, SHARDS } from "./cluster.js";
+
+async function keysOf(store, options?) {
+  const keys = [];
+  for await (const key of store.keys(options)) keys.push(key);
+  return keys.sort();
+}
+
+describe.each([1, 3])("among %i", (peers) => {
+  test("values keep their kind, and calls to a key keep their order", async () => {
+    const { store, stores, run } = await cluster(peers);
+    const values = [{ a: "é😀" }, null, 0, "", Uint8Array.of(0, 255), new Uint8Array(1_048_576)];
+    for (const value of values) {
+      const [, , read] = await run(
+        Promise.all([store.delete("k"), store.set("k", value), store.get("k")]),
+      );
+      expect(read?.length > 9 ? read.length : read).toEqual(
+        value?.length > 9 ? value.length : value,
+      );
+    }
+    expect(await run(Promise.all([stores.at(-1).delete("k"), store.get("other")]))).toEqual([
+      true,
+      undefined,
+    ]);
+  });
+
+  test("ifVersion writes only over the version that it names", async () => {
+    const { store, run } = await cluster(peers);
+    const create = () => store.set("k", 1, { ifVersion: 0 });
+    expect(await run(Promise.all([create(), create()]))).toEqual([true, false]);
+    const { version } = await run(store.entry("k"));
+    await run(store.touch("k", 60_000));
+    const replace = (value) => store.set("k", value, { ifVersion: version });
+    expect(await run(Promise.all([replace(2), replace(3), store.get("k")]))).toEqual([
+      true,
+      false,
+      2,
+    ]);
+  });
+
+  test("a lifetime starts with the key, and touch extends it but brings nothing back", async () => {
+    const { sim, store, run, sum } = await cluster(peers, { ttlMs: 1_000 });
+    const first = await run(store.increment("n"));
+    await run(
+      Promise.all([store.set("a", 1), store.set("b", 1), store.set("c", 1, { ttlMs: Infinity })]),
+    );
+    await sim.runForAsync(500);
+    const second = await run(store.increment("n", 2.5));
+    expect(second.value).toBe(3.5);
+    expect(Math.abs(second.expiresAt - first.expiresAt)).toBeLessThan(20);
+    expect(await run(store.touch("a", 5_000))).toBe(true);
+    await sim.runForAsync(2_000);
+    expect(await run(store.touch("b"))).toBe(false);
+    expect(await run(keysOf(store))).toEqual(["a", "c"]);
+    await run(store.clear());
+    await sim.runForAsync(610_000);
+    expect(sum("bytes")).toBe(0);
+  });
+
+  test("concurrent refunds leave no rate limit below zero", async () => {
+    const sim = new Simulator({ seed: 1, peers: 1 });
+    const limiter = expressRateLimitStore(sim.peer(0).peer);
+    await settle(sim, limiter.increment("ada"));
+    await settle(sim, Promise.all([1, 2, 3].map(() => limiter.decrement("ada"))));
+    expect(await settle(sim, limiter.increment("ada"))).toMatchObject({ totalHits: 1 });
+  });
+
+  test("a session's compareAndSet passes other saves, but no logout or new generation", async () => {
+    const sim = new Simulator({ seed: 1, peers: 1 });
+    const sessions = sessionStore(sim.peer(0).peer);
+    const save = (generation) =>
+      sessions.compareAndSet("id", generation, {}).then(
+        () => "saved",
+        ({ code }) => code,
+      );
+    const outcomes = (...calls) => settle(sim, Promise.all(calls));
+    await settle(sim, sessions.set("id", {}));
+    expect(await outcomes(save("id"), save("id"))).toEqual(["saved", "saved"]);
+    expect(await outcomes(save("id"), sessions.destroy("id"))).toEqual(["ENOENT", undefined]);
+    await settle(sim, sessions.set("id", { __fastifySessionMetadata: { generation: "new" } }));
+    expect(await outcomes(save("id"), save("new"))).toEqual(["ENOENT", "saved"]);
+  });
+
+  test("keys and clear select by prefix, over many pages", async () => {
+    const { store, run } = await cluster(peers);
+    const long = range(1_500).map((index) => `a${"é".repeat(500)}${index}`.padEnd(520, "x"));
+    await run(
+      Promise.all([...long, ...long.map((key) => `${key}2`), "b"].map((key) => store.set(key, 0))),
+    );
+    expect(await run(keysOf(store, { prefix: "a" }))).toHaveLength(3_000);
+    await run(store.clear({ prefix: "a" }));
+    expect(await run(keysOf(store))).toEqual(["b"]);
+  });
+
+  test("a full store refuses writes, until keys expire", async () => {
+    const { sim, store, run } = await cluster(peers, { maxBytes: 20_000, ttlMs: 5_000 });
+    const fill = (name) =>
+      run(Promise.allSettled(range(300).map((index) => store.set(name + index, "x"))));
+    const refused = (await fill("a")).filter(({ reason }) => reason?.code === "STORE_FULL");
+    expect(refused.length).toBeGreaterThan(100);
+    expect(await run(keysOf(store))).toHaveLength(300 - refused.length);
+    await sim.runForAsync(5_000);
+    expect((await fill("b")).filter(({ value }) => value).length).toBeGreaterThan(150);
+  });
+
+  test("an evicting store drops the least recently used keys, at the backups too", async () => {
+    const { store, run, sum } = await cluster(peers, { maxBytes: 20_000, whenFull: "evict" });
+    await run(Promise.all([store.set("used", 1), store.set("unused", 1)]));
+    for (const round of range(30)) {
+      await run(Promise.all(range(20).map((index) => store.set(`${round}-${index}`, "x"))));
+      expect(await run(store.get("used"))).toBe(1);
+    }
+    expect(await run(store.get("unused"))).toBeUndefined();
+    expect(sum("evictions") + sum("keys")).toBe(602);
+    expect(sum("bytes")).toBeLessThan(Math.min(peers, 2) * 25_000);
+  });
+});
+
+test("bad input gets an error that names it, and changes nothing", async () => {
+  const { sim, store, open, run } = await cluster(1);
+  await run(store.set("k", "text"));
+  const typed = open(sim.peer(0), { schema: v.number() });
+  const calls = [
+    [store.set("x".repeat(1_025), 1), /a key must have 1 to 1024 bytes/],
+    [store.set("k", new Uint8Array(1_048_577)), /has 1048577 bytes/],
+    [store.set("k", undefined), /cannot hold undefined/],
+    [typed.set("k", "other"), /does not match the schema/],
+    [typed.get("k"), /does not match the schema/],
+    [store.increment("k"), /no number/],
+    [store.increment("k", Number.NaN), /finite number/],
+    [store.set("k", 1, { ttlMs: 0 }), /ttlMs is 0/],
+    [store.touch("k", "5"), /ttlMs is 5/],
+    [store.clear({ prefx: "other" }), /no option prefx/],
+    [store.set("k", 1, 5_000), /must be an object/],
+    [store.set("k", 1, { ifVersion: -1 }), /ifVersion is -1/],
+  ];
+  for (const [call, message] of calls) await expect(run(call)).rejects.toThrow(message);
+  expect(() => open(sim.peer(0), { maxBytes: 5 })).toThrow(/is open with maxBytes/);
+  expect(await run(store.get("k"))).toBe("text");
+  const unheld = sim.peer(0).peer.store("other", { hold: false, timeoutMs: 100 });
+  await expect(run(unheld.get("k"))).rejects.toThrow(/no member holds it/);
+});
+
+test("one caller takes a value, and deleteIf deletes only the version that it names", async () => {
+  const { store, stores, run } = await cluster(3);
+  await run(Promise.all([store.set("token", "secret"), store.set("k", 1)]));
+  const taken = await run(Promise.all(stores.map((each) => each.take("token"))));
+  expect(taken.sort()).toEqual(["secret", undefined, undefined]);
+  const { version } = await run(store.entry("k"));
+  const calls = [store.deleteIf("k", version - 1), store.deleteIf("k", version), store.get("k")];
+  expect(await run(Promise.all(calls))).toEqual([false, true, undefined]);
+  await expect(store.deleteIf("k")).rejects.toThrow(/the version is undefined/);
+});
+
+test("with minMembers, a lone member acknowledges no write and takes over no shard", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3, options: { minMembers: 2 } });
+  const [store] = sim.peers.map(({ peer }) =>
+    peer.runtime.features.stores.open("s", { timeoutMs: 1_000 }, SHARDS),
+  );
+  await settle(sim, store.ready());
+  sim.partition([sim.peer(0)], sim.peers.slice(1));
+  await sim.runForAsync(10_000);
+  const writes = range(60).map((key) => store.set(`${key}`, 1).catch(({ code }) => code));
+  expect(new Set(await settle(sim, Promise.all(writes)))).toEqual(
+    new Set(["REQUEST_FAILED", "NOT_OWNER"]),
+  );
+});
+
+test("a holder that wakes from a pause answers no read from its old copy", async () => {
+  const { sim, stores, run } = await cluster(3);
+  const keys = range(40).map(String);
+  sim.pause(sim.peer(1));
+  sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
+  await run(Promise.all(keys.map((key) => stores[0].set(key, 1))));
+  const reads = Promise.all(keys.map((key) => stores[1].get(key)));
+  sim.resume(sim.peer(1));
+  await sim.runForAsync(200);
+  sim.heal();
+  expect(new Set(await run(reads))).toEqual(new Set([1]));
+});
+
+test("a member with hold: false calls, and keeps no copy", async () => {
+  const { sim, open, run } = await cluster(2);
+  sim.restart(sim.peer(1));
+  await run(open(sim.peer(1), { hold: false }).set("k", 1));
+  expect(sim.peer(1).peer.storeStats()).toMatchObject([
+    { holders: [sim.peer(0).address], shardsWithoutBackup: SHARDS, own: { bytes: 0 } },
+  ]);
+});
+
+test("a later open that undoes hold: false warns once", () => {
+  const warnings = [];
+  const logger = { ...SILENT_LOGGER, warn: (_, message) => warnings.push(message) };
+  const { peer } = new Simulator({ seed: 1, peers: 1, options: { logger } }).peer(0);
+  for (const hold of [false, false]) peer.store("s", { hold });
+  expect(warnings).toEqual([]);
+  for (const hold of [undefined, true]) peer.store("s", { hold });
+  expect(warnings).toEqual([expect.stringContaining("so this member becomes a holder")]);
+});
+
+test.each([
+  [2, 1],
+  [5, 1.4],
+  [10, 2.8],
+])("%i holders have room for %f times maxBytes", async (peers, times) => {
+  const sim = new Simulator({ seed: 1, peers });
+  const [store] = sim.peers.map(({ peer }) => peer.store("s", { maxBytes: 100_000 }));
+  await settle(sim, store.ready());
+  const writes = range(1_000 * times).map((key) => store.set(`${key}`.padEnd(98), 1));
+  const taken = (await settle(sim, Promise.allSettled(writes))).filter(({ value }) => value);
+  expect((taken.length * 200) / 100_000).toBeCloseTo(times, 0.8);
+});
+
+test("holders with different options report that, and evict nothing", async () => {
+  const sim = new Simulator({ seed: 1, peers: 2 });
+  const errors = [];
+  const [store] = ["evict", "refuse"].map((whenFull, index) =>
+    sim
+      .peer(index)
+      .peer.store("s", { whenFull, maxBytes: 9_000, onError: (error) => errors.push(error) }),
+  );
+  await settle(sim, Promise.allSettled(range(300).map((index) => store.set(`${index}`, 0))));
+  expect(errors.map(({ code }) => code)).toEqual(["INVALID_OPTION", "INVALID_OPTION"]);
+  expect(sim.peer(0).peer.health().warnings.join()).toMatch(/whenFull refuse/);
+  expect(sim.peer(0).peer.storeStats()[0].own.evictions).toBe(0);
+});
+
+describe("under a load of writes, deletes and increments", () => {
+  /** Runs the incident beside a caller, and then expects every acknowledged call to have taken effect once. */
+  async function expectNoLoss(peers: number, incident) {
+    const world = await cluster(peers);
+    const { sim, store, run } = world;
+    const expected = new Map();
+    let [isOver, rounds, slowestMs] = [false, 0, 0];
+    const load = (async () => {
+      for (; !isOver; rounds += 1) {
+        const startMs = sim.nowMs;
+        const [kept, gone] = [`k${rounds}`, `k${rounds - 7}`];
+        expected.set(kept, rounds);
+        if (rounds % 2 === 0) expected.set(gone, undefined);
+        const counters = range(4).map((index) => store.increment(`n${index}`));
+        await Promise.all([store.set(kept, rounds), rounds % 2 === 0 && store.delete(gone)]);
+        for (const { value } of await Promise.all(counters)) expect(value).toBe(rounds + 1);
+        slowestMs = Math.max(slowestMs, sim.nowMs - startMs);
+        await new Promise((resolve) => sim.after(40, resolve));
+      }
+    })();
+    load.catch(() => {});
+    await sim.runForAsync(2_000);
+    await incident(world);
+    await sim.runForAsync(5_000);
+    isOver = true;
+    await run(load);
+    await run(store.ready());
+    const values = await run(Promise.all([...expected.keys()].map((key) => store.get(key))));
+    expect(values).toEqual([...expected.values()]);
+    return { ...world, slowestMs };
+  }
+
+  test("a crash loses nothing, and calls wait at most 500 ms", async () => {
+    const { slowestMs, errors } = await expectNoLoss(3, ({ sim }) => sim.crash(sim.peer(1)));
+    expect(slowestMs).toBeLessThan(500);
+    expect(errors).toEqual([]);
+  });
+
+  test.each([2, 3])("a vanished host among %i loses nothing", (peers) =>
+    expectNoLoss(peers, ({ sim }) => sim.killHost(sim.peer(1))),
+  );
+
+  test.each([2, 3])("a pause of 9 s among %i loses nothing", (peers) =>
+    expectNoLoss(peers, async ({ sim }) => {
+      sim.pause(sim.peer(1));
+      await sim.runForAsync(9_000);
+      sim.resume(sim.peer(1));
+    }),
+  );
+
+  test("a member that is cut off loses nothing", () =>
+    expectNoLoss(3, async ({ sim }) => {
+      sim.partition([sim.peer(1)], [sim.peer(0), sim.peer(2)]);
+      await sim.runForAsync(12_000);
+      sim.heal();
+    }));
+
+  test("five crashes, 3 s apart, lose nothing", () =>
+    expectNoLoss(6, async ({ sim }) => {
+      for (const peer of sim.peers.slice(1)) {
+        sim.crash(peer);
+        await sim.runForAsync(3_000);
+      }
+    }));
+
+  test("scaling from 1 to 8, a deploy and scaling back lose nothing", async () => {
+    const { errors } = await expectNoLoss(8, async ({ sim, open, run }) => {
+      const others = sim.peers.slice(1);
+      const leaveAll = () => run(Promise.all(others.map(({ peer }) => peer.leave())));
+      const start = (peer) => {
+        sim.restart(peer);
+        open(peer);
+      };
+      await leaveAll();
+      others.forEach(start);
+      for (const peer of others) {
+        await sim.runForAsync(100);
+        await run(peer.peer.leave());
+        start(peer);
+      }
+      await leaveAll();
+    });
+    expect(errors).toEqual([]);
+  });
+
+  test("a clock that is a day ahead for three seconds loses nothing", () =>
+    expectNoLoss(3, async ({ sim }) => {
+      sim.jumpClock(sim.peer(1), 86_400_000);
+      await sim.runForAsync(3_000);
+      sim.jumpClock(sim.peer(1), -86_400_000);
+    }));
+});
+
+describe("after a split of two against three", () => {
+  const keys = range(40).map((index) => `k${index}`);
+  const all = (call) => Promise.all(keys.map(call));
+
+  async function split(during) {
+    const { sim, stores, run } = await cluster(5);
+    await run(all((key) => stores[0].set(key, "before")));
+    sim.partition(sim.peers.slice(0, 2), sim.peers.slice(2));
+    await sim.runForAsync(15_000);
+    await during(stores[0], stores[4], run, sim);
+    sim.heal();
+    await sim.runForAsync(10_000);
+    return await run(all((key) => stores[1].get(key)));
+  }
+
+  test("the later write to each key wins, and a touch undoes no delete", async () => {
+    const values = await split(async (small, large, run) => {
+      const sides = (index) => (index % 2 === 0 ? [small, large] : [large, small]);
+      await run(all((key, index) => sides(index)[0].set(key, "earlier")));
+      await run(
+        all((key, index) =>
+          index < 20 ? sides(index)[1].set(key, "later") : sides(index)[1].delete(key),
+        ),
+      );
+      await run(all((key, index) => sides(index)[0].touch(key, 3_600_000)));
+    });
+    expect(values).toEqual(keys.map((_, index) => (index < 20 ? "later" : undefined)));
+  });
+
+  test("a delete stands after more than ten minutes", async () => {
+    const values = await split(async (_, large, run, sim) => {
+      await run(all((key, index) => index < 20 && large.delete(key)));
+      await sim.runForAsync(610_000);
+    });
+    expect(values).toEqual(keys.map((_, index) => (index < 20 ? undefined : "before")));
+  });
+});
+
+test("two crashes at once report the number of lost shards", async () => {
+  const { sim, store, errors, run, sum } = await cluster(3);
+  await run(Promise.all(range(200).map((index) => store.set(`k${index}`, index))));
+  for (const peer of sim.peers.slice(1)) sim.crash(peer);
+  await sim.runForAsync(5_000);
+  expect(sum("lostShards")).toBeGreaterThan(0);
+  expect(errors).toMatchObject([{ code: "STATE_LOST" }]);
+  expect(errors[0].message).toContain(`${sum("lostShards")} of its ${SHARDS} shards`);
+});
+
+test("a backup that was replaced waits for its successor when the holder crashes", async () => {
+  const { sim, stores, run } = await cluster(4);
+  const keys = range(100).map(String);
+  const [holder, replaced, successor] = sim.peers;
+  sim.partition([replaced], [holder, successor]);
+  await run(Promise.all(keys.map((key) => stores[3].set(key, 1))));
+  sim.crash(holder);
+  const values = await run(Promise.all(keys.map((key) => stores[3].get(key))));
+  expect(values).toEqual(keys.map(() => 1));
+});
+
+test("a backup is in another zone, so the loss of a zone loses nothing", async () => {
+  const { sim, store, run } = await cluster(4, {}, (index) => (index < 2 ? "a" : "b"));
+  await run(Promise.all(range(100).map((index) => store.set(`k${index}`, index))));
+  for (const peer of sim.peers.slice(2)) sim.crash(peer);
+  expect(await run(keysOf(store))).toHaveLength(100);
+});

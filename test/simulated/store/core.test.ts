@@ -1,0 +1,413 @@
+// One test for each rule of the store's core that depends on the order of frames.
+
+import { describe, expect, test } from "vitest";
+import { DAY_MS } from "../../../src/store/core/cluster/missing-holders.js";
+import { MAX_RECEIPT_BYTES } from "../../../src/store/core/copy/receipts.js";
+import { MAX_TERMS } from "../../../src/store/core/copy/version-vector.js";
+import { FRAME_BYTES } from "../../../src/store/core/model/store-frames.js";
+import { StoreNet } from "../../support/store/net.js";
+
+const MINUTE_MS = 60_000;
+const range = (length) => Array.from({ length }, (_, index) => index);
+const without = (kind) => (frame) => frame.kind !== kind;
+const valueAt = (member, key) => member.copy?.records.get(key)?.value?.slice(1);
+const resultsOf = (calls) => calls.map(({ result }) => result.value?.slice(1) ?? result.outcome);
+
+/** A store in which the key `k` has the value 1. */
+function store(holders, rules?) {
+  const net = new StoreNet(holders, rules);
+  net.caller.run("set", "k", { value: 1 });
+  const { caller, holder, backup, spare } = net;
+  return { net, caller, holder, backup, spare };
+}
+
+describe("a write", () => {
+  test("is neither answered nor read until the backup has it", () => {
+    const { net, caller, holder } = store(2);
+    const write = caller.call("set", "k", { value: 2 });
+    net.runFor(100, without("writes"));
+    const reads = [holder.call("get", "k"), holder.call("keys", ""), holder.call("get", "other")];
+    net.runFor(100, without("writes"));
+    expect([write, ...reads].map(({ result }) => result?.outcome)).toEqual([
+      undefined,
+      undefined,
+      undefined,
+      "absent",
+    ]);
+    net.settle();
+    expect(resultsOf([write, reads[0]])).toEqual(["done", "2"]);
+  });
+
+  test("of a replaced holder is refused by its backup, and is never acknowledged", () => {
+    const { net, holder, backup, spare } = store(3);
+    net.moveTo(spare, holder);
+    holder.core.holder.onCopiesChanged = () => {};
+    net.runFor(100);
+    const write = holder.call("set", "k", { value: 2 });
+    net.runFor(300);
+    expect([write.result, valueAt(holder, "k"), valueAt(backup, "k")]).toEqual([
+      undefined,
+      "1",
+      "1",
+    ]);
+  });
+
+  test("waits at a holder that has stood still, and so does a read", () => {
+    const { net, caller, holder } = store(2);
+    holder.isPaused = true;
+    const calls = [caller.call("get", "k"), caller.call("set", "k", { value: 2 })];
+    net.runFor(1_000);
+    expect(calls.filter(({ result }) => result)).toEqual([]);
+    holder.isPaused = false;
+    net.settle();
+    expect(resultsOf(calls)).toEqual(["1", "done"]);
+  });
+
+  test("goes to another backup once the first has been silent for 500 ms", () => {
+    const { net, caller, backup, spare } = store(3);
+    backup.isStalled = true;
+    const write = caller.call("set", "k", { value: 2 });
+    net.runFor(400);
+    expect(write.result).toBeUndefined();
+    net.runFor(300);
+    expect([write.result.outcome, valueAt(spare, "k")]).toEqual(["done", "2"]);
+  });
+
+  test("that has timed out at a lone member never takes effect", () => {
+    const { net, caller, holder, backup } = store(2, { timeoutMs: 1_000 });
+    holder.mayWriteAlone = false;
+    net.crash(backup);
+    const calls = [caller.call("touch", "absent"), caller.call("set", "k", { value: 2 })];
+    net.runFor(2_000);
+    expect(calls.map(({ result }) => result.outcome)).toEqual(["absent", "timed-out"]);
+    net.start();
+    expect(caller.run("get", "k")).toBe("1");
+  });
+
+  test("that has come twice and is undone is still seen by the read after it", () => {
+    const { net, caller, holder, backup } = store(2);
+    backup.isStalled = true;
+    const calls = [caller.call("set", "k", { value: 2 })];
+    for (const name of ["get", "take", "get"]) calls.push(caller.call(name, "k"));
+    net.skip(50);
+    const firstWay = net.ways.find(({ from, to }) => from === caller && to === holder);
+    net.relink(caller, true);
+    net.runFor(100, (_, way) => way !== firstWay);
+    net.runFor(100);
+    net.crash(backup);
+    net.settle();
+    expect(resultsOf(calls)).toEqual(["done", "2", "2", "absent"]);
+  });
+
+  test("gets a higher version although the clock stands still", () => {
+    const { net, holder } = store(1);
+    const calls = range(3).map(() => holder.call("increment", "k", { value: 1 }));
+    net.settle();
+    expect(calls.map(({ result }) => result.version - calls[0].result.version)).toEqual([0, 1, 2]);
+  });
+});
+
+describe("a move", () => {
+  /** The next backup has begun to get the shard. */
+  function copying() {
+    const world = store(3);
+    world.backup.setWeight(0);
+    world.net.runFor(100, (frame) => !(frame.kind === "resync" && frame.isLast));
+    return world;
+  }
+
+  test("acknowledges a write only once the old and the next backup have it", () => {
+    const { net, holder, backup, spare } = copying();
+    const write = holder.call("set", "k", { value: 2 });
+    net.runFor(100, (_, { to }) => to !== spare);
+    expect([valueAt(backup, "k"), write.result]).toEqual(["2", undefined]);
+    net.settle();
+    expect([valueAt(spare, "k"), backup.copy, write.result.outcome]).toEqual([
+      "2",
+      undefined,
+      "done",
+    ]);
+  });
+
+  test("that is given up leaves the old backup as the most recent copy", () => {
+    const { net, holder, backup, spare } = copying();
+    const { round } = spare.core.copies.all.get(0);
+    const write = holder.call("set", "k", { value: 2 });
+    net.runFor(1_000, (_, { from }) => from !== spare);
+    const [kept, dropped] = [backup, spare].map(({ core }) => core.copies.all.get(0));
+    expect([write.result.outcome, kept.isCurrent]).toEqual(["done", true]);
+    expect(kept.round).toBeGreaterThan(round);
+    expect(dropped.isCurrent).toBe(false);
+  });
+
+  test("releases the old copies only once the new backup is full", () => {
+    const { net, holder, backup, spare } = store(4);
+    for (const member of [holder, backup]) member.setWeight(0);
+    net.moveTo(spare);
+    net.runFor(300, (frame) => !(frame.kind === "resync" && frame.isLast));
+    expect([valueAt(holder, "k"), valueAt(backup, "k")]).toEqual(["1", "1"]);
+    expect(spare.directory.stateOf(0)).toBe("unbacked");
+    net.settle();
+    expect([holder.copy, backup.copy, spare.directory.stateOf(0)]).toEqual([
+      undefined,
+      undefined,
+      "backed",
+    ]);
+  });
+
+  test("serves nothing until a copy has arrived, however long it is silent", () => {
+    const { net, caller, spare } = store(3);
+    net.moveTo(spare);
+    const read = caller.call("get", "k");
+    net.runFor(3_000, without("page"));
+    expect(read.result).toBeUndefined();
+  });
+
+  test("does not wait for a silent backup, whose undone write never appears", () => {
+    const { net, caller, backup, spare } = store(3, { timeoutMs: 300 });
+    caller.call("set", "k", { value: 2 });
+    net.runFor(400, without("ack"));
+    backup.isStalled = true;
+    net.moveTo(spare);
+    net.runFor(700);
+    expect(caller.run("get", "k")).toBe("1");
+    backup.isStalled = false;
+    net.settle();
+    expect(caller.run("get", "k")).toBe("1");
+  });
+});
+
+describe.each([
+  ["a new link", ({ net, caller }) => net.relink(caller)],
+  ["a crash of the holder", ({ net, holder }) => net.crash(holder)],
+  ["a move", ({ net, spare }) => net.moveTo(spare)],
+])("calls that are repeated after %s", (_, incident) => {
+  test.each(["answers", "ack"])("give the same results if the %s were lost", (lost) => {
+    const world = store(3, { maxBytes: 300 });
+    const { net, caller } = world;
+    const calls = [
+      caller.call("get", "k"),
+      caller.call("get", "k"),
+      caller.call("set", "k", { value: 5, ifVersion: 0 }),
+      caller.call("set", "large", { value: "x".repeat(150) }),
+      caller.call("increment", "k", { value: 1 }),
+      caller.call("take", "k"),
+      caller.call("get", "k"),
+    ];
+    net.runFor(200, without(lost));
+    incident(world);
+    net.settle();
+    expect(resultsOf(calls)).toEqual(["1", "1", "other-version", "full", "2", "2", "absent"]);
+  });
+
+  test("count once, however many they are", () => {
+    const world = store(3);
+    for (const _ of range(18_000)) world.caller.call("increment", "k", { value: 1 });
+    world.net.runFor(1_000, without("answers"));
+    incident(world);
+    expect(world.caller.run("get", "k")).toBe("18001");
+  });
+});
+
+describe("receipts", () => {
+  test("keep a read before its write when the holder rolls both back, and merges the write", () => {
+    const { net, holder, backup } = store(2);
+    const calls = [
+      holder.call("set", "k", { value: 2 }),
+      holder.call("get", "k"),
+      holder.call("delete", "k"),
+    ];
+    for (const lost of ["ack", "summary"]) {
+      net.runFor(100, without(lost));
+      net.relink(backup);
+    }
+    net.settle();
+    expect(resultsOf(calls)).toEqual(["done", "2", "done"]);
+  });
+
+  test("stop a call that comes over a hung link long after its repeat", () => {
+    const { net, caller } = store(2);
+    caller.call("increment", "k", { value: 1 });
+    const hung = [...net.ways];
+    net.relink(caller, true);
+    net.runFor(100, (_, way) => !(way.from === caller && hung.includes(way)));
+    net.skip(2 * MINUTE_MS);
+    net.settle();
+    expect(caller.run("get", "k")).toBe("2");
+  });
+
+  test("make callers wait when they take too much room, until they are released", () => {
+    const { net, caller, holder } = store(1);
+    const value = "x".repeat(1_000_000);
+    for (const key of range(80)) caller.run("set", `${key}`, { value });
+    const calls = range(80).map((key) => caller.call("take", `${key}`));
+    net.runFor(200, without("answers"));
+    expect(holder.core.usage.receiptBytes).toBeLessThan(MAX_RECEIPT_BYTES + 2 * value.length);
+    net.runFor(8_000);
+    expect(calls.filter(({ result }) => result.value.length > value.length)).toHaveLength(80);
+    expect(holder.core.usage.receiptBytes).toBe(0);
+  });
+});
+
+describe("forgetting", () => {
+  /** The holder and its backup are on different sides. */
+  function split(rules?) {
+    const world = store(2, rules);
+    world.net.split([world.backup]);
+    const healed = (...keys) => {
+      world.net.heal();
+      world.net.runFor(1_100);
+      return keys.map((key) => world.caller.run("get", key));
+    };
+    return { ...world, healed };
+  }
+
+  test("frees expired keys and their receipts within seconds, at the backup too", () => {
+    const { net, caller, holder, backup } = store(2);
+    for (const key of range(1_000)) caller.call("increment", `${key}`, { value: 1, ttlMs: 500 });
+    net.runFor(3_000);
+    for (const { core } of [holder, backup])
+      expect(core.usage).toMatchObject({ recordBytes: 103, receiptBytes: 0 });
+  });
+
+  test("keeps a delete for ten minutes", () => {
+    const { net, caller, holder } = store(2);
+    caller.run("delete", "k");
+    net.skip(9 * MINUTE_MS);
+    expect(holder.copy.records.size).toBe(1);
+    net.skip(2 * MINUTE_MS);
+    expect(holder.copy.records.size).toBe(0);
+  });
+
+  test("keeps the latest deletes of a full store for weeks while a holder is missing", () => {
+    const { net, caller, backup, healed } = split({ maxBytes: 350 });
+    for (const key of ["deleted", "kept"]) backup.run("set", key, { value: 1 });
+    caller.run("delete", "deleted");
+    for (const key of ["a", "b"]) caller.run("set", key, { value: 1 });
+    net.skip(29 * DAY_MS);
+    expect(healed("deleted", "kept", "b")).toEqual([undefined, "1", "1"]);
+  });
+
+  test("keeps more deletes than those for a day", () => {
+    const { net, holder } = split();
+    for (const key of range(5_000)) holder.call("delete", `${key}`.padEnd(1_000));
+    net.runFor(3_000);
+    net.skip(DAY_MS - MINUTE_MS);
+    expect(holder.copy.records.size).toBe(5_001);
+    net.skip(2 * MINUTE_MS);
+    expect(holder.copy.records.size).toBeLessThan(4_000);
+  });
+
+  test("goes on keeping deletes at a holder that started during the split", () => {
+    const { net, caller, backup, healed } = split();
+    backup.run("set", "kept", { value: 1 });
+    net.moveTo(net.start());
+    caller.run("delete", "k");
+    net.skip(DAY_MS);
+    expect(healed("k", "kept")).toEqual([undefined, "1"]);
+  });
+
+  test("prefers a reported miss to a revived key once a delete is forgotten", () => {
+    const { net, caller, holder, backup, healed } = split();
+    caller.run("delete", "k");
+    backup.run("touch", "k");
+    backup.run("set", "later", { value: 1 });
+    net.skip(31 * DAY_MS);
+    expect(healed("k", "later")).toEqual([undefined, "1"]);
+    expect(holder.reports).toEqual([expect.stringMatching(/^STATE_LOST: 1 keys/)]);
+  });
+
+  test("costs the other side nothing for keys that expired", () => {
+    const { net, caller, backup, healed } = split();
+    backup.run("set", "kept", { value: 1 });
+    caller.run("set", "k", { value: 2, ttlMs: 100 });
+    net.skip(31 * DAY_MS);
+    expect(healed("k", "kept")).toEqual([undefined, "1"]);
+  });
+
+  test("lets no process that ran as its own cluster empty the one that it joins", () => {
+    const { net, caller } = store(2);
+    const stranger = net.start({ side: 1 });
+    net.moveTo(stranger);
+    stranger.run("delete", "other");
+    net.skip(11 * MINUTE_MS);
+    net.heal(stranger);
+    expect(caller.run("get", "k")).toBe("1");
+  });
+
+  test("bounds the terms, and still tells an old file's deleted keys from its live ones", () => {
+    const { net, caller, holder } = store(1);
+    caller.run("set", "kept", { value: 1 });
+    const file = holder.save();
+    caller.run("delete", "k");
+    net.skip(11 * MINUTE_MS);
+    for (const key of range(MAX_TERMS + 10)) {
+      net.moveTo(holder);
+      holder.call("set", `${key}`, { value: 1 });
+      net.skip(5);
+    }
+    expect(holder.copy.summary.marks.length).toBeLessThanOrEqual(MAX_TERMS);
+    net.moveTo(net.start({ file }));
+    expect(["k", "kept", "0"].map((key) => caller.run("get", key))).toEqual([undefined, "1", "1"]);
+  });
+});
+
+test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
+  const { net, caller } = store(1);
+  net.start({ capabilities: 1 });
+  const calls = [caller.call("take", "k"), caller.call("deleteIf", "k", { ifVersion: 1 })];
+  expect(caller.run("get", "k")).toBe("1");
+  expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
+});
+
+test("a holder that has given its copy to an heir does not take it back", () => {
+  const { net, caller, holder } = store(1);
+  holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1, round: 0 }]]);
+  holder.core.handOffLastCopies([caller.address], () => {});
+  net.settle();
+  expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
+});
+
+test("an heir that has refused a page does not take its copy for whole", () => {
+  const { net, caller: heir, holder } = store(1);
+  for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
+  holder.core.handOffLastCopies([heir.address], () => {});
+  net.update();
+  for (const refusesCopies of [false, true, false]) {
+    heir.core.shortage.allowance = { ...heir.core.shortage.allowance, refusesCopies };
+    expect(net.deliver(({ kind }) => kind === "keep")).toBe(true);
+    net.deliver(({ kind }) => kind === "ack");
+  }
+  net.settle();
+  expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
+});
+
+test("an heir frees the keys that expire, and keeps the others", () => {
+  const { net, caller: heir, holder } = store(1);
+  heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
+  holder.core.handOffLastCopies([heir.address], () => {});
+  net.settle();
+  net.skip(2 * MINUTE_MS);
+  expect(heir.copy.records.get("brief").kind).toBe("expired");
+  net.skip(10 * MINUTE_MS);
+  expect(heir.copy.records.keys()).toEqual(["k"]);
+  expect(heir.core.usage.receiptBytes).toBe(0);
+});
+
+test("with a short heap, writes wait for a slow backup before they run, and resume at its answer", () => {
+  const { net, caller, holder } = store(2);
+  const { guard } = holder.core.usage;
+  Object.assign(guard, { isHeapShort: true, onGrown: () => {} });
+  const value = "x".repeat(100_000);
+  const calls = [caller, holder].flatMap((member) =>
+    range(20).map((key) => member.call("set", `${key}`, { value })),
+  );
+  net.runFor(400, without("ack"));
+  expect(holder.core.holder.budget.pendingBytes).toBeLessThan(2_300_000);
+  // Less time than the holder's next tick needs.
+  for (const _ of range(20)) {
+    while (net.deliver());
+    net.skip(1);
+  }
+  expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
+});

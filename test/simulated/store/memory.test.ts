@@ -1,0 +1,160 @@
+// What stores do when `maxBytes`, the heap or the container runs short.
+
+import { describe, expect, test } from "vitest";
+import { limitMemory } from "../../support/limited-memory.js";
+import { cluster, range, SHARDS } from "./cluster.js";
+
+const MIB = 2 ** 20;
+const PAGE = "x".repeat(100_000);
+const shareOf = ({ peer }) => peer.storeStats().at(-1).own;
+
+/** Returns the keys that were stored. */
+async function fill({ run, store }, prefix, count, value = PAGE) {
+  const stored = [];
+  const write = (key) =>
+    store.set(key, value).then(
+      () => stored.push(key),
+      ({ code }) => expect(code).toBe("STORE_FULL"),
+    );
+  for (let start = 0; start < count; start += 10)
+    await run(Promise.all(range(10).map((index) => write(`${prefix}${start + index}`))));
+  return stored;
+}
+
+async function missing({ run, store }, keys) {
+  const values = await run(Promise.all(keys.map((key) => store.get(key))));
+  return keys.filter((_, index) => values[index] === undefined);
+}
+
+describe("near the container's limit", () => {
+  test("a cache gives way to sessions, also when a member dies", async () => {
+    const all = await cluster(3);
+    const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
+    const [cache] = all.sim.peers.map(({ peer }) =>
+      peer.runtime.features.stores.open("cache", { whenFull: "evict" }, SHARDS),
+    );
+    expect(await fill({ ...all, store: cache }, "page", 600)).toHaveLength(600);
+    const sessions = await fill(all, "session", 80);
+    all.sim.crash(all.sim.peer(2));
+    await all.sim.runForAsync(3_000);
+    expect([sessions.length, await missing(all, sessions)]).toEqual([80, []]);
+    expect(Math.max(...containers.map(({ mostBytes }) => mostBytes))).toBeLessThan(28 * MIB);
+    expect(all.errors).toEqual([]);
+  });
+
+  test("writes are refused for a backup too, until it has room again", async () => {
+    const all = await cluster(2);
+    const container = limitMemory(all.sim.peer(1).peer, 22 * MIB);
+    const stored = await fill(all, "a", 150);
+    expect(stored.length).toBeLessThan(90);
+    expect(shareOf(all.sim.peer(1))).toMatchObject({ fullness: 1, isShortOfMemory: true });
+    expect([all.errors[0].code, await missing(all, stored)]).toEqual(["STORE_FULL", []]);
+    container.limitBytes *= 4;
+    await all.sim.runForAsync(1_000);
+    expect(await fill(all, "b", 20)).toHaveLength(20);
+  });
+
+  test("a member without room leaves the shards to those that have them", async () => {
+    const all = await cluster(2);
+    const stored = await fill(all, "a", 400);
+    all.sim.crash(all.sim.peer(1));
+    all.sim.restart(all.sim.peer(1));
+    const container = limitMemory(all.sim.peer(1).peer, 18 * MIB);
+    all.open(all.sim.peer(1));
+    await all.sim.runForAsync(5_000);
+    expect(await missing(all, stored)).toEqual([]);
+    expect(container.mostBytes).toBeLessThan(12 * MIB);
+    container.limitBytes = 200 * MIB;
+    await all.sim.runForAsync(20_000);
+    expect(all.sim.peer(0).peer.storeStats()[0].shardsWithoutBackup).toBe(0);
+  });
+});
+
+test.each([
+  ["shrinks a cache", { whenFull: "evict" }, true],
+  ["leaves other stores alone", {}, false],
+  [
+    "yields to memoryLimitBytes",
+    { whenFull: "evict", peerOptions: { memoryLimitBytes: 1e9 } },
+    false,
+  ],
+])("a shared limit that is reached %s, and refuses nothing", async (_, options, evicts) => {
+  const all = await cluster(2, options);
+  for (const { peer } of all.sim.peers)
+    peer.runtime.setup.environment.memory.shared = () => [{ usedBytes: 1e9, limitBytes: 1e9 }];
+  expect(await fill(all, "a", 60)).toHaveLength(60);
+  expect([all.sum("evictions") > 0, all.errors]).toEqual([evicts, []]);
+});
+
+test("near the heap's limit, calls are refused only while many others wait", async () => {
+  const { sim, store, run } = await cluster(2);
+  const { memory } = sim.peer(0).peer.runtime.setup.environment;
+  memory.heap = () => ({ usedBytes: 90, youngBytes: 0, limitBytes: 100 });
+  const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
+  const results = await run(Promise.all(range(50).map(write)));
+  expect([results[0], results.at(-1), await run(write(0))]).toEqual([true, "STORE_FULL", true]);
+});
+
+test.each([
+  ["is accepted if the heap has room to end it", 0, true],
+  ["is refused if the young generation may need that room", 4 * MIB, "STORE_FULL"],
+])("a burst %s", async (_, youngBytes, last) => {
+  const { sim, store, run } = await cluster(2);
+  const { memory } = sim.peer(0).peer.runtime.setup.environment;
+  memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
+  const write = (index) => store.set(`k${index}`, PAGE).catch(({ code }) => code);
+  expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
+});
+
+test("a small store meets no limit in a large process that is nearly full", async () => {
+  const { sim, store, run } = await cluster(2);
+  const { peer } = sim.peer(0);
+  limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;
+  peer.runtime.setup.environment.memory.heap = () => ({
+    usedBytes: 9e8,
+    youngBytes: 0,
+    limitBytes: 1e9,
+  });
+  await run(Promise.all(range(80).map((index) => store.set(`k${index}`, PAGE))));
+  expect(shareOf({ peer }).isShortOfMemory).toBe(false);
+});
+
+test("a store keeps its room while one of its holders is away", async () => {
+  const all = await cluster(8, { maxBytes: 100_000 });
+  const roomOf = () =>
+    all.sim.running.reduce(
+      (sum, peer) => sum + shareOf(peer).keys / shareOf(peer).fullness || sum,
+      0,
+    );
+  await fill(all, "a", 100, "x".repeat(400));
+  const room = roomOf();
+  all.sim.leave(all.sim.peer(7));
+  await all.sim.runForAsync(5_000);
+  expect(roomOf() / room).toBeCloseTo(1, 2);
+});
+
+test("a lower maxBytes drops no key of a store that refuses", async () => {
+  const all = await cluster(2);
+  const stored = await fill(all, "a", 120);
+  for (const peer of all.sim.peers) {
+    all.sim.crash(peer);
+    all.sim.restart(peer, { seeds: all.sim.running.map(({ address }) => address) });
+    all.store = all.open(peer, { maxBytes: 10_000 });
+    await all.sim.runForAsync(5_000);
+  }
+  expect(await missing(all, stored)).toEqual([]);
+});
+
+test.each(["crash", "leave"])("the order of use outlasts a %s", async (end) => {
+  const all = await cluster(3, { whenFull: "evict", maxBytes: 300_000 });
+  const value = "x".repeat(400);
+  const popular = (await fill(all, "old", 450, value)).slice(0, 60);
+  await all.sim.runForAsync(3_000);
+  await missing(all, popular);
+  await all.sim.runForAsync(3_000);
+  all.sim[end](all.sim.peer(2));
+  await all.sim.runForAsync(3_000);
+  await fill(all, "new", 350, value);
+  expect(all.sum("evictions")).toBeGreaterThan(150);
+  expect(await missing(all, popular)).toEqual([]);
+});

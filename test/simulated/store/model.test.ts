@@ -1,0 +1,245 @@
+// The store's pure core against a reference that never forgets. STORE_MODEL_RUNS asks for more histories.
+
+import { ifError } from "node:assert";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import {
+  brokenInvariant,
+  brokenInvariantAtRest,
+} from "../../../src/verification/checkers/store-invariants.js";
+import { StoreNet } from "../../support/store/net.js";
+import { StoreReference } from "../../support/store/reference.js";
+
+const RUNS = Number(process.env.STORE_MODEL_RUNS ?? 150);
+const KEYS = ["a1", "a2", "a3", "b1", "b2"];
+/** Longer than a tombstone lives. Lifetimes end in the middle of such a step, so that no call races with an expiry. */
+const AGE_MS = 3_600_000;
+/** Each takes a page, and five fill a transfer's window. */
+const PADDING = "x".repeat(120_000);
+
+const pick = (items, index) => items[index % items.length];
+
+/** One history. Each step does what the manual says the store survives, or nothing if that is not possible now. */
+class History {
+  calls = [];
+  files = [[]];
+  /** A second crash is survived only once the backups are whole again. */
+  mayCrash = true;
+
+  constructor(rules, seed) {
+    this.net = new StoreNet(2 + (seed % 3), rules, seed);
+    this.callers = [this.net.caller, this.net.start({ hold: false })];
+    this.references = [new StoreReference(KEYS, rules.whenFull === "evict")];
+    this.isTight = rules.maxBytes !== undefined;
+    // With these in front, the pages of the keys are made only after the first acknowledgements.
+    for (let count = 0; count < 4 && !this.isTight && seed % 2 === 0; count += 1)
+      this.net.caller.run("set", `z${count}`, { value: PADDING });
+  }
+
+  get isSplit() {
+    return this.references.length > 1;
+  }
+
+  holderAt(index) {
+    return pick([...this.net.holdersOn(0), ...this.net.holdersOn(1)], index);
+  }
+
+  call(index, { name, key, ages, isLarge, condition }) {
+    const isScan = name === "clear" || name === "keys";
+    // A full store keeps no tombstones of expired or evicted keys, so only one side may write each key.
+    const side = (this.isTight ? KEYS.indexOf(key) : index) % this.references.length;
+    if (isScan || this.calls[0]?.side !== side) this.answer();
+    const latest = [0, ...this.references[0].versions.keys()].at(-1);
+    const call = this.callers[side].call(
+      name,
+      isScan ? key.slice(0, name === "keys" ? 1 : index % 3) : key,
+      {
+        value: { set: `${this.net.now}${isLarge ? PADDING : ""}`, increment: 1 }[name],
+        ttlMs: ages * AGE_MS,
+        ifVersion: { set: { absent: 0, latest }[condition], deleteIf: latest }[name],
+      },
+    );
+    this.calls.push({ call, side, at: this.net.now });
+    this.net.skip(2);
+    if (isScan) this.answer();
+  }
+
+  /** A second caller reads a key until it has cached it. The reference checks its later reads too. */
+  cache(index) {
+    if (this.isSplit) return;
+    this.answer();
+    for (let left = 2; left > 0; left -= 1) {
+      const call = this.callers[1].call("get", pick(KEYS, index));
+      this.calls.push({ call, side: 0, at: this.net.now });
+      this.answer();
+    }
+  }
+
+  deliver(index) {
+    for (let left = 1 + (index % 8); left > 0; left -= 1) this.net.deliver();
+  }
+
+  wait() {
+    this.net.runFor(650);
+  }
+
+  age() {
+    this.answer();
+    this.net.skip(AGE_MS);
+    this.net.skip(6_000);
+  }
+
+  move(index) {
+    this.net.moveTo(this.holderAt(index));
+  }
+
+  /** The old holder goes on with the calls that are under way, until it is told. */
+  takeOver(index) {
+    const [old, next] = [this.net.holder, pick(this.net.holdersOn(0), index)];
+    if (old === next) return;
+    this.net.moveTo(next, old);
+    for (let left = index % 20; left > 0; left -= 1) this.net.deliver();
+    old.follow(next.claim);
+  }
+
+  relink(index) {
+    this.net.relink(pick(this.net.members, index), index % 7 < 3);
+  }
+
+  stall(index) {
+    this.resume();
+    this.holderAt(index).isStalled = true;
+  }
+
+  resume() {
+    for (const member of this.net.members) member.isStalled = false;
+  }
+
+  save(index) {
+    this.settle();
+    if (!this.isSplit) this.files.push(pick([this.net.holder, this.net.backup], index).save());
+  }
+
+  /** Its successor starts empty, or with an old file. */
+  crash(index) {
+    if (!this.mayCrash) return;
+    this.mayCrash = false;
+    this.net.crash(this.holderAt(index));
+    this.net.start({ file: pick(this.files, index >> 2) });
+  }
+
+  split(index) {
+    if (this.isSplit) return this.heal(index);
+    this.settle();
+    const { net, references } = this;
+    const some = net.holdersOn(0).filter((_, at) => (index >> at) & 1);
+    const cut = this.isTight ? [net.backup] : some;
+    const sides = [net.holdersOn(0).filter((each) => !cut.includes(each)), cut];
+    if (sides.some((side) => side.length === 0)) return;
+    this.references = sides.map((side) =>
+      references[0].branch(side.some(({ listing }) => listing)),
+    );
+    this.mayCrash = false;
+    net.split([...cut, this.callers[1]]);
+  }
+
+  heal(index) {
+    this.answer();
+    this.resume();
+    this.references[0].merge(this.references.pop(), this.net.now);
+    this.net.heal(pick(this.callers, index));
+    this.settle();
+  }
+
+  /** Waits for the calls, but not for the transfers. */
+  answer() {
+    for (let ticks = 0; this.calls.some(({ call }) => call.result === undefined); ) {
+      if (this.net.deliver()) continue;
+      this.net.skip(50);
+      ticks += 1;
+      if (ticks === 30) this.resume();
+    }
+    this.net.skip(2);
+    for (const { call, side, at } of this.calls.splice(0)) this.references[side].check(call, at);
+  }
+
+  settle() {
+    this.resume();
+    this.answer();
+    this.net.settle();
+    this.mayCrash = !this.isSplit;
+    for (const side of [0, 1])
+      ifError(brokenInvariantAtRest(this.net.holdersOn(side).map(({ core }) => core)));
+  }
+
+  play(steps) {
+    for (const [step, index, call] of steps) {
+      this[step](index, call);
+      for (const { core } of this.net.members) ifError(brokenInvariant(core));
+    }
+    if (this.isSplit) this.heal(0);
+    this.settle();
+    for (const key of KEYS) this.call(0, { name: "get", key, ages: 0 });
+    this.answer();
+  }
+}
+
+function stepsOf(names, conditions) {
+  const call = fc.record({
+    name: fc.constantFrom(...names),
+    key: fc.constantFrom(...KEYS),
+    ages: fc.constantFrom(0, 0.5, 1.5),
+    isLarge: fc.boolean(),
+    condition: fc.constantFrom(...conditions),
+  });
+  const faults = [
+    "wait",
+    "age",
+    "move",
+    "takeOver",
+    "relink",
+    "stall",
+    "resume",
+    "save",
+    "crash",
+    "split",
+  ];
+  const step = fc.oneof(
+    { weight: 4, arbitrary: fc.tuple(fc.constant("call"), fc.nat(5), call) },
+    { weight: 1, arbitrary: fc.tuple(fc.constant("cache"), fc.nat(2)) },
+    { weight: 2, arbitrary: fc.tuple(fc.constant("deliver"), fc.nat(7)) },
+    { weight: 3, arbitrary: fc.tuple(fc.constantFrom(...faults), fc.nat(419)) },
+  );
+  return fc.noBias(fc.array(step, { maxLength: 120, size: "max" }));
+}
+
+/** Their results do not depend on what has been evicted. */
+const PLAIN = ["get", "get", "set", "set", "set", "set", "touch", "delete", "take", "clear"];
+const ALL = [...PLAIN, "increment", "increment", "increment", "deleteIf", "keys"];
+const CONDITIONS = ["none", "none", "absent", "latest"];
+
+test.each([
+  ["has room", {}, stepsOf(ALL, CONDITIONS)],
+  ["refuses when it is full", { maxBytes: 240_500 }, stepsOf(ALL, CONDITIONS)],
+  ["evicts", { maxBytes: 240_500, whenFull: "evict" }, stepsOf(PLAIN, ["none"])],
+])(
+  "a store that %s answers as one that never forgets",
+  (_, rules, steps) => {
+    const holds = fc.property(fc.nat(999), steps, (seed, all) =>
+      new History(rules, seed).play(all),
+    );
+    fc.assert(holds, { seed: RUNS, numRuns: RUNS });
+  },
+  1_000 * RUNS,
+);
+
+test("a copy that is merged late is adopted anew before it replaces a backup", () => {
+  const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
+  const steps = [
+    ["move", 70],
+    ["stall", 382],
+    ["takeOver", 0],
+    ["cache", 0],
+  ];
+  expect(() => history.play(steps)).not.toThrow();
+});

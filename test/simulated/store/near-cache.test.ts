@@ -1,0 +1,179 @@
+// The rules of the near cache, frame by frame.
+
+import { expect, test } from "vitest";
+import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
+import { OPERATIONS } from "../../../src/store/core/model/operation.js";
+import { StoreNet } from "../../support/store/net.js";
+
+/** A reader that has just cached the key `k`, whose value is 1. */
+function cached(rules = {}, options = {}) {
+  const net = new StoreNet(3, rules);
+  const reader = net.start({ hold: false });
+  const deliver = (isWanted?) => {
+    do net.skip(5);
+    while (net.deliver(isWanted));
+  };
+  net.caller.run("set", "k", { value: 1, ...options });
+  for (let left = 2; left > 0; left -= 1) {
+    reader.call("get", "k");
+    deliver();
+  }
+  const hit = () => reader.call("get", "k").result?.value?.slice(1);
+  const avoidsReader = (_, { from, to }) => from !== reader && to !== reader;
+  return { net, reader, hit, deliver, avoidsReader };
+}
+
+test("a repeated read asks nobody, unless nearCacheBytes is 0", () => {
+  expect([cached().hit(), cached({ nearCacheBytes: 0 }).hit()]).toEqual(["1", undefined]);
+});
+
+test.each([
+  ["its lease has ended", ({ net }) => net.skip(250)],
+  ["its machine has slept", ({ reader }) => Object.assign(reader, { sleptMs: 1_000 })],
+  ["the shard's claims have changed", ({ net }) => net.moveTo(net.backup, net.holder)],
+  ["its own write is under way", ({ reader }) => reader.call("touch", "k", { ttlMs: 1 })],
+  ["its own clear is under way", ({ reader }) => reader.call("clear", "")],
+])("a reader asks the holder when %s", (_, happen) => {
+  const world = cached();
+  happen(world);
+  expect(world.hit()).toBeUndefined();
+});
+
+test("a read that needs the expiry takes no entry that is older than it allows", () => {
+  const { net, reader } = cached();
+  const isHit = (expiryLagMs) => reader.call("get", "k", { expiryLagMs }).result !== undefined;
+  net.skip(20);
+  expect([1_000, 20, 0].map(isHit)).toEqual([true, false, false]);
+});
+
+test("an entry ends with its key's lifetime", () => {
+  const { net, hit } = cached({}, { ttlMs: 300 });
+  expect(hit()).toBe("1");
+  net.skip(170);
+  expect(hit()).toBeUndefined();
+});
+
+/** `fill` needs an absent key, so it has a test of its own. */
+const WRITES = Object.keys(OPERATIONS).filter(
+  (name) => OPERATIONS[name].isWrite && name !== "fill",
+);
+
+test.each(WRITES)("a reader's own %s drops the key from its cache", (name) => {
+  const { reader, hit, deliver } = cached();
+  expect(hit()).toBe("1");
+  const write = reader.call(name, "k", { value: 2, ttlMs: 60_000 });
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test.each(["its own", "another member's"])(
+  "a reader forgets a key's absence at %s fill",
+  (whose) => {
+    const { net, reader, deliver } = cached();
+    const writer = whose === "its own" ? reader : net.caller;
+    const hit = () => reader.call("get", "new").result?.outcome;
+    writer.call("reserve", "new", { ifVersion: 7, ttlMs: 60_000 });
+    for (const key of ["new", "new"]) reader.call("get", key);
+    deliver();
+    expect(hit()).toBe("absent");
+    const write = writer.call("fill", "new", { ifVersion: 7, value: `${JSON_MARK}2` });
+    deliver();
+    expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+  },
+);
+
+test.each([
+  ["shortens a lifetime a little", 60_000, 59_000],
+  ["gives the key a lifetime", 0, 60_000],
+  ["removes a lifetime", 60_000, 0],
+])("a conditional touch that %s revokes the key", (_, oldTtlMs, ttlMs) => {
+  const { net, hit, deliver } = cached({}, { ttlMs: oldTtlMs });
+  const ifVersion = net.holder.copy.records.get("k").stamp;
+  const write = net.caller.call("touch", "k", { ttlMs, ifVersion });
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test.each(WRITES)("another member's %s waits until the reader has dropped the key", (name) => {
+  const { net, hit, deliver, avoidsReader } = cached();
+  const write = net.caller.call(name, "k", { value: 2, ttlMs: 1 });
+  deliver(avoidsReader);
+  expect(write.result).toBeUndefined();
+  deliver();
+  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+});
+
+test("a silent reader delays only its key, and only for its lease, although its link breaks", () => {
+  const { net, reader, deliver, avoidsReader } = cached();
+  net.relink(reader);
+  const [write, other] = ["k", "other"].map((key) => net.caller.call("set", key, { value: 2 }));
+  deliver(avoidsReader);
+  expect([write.result, other.result.outcome]).toEqual([undefined, "done"]);
+  net.runFor(300, avoidsReader);
+  expect(write.result.outcome).toBe("done");
+});
+
+test.each([
+  ["conditional touch that gains a second", "1", "touch", true],
+  ["conditional touch that gains a minute", undefined, "touch", true, 120_000],
+  ["plain touch", undefined, "touch", false],
+  ["delete", undefined, "delete", false],
+])(
+  "after a %s during a lapse, a new lease gives %s",
+  (_, value, name, isConditional, ttlMs = 60_000) => {
+    const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
+    const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
+    net.skip(1_000);
+    net.caller.run(name, "k", { ttlMs, ifVersion });
+    for (const key of ["other", "other"]) reader.call("get", key);
+    deliver();
+    expect(hit()).toBe(value);
+  },
+);
+
+test("the next holder writes only once a reader that missed the move has lost its lease", () => {
+  const { net, reader, hit, avoidsReader } = cached();
+  net.moveTo(net.backup, reader);
+  const write = net.caller.call("set", "k", { value: 2 });
+  while (write.result === undefined) net.runFor(50, avoidsReader);
+  expect(hit()).toBeUndefined();
+});
+
+test("hits keep a key from eviction", () => {
+  const { net, reader } = cached({ whenFull: "evict", maxBytes: 3_000 });
+  for (let index = 0; index < 100; index += 1) {
+    net.caller.call("set", `other-${index}`, { value: 0 });
+    reader.call("get", "k");
+    net.runFor(100);
+  }
+  expect(net.holder.core.holder.eviction.count).toBeGreaterThan(50);
+  expect(net.caller.run("get", "k")).toBe("1");
+});
+
+test("a touch goes to the backup without its value, or with it if that has expired there", () => {
+  const { net, deliver } = cached({}, { ttlMs: 60_000 });
+  const sent = new Set();
+  const note = ({ records = [] }) => records.every((record) => sent.add(record));
+  for (const hasExpired of [false, true]) {
+    if (hasExpired) net.backup.copy.records.expire(Infinity);
+    net.caller.call("touch", "k", { ttlMs: 90_000 });
+    net.runFor(200, note);
+    deliver();
+    expect(net.backup.copy.records.get("k")).toEqual(net.holder.copy.records.get("k"));
+  }
+  expect(Array.from(sent, ({ kind }) => kind)).toEqual(["touched", "touched", "value"]);
+});
+
+test.each([
+  [100, true],
+  [500, false],
+])("a key whose answers may be 100 ms old is read every %i ms: cached %s", (pauseMs, isCached) => {
+  const { net, reader, deliver } = cached();
+  const read = () => reader.call("get", "other", { expiryLagMs: 100 });
+  for (let left = 2; left > 0; left -= 1) {
+    net.skip(pauseMs);
+    read();
+    deliver();
+  }
+  expect(read().result !== undefined).toBe(isCached);
+});

@@ -1,0 +1,162 @@
+// Where the copies of a running store go, and when.
+
+import { expect, test } from "vitest";
+import { limitMemory } from "../../support/limited-memory.js";
+import { cluster, range, SHARDS } from "./cluster.js";
+
+const MIB = 2 ** 20;
+const memberOf = ({ peer }) => peer.runtime.features.stores.members.get("s");
+const copyCounts = ({ running }) => running.map((peer) => memberOf(peer).core.copies.all.size);
+const fill = (store, count, bytes = 10_000, prefix = "") =>
+  Promise.all(range(count).map((key) => store.set(`${prefix}${key}`, new Uint8Array(bytes))));
+
+/** The later members are not running yet. */
+async function grown(running, later, options) {
+  const world = await cluster(running + later, options);
+  const { sim, open } = world;
+  for (const peer of sim.peers.slice(running)) sim.leave(peer);
+  await sim.runForAsync(15_000);
+  const join = (index) => {
+    sim.restart(sim.peer(index), { seeds: sim.running.map(({ address }) => address) });
+    return open(sim.peer(index));
+  };
+  return { ...world, join };
+}
+
+test("a new member gets its share of a large store only after a quiet minute", async () => {
+  const { sim, store, run, join } = await grown(2, 1);
+  await run(fill(store, 300));
+  join(2);
+  await sim.runForAsync(55_000);
+  expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
+  await sim.runForAsync(10_000);
+  expect(copyCounts(sim)).toEqual([11, 11, 10]);
+  expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
+});
+
+test("a holder does not plan twice for the same news", async () => {
+  const { sim, join } = await grown(2, 1);
+  // A released copy stays listed until its member's answer arrives.
+  sim.narrow(sim.peer(1), 2);
+  const { planning } = memberOf(sim.peer(0)).core.holder.mover;
+  const planAt = planning.planAt.bind(planning);
+  const wereKept = new Set();
+  planning.planAt = (now) => {
+    const plan = planAt(now);
+    wereKept.add(planAt(now) === plan);
+    return plan;
+  };
+  join(2);
+  await sim.runForAsync(10_000);
+  expect([...wereKept]).toEqual([true]);
+});
+
+test("while a shard is copied, it has its backup, calls go on, and `ready` does not fail", async () => {
+  const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
+  await run(fill(store, 800, 20_000));
+  join(2);
+  await sim.runForAsync(59_000);
+  for (const peer of sim.peers) sim.narrow(peer, 500);
+  while (memberOf(sim.peer(2)).core.usage.recordBytes === 0) await sim.runForAsync(100);
+  await run(store.ready({ timeoutMs: 3_000 }));
+  expect(sim.peer(0).peer.storeStats()[0].shardsWithoutBackup).toBe(0);
+  while (!memberOf(sim.peer(0)).directory.isAtRest(SHARDS)) await run(fill(store, 30, 1, "small"));
+});
+
+test("a leaver's copies are sent once, and each shard has two whole copies throughout", async () => {
+  const { sim, store, run, join, sum } = await grown(2, 1);
+  await run(fill(store, 300));
+  await run(join(2).ready());
+  const leaver = memberOf(sim.peer(1));
+  const before = sum("movedBytes");
+  sim.narrow(sim.peer(0), 1_000);
+  sim.leave(sim.peer(1));
+  const isWholeAt = (shard) => (peer) =>
+    memberOf(peer)?.core.copies.all.get(shard)?.copy.versions.isComplete;
+  while (sim.peer(1).isRunning) {
+    for (const shard of range(SHARDS)) {
+      expect(sim.running.filter(isWholeAt(shard)).length).toBeGreaterThan(1);
+      store.increment(`counter ${shard}`);
+    }
+    await sim.runForAsync(50);
+  }
+  const sent = sum("movedBytes") + leaver.core.channels.pageBytes - before;
+  expect(sent / 3e6).toBeCloseTo(1, 0);
+});
+
+test("when all old members go, each hands over only once its shards have a copy at a new one", async () => {
+  const { sim, store, run, join } = await grown(2, 2);
+  await run(fill(store, 300));
+  await run(Promise.all([join(2).ready(), join(3).ready()]));
+  const old = sim.peers.slice(0, 2);
+  for (const peer of old) {
+    sim.narrow(peer, 1_000);
+    peer.peer.cordon();
+  }
+  const { core, directory } = memberOf(old[0]);
+  const held = range(SHARDS).filter((shard) => directory.holderOf(shard) === old[0].address);
+  while (core.holder.shardCount === held.length) await sim.runForAsync(50);
+  const isCopied = (shard) =>
+    sim.peers
+      .slice(2)
+      .some((peer) => memberOf(peer).core.copies.all.get(shard)?.copy.versions.isComplete);
+  expect(held.filter(isCopied)).toEqual(held);
+});
+
+test("older members give copies to new ones before they would exceed maxBytes", async () => {
+  const { sim, store, run, join } = await grown(1, 7, { maxBytes: 4 * MIB });
+  await run(fill(store, 1_000, 3_000));
+  await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
+  expect(copyCounts(sim)[0]).toBe(SHARDS);
+  for (const round of range(8)) {
+    await run(fill(store, 60, 3_000, `${round}/`));
+    await sim.runForAsync(1_200);
+    expect(memberOf(sim.peer(0)).core.usage.recordBytes).toBeLessThan(4 * MIB);
+  }
+});
+
+test.each(["refuse", "evict"])(
+  "a member without memory gives up its copies, and gets them back after a quiet minute (%s)",
+  async (whenFull) => {
+    const { sim, store, run, sum } = await cluster(3, { whenFull });
+    const container = limitMemory(sim.peer(2).peer, 200 * MIB);
+    await run(fill(store, 600));
+    container.otherBytes = 184 * MIB;
+    await sim.runForAsync(5_000);
+    expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
+    expect(sum("keys")).toBe(600);
+    await run(fill(store, 100, 10_000, "later"));
+    container.otherBytes = 0;
+    await sim.runForAsync(50_000);
+    expect(copyCounts(sim)[2]).toBe(0);
+    await sim.runForAsync(15_000);
+    expect(copyCounts(sim).sort()).toEqual([10, 11, 11]);
+  },
+);
+
+test("a holder on a slow line copies to few members at once, so none looks silent", async () => {
+  const { sim, store, run, join } = await grown(1, 6);
+  await run(fill(store, 300));
+  await run(join(1).ready());
+  await run(Promise.all(range(5).map((index) => join(2 + index).ready())));
+  const { directory } = memberOf(sim.peer(0));
+  sim.narrow(sim.peer(0), 500);
+  sim.leave(sim.peer(0));
+  while (sim.peer(0).isRunning) {
+    expect(directory.noticeOf(sim.peer(0).address).silent).toEqual([]);
+    await sim.runForAsync(50);
+  }
+});
+
+test("a leave that is cut short reports each shard whose only whole copy it had", async () => {
+  const { sim, store, run, join, errors } = await grown(1, 1);
+  await run(fill(store, 300));
+  const { peer } = sim.peer(0);
+  sim.narrow(sim.peer(0), 20);
+  join(1);
+  await sim.runForAsync(2_000);
+  sim.leave(sim.peer(0));
+  await sim.runForAsync(1_000);
+  await run(peer.stop());
+  expect(errors[0]?.message).toContain(`the keys of ${SHARDS} shards are lost`);
+});

@@ -1,0 +1,155 @@
+// The touches that the session adapter defers, with the calls that express-session makes.
+
+import session from "express-session";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { sessionStore } from "../../../src/adapters/express-session.js";
+import { Simulator } from "../../../src/simulator/index.js";
+import { settle } from "../support/settle.js";
+
+const MINUTE_MS = 60_000;
+const dataOf = (maxAge: number | null) => ({ cookie: new session.Cookie({ maxAge }) });
+
+/** Two replicas, and a session that was saved a while ago. */
+async function replicas({ maxAge = 2 * MINUTE_MS, idleMs = 20_000, ids = ["id"] } = {}) {
+  const sim = new Simulator({ seed: 1, peers: 2 });
+  const { peer } = sim.peer(0);
+  const clock = vi
+    .spyOn(Date, "now")
+    .mockImplementation(() => Math.round(sim.peer(1).peer.environment.wallClockMs()));
+  onTestFinished(() => clock.mockRestore());
+  const onError = vi.fn();
+  // Few shards make the simulation cheaper.
+  for (const each of sim.peers)
+    each.peer.runtime.features.stores.open("sessions", { ttlMs: 2 * MINUTE_MS }, 4);
+  const [here, there] = sim.peers.map((each) =>
+    sessionStore(each.peer, { onError, ttlMs: 2 * MINUTE_MS }),
+  );
+  const run = (promise) => settle(sim, promise);
+  await run(Promise.all([here.store.ready(), there.store.ready()]));
+  await run(Promise.all(ids.map((id) => here.set(id, dataOf(maxAge)))));
+  sim.runFor(idleMs);
+  const load = async (store = here, id = "id") =>
+    store.createSession({ sessionID: id, sessionStore: store }, await run(store.get(id)));
+  /** The session's time to live once all touches have arrived, to the nearest 10 s. */
+  const secondsLeft = async (id = "id") => {
+    await sim.runForAsync(1_000);
+    const entry = await run(there.store.entry(id));
+    return entry && 10 * Math.round((entry.expiresAt - Date.now()) / 10_000);
+  };
+  return { sim, peer, here, there, run, load, secondsLeft, onError };
+}
+
+/** Ends a request, and says whether its response had to wait. */
+function end(loaded): "at once" | "waits" {
+  const callback = vi.fn();
+  loaded.req.sessionStore.touch(loaded.id, loaded.touch(), callback);
+  return callback.mock.calls.length > 0 ? "at once" : "waits";
+}
+
+test.each([2 * MINUTE_MS, null])(
+  "routine touches with a maxAge of %s share one later write",
+  async (maxAge) => {
+    const { here, load, secondsLeft } = await replicas({ maxAge });
+    const touch = vi.fn(here.store.touch);
+    here.store.touch = touch;
+    expect([end(await load()), end(await load())]).toEqual(["at once", "at once"]);
+    expect(await secondsLeft()).toBe(120);
+    expect(touch).toHaveBeenCalledOnce();
+  },
+);
+
+test.each([
+  { maxAge: 20_000, idleMs: 8_000 },
+  { maxAge: 120_000, idleMs: 70_000 },
+])("a response waits for the touch of a session near its end: %o", async (options) => {
+  const { load, secondsLeft } = await replicas(options);
+  expect(end(await load())).toBe("waits");
+  expect(await secondsLeft()).toBe(options.maxAge / 1_000);
+});
+
+test.each([
+  ["save", (store) => store.set("id", dataOf(MINUTE_MS)), 60],
+  ["logout", (store) => store.destroy("id"), undefined],
+  ["shorter maxAge", (store) => store.touch("id", dataOf(10_000)), 10],
+  ["longer maxAge", (store) => store.touch("id", dataOf(10 * MINUTE_MS)), 600],
+])("a deferred touch yields to a later %s at another replica", async (_, change, seconds) => {
+  const { there, run, load, secondsLeft } = await replicas();
+  expect(end(await load())).toBe("at once");
+  await run(change(there));
+  expect(await secondsLeft()).toBe(seconds);
+});
+
+test.each([
+  ["here", 0, 120],
+  ["there", 0, 120],
+  ["there", 2_000, 120],
+  ["there", 101_000, 20],
+])("a save %s, %i ms after a request, keeps its touch", async (where, delayMs, seconds) => {
+  const all = await replicas();
+  const held = await all.load(all[where]);
+  end(await all.load());
+  await all.sim.runForAsync(delayMs);
+  await all.run(all[where].set("id", Object.assign(held, { isOnline: true })));
+  expect(await all.secondsLeft()).toBe(seconds);
+  expect((await all.load()).isOnline).toBe(true);
+});
+
+test.each([
+  ["has been extended", true, (held) => held],
+  ["has been extended, and gets a new cookie", true, () => dataOf(MINUTE_MS)],
+  ["has ended, and gets a new cookie", false, () => dataOf(MINUTE_MS)],
+])("a save with an expired cookie yields to the next: the session %s", async (_, isUsed, next) => {
+  const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
+  const held = await load();
+  if (isUsed) end(await load());
+  await sim.runForAsync(6_000);
+  const save = (data, count) => here.set("id", Object.assign(data, { count }));
+  await run(Promise.all([save(held, 1), save(next(held), 2)]));
+  expect(await run(here.get("id"))).toMatchObject({ count: 2 });
+});
+
+test("a save alone extends no session, and overtakes no logout", async () => {
+  const { here, run, load, secondsLeft } = await replicas();
+  await run(here.set("id", await load()));
+  expect(await secondsLeft()).toBe(100);
+  await run(Promise.all([here.set("id", await load()), here.destroy("id")]));
+  expect(await secondsLeft()).toBeUndefined();
+});
+
+test("a request that has saved its session early still extends it", async () => {
+  const { run, load, secondsLeft } = await replicas();
+  const loaded = await load();
+  loaded.save();
+  await run(loaded.req.sessionStore.get("id"));
+  end(loaded);
+  expect(await secondsLeft()).toBe(120);
+});
+
+test("a long request extends a session that another has saved meanwhile", async () => {
+  const { sim, there, run, load, secondsLeft } = await replicas();
+  const loaded = await load();
+  await run(there.set("id", dataOf(2 * MINUTE_MS)));
+  sim.runFor(20_000);
+  end(loaded);
+  expect(await secondsLeft()).toBe(120);
+});
+
+test("a leave sends the deferred touches, and defers no more", async () => {
+  const ids = [..."abcdefgh"];
+  const { peer, here, run, load, secondsLeft } = await replicas({ ids });
+  const sessions = [];
+  for (const id of ids) sessions.push(await load(here, id));
+  for (const loaded of sessions.slice(1)) expect(end(loaded)).toBe("at once");
+  const left = peer.leave();
+  expect(end(sessions[0])).toBe("waits");
+  await run(left);
+  for (const id of ids) expect(await secondsLeft(id)).toBeGreaterThan(100);
+});
+
+test("a deferred touch that fails is reported", async () => {
+  const { here, load, secondsLeft, onError } = await replicas();
+  here.store.touch = () => Promise.reject(new Error("no answer"));
+  end(await load());
+  expect(await secondsLeft()).toBe(100);
+  expect(onError.mock.calls.join()).toContain("a session was not extended: ");
+});

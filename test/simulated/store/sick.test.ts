@@ -1,0 +1,100 @@
+// A sick member hurts only its own work.
+
+import { expect, test } from "vitest";
+import { Simulator } from "../../../src/simulator/index.js";
+import { hashOf, shardOf } from "../../../src/store/core/model/store-frames.js";
+import { callsBeside, every, SICKNESSES, workInSlices } from "../../support/sick-member.js";
+import { cluster, range } from "./cluster.js";
+
+const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
+const KEYS = range(100).map((index) => `k${index}`);
+
+test.each(Object.entries(SICKNESSES))("no call of others fails beside %s", async (_, sickness) => {
+  const { failures } = await callsBeside(sickness, LIGHT_LOAD);
+  expect(failures).toEqual([]);
+});
+
+/** One holder, and a reader that has cached all keys, and keeps its lease by reading another. */
+async function withReader() {
+  const { sim, stores, run } = await cluster(3, { holderCount: 1 });
+  const [, writer, reader] = stores;
+  for (const _ of range(2)) await run(Promise.all(KEYS.map((key) => reader.get(key))));
+  every(sim, 50, () => sim.peer(2).host.work(0, () => reader.get("other")));
+  const writeInTurn = async (keys: string[]) => {
+    const startMs = sim.nowMs;
+    for (const key of keys) await writer.set(key, 1);
+    return sim.nowMs - startMs;
+  };
+  const usesCache = async () => {
+    const { cache } = sim.peer(2).peer.runtime.features.stores.members.get("s").core;
+    await sim.runForAsync(300);
+    const { hitCount } = cache;
+    await sim.runForAsync(1_000);
+    return cache.hitCount > hitCount;
+  };
+  return { sim, run, writeInTurn, usesCache };
+}
+
+test.each([20, 100])(
+  "a reader that works in slices of %i ms loses its cache for a while",
+  async (sliceMs) => {
+    const { sim, run, writeInTurn, usesCache } = await withReader();
+    workInSlices(sliceMs)({ sim, sick: sim.peer(2) });
+    expect(await run(writeInTurn(KEYS))).toBeLessThan(1_000);
+    expect(await usesCache()).toBe(false);
+    await sim.runForAsync(10_000);
+    expect(await usesCache()).toBe(true);
+  },
+);
+
+test("a reader keeps its cache through one pause, however many writes wait", async () => {
+  const { sim, run, writeInTurn, usesCache } = await withReader();
+  sim.pause(sim.peer(2));
+  sim.after(100, () => sim.resume(sim.peer(2)));
+  for (const index of range(20)) sim.after(index, () => writeInTurn([KEYS[index]]));
+  await run(writeInTurn(KEYS));
+  expect(await usesCache()).toBe(true);
+});
+
+test("a failed holder that still reaches one member reads no deleted value", async () => {
+  const shards = 5;
+  const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
+  const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
+  const keys = KEYS.slice(0, 24);
+  await sim.runForAsync(3_000);
+  for (const key of keys) stores[0].set(key, 1);
+  await sim.runForAsync(500);
+  const holder = sim.peer(0);
+  const others = [1, 3, 4].map((index) => sim.peer(index));
+  const { directory } = holder.peer.runtime.features.stores.members.get("s");
+  const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), shards)) === holder.address;
+  const ownKeys = keys.filter(isOwn);
+  // Its reads keep its lease alive.
+  every(sim, 10, () => stores[0].get(ownKeys[0]).catch(() => {}));
+  sim.refuse(others, [holder]);
+  sim.partition(others, [holder]);
+  while (sim.peer(1).listSize === 5 && sim.nowMs < 30_000) await sim.runForAsync(10);
+  const deleted = [];
+  const reads = [];
+  const deleteAndRead = async (key: string) => {
+    deleted.push(await stores[1].delete(key));
+    reads.push(await stores[0].get(key));
+  };
+  for (const key of ownKeys) deleteAndRead(key).catch(() => {});
+  await sim.runForAsync(1_000);
+  expect(deleted).toContain(true);
+  expect(reads).not.toContain(1);
+});
+
+test.each([
+  ["crash", false],
+  ["killHost", true],
+] as const)("after a %s, the take-over waits for a lease: %s", async (fault, waits) => {
+  const { sim, store, run } = await cluster(3);
+  await sim.runForAsync(3_000);
+  sim[fault](sim.peer(2));
+  sim.runUntil(() => sim.peer(0).listSize < 3, { withinMs: 20_000 });
+  const failedAtMs = sim.nowMs;
+  await run(Promise.all(KEYS.map((key) => store.set(key, 1))));
+  expect(sim.nowMs - failedAtMs > 250).toBe(waits);
+});

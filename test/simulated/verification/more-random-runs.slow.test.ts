@@ -1,0 +1,26 @@
+// Enough random runs that every kind of fault happens in some.
+
+import { describe, expect, test } from "vitest";
+import { drawFaultPlan, PLANNED_KINDS } from "../../../src/verification/faults/fault-plan.js";
+import { runRandom } from "../../../src/verification/random-run.js";
+import { drawShape } from "../../../src/verification/run-shape.js";
+import { randomRuns } from "../../support/random-runs.js";
+
+const LAST_SEED = 40;
+
+describe("random runs", () => {
+  const fired = randomRuns(6, LAST_SEED);
+
+  test("keep all invariants under each kind of fault that those seeds lack", async () => {
+    const missing = new Set(PLANNED_KINDS.filter((kind) => !fired.has(kind)));
+    for (let seed = LAST_SEED + 1; missing.size > 0 && seed <= 1_000; seed += 1) {
+      const { faultsEndMs: endMs, hasLiar, isCrowded } = drawShape({ seed });
+      if (!drawFaultPlan(seed, { endMs, hasLiar, isCrowded }).some(({ kind }) => missing.has(kind)))
+        continue;
+      const result = await runRandom({ seed });
+      expect(result.violations, `seed ${seed}`).toEqual([]);
+      for (const kind of result.fired) missing.delete(kind);
+    }
+    expect([...missing]).toEqual([]);
+  });
+});

@@ -1,0 +1,127 @@
+// The keys of stores through the admin service.
+
+import { randomBytes } from "node:crypto";
+import { Code } from "@connectrpc/connect";
+import { expect, test, vi } from "vitest";
+import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
+import { eventually } from "../../support/eventually.js";
+import { freePorts } from "../../support/hosts.js";
+import { startCluster, startPeer } from "../../support/peers.js";
+import { clientOf, firstOf, serve } from "../admin/clients.js";
+
+const KEY = { store: "carts", key: "ada" };
+const bytesValue = (size: number) =>
+  ({ kind: { case: "data", value: new Uint8Array(size) } }) as const;
+const first = (stream: AsyncIterable<unknown>) => stream[Symbol.asyncIterator]().next();
+
+/** A client at a member that holds nothing. */
+async function startHolders(count: number, options = {}) {
+  const [agent, ...holders] = await startCluster(1 + count);
+  const stores = holders.map((peer) => peer.store("carts", options));
+  await Promise.all(stores.map((store) => store.ready()));
+  await eventually(() => expect(agent.storeStats()[0].holders).toHaveLength(count));
+  const client = clientOf(await serve(agent, { hasStoreAccess: true }));
+  return { agent, holders, store: stores[0], client };
+}
+
+/** More than the connection buffers, so that an export waits for its reader. */
+async function fill(store): Promise<void> {
+  for (let key = 0; key < 64; key += 1) await store.set(`${key}`, randomBytes(16_384));
+}
+
+test.each([
+  ["--admin-stores", {}],
+  ["--admin-token-file", { hasStoreAccess: true, token: "a-token-of-sixteen-letters" }],
+  ["--read-only", { hasStoreAccess: true, isReadOnly: true }],
+  ['"carts" is unknown, because no member holds it: is it "cart"?', { hasStoreAccess: true }],
+])("every call says what is missing, and creates no store: %s", async (missing, options) => {
+  const peer = await startPeer();
+  peer.store("cart");
+  const client = clientOf(await serve(peer, options));
+  for (const call of ["getStoreEntry", "setStoreEntry", "deleteStoreEntry", "importStore"])
+    await expect(client[call](KEY)).rejects.toThrow(missing);
+  for (const call of ["listStoreKeys", "exportStore"])
+    await expect(first(client[call](KEY))).rejects.toThrow(missing);
+  expect(peer.storeStats().map(({ name }) => name)).toEqual(["cart"]);
+});
+
+test("a write takes the holders' lifetime, a version and the largest value, and fixes no option", async () => {
+  const options = { ttlMs: 3_600_000, whenFull: "evict" } as const;
+  const { agent, store, client } = await startHolders(1, options);
+  await client.setStoreEntry({ ...KEY, value: bytesValue(2 ** 20) });
+  expect((await store.entry("ada")).expiresAt - Date.now()).toBeCloseTo(3_600_000, -5);
+  const { version } = await client.getStoreEntry(KEY);
+  const change = { ...KEY, value: bytesValue(1), ttl: {}, ifVersion: version };
+  expect((await client.setStoreEntry(change)).written).toBe(true);
+  expect((await client.setStoreEntry(change)).written).toBe(false);
+  expect(await store.entry("ada")).toMatchObject({ value: Uint8Array.of(0), expiresAt: undefined });
+  expect(await agent.store("carts", options).delete("ada")).toBe(true);
+});
+
+test("an export has every key once, although a holder stops during it", async () => {
+  const { agent, holders, store, client } = await startHolders(3);
+  const keys = Array.from({ length: 2_000 }, (_, index) => `key ${index}`);
+  await Promise.all(keys.map((key) => store.set(key, 1)));
+  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
+  let file = "";
+  for await (const { text, keys: count } of client.exportStore(KEY)) {
+    if (count > 0) await holders[1].stop();
+    file += text;
+  }
+  expect(file.match(/key \d+/g).sort()).toEqual(keys.sort());
+});
+
+test.each([
+  ["two of three holders crash", 3],
+  ["the only holder is replaced by an empty one", 1],
+])("an export fails without its last line if %s", async (_, count) => {
+  const { agent, holders, store, client } = await startHolders(count, { onError: () => {} });
+  await fill(store);
+  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup % 64).toBe(0));
+  const read = async () => {
+    for await (const { text, keys } of client.exportStore(KEY)) {
+      expect(text).not.toContain('"end"');
+      if (keys !== 1) continue;
+      await Promise.all(holders.slice(0, 2).map((peer) => peer.stop()));
+      if (count === 1) agent.store("carts");
+    }
+  };
+  await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
+});
+
+test("a reader that gives up an export is no error of the agent", async () => {
+  const peer = await startPeer();
+  await fill(peer.store("carts"));
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const client = clientOf(await serve(peer, { hasStoreAccess: true, logger }), "connect");
+  await firstOf((options) => client.exportStore(KEY, options));
+  await eventually(() => expect(logger.debug.mock.calls.join()).toContain("broke off"));
+  expect(logger.error).not.toHaveBeenCalled();
+});
+
+test("an agent that is still joining waits, and tells an unknown store from an absent key", async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const agent = await startPeer({ seeds: [address] });
+  const client = clientOf(await serve(agent, { hasStoreAccess: true }));
+  const failures = ["carts", "other"].map((store) =>
+    client.getStoreEntry({ ...KEY, store }).catch(({ code }) => code),
+  );
+  await client.getHealth({});
+  (await startPeer({ address, seeds: [agent.address] })).store("carts");
+  expect(await Promise.all(failures)).toEqual([Code.NotFound, Code.FailedPrecondition]);
+});
+
+test("only a watcher that asks gets the moves of stores, also at a member that holds none", async () => {
+  const { holders, client } = await startHolders(2);
+  const latestEvents = async (request) => {
+    const events = [];
+    for await (const { event } of client.watchEvents({ pastOnly: true, ...request }))
+      events.push(event);
+    return events;
+  };
+  await holders[1].leave();
+  const move = expect.objectContaining({ type: EventType.STORE_MOVED, state: "hand-over" });
+  await expect.poll(() => latestEvents({ latest: 100, withStores: true })).toContainEqual(move);
+  expect(await latestEvents({ latest: 100 })).not.toContainEqual(move);
+  expect(await latestEvents({ latest: 1 })).toHaveLength(1);
+});
