@@ -1,6 +1,6 @@
 // `gossip/events`: invalidates a cache key at every member.
 
-import { inEmptyContext } from "../base/empty-context.js";
+import { keepContext } from "../base/empty-context.js";
 import type { Peer } from "../peer/peer.js";
 import { checkOption } from "./common/option-checks.js";
 
@@ -22,17 +22,19 @@ export function invalidator(peer: Peer, name: string, cache: Cache): (key: strin
   const topic = peer.topic(`cache/${name}`);
   // Subscribe now, so that the caller gets the error if there are too many topics.
   const events = topic.subscribe();
+  const clear = keepContext(() => cache.clear());
+  const remove = keepContext((key: string) => cache.delete(key));
   const follow = async (): Promise<void> => {
     for await (const event of events) {
       // Skip our own invalidations: the key may have been set again since.
       if (event.type === "message" && event.from === peer.address) continue;
       void peer.callOut(`the cache ${JSON.stringify(name)}`, () => {
-        if (event.type !== "message") return cache.clear();
-        return cache.delete(Buffer.from(event.value).toString());
+        if (event.type !== "message") return clear();
+        return remove(Buffer.from(event.value).toString());
       });
     }
   };
-  void inEmptyContext(follow);
+  void follow();
   return (key) => {
     cache.delete(key);
     topic.publish(Buffer.from(key));

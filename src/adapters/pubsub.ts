@@ -4,7 +4,6 @@ import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
-import { inEmptyContext } from "../base/empty-context.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
 import { setImmediate } from "../base/platform-timers.js";
 import { isRefusal, warnOfRefusal } from "../base/refusals.js";
@@ -31,6 +30,7 @@ import {
   textOf,
   textsOf,
 } from "./pubsub/channel-messages.js";
+import { keepListenerContexts } from "./pubsub/listener-contexts.js";
 import { otherCommands, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
 
 export type { PubSubGap };
@@ -95,6 +95,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   #quitting: Promise<"OK"> | undefined;
 
   static {
+    keepListenerContexts(PubSubClient.prototype);
     for (const [name, refuse] of otherCommands()) {
       function reject(this: PubSubClient, ...given: unknown[]): Promise<never> {
         return this.#call(given.at(-1), refuse);
@@ -284,7 +285,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #guard(emit: () => void): void {
     try {
-      inEmptyContext(emit);
+      emit();
     } catch (error) {
       this.#log(error);
     }

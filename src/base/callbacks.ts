@@ -1,7 +1,7 @@
 // Calls the application's functions. It catches and counts what they throw or reject with.
 
 import { thrownText } from "./core/thrown.js";
-import { inEmptyContext } from "./empty-context.js";
+import { keepContext } from "./empty-context.js";
 import { type KindLogger, type Logger, SILENT_LOGGER } from "./logger.js";
 import { printable } from "./printable-text.js";
 
@@ -25,16 +25,18 @@ export class Callbacks {
       lost += 1;
       reason = thrownText(error);
     };
-    const write = (level: (typeof LEVELS)[number], fields: object, message: string): void => {
-      const text = printable(message);
-      if (!this.#call(() => logger[level](fields, text), onFailed).isDone || lost === 0) return;
-      const told = lost;
-      lost = 0;
-      const lostText = printable(
-        `${told} lines of the log were lost: the logger failed (${reason})`,
-      );
-      this.#call(() => logger.warn({ lost: told, reason }, lostText), onFailed);
-    };
+    const write = keepContext(
+      (level: (typeof LEVELS)[number], fields: object, message: string): void => {
+        const text = printable(message);
+        if (!this.#call(() => logger[level](fields, text), onFailed).isDone || lost === 0) return;
+        const told = lost;
+        lost = 0;
+        const lostText = printable(
+          `${told} lines of the log were lost: the logger failed (${reason})`,
+        );
+        this.#call(() => logger.warn({ lost: told, reason }, lostText), onFailed);
+      },
+    );
     return {
       debug: (fields, message) => write("debug", fields, message),
       info: (fields, message) => write("info", fields, message),
@@ -61,11 +63,13 @@ export class Callbacks {
 
   /** Wraps an allow rule so that it never throws. A rule that fails denies the link, since its answer is unknown. */
   rule<Candidate>(allow: (candidate: Candidate) => boolean): (candidate: Candidate) => boolean {
-    return (candidate) =>
-      this.#call(
-        () => allow(candidate),
-        () => {},
-      ).value === true;
+    return keepContext(
+      (candidate) =>
+        this.#call(
+          () => allow(candidate),
+          () => {},
+        ).value === true,
+    );
   }
 
   /** `isDone` is false if the function threw. A rejection is reported only to `onFailed`. */
@@ -78,7 +82,7 @@ export class Callbacks {
       onFailed(error);
     };
     try {
-      const value = inEmptyContext(call);
+      const value = call();
       // We do not await the application's promise, but an unhandled rejection would end the process.
       if (typeof value === "object" && value !== null) {
         Promise.resolve(value).then(undefined, fail);

@@ -10,6 +10,16 @@ export function inEmptyContext<Result>(call: () => Result): Result {
   return EMPTY_CONTEXT.runInAsyncScope(newResource).runInAsyncScope(call);
 }
 
+/** Binds a callback to the context of the call that supplies it. Here too, each run gets its own resource. */
+export function keepContext<Given extends unknown[], Result>(
+  callback: (...given: Given) => Result,
+): (...given: Given) => Result {
+  const context = newResource();
+  return function (this: unknown, ...given: Given): Result {
+    return context.runInAsyncScope(newResource).runInAsyncScope(callback, this, ...given);
+  };
+}
+
 /** Wraps a function that only schedules a callback, so that the callback inherits no context. It makes no resource. */
 export function detached<Given extends unknown[], Result>(
   schedule: (...given: Given) => Result,

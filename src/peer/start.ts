@@ -5,12 +5,13 @@ import { Callbacks, kept } from "../base/callbacks.js";
 import { parseAddress } from "../base/core/address.js";
 import { GossipError, type GossipErrorCode } from "../base/core/errors.js";
 import { realDisk } from "../base/disk.js";
-import { inEmptyContext } from "../base/empty-context.js";
+import { inEmptyContext, keepContext } from "../base/empty-context.js";
 import { monotonicMs } from "../base/platform-timers.js";
 import { collapsed } from "../base/repeated-log-lines.js";
 import type { WaitOptions } from "../base/waits.js";
 import { MapFile } from "../maps/map-file.js";
 import { type SiblingFolder, StoreFolder } from "../store/disk/store-folder.js";
+import { namedSource } from "./discovery/seed-source.js";
 import { InThreadNetwork } from "./network/in-thread-network.js";
 import type { PeerHealth } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
@@ -221,9 +222,11 @@ async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Pro
 
 /** Wraps the application's callbacks in the options, so that their faults are contained. */
 function guarded(options: ResolvedOptions, callbacks: Callbacks): ResolvedOptions {
-  const { allow, logger } = options;
+  const { allow, logger, health, seedSources } = options;
   return {
     ...options,
+    health: health && { ...health, check: keepContext(health.check) },
+    seedSources: seedSources.map((source) => namedSource(source.name, keepContext(source))),
     logger: collapsed(callbacks.logger(logger), monotonicMs),
     allow: allow === undefined ? undefined : callbacks.rule(allow),
   };

@@ -1,7 +1,6 @@
 // The application's side of one group: calls `open` and `close`, and keeps the state of each open shard.
 
 import { isUint8Array } from "node:util/types";
-import { inEmptyContext } from "../base/empty-context.js";
 import { withTimeout } from "../base/timeouts.js";
 import type { RunningRequest } from "../requests/handlers.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -195,16 +194,14 @@ export class OpenShards<State> {
 
   async #discard(shard: number, state: State, reason: CloseReason): Promise<unknown> {
     try {
-      return await inEmptyContext(() => this.#lifecycle.close?.(state, shard, { reason }));
+      return await this.#lifecycle.close?.(state, shard, { reason });
     } catch (cause) {
       return this.#faults.add("SHARD_FAILED", "close failed", shard, cause);
     }
   }
 
   #inTime<T>(work: (signal: AbortSignal) => T | Promise<T>): Promise<T> {
-    return withTimeout(this.#environment, this.#lifecycle.timeoutMs, this.#stopped, (signal) =>
-      inEmptyContext(() => work(signal)),
-    );
+    return withTimeout(this.#environment, this.#lifecycle.timeoutMs, this.#stopped, work);
   }
 }
 

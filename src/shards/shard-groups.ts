@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { GossipError, stopped } from "../base/core/errors.js";
-import { inEmptyContext } from "../base/empty-context.js";
+import { keepContext } from "../base/empty-context.js";
 import { SILENT_LOGGER } from "../base/logger.js";
 import { withTimeout } from "../base/timeouts.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
@@ -183,7 +183,8 @@ export class ShardGroups implements Feature, Service {
       );
     }
     if (!this.#hasHosted) this.#begin();
-    const report = (error: GossipError): void => this.report(error, onError);
+    const listener = onError && !lifecycle.isInternal ? keepContext(onError) : onError;
+    const report = (error: GossipError): void => this.report(error, listener);
     const host = new ShardHost(
       { ...this.context, directory: this.directory, failed: this.#failed },
       { ...lifecycle, group, count, timeoutMs, report },
@@ -257,8 +258,7 @@ export class ShardGroups implements Feature, Service {
       if (this.latestLosses.push(loss) > MAX_KEPT_LOSSES) this.latestLosses.shift();
     }
     logger.error({ code: error.code }, error.message, error.code);
-    if (onError !== undefined)
-      void inEmptyContext(() => callbacks.run("onError", () => onError(error), logger));
+    if (onError !== undefined) void callbacks.run("onError", () => onError(error), logger);
     else if (logger === SILENT_LOGGER) process.emitWarning(error);
   }
 

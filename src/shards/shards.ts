@@ -4,6 +4,7 @@ import { knownOptions } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { setLatest } from "../base/core/latest-entries.js";
+import { keepContext } from "../base/empty-context.js";
 import { warnOfRefusal } from "../base/refusals.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import { optionText } from "../base/wrong-input.js";
@@ -138,9 +139,9 @@ export class Shards<State = unknown> implements AsyncDisposable {
     this.#host =
       open &&
       groups.host(this.#group, count, options, {
-        open,
-        ...(close && { close }),
-        ...(merge && { merge }),
+        open: keepContext(open),
+        ...(close && { close: keepContext(close) }),
+        ...(merge && { merge: keepContext(merge) }),
       });
   }
 

@@ -5,7 +5,7 @@ import { knownOptions } from "../base/call-options.js";
 import { GossipError } from "../base/core/errors.js";
 import { backoffMs } from "../base/core/random.js";
 import { thrownText } from "../base/core/thrown.js";
-import { inEmptyContext } from "../base/empty-context.js";
+import { keepContext } from "../base/empty-context.js";
 import { pause } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { checkedLease, type Lease, Tenure } from "./lease.js";
@@ -67,14 +67,16 @@ export function startSingleton(
   );
   if (lease !== undefined) checkedLease(lease);
   const { address, environment } = groups.context;
+  const run = keepContext(work);
   let runner: Runner | undefined;
   const host: ShardHost<Runner> = groups.host<Runner>(group, 1, options, {
-    open: (): Runner => {
-      const parts = { name, work, lease, address, environment, timeoutMs, host };
+    // These two call the lease and the listeners of the signal.
+    open: keepContext((): Runner => {
+      const parts = { name, work: run, lease, address, environment, timeoutMs, host };
       runner = new Runner({ ...parts, stopped: groups.stopped });
       return runner;
-    },
-    close: (closed) => closed.end(),
+    }),
+    close: keepContext((closed) => closed.end()),
   });
   const stop = (): Promise<void> => groups.end(group, host);
   return {
@@ -168,7 +170,7 @@ class Runner {
     if (this.#hasFault) listeners.push(environment.setTimer(() => this.#setFault(), STEADY_MS));
     this.#lastToken = tenure?.token ?? 0;
     try {
-      await inEmptyContext(() => work({ signal, token: this.#lastToken }));
+      await work({ signal, token: this.#lastToken });
       await aborted;
     } catch (cause) {
       if (!signal.aborted) {

@@ -2,6 +2,7 @@
 
 import type { GossipErrorCode } from "../base/core/errors.js";
 import { GossipError } from "../base/core/errors.js";
+import { keepContext } from "../base/empty-context.js";
 import type { StoresContext } from "./stores-context.js";
 
 type Context = Pick<StoresContext, "mesh" | "shards">;
@@ -18,7 +19,7 @@ export class StoreFaults {
   }
 
   setListener(listener: (error: GossipError) => void): void {
-    this.#listener = listener;
+    this.#listener = keepContext(listener);
   }
 
   onError(error: GossipError): void {

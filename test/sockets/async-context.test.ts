@@ -1,11 +1,11 @@
-// No callback inherits the AsyncLocalStorage context of an unrelated call.
+// A callback has the AsyncLocalStorage context of the call that supplied it, and never that of another call.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { json, type Peer } from "gossip";
 import { invalidator } from "gossip/events";
 import { pubSubClient } from "gossip/pubsub";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { startCluster, startPeer } from "../support/peers.js";
 
 const storage = new AsyncLocalStorage<string>();
@@ -13,28 +13,46 @@ const fail = () => Promise.reject(new Error("failed"));
 
 const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode, decode } });
 
-/** Each one runs within a web request, as does the start of its peers, and causes a call of `note`. */
-const CALLBACKS: Record<string, (note: () => void, peer: Peer, other: Peer) => unknown> = {
-  "a singleton": async (note) => (await startPeer()).singleton("job", note),
+const inRequest = <Result>(call: () => Result) => storage.run("request", call);
+
+/** Supplies `note` as a callback, and causes a call of it. */
+type Cause = (note: () => void, peer: Peer, other: Peer) => unknown;
+
+const CALLBACKS: Record<string, Cause> = {
+  "a singleton": async (note) => (await inRequest(startPeer)).singleton("job", note),
   "a singleton after a crash": async (note, peer, other) => {
     await new Promise((resolve) => other.singleton("job", resolve));
     peer.singleton("job", note);
     await other.stop();
   },
-  "a shard's open": async (note) => (await startPeer()).shards("carts", { count: 1, open: note }),
+  "a shard's open": async (note) =>
+    (await inRequest(startPeer)).shards("carts", { count: 1, open: note }),
   "a shard's close": async (note) => {
-    const peer = await startPeer();
+    const peer = await inRequest(startPeer);
     await new Promise((open) => peer.shards("carts", { count: 1, open, close: note }));
-    await peer.stop();
+    await inRequest(() => peer.stop());
   },
-  onError: async (note) => (await startPeer()).singleton("job", fail, { onError: note }),
+  onError: async (note) => (await inRequest(startPeer)).singleton("job", fail, { onError: note }),
   "a logger": (note) => startPeer({ logger: { debug: note, info: note, warn: note, error: note } }),
   "a health check": (note) => startPeer({ health: { check: note } }),
   "a seed source": (note) => startPeer({ cluster: "shop", seeds: [() => note() ?? []] }),
   "the condition of a wait": (note, peer) => {
-    storage.exit(() => peer.waitFor(() => peer.info.name === "new" && (note() ?? true)));
-    peer.update({ name: "new" });
+    void peer.waitFor(() => peer.info.name === "new" && (note() ?? true));
+    inRequest(() => peer.update({ name: "new" }));
   },
+  "a pub/sub listener": async (note, peer) => {
+    const client = inRequest(() => pubSubClient(peer));
+    client.on("message", note).once("message", note);
+    await client.subscribe("news");
+    await inRequest(() => client.publish("news", "text"));
+  },
+  "an invalidated cache": (note, peer, other) => {
+    invalidator(peer, "users", { delete: note, clear: note });
+    invalidator(other, "users", new Map())("key");
+  },
+};
+
+const CODECS: Record<string, Cause> = {
   "a subscription's codec": (note, peer) => {
     void peer.topic("news", codecThatCalls(note)).subscribe().next();
     peer.topic("news", { codec: json() }).publish(1);
@@ -47,25 +65,36 @@ const CALLBACKS: Record<string, (note: () => void, peer: Peer, other: Peer) => u
     await peer.store("cache", { codec: json() }).set("key", 1);
     await peer.store("cache", codecThatCalls(note)).take("key");
   },
-  "a pub/sub listener": async (note, peer) => {
-    const client = pubSubClient(peer).on("message", note);
-    await client.subscribe("news");
-    await client.publish("news", "text");
-  },
-  "an invalidated cache": (note, peer, other) => {
-    invalidator(peer, "users", { delete: note, clear: note });
-    invalidator(other, "users", new Map())("key");
-  },
 };
 
-test.each(Object.entries(CALLBACKS))("%s inherits no context", async (_, cause) => {
+async function contextsSeen(cause: Cause): Promise<unknown[]> {
   const seen = new Set<string | undefined>();
-  await storage.run("request", async () => {
+  await inRequest(async () => {
     const [peer, other] = await startCluster(2);
-    await cause(() => void seen.add(storage.getStore()), peer, other);
+    await storage.run("supplier", cause, () => void seen.add(storage.getStore()), peer, other);
   });
   await expect.poll(() => seen.size).toBeGreaterThan(0);
-  expect([...seen]).toEqual([undefined]);
+  return [...seen];
+}
+
+test.each(Object.entries(CALLBACKS))("%s has its supplier's context", async (_, cause) => {
+  expect(await contextsSeen(cause)).toEqual(["supplier"]);
+});
+
+test.each(Object.entries(CODECS))("%s inherits no context", async (_, cause) => {
+  expect(await contextsSeen(cause)).toEqual([undefined]);
+});
+
+test("a pub/sub listener is listed and removed as on any emitter", async () => {
+  const client = pubSubClient(await startPeer());
+  const listener = vi.fn();
+  client.once("message", listener).on("message", listener);
+  client.emit("message", "news", "text");
+  expect(client.listeners("message")).toEqual([listener]);
+  client.emit("message", "news", "text");
+  expect(listener.mock.contexts).toEqual([client, client, client]);
+  client.off("message", listener).once("message", listener).off("message", listener);
+  expect(client.listenerCount("message")).toBe(0);
 });
 
 test("a context that a singleton enters does not reach its next run", async () => {

@@ -4,7 +4,7 @@
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
 import { CAPABILITIES } from "../../base/core/capabilities.js";
-import { inEmptyContext } from "../../base/empty-context.js";
+import { inEmptyContext, keepContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
 import type { PeerRegistry } from "../../registry/peer-registry.js";
@@ -54,6 +54,10 @@ export class SocketServers {
   readonly #assembly = new Assembly();
   /** By member: the encoded responses that wait for the request in flight. */
   readonly #responses = new Map<string, string[]>();
+  /** The application's listeners run in the context of `createAdapter`. */
+  readonly #receive = keepContext((message: ClusterMessage): void => {
+    this.#receivers.get(keyOf(message.nsp))?.receive(message);
+  });
   #older: { readonly among: unknown; readonly addresses: ReadonlySet<string> } | undefined;
   #lastId = 0;
   #queuedBytes = 0;
@@ -235,7 +239,7 @@ export class SocketServers {
         const message = decodeMessage(bytes) as ClusterMessage;
         if (isOlderTopic && message.uid.startsWith(UID_PREFIX)) return;
         message.uid = from;
-        this.#receivers.get(keyOf(message.nsp))?.receive(message);
+        this.#receive(message);
       });
     }
   }

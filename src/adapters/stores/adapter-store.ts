@@ -3,6 +3,7 @@
 import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
+import { keepContext } from "../../base/empty-context.js";
 import { warnOnce } from "../../base/logger.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
 import type { Peer } from "../../peer/peer.js";
@@ -84,6 +85,7 @@ function waitingStore(name: string, opening: Promise<Store>): Store {
 
 /** It reports nothing after a failed start, which the application already knows of. */
 export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions): Report {
+  const listener = onError && keepContext(onError);
   const quietUntilMs = new Map<string, number>();
   return (what, cause) => {
     const code = cause instanceof GossipError ? cause.code : "INVALID_VALUE";
@@ -92,7 +94,7 @@ export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions):
       if (onError === undefined && nowMs < (quietUntilMs.get(what + code) ?? nowMs)) return;
       quietUntilMs.set(what + code, nowMs + REPORT_PERIOD_MS);
       const error = new GossipError(code, `${what}: ${thrownText(cause)}`, { cause });
-      runtime.features.shards.report(error, onError);
+      runtime.features.shards.report(error, listener);
     };
     void kept(started(peer).then(report));
   };

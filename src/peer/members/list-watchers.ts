@@ -4,6 +4,7 @@ import { isMap } from "node:util/types";
 import { onAbort } from "../../base/abort-listeners.js";
 import type { AsyncItems } from "../../base/async-items.js";
 import { GossipError } from "../../base/core/errors.js";
+import { keepContext } from "../../base/empty-context.js";
 import { queueMicrotask } from "../../base/platform-timers.js";
 import { type WaitOptions, Waits } from "../../base/waits.js";
 import type { Member } from "../../membership/core/table/member.js";
@@ -121,10 +122,10 @@ export class ListWatchers {
     options: WaitOptions,
   ): Promise<MemberMap> {
     let members = this.#context.members();
-    const isSo = (): boolean => {
+    const isSo = keepContext((): boolean => {
       members = this.#context.members();
       return isReached(members);
-    };
+    });
     await this.#waits.until(isSo, options, () => "the member list does not meet the condition");
     return members;
   }
