@@ -38,6 +38,7 @@ test("minMembers prevents it", async () => {
   const peer = start(0);
   await sim.runForAsync(30_000);
   expect(peer.health().stage).toBe("seeking");
+  expect(peer.health().reason).toContain("because minMembers is 2");
 });
 
 test("a member that refuses the link prevents it, until that has been gone for as long", async () => {

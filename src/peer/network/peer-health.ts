@@ -76,5 +76,12 @@ export function whyNotJoined(sources: HealthSources): string | undefined {
   if (!join.isSeeking) return undefined;
   if (sources.seeds.haveAnswer)
     return "it has met no member: check that its seeds name the ports of peers, and that all have the same keys, TLS and cluster name";
-  return "it has met no member: check that one of its seeds runs and can be reached from here. To go on alone, start it without seeds, or set aloneAfterMs";
+  return `it has met no member: check that one of its seeds runs and can be reached from here. ${aloneAdvice(setup.options)}`;
+}
+
+function aloneAdvice({ aloneAfterMs, minMembers }: PeerSetup["options"]): string {
+  if (aloneAfterMs === undefined)
+    return "To go on alone, start it without seeds, or set aloneAfterMs";
+  if (minMembers > 1) return `It ignores aloneAfterMs, because minMembers is ${minMembers}`;
+  return `It goes on alone once no seed has answered for ${aloneAfterMs} ms`;
 }

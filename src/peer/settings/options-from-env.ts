@@ -13,13 +13,15 @@ import {
   variableOf,
 } from "./setting-types.js";
 
-/** Slips that would leave a peer unencrypted or alone. Other unknown variables may be the agent's, or Kubernetes'. */
+/** Slips that would leave a peer unencrypted, alone or without data. Other variables may be the agent's, or Kubernetes'. */
 const SLIPS = [
   [/KEYS?_?(FILE|PATH)$/, "keysFile"],
   [/(?<!TLS_)KEYS?$|ENCRYPT|SECRET/, "keys"],
   [/SEED|JOIN|PEERS/, "seeds"],
   [/ADVERTISE/, "advertise"],
-  [/^GOSSIP_(ADDR|ADDRESS|BIND|BIND_ADDRESS)$/, "listen"],
+  [/^GOSSIP_(ADDR|ADDRESS|BIND|BIND_ADDRESS|HOST|PORT|LISTEN_\w+)$/, "listen"],
+  [/^GOSSIP_CLUSTER_(NAME|ID)$/, "cluster"],
+  [/^GOSSIP_(DIR|DATA|DATA_(PATH|FOLDER|DIRECTORY))$/, "dataDir"],
 ] as const;
 
 const IN_PRODUCTION =
@@ -47,6 +49,8 @@ export function optionsFromEnv(
   const hints = metadataHints((settings["metadata"] ?? {}) as Record<string, string>);
   for (const hint of hints) process.emitWarning(`GOSSIP_METADATA: ${hint}`, "GossipWarning");
   for (const [name, value] of Object.entries(variables)) {
+    // Kubernetes sets this for a service named gossip.
+    if (name === "GOSSIP_PORT" && value?.includes("://")) continue;
     const key = value && name.startsWith("GOSSIP_") ? meantBy(name) : undefined;
     if (key === undefined || key in settings) continue;
     process.emitWarning(`${name} is not a setting: is it ${variableOf(key)}?`, "GossipWarning");
@@ -67,8 +71,13 @@ function isDev(variables: Variables): boolean {
 
 /** The setting that an unknown variable probably means. */
 function meantBy(name: string): string | undefined {
-  const keyOf = (variable: string) =>
-    Object.keys(PEER_SETTINGS).find((key) => variableOf(key) === variable);
-  if (keyOf(name) !== undefined) return undefined;
-  return keyOf(name.replace(/_MS$/, "")) ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
+  const keys = Object.keys(PEER_SETTINGS);
+  if (keys.some((key) => variableOf(key) === name)) return undefined;
+  const misspelt = keys.find((key) => stemOf(variableOf(key)) === stemOf(name));
+  return misspelt ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
+}
+
+/** A variable's name without its case, underscores, unit and plural. */
+function stemOf(name: string): string {
+  return name.toUpperCase().replace(/M?S$|_/g, "");
 }
