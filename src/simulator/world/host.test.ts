@@ -85,6 +85,23 @@ describe("a paused process", () => {
     expect(notes.all).toEqual([[102, "work"]]);
   });
 
+  test.each([
+    ["pause", "resume", 7],
+    ["pause", "resume", 100],
+    ["block", "unblock", 7],
+  ])("keeps the order of its work through %s and %s at %i ms", (stop, goOn, atMs) => {
+    const receive = (name) => host.work(5, () => host.onMessage(notes.noting(name)));
+    receive("first");
+    receive("second");
+    host[stop]();
+    receive("third");
+    world.advance(atMs);
+    host[goOn]();
+    receive("fourth");
+    world.advance(100);
+    expect(notes.all.map(([, what]) => what)).toEqual(["first", "second", "third", "fourth"]);
+  });
+
   test("drops its pending work when it ends", () => {
     host.pause();
     host.setTimer(notes.noting("timer"), 10);

@@ -1,5 +1,6 @@
 // A simulated machine with one process: its clock, its CPU, and what can go wrong with it.
 
+import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Schedule, Scheduled } from "./schedule.js";
 
 const PEER_PORT = 7_946;
@@ -77,7 +78,9 @@ export class Host {
   #asleepSinceMs: number | undefined;
   /** The total time for which its monotonic clock has stood still. */
   #frozenMs = 0;
-  #pausedWork: (() => void)[] = [];
+  /** Each turn on the CPU runs the oldest work, so no pause changes the order. */
+  #queuedWork = new LinkedQueue<() => void>();
+  #missedTurns = 0;
   #blockedMessages: (() => void)[] = [];
   /** Timers that were due while the machine slept. */
   #dueAsleep: (() => void)[] = [];
@@ -207,10 +210,11 @@ export class Host {
   }
 
   #goOn(): void {
-    if (this.isPaused) return;
-    const work = this.#pausedWork;
-    this.#pausedWork = [];
-    for (const run of work) this.work(0, run);
+    while (!this.isPaused && this.#missedTurns > 0) {
+      this.#missedTurns -= 1;
+      if (this.backlogMs > 0) this.#scheduleTurn(this.#cpu.freeAtMs);
+      else this.#queuedWork.shift()?.();
+    }
   }
 
   /** Lifeguard's anomaly: timers run, but each send and each receive blocks until unblocked. */
@@ -220,14 +224,14 @@ export class Host {
 
   unblock(): void {
     this.isBlocked = false;
-    const messages = this.#blockedMessages;
-    this.#blockedMessages = [];
-    for (const run of messages) this.work(0, run);
+    this.work(0, () => {
+      while (!this.isBlocked && this.#blockedMessages.length > 0) this.#blockedMessages.shift()?.();
+    });
   }
 
   /** Runs something that sends or takes in a message; it waits while the host is blocked. */
   onMessage(run: () => void): void {
-    if (this.isBlocked) this.#blockedMessages.push(run);
+    if (this.isBlocked || this.#blockedMessages.length > 0) this.#blockedMessages.push(run);
     else run();
   }
 
@@ -236,23 +240,29 @@ export class Host {
    * changed by the end of a pause is given as a function.
    */
   work(costMs: number | (() => number), run: () => void): void {
-    const { life } = this;
     if (this.isPaused) {
-      this.#pausedWork.push(() => {
+      this.#missedTurns += 1;
+      this.#queuedWork.push(() => {
         this.#occupy(amountOf(costMs));
         run();
       });
       return;
     }
     const endMs = this.#occupy(amountOf(costMs));
-    if (endMs <= this.#schedule.nowMs) {
+    if (endMs <= this.#schedule.nowMs && this.#queuedWork.size === 0) {
       run();
       return;
     }
-    this.#schedule.add(endMs, () => {
+    this.#queuedWork.push(run);
+    this.#scheduleTurn(endMs);
+  }
+
+  #scheduleTurn(atMs: number): void {
+    const { life } = this;
+    this.#schedule.add(atMs, () => {
       if (this.life !== life) return;
-      if (this.isPaused) this.#pausedWork.push(run);
-      else run();
+      if (this.isPaused) this.#missedTurns += 1;
+      else this.#queuedWork.shift()?.();
     });
   }
 
@@ -295,7 +305,8 @@ export class Host {
     this.#isStopped = false;
     this.isBlocked = false;
     this.#asleepSinceMs = undefined;
-    this.#pausedWork = [];
+    this.#queuedWork = new LinkedQueue();
+    this.#missedTurns = 0;
     this.#blockedMessages = [];
     this.#dueAsleep = [];
   }

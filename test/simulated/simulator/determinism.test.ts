@@ -102,14 +102,14 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     );
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "4985a831d8a61689 after 9470 steps, suspicion: a quiet cluster of 50 that begins joined",
+        "4985a831d8a61689 after 9471 steps, suspicion: a quiet cluster of 50 that begins joined",
         "ec4921ad6fb9fec1 after 1242 steps, suspicion: a join of 30 through one seed",
-        "4667a2fe21b4f728 after 10639 steps, suspicion: a partition under loss, between zones, with encryption",
-        "a21865e624d25e3c after 14259 steps, suspicion: troubled processes among originals",
+        "4667a2fe21b4f728 after 10654 steps, suspicion: a partition under loss, between zones, with encryption",
+        "7d5b8fd5e9f71a2e after 14203 steps, suspicion: troubled processes among originals",
         "02d704c6bb8a185d after 11501 steps, immediate: a quiet cluster of 50 that begins joined",
         "07c4e82b1818f145 after 9465 steps, immediate: a join of 30 through one seed",
         "30c215d2f1c023c4 after 7043 steps, immediate: a partition under loss, between zones, with encryption",
-        "07a155ff2e1c5924 after 7155 steps, immediate: troubled processes among originals",
+        "9c6cd0025bc8f13d after 7125 steps, immediate: troubled processes among originals",
       ]
     `);
   });
@@ -125,14 +125,14 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "65c6e7da54bcaa5f after 13177 steps, suspicion: seed 1",
-        "5d9b8e84472cd8ba after 3937 steps, suspicion: seed 2",
-        "a94f0d0a6fbb372e after 10683 steps, suspicion: seed 3",
-        "7cfd2bfdb5bd74a4 after 132414 steps, suspicion: seed 17",
-        "1fe7597fcf873f18 after 35283 steps, suspicion: seed 119",
-        "28cfb76b0d9d8e29 after 13304 steps, suspicion: seed 4000000000",
+        "65c6e7da54bcaa5f after 13181 steps, suspicion: seed 1",
+        "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
+        "a94f0d0a6fbb372e after 10687 steps, suspicion: seed 3",
+        "7cfd2bfdb5bd74a4 after 132549 steps, suspicion: seed 17",
+        "1fe7597fcf873f18 after 35294 steps, suspicion: seed 119",
+        "4004897b9424bf05 after 13310 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
-        "feb574733ce1a23d after 3972 steps, immediate: seed 2",
+        "feb574733ce1a23d after 3973 steps, immediate: seed 2",
         "9f054f34a10faf63 after 13851 steps, immediate: seed 3",
         "7a9c281b540558ab after 17892 steps, immediate: seed 17",
         "7187111289490241 after 13219 steps, immediate: seed 119",
