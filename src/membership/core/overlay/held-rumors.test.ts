@@ -1,0 +1,50 @@
+import { expect, test } from "vitest";
+import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
+import { wholeRecord } from "../table/own-member.js";
+import { HeldRumors } from "./held-rumors.js";
+
+/** The rumors for one neighbour, which has missed a probe. */
+function silentNeighbour() {
+  const link = { address: addressOf(1), isReady: true, missed: 1 };
+  const held = new HeldRumors({
+    address: addressOf(0),
+    limits: { maxMembers: 10 },
+    state: { isLeaving: false },
+    table: { live: () => ({}) },
+    links: { to: () => link },
+    control: { congestion: { isSlow: () => false } },
+  });
+  const hold = (fields, kind = {}) => {
+    const records = [wholeRecord(nativeRecord(addressOf(2), fields))];
+    return held.hold(link, { records, first: false, unconfirmed: false, ...kind }, 0);
+  };
+  return { link, hold, take: () => Array.from(held.take("prompt", 0), ([, batch]) => batch) };
+}
+
+test.each([true, false])(
+  "a held failure is sent once, as it came (unconfirmed: %s)",
+  (unconfirmed) => {
+    const { link, hold, take } = silentNeighbour();
+    expect(hold({ status: "failed" }, { unconfirmed })).toBe(true);
+    expect(take()).toEqual([]);
+    link.missed = 0;
+    expect(take()).toMatchObject([{ unconfirmed, first: false, records: [{ status: "failed" }] }]);
+    expect(take()).toEqual([]);
+  },
+);
+
+test("a refutation replaces the held failure", () => {
+  const { link, hold, take } = silentNeighbour();
+  hold({ status: "failed" });
+  hold({ incarnation: 1 });
+  link.missed = 0;
+  expect(take()).toMatchObject([{ records: [{ status: "live" }] }]);
+});
+
+test.each([
+  ["a join", {}, {}],
+  ["a leave", { status: "left" }, {}],
+  ["this member's own declaration", { status: "failed" }, { first: true }],
+])("%s is not held", (_, fields, kind) => {
+  expect(silentNeighbour().hold(fields, kind)).toBe(false);
+});
