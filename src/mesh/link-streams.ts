@@ -26,6 +26,9 @@ const FRAME_HEAD_BYTES = 16;
 const FRAMES_PART = 1 / 2;
 /** Maximum number of unreadable messages in one frame. They may be of kinds that this version does not know. */
 const MAX_UNREAD = 64;
+/** Every release splits a message only at the end of a far longer piece. */
+const SHORT_PIECE_BYTES = 4_096;
+const OUT_OF_STEP = "The stream of messages is out of step.";
 /** After this many messages of one frame, the replies that they caused are sent. */
 const MESSAGES_AT_ONCE = 64;
 
@@ -111,16 +114,20 @@ export class LinkStreams {
     try {
       if (data.length > WINDOW_BYTES) throw new Error("Too many messages came at once.");
       messages = stream.inbox.add(data);
+      // A false length would swallow all that follows.
+      if (data.length < SHORT_PIECE_BYTES && stream.inbox.byteLength > 0)
+        throw new Error(OUT_OF_STEP);
     } catch (error) {
       return breakOff(stream, thrownText(error));
     }
     reportHeld(stream);
+    const onMalformed = (): void => carrier.close(linkId, OUT_OF_STEP);
     let unread = 0;
     for (let index = 0; index < messages.length; index += 1) {
       // A few bytes can request very many, so a peer that reads no answers must be evicted in between.
       if (index > 0 && index % MESSAGES_AT_ONCE === 0) onBatch();
       if (!carrier.isOpen(linkId)) return;
-      const message = codec.decode(messages[index] as Uint8Array, this.#rejections);
+      const message = codec.decode(messages[index] as Uint8Array, this.#rejections, onMalformed);
       for (const rejection of this.#rejections.take()) carrier.onRejected(linkId, rejection);
       if (message !== undefined) onMessage(linkId, message);
       else if (unread < MAX_UNREAD) unread += 1;

@@ -87,6 +87,17 @@ test("a member that requests one answer a thousand times and reads none is dropp
   expect(mostBytes).toBeLessThan(4 * DEFAULT_LIMITS.maxUnsentBytes);
 });
 
+test.each([
+  ["bytes that are no protobuf", "03 ffffff", true],
+  ["a request that breaks off", "04 0a02 0880", true],
+  ["a short piece that ends within a message", "e807 0a01", true],
+  ["a message of a later release", "05 a21f020801", false],
+])("whether a link is closed after %s (%s): %s", (_, hex, isClosed) => {
+  const close = vi.fn();
+  meshOn({ close }).mesh.onData(1, Buffer.from(hex.replaceAll(" ", ""), "hex"));
+  expect(close).toHaveBeenCalledTimes(Number(isClosed));
+});
+
 test("a call that names its service updates the others only if they are due or concerned", () => {
   const { mesh } = meshOn({});
   const named = { update: vi.fn() };

@@ -4,7 +4,7 @@ import type { RecordLimits } from "../base/core/address-limits.js";
 import type { Limits } from "../base/core/limits.js";
 import type { RejectionCounter } from "../base/core/rejection.js";
 import { thrownText } from "../base/core/thrown.js";
-import { ByteReader } from "../base/protobuf/byte-reader.js";
+import { ByteReader, MalformedBytes } from "../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../base/protobuf/byte-writer.js";
 import type { Message } from "./core/service.js";
 
@@ -68,12 +68,20 @@ export class MessageCodec {
     writer.close(start);
   }
 
-  /** Returns undefined, and adds a rejection, if the message is malformed or of an unknown kind. */
-  decode(bytes: Uint8Array, rejections: RejectionCounter): Message | undefined {
+  /**
+   * Returns undefined, and adds a rejection, if the message is invalid or of an unknown kind. Also calls `onMalformed` if
+   * it is no protobuf.
+   */
+  decode(
+    bytes: Uint8Array,
+    rejections: RejectionCounter,
+    onMalformed?: () => void,
+  ): Message | undefined {
     try {
       return this.#read(new ByteReader(bytes), rejections);
     } catch (error) {
       rejections.add("undecodable", thrownText(error));
+      if (error instanceof MalformedBytes) onMalformed?.();
       return undefined;
     }
   }

@@ -13,6 +13,9 @@ const MAX_UINT32 = 2 ** 32 - 1;
 // Without `ignoreBOM`, a first character of U+FEFF would be lost.
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
+/** The bytes are no protobuf, so no release has written them as a message. */
+export class MalformedBytes extends Error {}
+
 /** Reads one message, starting at {@link position}, which the caller may set. */
 export class ByteReader {
   position = 0;
@@ -32,12 +35,12 @@ export class ByteReader {
     let scale = 1;
     for (let count = 0; count < MAX_VARINT_BYTES; count += 1) {
       const byte = bytes[this.position++];
-      if (byte === undefined) throw new Error("The message is cut off.");
+      if (byte === undefined) throw new MalformedBytes("The message is cut off.");
       if (byte < 0x80) return count === 0 ? byte : value + byte * scale;
       value += (byte & 0x7f) * scale;
       scale *= 128;
     }
-    throw new Error("A varint is too long.");
+    throw new MalformedBytes("A varint is too long.");
   }
 
   /** A protobuf int32. Bits beyond the low 32 are discarded. */
@@ -48,7 +51,7 @@ export class ByteReader {
       if (count < 5) value |= (byte & 0x7f) << (7 * count);
       if (byte < 0x80) return value;
     }
-    throw new Error("A varint is too long.");
+    throw new MalformedBytes("A varint is too long.");
   }
 
   uint32(): number {
@@ -79,7 +82,7 @@ export class ByteReader {
   /** A length prefix. Throws if it exceeds the rest of the message. */
   size(): number {
     const size = this.number();
-    if (size > this.#length - this.position) throw new Error("A field is cut off.");
+    if (size > this.#length - this.position) throw new MalformedBytes("A field is cut off.");
     return size;
   }
 
@@ -113,18 +116,18 @@ export class ByteReader {
   /** Skips the content of an unknown field. */
   skip(tag: number): void {
     const wireType = tag & 7;
-    if (tag < 8 || tag > MAX_UINT32) throw new Error("A field's number is out of range.");
+    if (tag < 8 || tag > MAX_UINT32) throw new MalformedBytes("A field's number is out of range.");
     if (wireType === 0) this.number();
     else if (wireType === 1) this.#advance(8);
     else if (wireType === 2) this.#advance(this.size());
     else if (wireType === 5) this.#advance(4);
     // Groups are deprecated, and not supported here.
-    else throw new Error("A field has an unknown wire type.");
+    else throw new MalformedBytes("A field has an unknown wire type.");
   }
 
   /** Call after the last field, which may have overrun its message. */
   expectEnd(end: number): void {
-    if (this.position !== end) throw new Error("A field goes beyond its message.");
+    if (this.position !== end) throw new MalformedBytes("A field goes beyond its message.");
   }
 
   /** Decodes ASCII text. Returns undefined for any other text. */
@@ -139,12 +142,12 @@ export class ByteReader {
   }
 
   #next(): number {
-    if (this.position >= this.#length) throw new Error("The message is cut off.");
+    if (this.position >= this.#length) throw new MalformedBytes("The message is cut off.");
     return this.bytes[this.position++] ?? 0;
   }
 
   #advance(bytes: number): void {
-    if (bytes > this.#length - this.position) throw new Error("The message is cut off.");
+    if (bytes > this.#length - this.position) throw new MalformedBytes("The message is cut off.");
     this.position += bytes;
   }
 }
