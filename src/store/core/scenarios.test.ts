@@ -1,0 +1,106 @@
+// The store's protocol, frame by frame. Each scenario begins with a counter at 1, of which `holder` and `backup` have
+// copies. `spare` could keep a copy, and `client` only calls. The members keep these names when their roles change.
+
+import {
+  clientWaits,
+  copiesAre,
+  increment,
+  scenario,
+} from "../../../test/support/store/scenario.js";
+
+scenario("a write", [
+  increment,
+  "client -> holder: calls",
+  // The backup gets the new value, and a receipt that has the answer.
+  "holder -> backup: writes",
+  copiesAre({ holder: 1, backup: 2 }),
+  clientWaits,
+  // The holder commits and answers only once the backup has both.
+  "backup -> holder: ack",
+  "holder -> client: answers",
+]);
+
+scenario("a repeated call", [
+  increment,
+  "client -> holder: calls",
+  "holder -> backup: writes",
+  "backup -> holder: ack",
+  // The answer is lost with its link, so the client sends the call again.
+  ({ net, client }) => net.relink(client),
+  "client -> holder: calls",
+  // The holder finds the receipt, and does not count again. It only makes sure that the backup has the write.
+  "holder -> backup: writes",
+  "backup -> holder: ack",
+  "holder -> client: answers",
+]);
+
+scenario("a replaced backup", [
+  ({ backup }) => backup.setWeight(0),
+  // An adoption binds a copy to one holder. The summary tells what that copy has: here, nothing.
+  "holder -> spare: adopt",
+  "spare -> holder: summary",
+  // While the new copy is sent, the old backup stays, and a write goes to both.
+  increment,
+  "client -> holder: calls",
+  "holder -> backup: writes",
+  "backup -> holder: ack",
+  copiesAre({ holder: 1, backup: 2 }),
+  // One page has the records, and the last has the receipts.
+  "holder -> spare: resync",
+  "holder -> spare: resync",
+  "holder -> spare: writes",
+  "spare -> holder: ack",
+  "spare -> holder: ack",
+  "spare -> holder: ack",
+  "holder -> backup: release",
+  // The answer lingers briefly, to share its frame with others.
+  ({ net }) => net.skip(5),
+  "holder -> client: answers",
+  copiesAre({ holder: 2, backup: undefined, spare: 2 }),
+]);
+
+scenario("a hand-over", [
+  ({ net, backup }) => net.moveTo(backup),
+  // The new holder serves only once it has merged every listed copy.
+  increment,
+  "client -> backup: calls",
+  "backup -> holder: adopt",
+  clientWaits,
+  "holder -> backup: summary",
+  // The digests are equal, so the former holder becomes the backup without a transfer.
+  "backup -> holder: same",
+  "backup -> holder: writes",
+  "holder -> backup: ack",
+  "holder -> backup: ack",
+  "backup -> client: answers",
+]);
+
+scenario(
+  "a failover",
+  [
+    increment,
+    "client -> holder: calls",
+    "holder -> backup: writes",
+    // The holder crashes before it answers. The shard opens at the spare, where the client repeats its call.
+    ({ net, holder }) => net.crash(holder),
+    "client -> spare: calls",
+    "spare -> backup: adopt",
+    "backup -> spare: summary",
+    // The copies differ, so the new holder pulls the backup's.
+    "spare -> backup: pull",
+    "backup -> spare: page",
+    clientWaits,
+    "backup -> spare: page",
+    "spare -> backup: ack",
+    "spare -> backup: ack",
+    "spare -> backup: same",
+    "backup -> spare: ack",
+    // The receipt came with the copy, so the call counts once.
+    "spare -> backup: writes",
+    "backup -> spare: ack",
+    "spare -> client: answers",
+    copiesAre({ backup: 2, spare: 2 }),
+  ],
+  // The backup has the last copy, so only the spare may crash too.
+  ["spare"],
+);
