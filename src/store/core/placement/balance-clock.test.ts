@@ -31,3 +31,14 @@ test.each([
     ]);
   },
 );
+
+test("the same holders in another order, or one that stays silent, put nothing off", () => {
+  const clock = new BalanceClock();
+  const sites = Array.from({ length: 9 }, (_, address) => ({ address, unreachable: [0] }));
+  clock.onSites(sites, 0);
+  clock.onSites(sites.toReversed(), 1_000);
+  expect(clock.scopeAt(1_000, false)).toBe("holders");
+  expect([-1, 0, 60_000].map((now) => clock.nextChangeAfter(now))).toEqual([0, 60_000, Infinity]);
+  clock.onSites([{ address: 0, unreachable: [] }], 299_000);
+  expect([299_999, 300_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
+});

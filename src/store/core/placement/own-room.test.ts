@@ -37,3 +37,14 @@ test("room that is lost again soon after its return stays away twice as long", (
     seconds += 60;
   }
 });
+
+test("a member is nearly full above 80 %, and remembers the store's size without copies", () => {
+  const shortage = { allowance: { roomBytes: 2 * MIB } };
+  const room = new OwnRoom({ shardCount: 4, rules: { maxBytes: MIB }, shortage });
+  const isNearlyFull = (sizes) => {
+    expect(room.measure(sizes, 0).inMemory).toBe(0);
+    return room.isNearlyFull;
+  };
+  expect([[0.8 * MIB], [MIB], []].map(isNearlyFull)).toEqual([false, true, false]);
+  expect(room.storeBytes).toBe(4 * MIB);
+});

@@ -85,6 +85,72 @@ test("a member's shards have their backups at different members, which share its
   }
 });
 
+/** A shard is the digits of its members, the holder first. A "~" follows a partial copy. */
+function planned(traits, texts, rules) {
+  const sites = sitesOf(traits);
+  const shards = texts.split(" ").map((text) => ({
+    holder: sites[text[0]],
+    copies: new Map(
+      Array.from(text.matchAll(/(\d)(~?)/g), ([, at, mark]) => [
+        sites[at],
+        mark ? "partial" : "whole",
+      ]),
+    ),
+  }));
+  const plan = planOf({ sites, shards, balances: "nothing", ...rules });
+  return plan
+    .map((shard) =>
+      `${shard.holder?.address} of ${addressesOf(shard).join("")} ${shard.reason ?? ""}`.trim(),
+    )
+    .join(", ");
+}
+
+const FULL = { refusesCopies: true };
+const QUIET = { mayHold: false };
+const HEAVY = { weight: 4 };
+const HOLDERS = { balances: "holders" };
+const COPIES = { balances: "copies" };
+const FIXED = { areHoldersFixed: true };
+
+test.each([
+  ["the last member gets all", [LEAVING, {}], "0 01", {}, "1 of 1 leaving, 1 of 1"],
+  ["a last member that cannot hold is a backup", [LEAVING, IDLE], "0", {}, "0 of 01 missing"],
+  ["a lone idle member keeps its shard", [IDLE], "0", COPIES, "0 of 0"],
+  ["a shard without a holder gets no copy", [IDLE, IDLE], "-", HOLDERS, "undefined of"],
+  [
+    "a missing copy goes to the emptiest",
+    [{}, {}, {}],
+    "01 0",
+    HOLDERS,
+    "0 of 01, 0 of 02 missing",
+  ],
+  ["a missing copy follows the weights", [{}, HEAVY, {}], "01 0", {}, "0 of 01, 0 of 01 missing"],
+  ["the first reason stands", [LEAVING, {}, QUIET], "0", {}, "1 of 12 missing"],
+  ["a full member completes no copy", [{}, FULL, IDLE], "01~ 01", {}, "0 of 02 no-memory, 0 of 01"],
+  ["one of the two must be able to hold", [IDLE, QUIET, NO_MEMORY], "01", {}, "2 of 12 no-holder"],
+  ["a starting member gets no new copy", [{}, IDLE, { status: "starting" }], "01", {}, "0 of 01"],
+  [
+    "room for one copy takes one",
+    [{}, IDLE, { room: { ...ROOM, inMemory: 1 } }],
+    "01 01",
+    {},
+    "0 of 02 unfit, 0 of 01",
+  ],
+  ["a third copy does not move the holder", [{}, { weight: 2 }, HEAVY], "012", {}, "0 of 02"],
+  ["a balance may drop the holder's copy", [{}, { weight: 2 }, HEAVY], "012", HOLDERS, "2 of 12"],
+  ["a whole copy succeeds before a partial one", [LEAVING, {}, HEAVY], "012~", {}, "1 of 12"],
+  ["a partial copy succeeds before a new one", [LEAVING, {}, HEAVY], "01~", {}, "1 of 12 leaving"],
+  ["a fixed holder keeps its copy", [IDLE, {}, HEAVY], "012 01", FIXED, "0 of 02, 0 of 01"],
+  ["holders stay without a balance", [{}, {}], "01 01", {}, "0 of 01, 0 of 01"],
+  ["holders even out", [{}, {}], "01 01 01", HOLDERS, "1 of 01, 0 of 01, 0 of 01"],
+  ["a partial copy gets no shard", [{}, {}], "01~ 01", HOLDERS, "0 of 01, 1 of 01"],
+  ["a silent member gets no shard", [{}, { isSilent: true }], "01 01", HOLDERS, "0 of 01, 0 of 01"],
+  ["a balance moves a backup", [{}, {}, HEAVY], "01", { ...COPIES, ...FIXED }, "0 of 02 balance"],
+  ["a balance spares an unfit member", [{}, IDLE, { ...IDLE, ...HEAVY }], "01", COPIES, "0 of 01"],
+])("%s", (_, traits, shards, rules, expected) => {
+  expect(planned(traits, shards, rules)).toBe(expected);
+});
+
 function randomSituation(random, traits) {
   const pick = (items) => items[Math.floor(random() * items.length)];
   const sites = sitesOf(

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { StoreDirectory } from "../cluster/store-directory.js";
 import { probationNoticeOf } from "./hashed-probation.js";
-import { surveyOf } from "./sites.js";
+import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
 /** Each member has an age in seconds, and perhaps a zone and a weight. */
 function survey(members, wallMs = 0) {
@@ -51,4 +51,89 @@ test("beside an older release, a new member declines shards if only new members 
     return probationNoticeOf(directory, own, sites);
   };
   expect(["a", "b"].map(noticeWithOldIn)).toEqual(["declines", undefined]);
+});
+
+/** The members `own` and `other`, which both start at 1,000 ms unless their traits say otherwise. */
+function contextOf(other = {}, own = {}, movesByCopy = true) {
+  const members = { own, other };
+  const those = (has) => new Map(Object.entries(members).filter(([, traits]) => has(traits)));
+  const generationOf = (at) => members[at].startMs ?? 1_000;
+  const directory = {
+    holders: those(({ isLeaving }) => !isLeaving),
+    candidates: those(() => true),
+    takers: those(({ isQuiet }) => !isQuiet),
+    excluded: those(({ isExcluded }) => isExcluded),
+    shortages: those((traits) => "refusesCopies" in traits),
+    dialect: { movesByCopy },
+    weightOf: (at) => members[at].weight ?? 2,
+    noticeOf: (at) => ({ isNew: false, room: members[at].room ?? {} }),
+    placeOf: () => ({}),
+  };
+  const membership = {
+    address: "own",
+    wallMs: (now) => now,
+    generation: () => generationOf("own"),
+    generationOf,
+  };
+  const mesh = { membership, blocked: those(({ isBlocked }) => isBlocked) };
+  return { directory, mesh, silence: { isSilent: (at) => members[at].isSilent } };
+}
+
+test.each([
+  [{ isBlocked: true }, { status: "working", mayHold: true, isSilent: false, weight: 2 }, []],
+  [{ refusesCopies: false }, { refusesCopies: false }, []],
+  [{ refusesCopies: true }, { refusesCopies: true }, ["other"]],
+  [{ isLeaving: true }, { status: "leaving", mayHold: false }, ["other"]],
+  [{ weight: 0 }, { status: "idle", weight: 1 }, ["other"]],
+  [{ isQuiet: true }, { mayHold: false }, ["other"]],
+  [{ isSilent: true }, { isSilent: true }, ["other"]],
+  [{ isExcluded: true }, { isSilent: true }, ["other"]],
+])("a working member that gets %j has %j", (traits, site, changed) => {
+  const before = surveyOf(contextOf(), undefined, 2_000);
+  const after = surveyOf(contextOf(traits), before, 2_000);
+  expect(after.sites.get("other")).toMatchObject(site);
+  expect([...changedSites(before, after)]).toEqual(changed);
+});
+
+test("an excluded member that is blocked is left out, unless it is this one", () => {
+  const blocked = { isExcluded: true, isBlocked: true };
+  const without = surveyOf(contextOf(blocked, blocked), undefined, 0);
+  const back = surveyOf(contextOf(), without, 0);
+  expect([...without.sites.keys()]).toEqual(["own"]);
+  expect([...changedSites(without, back), ...changedSites(back, without)]).toEqual([
+    "other",
+    "other",
+  ]);
+});
+
+test("a member without work is starting for a minute, and new for three", () => {
+  const context = contextOf({ weight: 0 });
+  const surveys = [60_999, 61_000].map((now) => surveyOf(context, undefined, now));
+  expect(surveys.map(({ sites }) => sites.get("other").status)).toEqual(["starting", "idle"]);
+  expect(surveys).toMatchObject([
+    { isJointStart: true, validUntilMs: 61_000 },
+    { isJointStart: false, validUntilMs: 181_000 },
+  ]);
+  expect([...changedSites(...surveys)]).toEqual(["other"]);
+  expect([180_999, 181_000].map((now) => isNewMember(context, now))).toEqual([true, false]);
+});
+
+test("members that start within ten seconds start together", () => {
+  const isJoint = (startMs) => surveyOf(contextOf({ startMs }), undefined, 20_000).isJointStart;
+  expect([11_000, 11_001].map(isJoint)).toEqual([true, false]);
+});
+
+test.each([
+  [199_999, true],
+  [200_000, false],
+])("the age and room of an older release are guessed, at %i ms", (now, isOnProbation) => {
+  const context = contextOf(
+    { startMs: 20_000, room: { inMemory: 3 } },
+    { room: { inMaxBytes: 5 } },
+    false,
+  );
+  expect(surveyOf(context, undefined, now).sites.get("other")).toMatchObject({
+    isOnProbation,
+    room: { inMemory: 3, inMaxBytes: 5 },
+  });
 });

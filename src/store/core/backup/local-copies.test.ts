@@ -1,0 +1,293 @@
+import { expect, test } from "vitest";
+import { recordingChannel } from "../../../../test/support/store/channel.js";
+import { receipt, record, summary } from "../../../../test/support/store/items.js";
+import { emptyUsage } from "../../../../test/support/store/usage.js";
+import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
+import { Copy } from "../copy/copy.js";
+import { HARMLESS_BYTES } from "../memory/memory-guard.js";
+import { ITEM_BYTES } from "../model/store-record.js";
+import { LocalCopies } from "./local-copies.js";
+
+const ADOPTION = { shard: 0, round: 2, holderEpoch: 7 };
+const PAGE = {
+  ...ADOPTION,
+  kind: "resync",
+  summary: summary(),
+  records: [record(5)],
+  receipts: [],
+  isFirst: true,
+  isLast: true,
+};
+
+/** A member with channels to `a` and `b`. */
+class Rig {
+  a = recordingChannel("a");
+  b = recordingChannel("b");
+  /** What it has announced, as epoch, state and round. The epochs that it draws itself are 1. */
+  listings = [];
+  clocks = { common: 50_000, own: 50_000 };
+  context = {
+    mesh: { membership: { address: "own", commonMs: () => this.clocks.common }, random: () => 0 },
+    registry: {
+      set: (_table, _key, bytes) => this.listings.push(JSON.parse(Buffer.from(bytes)).join(" ")),
+      delete: () => this.listings.push("none"),
+    },
+    directory: { group: "store/s", holderOf() {}, claimOf() {} },
+    shardCount: 4,
+    rules: { maxBytes: 100 },
+    guard: {},
+    mayInherit: () => true,
+    usage: emptyUsage(),
+    shortage: { allowance: {} },
+    missing: { list: () => [] },
+    wallClockMs: () => GENERATION_EPOCH_MS + this.clocks.own,
+  };
+  copies = new LocalCopies(this.context);
+
+  get keys() {
+    return this.copies.of(0).copy.records.keys().toSorted();
+  }
+
+  /** Delivers a frame, and returns the kinds of the replies. */
+  reply(handler, frame, channel = this.a) {
+    this.copies[handler](channel, frame, 0);
+    return channel.take();
+  }
+
+  write(...records) {
+    return this.reply("onWrites", { records, receipts: [] });
+  }
+}
+
+function adopted() {
+  const rig = new Rig();
+  expect(rig.reply("onAdopt", ADOPTION)).toEqual(["summary"]);
+  return rig;
+}
+
+function fromDisk(shard = 0) {
+  const copy = new Copy(shard, emptyUsage(), undefined);
+  copy.put(record(4, { key: "disk" }));
+  copy.absorb(summary());
+  copy.onLoaded();
+  return copy;
+}
+
+test("a copy is listed from its first record to its release, once for each change", () => {
+  const rig = adopted();
+  const { copy } = rig.copies.of(0);
+  expect(rig.listings).toEqual([]);
+  rig.write(record(5));
+  expect(rig.listings).toEqual(["7 partial 2"]);
+  for (const isLast of [false, true]) rig.reply("onResync", { ...PAGE, records: [], isLast });
+  for (const round of [3, 4]) rig.reply("onAdopt", { ...ADOPTION, round });
+  rig.reply("onAdopt", { shard: 0, round: 4, holderEpoch: 8 });
+  rig.reply("onRelease", { shard: 0, round: 4 });
+  expect(rig.listings.slice(1)).toEqual([
+    "7 current 2",
+    "7 whole 3",
+    "7 whole 4",
+    "8 whole 4",
+    "none",
+  ]);
+  expect(rig.copies.all.size).toBe(0);
+  expect(() => copy.put(record(6))).toThrow("discarded");
+});
+
+test("the fence: a copy refuses the writes and receipts of its former holder", () => {
+  const rig = adopted();
+  rig.reply("onAdopt", { shard: 0, round: 1, holderEpoch: 8 }, rig.b);
+  expect(rig.write(record(5), record(6, { kind: "touched" }), record(7, { shard: 1 }))).toEqual([
+    "refusal",
+    "refusal",
+  ]);
+  expect(rig.reply("onWrites", { records: [], receipts: [receipt(1)] })).toEqual(["refusal"]);
+  expect(rig.reply("onWrites", { records: [], receipts: [receipt(2)] }, rig.b)).toEqual([]);
+  expect([rig.keys, rig.copies.of(0).copy.receipts.all()]).toMatchObject([[], [receipt(2)]]);
+});
+
+test.each([
+  ["link", {}, "b"],
+  ["round", { round: 1 }, "a"],
+  ["shard", { shard: 1 }, "a"],
+])("an order for another %s has no effect", (_, fields, from) => {
+  const rig = adopted();
+  const replies = ["onPull", "onResync", "onRelease"].map((handler) =>
+    rig.reply(handler, { ...PAGE, ...fields }, rig[from]),
+  );
+  expect([replies, rig.listings]).toEqual([[["refusal"], ["refusal"], []], []]);
+});
+
+test.each([
+  ["from a member that is not the holder", { holderOf: () => "b" }, 3, ["refusal"]],
+  ["of a shard that is open here", { claimOf: () => ({ state: "open" }) }, 3, ["refusal"]],
+  ["of a shard that moves away", { claimOf: () => ({ state: "moving" }) }, 3, ["summary"]],
+  ["that is repeated", {}, 2, ["summary"]],
+  ["that comes late", {}, 1, []],
+])("the reply to an adoption %s", (_, directory, round, replies) => {
+  const rig = adopted();
+  Object.assign(rig.context.directory, directory);
+  expect(rig.reply("onAdopt", { ...ADOPTION, round })).toEqual(replies);
+});
+
+test("a summary has the receipts if they fit, and otherwise no digest", () => {
+  const { copies, a } = adopted();
+  const { copy } = copies.of(0);
+  const summaryAfter = (added) => {
+    copies.onWrites(a, { records: [record(5)], receipts: [added] }, 0);
+    copies.onAdopt(a, ADOPTION, 0);
+    return a.sent.pop();
+  };
+  expect(summaryAfter(receipt(1))).toMatchObject({
+    summary: copy.summary,
+    receipts: [receipt(1)],
+    bytes: ITEM_BYTES + copy.receipts.bytes,
+  });
+  expect(summaryAfter(receipt(2, { value: "x".repeat(1e6) }))).toMatchObject({
+    summary: { digest: 0 },
+    receipts: [],
+  });
+});
+
+test.each([
+  [8, "page"],
+  [9, "refusal"],
+])("behind %i transfers, a pull gets a %s", (waiting, kind) => {
+  const rig = adopted();
+  rig.a.pages.waiting = waiting;
+  expect(rig.reply("onPull", ADOPTION)).toEqual([kind]);
+});
+
+test("a pull ends with its adoption", () => {
+  const rig = adopted();
+  rig.write(record(5));
+  rig.a.pages.proceed = (sendPage) => {
+    rig.reply("onAdopt", ADOPTION, rig.b);
+    sendPage(0);
+  };
+  expect(rig.reply("onPull", ADOPTION)).toEqual(["page", "refusal"]);
+});
+
+test("only an unlisted copy refuses a replaced holder by itself", () => {
+  const [listed, unlisted] = [adopted(), adopted()];
+  listed.write(record(5));
+  for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
+  expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["refusal"]]);
+});
+
+test("a touch of a missing value refuses its whole frame", () => {
+  const rig = adopted();
+  rig.write(record(5));
+  expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
+  expect(rig.write(record(8, { key: "x" }), record(7, { kind: "touched" }))).toEqual(["refusal"]);
+  expect([rig.keys, rig.copies.of(0).copy.records.get("k").value]).toEqual([["k"], "v"]);
+});
+
+test.each([
+  ["onWrites", {}, true, 201, ["refusal"]],
+  ["onWrites", {}, true, 200, []],
+  ["onWrites", {}, false, 201, []],
+  ["onWrites", { records: [record(5, { kind: "deleted" })] }, true, 201, []],
+  ["onResync", {}, true, 201, ["refusal"]],
+  ["onResync", { records: [], packed: {} }, true, 201, ["refusal"]],
+  ["onResync", { records: [] }, true, 201, []],
+])(
+  "only values are refused, without memory and above twice maxBytes: %s, case %#",
+  (handler, fields, isExhausted, bytes, replies) => {
+    const rig = adopted();
+    rig.context.guard.isExhausted = isExhausted;
+    rig.context.usage.recordBytes = HARMLESS_BYTES + bytes;
+    expect(rig.reply(handler, { ...PAGE, ...fields })).toEqual(replies);
+  },
+);
+
+test("an heir takes a copy from its first page to its last, and leaves its holder", () => {
+  const rig = adopted();
+  const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
+    rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
+  );
+  expect(replies).toEqual([[], [], ["refusal"]]);
+  expect([rig.keys, rig.listings]).toEqual([["k"], ["1 partial 0", "1 whole 0"]]);
+});
+
+test("after a refused page, an heir does not complete the copy", () => {
+  const rig = new Rig();
+  rig.reply("onKeep", { ...PAGE, isLast: false });
+  for (const refusesCopies of [true, false]) {
+    rig.context.shortage.allowance = { refusesCopies };
+    expect(rig.reply("onKeep", { ...PAGE, isFirst: false })).toEqual(["refusal"]);
+  }
+  rig.context.mayInherit = () => false;
+  expect(rig.reply("onKeep", { ...PAGE, shard: 1 })).toEqual(["refusal"]);
+  expect(rig.listings).toEqual(["0 partial 0"]);
+});
+
+test.each(["restore", "takeIn"])(
+  "%s merges a copy from a disk, which needs a new adoption",
+  (method) => {
+    const rig = adopted();
+    rig.write(record(5));
+    rig.copies[method](fromDisk(), 0);
+    expect([rig.keys, rig.listings.at(-1)]).toEqual([["disk", "k"], "1 whole 0"]);
+  },
+);
+
+test("a holder takes in a copy from a disk only until it serves", () => {
+  const { copies, listings } = new Rig();
+  const [local, late] = [copies.of(0), fromDisk()];
+  local.copy.setHeld(true);
+  copies.takeIn(fromDisk(), 0);
+  copies.onServing(local, 0);
+  late.put(record(9));
+  copies.takeIn(late, 0);
+  expect([listings, local.copy.records.keys(), late.bytes]).toEqual([
+    ["0 whole 0", "0 current 0"],
+    ["disk"],
+    0,
+  ]);
+});
+
+test.each(["common", "own"])(
+  "loaded copies have no digest while the %s clock disagrees with their loading",
+  (clock) => {
+    const rig = new Rig();
+    const { copies, clocks } = rig;
+    const all = [fromDisk(0), fromDisk(1), fromDisk(2)];
+    all[1].onClockStepped();
+    all[2].onServing();
+    copies.onLoading(9_000);
+    copies.checkClock(9_000);
+    for (const copy of all) copies.restore(copy, 0);
+    const outcomeAt = (ms) => {
+      rig.reply("onAdopt", ADOPTION);
+      clocks[clock] = ms;
+      copies.checkClock(9_000);
+      return [
+        ...all.map(({ digest }) => digest !== 0),
+        ...rig.reply("onPull", ADOPTION).slice(0, 1),
+      ];
+    };
+    expect(outcomeAt(55_000)).toEqual([true, false, true, "page"]);
+    expect(outcomeAt(55_001)).toEqual([false, false, true, "refusal"]);
+    expect(outcomeAt(45_000)).toEqual([true, false, true, "refusal"]);
+  },
+);
+
+test("a backup's journal gets its records and receipts", () => {
+  const [rig, types] = [new Rig(), []];
+  rig.copies.logTo({ add: ({ type }) => types.push(type) });
+  rig.reply("onAdopt", ADOPTION);
+  rig.reply("onWrites", { records: [record(5)], receipts: [receipt(1)] });
+  expect(types).toEqual(["put", "receipt"]);
+});
+
+test.each([
+  [["own"], { weight: 1 }, true],
+  [["own"], { weight: 0 }, false],
+  [["own"], undefined, false],
+  [[], { weight: 1 }, false],
+])("only a holder with a weight takes work: %j, %j", (holders, candidacy, takesWork) => {
+  const { context, copies } = new Rig();
+  context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };
+  expect(copies.takesWork).toBe(takesWork);
+});

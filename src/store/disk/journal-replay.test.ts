@@ -1,0 +1,160 @@
+import { expect, test } from "vitest";
+import { receipt, record, summary } from "../../../test/support/store/items.js";
+import { emptyUsage } from "../../../test/support/store/usage.js";
+import { clockAt } from "../core/model/store-frames.js";
+import { BlockWriter, SEGMENT_HEADER } from "./journal-format.js";
+import { JournalKeeper } from "./journal-keeper.js";
+import { JournalReplay } from "./journal-replay.js";
+import { LoadedCopies } from "./loaded-copies.js";
+
+const WRITER = new BlockWriter();
+const WALL_MS = 1e12;
+const WHOLE = { type: "summary", shard: 0, summary: summary() };
+const PARTIAL = { ...WHOLE, summary: summary({ isComplete: false }) };
+const COMPLETE = { type: "complete" };
+const KEEP = { type: "keep", shard: 0 };
+const START = { type: "start", id: 7 };
+const UNCONNECTED = { ...START, previousBytes: 1 };
+const put = (key, fields = {}) => ({ type: "put", record: record(5, { key, ...fields }) });
+const COMPACTED = [START, put("a"), WHOLE, COMPLETE];
+
+/** Replays the segments, given by name, with one block for each entry. */
+async function replayed(segments, { hasEnd = true, ageMs = 0 } = {}) {
+  const files = {};
+  let previousBytes = 0;
+  for (const [name, entries] of Object.entries(segments)) {
+    const blocks = entries.map((entry) => {
+      WRITER.add({ type: "clock", clockMs: 500, wallMs: WALL_MS - ageMs });
+      WRITER.add({ previousBytes, ...entry });
+      return Buffer.from(WRITER.take());
+    });
+    files[name] = [SEGMENT_HEADER, ...blocks];
+    previousBytes = Buffer.concat(files[name]).length;
+  }
+  const clock = { now: () => 0, wallClockMs: () => WALL_MS };
+  const copies = new LoadedCopies(emptyUsage(), 2);
+  const replay = new JournalReplay(
+    { clock, disk: { read: (name) => files[name], pathOf: String } },
+    copies,
+  );
+  await replay.run(Object.keys(files), 7, hasEnd);
+  const copy = copies.all.get(0);
+  return { replay, copies, copy, outline: copy && outlineOf(copy) };
+}
+
+function outlineOf({ summary: { isComplete, isOld }, records }) {
+  const age = isOld ? "old" : "current";
+  return `${isComplete ? age : "partial"} ${records.keys().toSorted()}`;
+}
+
+test.each([
+  ["changes apply in their order", [put("b"), { ...put("a"), type: "remove" }], "current b", false],
+  ["a released copy is gone", [{ type: "release", shard: 0 }], undefined, false],
+  ["a kept copy is old", [KEEP], "old a", true],
+  ["a partial copy does not drop the old one", [KEEP, put("b"), PARTIAL], "old a,b", true],
+  ["a whole copy drops the old one", [KEEP, put("b"), WHOLE], "current b", false],
+  ["another shard does not drop the old copy", [KEEP, { ...WHOLE, shard: 1 }], "old a", true],
+  ["a compaction drops the old copies", [KEEP, COMPLETE], undefined, false],
+])("in a replay, %s", async (_, entries, expected, differs) => {
+  const { replay, outline } = await replayed({ first: COMPACTED, second: [START, ...entries] });
+  expect(outline).toBe(expected);
+  expect(replay).toMatchObject({ differs, isComplete: true, fault: undefined, foreign: [] });
+});
+
+test.each([
+  [
+    "a stale last segment",
+    { first: COMPACTED, second: [START], "third.old": [START] },
+    "old a",
+    undefined,
+  ],
+  ["a stale segment", { "first.old": COMPACTED, second: [UNCONNECTED] }, "old a", undefined],
+  ["an unfinished compaction", { first: [START, put("a"), WHOLE] }, "partial a", undefined],
+  [
+    "a copy that was kept too early",
+    { first: [START, put("a"), WHOLE, KEEP, KEEP] },
+    "partial a",
+    undefined,
+  ],
+  [
+    "a lost segment",
+    { first: COMPACTED, third: [UNCONNECTED, put("b"), WHOLE] },
+    "old a,b",
+    "third does not continue the segment before it",
+  ],
+  [
+    "damage",
+    { first: COMPACTED, second: [put("b")], third: [put("c")] },
+    "old a",
+    "second has no start",
+  ],
+  [
+    "an unknown shard",
+    { first: [...COMPACTED, put("b", { shard: 2 })] },
+    "old a",
+    "first has an unknown shard",
+  ],
+])("no copy is current after %s", async (_, segments, expected, fault) => {
+  const { replay, outline } = await replayed(segments);
+  expect([outline, replay.fault, replay.isComplete]).toEqual([expected, fault, false]);
+});
+
+test("a journal that lacks its end is old", async () => {
+  expect((await replayed({ first: COMPACTED }, { hasEnd: false })).outline).toBe("old a");
+});
+
+test("foreign and empty segments are not read", async () => {
+  const { replay, outline } = await replayed({ other: [{ ...START, id: 8 }, put("b")], empty: [] });
+  expect([outline, replay.foreign, replay.segments]).toEqual([undefined, ["other"], []]);
+  expect(replay.roster).toEqual({ ownId: 0, ids: [], missing: [] });
+});
+
+test("a summary drops the earlier receipts", async () => {
+  const [early, late] = [1, 2].map((id) => ({ type: "receipt", receipt: receipt(id) }));
+  const { copy } = await replayed({ first: [...COMPACTED, early, WHOLE, late] });
+  expect(copy.receipts.all().map(({ answer }) => answer.id)).toEqual([2]);
+});
+
+test.each([
+  [3_000, 7_000, 3_100, false],
+  [-1_000, 11_000, 100, false],
+  [-1_001, 10_000, 100, true],
+])(
+  "after %i ms offline, %i ms are left of ten seconds",
+  async (ageMs, leftMs, missingForMs, isSetBack) => {
+    const roster = {
+      type: "roster",
+      ownId: 3,
+      ids: [4],
+      missing: [{ address: "m:1", missingForMs: 100 }],
+    };
+    const { replay, copy } = await replayed(
+      { first: [...COMPACTED, put("b", { expiresAtMs: 10_500 }), roster] },
+      { ageMs },
+    );
+    expect(copy.records.get("b").expiresAtMs).toBe(clockAt(leftMs));
+    expect([replay.differs, copy.digest === 0]).toEqual([isSetBack, isSetBack]);
+    expect(replay.roster).toEqual({
+      ownId: 3,
+      ids: [4],
+      missing: [{ address: "m:1", missingForMs }],
+    });
+  },
+);
+
+test("a copy that was replayed as old is marked so again before the journal closes", async () => {
+  const { copies } = await replayed({ first: [...COMPACTED, KEEP, { ...WHOLE, shard: 1 }] });
+  const all = new Map(Array.from(copies.all, ([shard, copy]) => [shard, { copy }]));
+  const keeper = new JournalKeeper(
+    { stemOf: String },
+    { name: "s", core: { copies: { all } } },
+    copies,
+  );
+  const calls = [];
+  keeper.journal = {
+    keepAsOld: (shard) => calls.push(`keep ${shard}`),
+    close: () => calls.push("close"),
+  };
+  keeper.close();
+  expect(calls).toEqual(["keep 0", "close"]);
+});

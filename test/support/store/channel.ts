@@ -1,0 +1,20 @@
+// A channel that records its frames, and has room for every page.
+
+export function recordingChannel(address) {
+  const [sent, acks] = [[], []];
+  const sendNow = (sendPage) => sendPage(0);
+  return {
+    address,
+    sent,
+    pages: { waiting: 0, begin: sendNow, proceed: sendNow, startWaiting() {}, release() {} },
+    pace: { onAck() {} },
+    windowBytesOf: (bytes) => bytes,
+    send(frame, bytes, { onAck } = {}) {
+      sent.push({ ...frame, bytes });
+      if (onAck) acks.push(onAck);
+    },
+    acknowledge: () => acks.shift()(0),
+    /** The kinds of the frames since the last call. */
+    take: () => sent.splice(0).map(({ kind }) => kind),
+  };
+}
