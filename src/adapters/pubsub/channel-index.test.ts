@@ -1,0 +1,35 @@
+import { expect, test } from "vitest";
+import { ChannelIndex } from "./channel-index.js";
+
+test("the matches of a channel follow each pattern that comes or goes", () => {
+  const index = new ChannelIndex();
+  const patterns = () => index.match("news").map(({ pattern }) => pattern);
+  for (const pattern of ["n*", "x*"]) index.set("globs", pattern, "a", 1);
+  expect(patterns()).toEqual(["n*"]);
+  index.set("globs", "*s", "a", 0);
+  expect(patterns()).toEqual(["n*", "*s"]);
+  for (const pattern of ["n*", "*s", "unknown"]) index.prune("globs", pattern, "a");
+  expect(patterns()).toEqual(["n*"]);
+  index.set("channels", "news", "a", 1);
+  expect(patterns()).toEqual([undefined, "n*"]);
+});
+
+test("a channel stays while it has a subscriber", () => {
+  const index = new ChannelIndex();
+  for (const at of "ab") index.set("channels", "news", at, 2);
+  index.set("channels", "news", "a", 0);
+  index.prune("channels", "news", "a");
+  expect(index.countOf("channels", "news")).toBe(2);
+  expect([...index.match("news")[0].counts]).toEqual([["b", 2]]);
+});
+
+test("the matches of 4,096 channels are remembered, whatever other channels do", () => {
+  const index = new ChannelIndex();
+  index.set("globs", "*", "a", 1);
+  const [first] = Array.from({ length: 4_096 }, (_, channel) => index.match(String(channel)));
+  index.set("channels", "other", "a", 0);
+  index.prune("channels", "other", "a");
+  expect(index.match("0")).toBe(first);
+  index.match("one more");
+  expect(index.match("0")).not.toBe(first);
+});

@@ -1,0 +1,121 @@
+// The sender, with its directory and its writer.
+
+import { expect, test } from "vitest";
+import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
+import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
+import { ChannelDirectory } from "./channel-directory.js";
+import { encodeMessage } from "./channel-messages.js";
+import { ChannelSender } from "./channel-sender.js";
+import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
+
+/** The members `a` and `b` subscribe to the channels of their names. */
+function rig(state = {}) {
+  const peer = Object.assign(new ScriptedPeer(), state);
+  const directory = new ChannelDirectory(peer);
+  const sender = new ChannelSender(peer, directory);
+  for (const at of "ab") peer.hear(at, "channels", at, 1);
+  const send = (channel, value = channel) => sender.send(encodeMessage(channel, value));
+  const flush = () => [...peer.publisher.beforeRelease].map((call) => call());
+  return { peer, directory, sender, send, flush };
+}
+
+test("messages share a parcel only if they have the very same receivers", async () => {
+  const { peer, send } = rig();
+  for (const at of ["a", "b", "own"]) peer.hear(at, "channels", "ab", 2);
+  for (const at of "ac") peer.hear(at, "channels", "ac", 1);
+  peer.hear("a", "globs", "?c", 1);
+  const counts = ["b", "a", "a", "ab", "ac"].map((channel) => send(channel));
+  expect(await peer.outcomeOf(Promise.all(counts))).toEqual([1, 1, 1, 4, 3]);
+  await peer.outcomeOf(send("b"));
+  expect(peer.parcels).toEqual(["b: b", "a: a,a", "a,b: ab", "a,c: ac", "b: b"]);
+  expect(peer.errors).toEqual([]);
+});
+
+test.each([
+  [63, 1, 0],
+  [64, 1, 1],
+  [2, 8_182, 0],
+  [2, 8_183, 1],
+])("%i messages of %i bytes fill %i parcels", (count, bytes, parcels) => {
+  const { peer, send } = rig();
+  const deferred = [];
+  peer.environment.defer = (call) => deferred.push(call);
+  for (let left = count; left > 0; left -= 1) void send("a", "x".repeat(bytes));
+  expect([peer.parcels.length, deferred.length]).toEqual([parcels, 1]);
+});
+
+test("behind a backlog a write waits, and a failure goes to its caller or else to the log", async () => {
+  const { peer } = rig();
+  peer.backlog = new Promise((_, reject) =>
+    peer.environment.setTimer(() => reject(new Error("full")), 5),
+  );
+  const writer = new InboxWriter(peer);
+  const write = () => writer.write(["a"], encodeMessage("a", "x").bytes);
+  expect(await peer.outcomeOf([write(), write()])).toEqual([undefined, undefined]);
+  expect(writer.waitingBytes).toBe(2 * (10 + MESSAGE_OVERHEAD_BYTES));
+  expect(await peer.outcomeOf(write(), 5)).toEqual(new Error("full"));
+  expect([writer.waitingBytes, peer.errors]).toEqual([0, ["sending pub/sub messages: full"]]);
+});
+
+test("a leaving peer sends at once", async () => {
+  const { peer, send } = rig({ isEnding: true });
+  const sent = send("a");
+  expect(peer.parcels).toEqual(["a: a"]);
+  expect(await peer.outcomeOf(sent)).toBe(1);
+});
+
+test("messages wait in their order until the subscribers are first known", async () => {
+  const { peer, send } = rig({ knowsSubscribers: false });
+  expect(await peer.outcomeOf(send("a", 1), 30)).toBe("pending");
+  peer.knowsSubscribers = true;
+  expect(await peer.outcomeOf(send("a", 2), 10)).toBe(1);
+  peer.knowsSubscribers = false;
+  await peer.outcomeOf(send("a", 3));
+  expect(peer.parcels).toEqual(["a: 1,2", "a: 3"]);
+});
+
+test("a peer that was alone waits again, and a flush sends to all members", async () => {
+  const { peer, send, flush } = rig({ members: new Map() });
+  await peer.outcomeOf(send("a", 1));
+  peer.knowsSubscribers = false;
+  void send("a", 2);
+  flush();
+  peer.members.set("x", "live").set("y", "live");
+  flush();
+  expect(peer.parcels).toEqual(["a: 1", "x,y: 2"]);
+});
+
+test("up to 512 MiB wait, and a stop rejects them", async () => {
+  const { peer, sender, send } = rig({ knowsSubscribers: false });
+  const huge = { channel: "a", bytes: { length: 2 ** 29 - MESSAGE_OVERHEAD_BYTES } };
+  const waiting = Promise.all([sender.send(huge), send("a")]);
+  expect(() => send("a")).toThrow(expect.objectContaining({ code: "TOO_MANY_MESSAGES" }));
+  expect(() => send("a")).toThrow("await publish()");
+  peer.runtime.isStopping = true;
+  expect(await peer.outcomeOf(waiting, 10)).toHaveProperty("code", "STOPPED");
+  expect(await peer.outcomeOf(send("a"), 10)).toHaveProperty("code", "STOPPED");
+});
+
+test.each([
+  ["failed", HEAD_KEPT_MS - 1, 2],
+  ["failed", HEAD_KEPT_MS, 0],
+  ["live", 0, 0],
+])("a failed member that is %s after %i ms keeps %i subscriptions", (status, ms, count) => {
+  const { peer, directory } = rig();
+  peer.hear("a", "globs", "a*", 1);
+  peer.members.set("a", "failed").set("b", "left");
+  for (const at of "ab") peer.hear(at, "channels", at);
+  peer.hear("a", "globs", "a*");
+  peer.members.set("a", status);
+  peer.environment.nowMs = ms;
+  expect([directory.match("a").length, directory.match("b")]).toEqual([count, []]);
+});
+
+test("a directory reads the entries from before its start, except overlong patterns", () => {
+  const peer = new ScriptedPeer();
+  peer.registry.core.keys = () => [4_096, 4_097].map((length) => "[a".padEnd(length, "a"));
+  peer.registry.core.ownersOf = () => [["b", "3"]];
+  expect(new ChannelDirectory(peer).match("a").map(({ counts }) => [...counts])).toEqual([
+    [["gossip/pubsub/b", 3]],
+  ]);
+});

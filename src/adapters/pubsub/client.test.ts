@@ -1,0 +1,202 @@
+// The client, with its hub.
+
+import { expect, test, vi } from "vitest";
+import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
+import { piecesOf } from "../common/pieces.js";
+import { pubSubClient } from "../pubsub.js";
+import { encodeMessage } from "./channel-messages.js";
+import { otherCommands } from "./other-commands.js";
+
+const LIFE = ["connect", "ready", "error", "close", "end"];
+const BUFFERS = ["messageBuffer", "pmessageBuffer"];
+const LOGGED = "a call or listener of a pub/sub client";
+
+function eventsOf(client, types) {
+  const events = [];
+  for (const type of types) client.on(type, (...parts) => events.push([type, ...parts].join(" ")));
+  return events;
+}
+
+function rig() {
+  const peer = new ScriptedPeer();
+  const after = (promise?) => peer.outcomeOf(promise);
+  /** A message on "news" from the member `a`, in two pieces with these events between them. */
+  const receive = (value, ...between) => {
+    const [first, last] = piecesOf(encodeMessage("news", value).bytes, 1, 18).map((piece) => ({
+      from: "a",
+      value: piece,
+    }));
+    for (const event of [first, ...between, last]) peer.inbox.write(event);
+    return after();
+  };
+  return { peer, client: pubSubClient(peer), after, receive };
+}
+
+test("subscriptions count once for each client, and are announced", async () => {
+  const { peer, client, after } = rig();
+  const calls = [
+    client.subscribe(["a", "b"], "a", "c"),
+    client.psubscribe("p*"),
+    client.duplicate().subscribe("a"),
+  ];
+  expect(await after(Promise.all(calls))).toEqual([3, 4, 1]);
+  expect(peer.entries).toEqual({ a: "2", b: "1", c: "1", "p*": "1" });
+  expect(await after(client.unsubscribe("b", () => {}))).toBe(3);
+  expect(await after(client.unsubscribe(undefined))).toBe(3);
+  expect(await after(client.unsubscribe(() => {}))).toBe(1);
+  peer.runtime.join.isLearning = true;
+  expect(await after(client.punsubscribe())).toBe(0);
+  expect(peer.entries).toEqual({ a: "1" });
+  expect(peer.registry.confirmed, "once a tick, and not during a join").toHaveBeenCalledTimes(4);
+});
+
+test.each(["local", "remote"])(
+  "a %s message reaches each subscription, with bytes of its own",
+  async (origin) => {
+    const { peer, client, after, receive } = rig();
+    const events = eventsOf(client, ["message", "pmessage", "gap", ...BUFFERS]);
+    client.on("messageBuffer", (_, bytes) => bytes.fill(0));
+    await after([client.subscribe("news"), client.psubscribe("n*")]);
+    peer.hear("a", "channels", "news", 5);
+    if (origin === "local") expect(await after(client.publish("news", "x"))).toBe(7);
+    else await receive("x");
+    expect(events).toEqual([
+      "message news x",
+      "messageBuffer news x",
+      "pmessage n* news x",
+      "pmessageBuffer n* news x",
+    ]);
+  },
+);
+
+test("a long name is a channel like any other, but too long for a pattern", async () => {
+  const { client, after } = rig();
+  const name = "x".repeat(5_000);
+  expect(await after(client.psubscribe(name))).toHaveProperty("code", "INVALID_VALUE");
+  await after(client.subscribe(name));
+  expect(await after(client.publish(name, ""))).toBe(1);
+});
+
+test.each([
+  ["unsubscribe", ["message news early"]],
+  ["quit", ["message news early"]],
+  ["disconnect", []],
+])("of the messages on their way, %s delivers %j", async (method, expected) => {
+  const { peer, client, after, receive } = rig();
+  const events = eventsOf(client, ["message"]);
+  await after(client.subscribe("news"));
+  void client[method]();
+  void client.publish("news", "own");
+  await receive("early");
+  await receive("late");
+  expect([events, peer.entries]).toEqual([expected, {}]);
+});
+
+test.each([
+  ["quit", ({ client }) => client.quit(), "Connection is closed"],
+  ["disconnect", ({ client }) => client.disconnect(), "Connection is closed"],
+  ["the peer's stop", ({ peer }) => peer.inbox.end(), "stop"],
+])("a client is ready until %s, and ends once", async (_, end, words) => {
+  const { peer, client, after } = rig();
+  const events = eventsOf(client, LIFE);
+  expect(client.status).toBe("connecting");
+  await after(client.connect());
+  expect([client.status, await after(client.ping())]).toEqual(["ready", "PONG"]);
+  await after(end({ peer, client }));
+  peer.runtime.isStopping = true;
+  expect(await after(client.connect())).toMatchObject({
+    code: "STOPPED",
+    message: expect.stringContaining(words),
+  });
+  expect([client.status, await after(client.quit())]).toEqual(["end", "OK"]);
+  expect(events).toEqual(["connect", "ready", "close", "end"]);
+});
+
+test("a client that is closed at once, or whose peer is stopping, is never ready", async () => {
+  const { peer, client, after } = rig();
+  const events = eventsOf(client, LIFE);
+  client.disconnect();
+  peer.runtime.isStopping = true;
+  const lateEvents = eventsOf(pubSubClient(Promise.resolve(peer)), LIFE);
+  await after();
+  expect(events).toEqual(["close", "end"]);
+  expect(lateEvents).toEqual([expect.stringMatching(/^error .*stop/), "close", "end"]);
+  expect(() => pubSubClient({})).toThrow("Peer.start");
+});
+
+test("quit waits for the last publish", async () => {
+  const { peer, client, after } = rig();
+  peer.knowsSubscribers = false;
+  void client.publish("news", "x");
+  expect(await after(client.quit())).toBe("pending");
+  peer.knowsSubscribers = true;
+  expect(await peer.outcomeOf(client.quit(), 10)).toBe("OK");
+});
+
+test("a callback gets the outcome, and other failures are logged", async () => {
+  const { peer, client, after, receive } = rig();
+  const callback = vi.fn();
+  await after(client.subscribe("news", "more", callback));
+  const error = await after(client.subscribe([], undefined, callback));
+  await after(client.set("key", "value", callback));
+  expect(error.message).toBe("the list of names is invalid: give at least one");
+  expect(callback.mock.calls).toMatchObject([[null, 2], [error], [{ code: "INVALID_OPTION" }]]);
+  client.on("message", () => Promise.reject(new Error("rejected")));
+  client.on("message", () => {
+    throw new Error("thrown");
+  });
+  await receive("x");
+  expect(peer.errors.toSorted()).toEqual([`${LOGGED}: rejected`, `${LOGGED}: thrown`]);
+  expect(peer.logger.warn).not.toHaveBeenCalled();
+});
+
+test("each other command names its counterpart, and a library may replace it", async () => {
+  const { client } = rig();
+  for (const [name, refuse] of otherCommands()) expect(refuse, name).toThrow(/has no \w+: use \w/);
+  for (const name of ["multi", "pipeline", "scanStream", "defineCommand"])
+    expect(() => client[name]()).toThrow(name);
+  await expect(client.get("key")).rejects.toThrow("peer.store(name).get");
+  expect(Object.assign(client, { get: 1 }).get).toBe(1);
+});
+
+test("only an object that is lost as text causes a warning", async () => {
+  const { peer, client, after } = rig();
+  for (const value of [String({}), Buffer.from(String({})), [1], null])
+    await after(client.publish("news", value));
+  expect(peer.logger.warn).not.toHaveBeenCalled();
+  await after(client.publish("news", {}));
+  expect(peer.logger.warn).toHaveBeenCalledWith({}, expect.stringContaining("JSON.stringify"));
+});
+
+test.each([
+  ["publisher-failed", 0, ["may have missed"], ["message news x"]],
+  ["publisher-restarted", 0, [], []],
+  ["publisher-restarted", 1, ["have missed"], []],
+])(
+  "a gap between two pieces is reported: %s, %i missed",
+  async (reason, missed, losses, messages) => {
+    const { peer, client, after, receive } = rig();
+    const [events, onGap] = [eventsOf(client, ["message"]), vi.fn()];
+    await after(client.on("gap", onGap).subscribe("news"));
+    await receive("x", { type: "gap", from: "a", missed, reason });
+    const gap = { from: "a", isCertain: missed > 0, reason };
+    expect([onGap.mock.calls, events]).toEqual([[[gap]], messages]);
+    expect(peer.logger.warn.mock.calls).toEqual(
+      losses.map((loss) => [gap, `pub/sub clients ${loss} messages (${reason}: a)`, "pub/sub gap"]),
+    );
+  },
+);
+
+test("only a subscriber learns that its member was declared failed", async () => {
+  const { peer, client, after } = rig();
+  const onGap = vi.fn();
+  client.on("gap", onGap);
+  await after(peer.ownEvents.write({ type: "self-refuted" }));
+  await after(client.subscribe("news"));
+  for (const type of ["joined", "left", "self-refuted"])
+    await after(peer.ownEvents.write({ type }));
+  expect(onGap.mock.calls).toEqual([
+    [{ from: "own", isCertain: false, reason: "declared-failed" }],
+  ]);
+  expect(peer.logger.warn).toHaveBeenCalledOnce();
+});
