@@ -2,6 +2,7 @@
 // declared failed only if most of them confirm, or if nobody contradicts for a long time. This combines SWIM's
 // indirect probe and suspicion, with Lifeguard's decay and local health.
 
+import { parseAddress } from "../../../base/core/address.js";
 import { hashText } from "../../../base/core/fingerprint.js";
 import {
   COORDINATOR_PATIENCE_MS,
@@ -126,6 +127,7 @@ export class Detector implements Module {
       table,
       probe,
       answer: (...answer) => this.#answer(...answer),
+      mayVeto: (watcher, address) => this.#mayVeto(watcher, address),
       mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
@@ -232,7 +234,7 @@ export class Detector implements Module {
   #onIndirectResult(link: LinkState, answer: IndirectResult, now: number): void {
     const watcher = link.address;
     if (watcher === undefined) return;
-    if (this.#qualityChecks.onIndirectResult(watcher, answer.seq, answer.late, now)) return;
+    if (this.#qualityChecks.onIndirectResult(watcher, answer, now)) return;
     for (const suspicion of this.#suspicions.values()) {
       if (suspicion.onIndirectResult(watcher, answer, now)) return;
     }
@@ -370,6 +372,15 @@ export class Detector implements Module {
     const unheard = new Set([...asked, ...this.#suspicions.keys()]);
     for (const each of [address, ...confirming]) unheard.delete(each);
     return confirming.length <= 2 * unheard.size;
+  }
+
+  /** Containers on one machine have different hosts, but then the watcher's own acks are late too. */
+  #mayVeto(watcher: string, address: string): boolean {
+    const isBeside = (other: string): boolean =>
+      parseAddress(other)?.host === parseAddress(address)?.host;
+    return (
+      this.isTrusted(watcher) && (!isBeside(watcher) || isBeside(this.#context.table.own.address))
+    );
   }
 
   /** A declaration that most watchers have not agreed on waits as a failure report. */

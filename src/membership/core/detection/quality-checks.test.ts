@@ -19,6 +19,7 @@ let isListed: boolean;
 /** The other watchers, each with the sequence number of its indirect probe. */
 let watchers: Map<string, number>;
 let witnessesNeeded: number;
+let vetoers: string[];
 let qualityChecks: QualityChecks;
 
 beforeEach(() => {
@@ -26,6 +27,7 @@ beforeEach(() => {
   isListed = true;
   watchers = new Map([["a", 100]]);
   witnessesNeeded = 0;
+  vetoers = [];
   qualityChecks = new QualityChecks({
     table: {
       live: (address) => (isListed ? newEntry(nativeRecord(address)) : undefined),
@@ -38,10 +40,20 @@ beforeEach(() => {
       done.push(`ask ${watcher} about ${address}, ${probes} probes`);
       return watchers.get(watcher);
     },
+    mayVeto: (watcher) => vetoers.includes(watcher),
     mayBeDeaf: (_address, _asked, witnesses) => witnesses.length < witnessesNeeded,
     declareFailed: (address) => void done.push(`declareFailed ${address}`),
   });
 });
+
+function answer(watcher: string, seq: number, late: number, now: number): boolean {
+  const result = late < LATE ? "reachable" : "silent";
+  return qualityChecks.onIndirectResult(
+    watcher,
+    { type: "indirect-result", seq, result, late },
+    now,
+  );
+}
 
 function doneNow(): string[] {
   return done.splice(0);
@@ -215,39 +227,54 @@ describe("a joint quality check", () => {
   test("declares the member failed once half of the watchers find it late, and not before", () => {
     const asked = [...watchers.keys()].map((one) => `ask ${one} about ${BOB}, ${PROBES} probes`);
     expect(doneNow()).toEqual(asked);
-    expect(qualityChecks.onIndirectResult("a", 100, LATE, START_MS)).toBe(true);
-    expect(qualityChecks.onIndirectResult("b", 101, LATE - 1, START_MS)).toBe(true);
+    expect(answer("a", 100, LATE, START_MS)).toBe(true);
+    expect(answer("b", 101, LATE - 1, START_MS)).toBe(true);
     expect(doneNow()).toEqual([]);
-    expect(qualityChecks.onIndirectResult("c", 102, PROBES, START_MS)).toBe(true);
+    expect(answer("c", 102, PROBES, START_MS)).toBe(true);
     expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
-    expect(qualityChecks.onIndirectResult("d", 103, PROBES, START_MS)).toBe(false);
+    expect(answer("d", 103, PROBES, START_MS)).toBe(false);
   });
 
   test("takes one late ack at a further watcher as proof that this peer is not deaf", () => {
     doneNow();
     witnessesNeeded = 3;
-    qualityChecks.onIndirectResult("a", 100, LATE, START_MS);
-    qualityChecks.onIndirectResult("b", 101, LATE, START_MS);
-    qualityChecks.onIndirectResult("c", 102, 0, START_MS);
+    answer("a", 100, LATE, START_MS);
+    answer("b", 101, LATE, START_MS);
+    answer("c", 102, 0, START_MS);
     expect(doneNow()).toEqual([]);
-    qualityChecks.onIndirectResult("d", 103, 1, START_MS);
+    answer("d", 103, 1, START_MS);
     expect(doneNow()).toEqual([`declareFailed ${BOB}`]);
+  });
+
+  test.each([
+    ["ends at its timely series", 0, []],
+    ["goes on after one late ack", 1, [`declareFailed ${BOB}`]],
+    ["goes on without its answer", undefined, [`declareFailed ${BOB}`]],
+  ])("waits for a watcher that may veto, and %s", (_, late, expected) => {
+    doneNow();
+    vetoers = ["c"];
+    answer("a", 100, LATE, START_MS);
+    answer("b", 101, LATE, START_MS);
+    expect(doneNow()).toEqual([]);
+    if (late !== undefined) answer("c", 102, late, START_MS);
+    qualityChecks.onTimeout(START_MS + 2 * PROBES * STEP_MS);
+    expect(doneNow()).toEqual(expected);
   });
 
   test("counts each watcher once, and only with the right sequence number", () => {
     doneNow();
-    expect(qualityChecks.onIndirectResult("a", 101, PROBES, START_MS)).toBe(false);
-    expect(qualityChecks.onIndirectResult("stranger", 100, PROBES, START_MS)).toBe(false);
-    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(true);
-    expect(qualityChecks.onIndirectResult("a", 100, PROBES, START_MS)).toBe(false);
+    expect(answer("a", 101, PROBES, START_MS)).toBe(false);
+    expect(answer("stranger", 100, PROBES, START_MS)).toBe(false);
+    expect(answer("a", 100, PROBES, START_MS)).toBe(true);
+    expect(answer("a", 100, PROBES, START_MS)).toBe(false);
     expect(doneNow()).toEqual([]);
   });
 
   test("does not declare a member that is no longer listed", () => {
     doneNow();
     isListed = false;
-    qualityChecks.onIndirectResult("a", 100, PROBES, START_MS);
-    qualityChecks.onIndirectResult("b", 101, PROBES, START_MS);
+    answer("a", 100, PROBES, START_MS);
+    answer("b", 101, PROBES, START_MS);
     expect(doneNow()).toEqual([]);
   });
 
@@ -255,9 +282,9 @@ describe("a joint quality check", () => {
     const endAt = START_MS + 2 * PROBES * STEP_MS;
     expect(qualityChecks.nextAtMs()).toBe(endAt);
     qualityChecks.onTimeout(endAt - 1);
-    expect(qualityChecks.onIndirectResult("a", 100, PROBES, endAt - 1)).toBe(true);
+    expect(answer("a", 100, PROBES, endAt - 1)).toBe(true);
     qualityChecks.onTimeout(endAt);
-    expect(qualityChecks.onIndirectResult("b", 101, PROBES, endAt)).toBe(false);
+    expect(answer("b", 101, PROBES, endAt)).toBe(false);
     expect(doneNow()).not.toContain(`declareFailed ${BOB}`);
   });
 

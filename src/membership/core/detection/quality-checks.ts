@@ -1,6 +1,6 @@
 // The link-quality check of a member that answers only now and then: a counted series of probes. If most
 // watchers find most of their probes late, the member is declared failed though none finds it silent, as in
-// Rapid.
+// Rapid. One watcher whose acks were all timely vetoes that: the fault then lies in some routes, and not in the line.
 
 import {
   QUALITY_CHECK_END_MS,
@@ -10,6 +10,7 @@ import {
   QUALITY_CHECK_STEP_MS,
   RELAPSE_MS,
 } from "../../../base/core/native-timing.js";
+import type { IndirectResult } from "../links/frames.js";
 import type { ProbeResult } from "../table/history.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import { type Asker, MAX_ASKERS } from "./reachability-checks.js";
@@ -45,6 +46,8 @@ export interface QualityCheckContext {
   ask(watcher: string, address: string, probes: number, now: number): number | undefined;
   /** True if so few of the `asked` confirm that they and we may be the ones who do not hear. */
   mayBeDeaf(address: string, asked: Iterable<string>, confirming: readonly string[]): boolean;
+  /** False if the watcher may be behind the same bad line as the member. */
+  mayVeto(watcher: string, address: string): boolean;
   declareFailed(address: string, now: number): void;
 }
 
@@ -92,19 +95,16 @@ export class QualityChecks {
   }
 
   /** Records a watcher's result. Returns false if `seq` belongs to none of our requests. */
-  onIndirectResult(watcher: string, seq: number, late: number, now: number): boolean {
+  onIndirectResult(watcher: string, { seq, result, late }: IndirectResult, now: number): boolean {
     for (const [address, joint] of this.#joint) {
       if (joint.questions.get(watcher) !== seq) continue;
       joint.questions.delete(watcher);
-      const { watchers, witnesses } = joint;
-      if (late > 0) witnesses.push(watcher);
+      if (late > 0) joint.witnesses.push(watcher);
       if (late >= QUALITY_CHECK_LATE) joint.confirmations += 1;
-      const isConfirmed = joint.confirmations >= confirmationsNeeded(watchers.size);
-      if (isConfirmed && !this.#context.mayBeDeaf(address, watchers, witnesses)) {
-        this.#joint.delete(address);
-        const { table, declareFailed } = this.#context;
-        if (table.live(address) !== undefined) declareFailed(address, now);
-      }
+      const mayVeto = (each: string): boolean => this.#context.mayVeto(each, address);
+      if (result === "reachable" && late === 0 && mayVeto(watcher)) this.#joint.delete(address);
+      // A timely series ends later than a late one, so the verdict waits for it.
+      else if (![...joint.questions.keys()].some(mayVeto)) this.#judge(address, joint, now);
       return true;
     }
     return false;
@@ -150,8 +150,11 @@ export class QualityChecks {
         (qualityCheck.sent < QUALITY_CHECK_PROBES ? QUALITY_CHECK_STEP_MS : QUALITY_CHECK_END_MS);
       this.#context.probe(address, now);
     }
-    for (const [address, { endAtMs }] of this.#joint)
-      if (now >= endAtMs) this.#joint.delete(address);
+    for (const [address, joint] of this.#joint) {
+      if (now < joint.endAtMs) continue;
+      this.#judge(address, joint, now);
+      this.#joint.delete(address);
+    }
     for (const [address, { untilMs }] of this.#rests) {
       if (now >= untilMs) this.#rests.delete(address);
     }
@@ -171,6 +174,15 @@ export class QualityChecks {
   delayBy(durationMs: number): void {
     for (const qualityCheck of this.#qualityChecks.values()) qualityCheck.nextAtMs += durationMs;
     for (const joint of this.#joint.values()) joint.endAtMs += durationMs;
+  }
+
+  #judge(address: string, joint: JointQualityCheck, now: number): void {
+    const { table, mayBeDeaf, declareFailed } = this.#context;
+    const { watchers, witnesses, confirmations } = joint;
+    if (confirmations < confirmationsNeeded(watchers.size)) return;
+    if (mayBeDeaf(address, watchers, witnesses)) return;
+    this.#joint.delete(address);
+    if (table.live(address) !== undefined) declareFailed(address, now);
   }
 
   #qualityCheckOf(address: string, now: number): QualityCheck {
