@@ -150,6 +150,12 @@ test("a callback gets the outcome, and other failures are logged", async () => {
   expect(peer.logger.warn).not.toHaveBeenCalled();
 });
 
+test("without a callback, only a call that fails is logged", async () => {
+  const { peer, client, after } = rig();
+  await after([client.ping(), client.subscribe()]);
+  expect(peer.errors).toEqual([expect.stringContaining("give at least one")]);
+});
+
 test("each other command names its counterpart, and a library may replace it", async () => {
   const { client } = rig();
   for (const [name, refuse] of otherCommands()) expect(refuse, name).toThrow(/has no \w+: use \w/);

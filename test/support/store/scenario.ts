@@ -62,6 +62,12 @@ function counterAt({ copy }) {
   return numberIn(copy?.records.get("counter"));
 }
 
+/** The members that send a frame in the script, without the client. */
+function holdersIn(steps) {
+  const sends = (name) => steps.some((step) => typeof step === "string" && step.startsWith(name));
+  return ["holder", "backup", "spare"].filter(sends);
+}
+
 /** The step in which the client makes a call. */
 export function increment({ client, calls }) {
   calls.push(client.call("increment", "counter", { value: 1 }));
@@ -82,7 +88,7 @@ export function clientWaits({ net, client, calls }) {
 }
 
 /** A step is a function, or the arrival of a link's next frame, such as "holder -> backup: writes". */
-export function scenario(name, steps, victims = ["holder", "backup", "spare"]) {
+export function scenario(name, steps, victims = holdersIn(steps)) {
   describe(name, () => {
     test("sends these frames and no others", () => {
       const stage = new Stage();
