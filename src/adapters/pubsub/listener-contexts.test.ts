@@ -1,0 +1,38 @@
+// The wrappers must not change how an emitter behaves. test/sockets/async-context.test.ts checks the contexts.
+
+import { EventEmitter } from "node:events";
+import { expect, test, vi } from "vitest";
+import { keepListenerContexts } from "./listener-contexts.js";
+
+function wrappingEmitter() {
+  const emitter = new EventEmitter();
+  keepListenerContexts(emitter);
+  return emitter;
+}
+
+test.each(["on", "addListener", "prependListener", "once"])(
+  "a listener from %s is wrapped, but listed and removed as itself",
+  (add) => {
+    const [emitter, listener] = [wrappingEmitter(), vi.fn()];
+    for (const event of ["a", "b"]) emitter[add](event, listener);
+    expect(emitter.rawListeners("a")).not.toContain(listener);
+    expect(emitter.listeners("a")).toEqual([listener]);
+    emitter.off("a", listener).removeListener("b", listener);
+    expect(emitter.eventNames()).toEqual([]);
+  },
+);
+
+test("a listener from once is gone after its event", () => {
+  const [emitter, listener] = [wrappingEmitter(), vi.fn()];
+  emitter.once("a", listener).emit("a", 1);
+  expect([listener.mock.calls, emitter.eventNames()]).toEqual([[[1]], []]);
+});
+
+test("the emitter still refuses what is no function, and a library may replace its methods", () => {
+  const emitter = wrappingEmitter();
+  expect(() => emitter.on("a", "text")).toThrow("must be of type function");
+  expect(Object.getOwnPropertyDescriptor(emitter, "on")).toMatchObject({
+    writable: true,
+    configurable: true,
+  });
+});
