@@ -1,4 +1,4 @@
-// Kills the processes of a store under load, and exits with 1 if a key is ever wrong. Needs faketime.
+// Kills the processes of a store under load, and exits with 1 if a key is not linearizable. Needs faketime.
 //   --only NAME   one incident: restart, lost-disk, old-disk or bad-release
 //   --rounds N    how often each incident happens
 // The members listen on loopback, from port 21000 on. The timeline goes to stderr.
@@ -97,8 +97,8 @@ async function returnAfterThreeDays({ cluster, checker, index }: Round): Promise
 async function displaceDeletes({ child }: Member): Promise<void> {
   for (let batch = 0; batch < 60; batch += 1) {
     const keys = Array.from({ length: 200 }, (_, index) => `${batch}-${index}`.padEnd(1000));
-    await Promise.all(keys.map((key) => child.call("set", key, 0)));
-    await Promise.all(keys.map((key) => child.call("delete", key)));
+    await Promise.all(keys.map((key) => child.call("store", "set", key, 0)));
+    await Promise.all(keys.map((key) => child.call("store", "delete", key)));
   }
 }
 
@@ -122,10 +122,10 @@ async function measure(incident: Incident, rounds: number): Promise<Figures> {
     note(`the store is ready after round ${index + 1}`);
     await sleep(1000 + Math.random() * 3000);
   }
-  await checker.finish(cluster.members[0] as Member);
+  await checker.finish();
   await cluster.kill(cluster.members);
-  if (Object.values(checker.faults).some((count) => count > 0)) process.exitCode = 1;
-  return { rounds, ...checker.calls, ...checker.faults };
+  if (checker.figures["keys that are not linearizable"] > 0) process.exitCode = 1;
+  return { rounds, ...checker.figures };
 }
 
 const { values: flags } = parseArgs({

@@ -1,44 +1,49 @@
-// The load of the crash benchmark, and its verdict. A key has one call at a time and is read before
-// each write, so its value is known, and no write hides the loss of an earlier one.
+// The load of the crash benchmark, and its verdict. All members call a few shared keys at once. Many quiet keys cover
+// the other shards, and are read before each write, so that no write hides the loss of an earlier one.
 
 import { randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Store } from "../../src/store/store.js";
+import {
+  CheckedKey,
+  type MakeCall,
+  NUMBER_CALLS,
+  read,
+  remove,
+} from "../../src/verification/workloads/store-calls.js";
 import { type Cluster, type Member, note } from "./cluster.js";
 
-const WRITABLE_KEYS = 300;
+const QUIET_KEYS = 300;
+const SHARED_KEYS = 4;
 const VISIT_INTERVAL_MS = 40;
-
-type Value = number | undefined;
-
-interface Key {
-  readonly name: string;
-  readonly isCounter: boolean;
-  /** The acknowledged value, and after it that of a write without an answer. */
-  allowed: Value[];
-  isWritable: boolean;
-  wrongReads: number;
-}
+/** A key with more failed calls is replaced, which bounds the search for an order. */
+const MOST_FAILED = 3;
 
 export class Checker {
-  readonly calls = { "acknowledged writes": 0, reads: 0, "calls failed at a running member": 0 };
-  readonly faults = { "lost writes": 0, "doubled writes": 0, "revived keys": 0, "stale reads": 0 };
+  readonly figures = {
+    "answered calls": 0,
+    "calls with an unknown outcome": 0,
+    "calls failed at a running member": 0,
+    "keys that are not linearizable": 0,
+  };
   readonly #cluster: Cluster;
-  readonly #keys: Key[] = [];
-  readonly #visits = new Map<Key, Promise<unknown>>();
+  readonly #keys: CheckedKey[] = [];
+  readonly #sharedKeys = this.#addKeys(SHARED_KEYS);
+  #quietKeys = this.#addKeys(QUIET_KEYS);
+  readonly #visits = new Map<CheckedKey, Promise<unknown>>();
   #timer: NodeJS.Timeout | undefined;
-  #nextValue = 1;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    for (let index = 0; index < WRITABLE_KEYS; index += 1) this.#addKey();
   }
 
   resume(): void {
     this.#timer = setInterval(() => {
-      const key = this.#keys[randomInt(this.#keys.length)];
-      if (key === undefined || this.#visits.has(key)) return;
-      const visit = this.#visit(key).finally(() => this.#visits.delete(key));
-      this.#visits.set(key, visit);
+      this.#visit(pick(this.#keys), async (key) => {
+        await this.#call(key, read);
+        if (this.#quietKeys.includes(key)) await this.#call(key, pick(NUMBER_CALLS));
+      });
+      this.#visit(pick(this.#sharedKeys), (key) => this.#contend(key));
     }, VISIT_INTERVAL_MS);
   }
 
@@ -47,90 +52,80 @@ export class Checker {
     await Promise.all(this.#visits.values());
   }
 
-  /** While paused: deletes every second key, and from then on writes only new keys. */
+  /** While paused: deletes every second quiet key, and from then on writes only new ones. */
   async deleteHalf(): Promise<void> {
-    const keys = this.#keys.filter((key) => key.isWritable);
-    const half = keys.filter((_, index) => index % 2 === 0);
-    await Promise.all(half.map((key) => this.#write(key, "delete", undefined)));
-    for (const key of keys) this.#retire(key);
+    const half = this.#quietKeys.filter((_, index) => index % 2 === 0);
+    await Promise.all(half.map((key) => this.#call(key, remove)));
+    this.#quietKeys = this.#addKeys(QUIET_KEYS);
   }
 
-  /** Reads every key for the last time. If it is right again, its wrong reads were only stale. */
-  async finish({ child }: Member): Promise<void> {
+  /** Reads every key for the last time, and judges its history. */
+  async finish(): Promise<void> {
     await this.pause();
     await sleep(2000);
-    for (const { name, isCounter, allowed, wrongReads } of this.#keys) {
-      const value = await child.call<Value>("get", name);
-      if (allowed.includes(value)) {
-        this.faults["stale reads"] += wrongReads;
-        continue;
-      }
-      note(`WRONG: ${name} ends as ${value}, not ${allowed.map(String).join(" or ")}`);
-      const [expected] = allowed;
-      if (expected === undefined) this.faults["revived keys"] += 1;
-      else if (isCounter && (value ?? 0) > expected) this.faults["doubled writes"] += 1;
-      else this.faults["lost writes"] += 1;
+    for (const key of this.#keys) {
+      if (!(await this.#call(key, read))) throw new Error(`the last read of ${key.name} failed`);
+      const violation = key.history.violation();
+      if (violation === undefined) continue;
+      note(`WRONG: ${key.name} ${violation}`);
+      this.figures["keys that are not linearizable"] += 1;
     }
   }
 
-  async #visit(key: Key): Promise<void> {
-    const answer = await this.#call("get", key);
-    if (answer === undefined) return;
-    this.calls.reads += 1;
-    const { value, address } = answer;
-    if (!key.allowed.includes(value)) {
-      const expected = key.allowed.map(String).join(" or ");
-      note(`WRONG: ${address} reads ${key.name} as ${value}, not ${expected}`);
-      key.wrongReads += 1;
-      this.#retire(key);
-      return;
-    }
-    key.allowed = key.allowed.slice(key.allowed.indexOf(value));
-    if (!key.isWritable) return;
-    if (key.isCounter) await this.#write(key, "increment", (value ?? 0) + 1);
-    else if (Math.random() < 0.3) await this.#write(key, "delete", undefined);
-    else await this.#write(key, "set", this.#nextValue++);
+  #visit(key: CheckedKey, makeCalls: (key: CheckedKey) => Promise<void>): void {
+    if (this.#visits.has(key)) return;
+    const visit = makeCalls(key).finally(() => this.#visits.delete(key));
+    this.#visits.set(key, visit);
   }
 
-  async #write(key: Key, method: string, result: Value): Promise<void> {
-    if (await this.#call(method, key, result)) {
-      this.calls["acknowledged writes"] += 1;
-      key.allowed = [result];
-    } else {
-      // It may still take effect, and would then overwrite a later write.
-      key.allowed.push(result);
-      this.#retire(key);
-    }
+  async #contend(key: CheckedKey): Promise<void> {
+    const { members } = this.#cluster;
+    await Promise.all(members.map((member) => this.#call(key, pick(NUMBER_CALLS), member)));
+    if (key.history.failedCount > MOST_FAILED)
+      this.#sharedKeys.splice(this.#sharedKeys.indexOf(key), 1, ...this.#addKeys(1));
   }
 
-  /** Calls a random member. Gives undefined if the call fails. */
+  /** Resolves with true if the call was answered. */
   async #call(
-    method: string,
-    key: Key,
-    value?: Value,
-  ): Promise<{ value: Value; address: string } | undefined> {
-    const [member] = this.#cluster.sample(1);
-    if (member === undefined) return undefined;
-    const { child, address } = member;
+    key: CheckedKey,
+    make: MakeCall,
+    member = this.#cluster.sample(1)[0],
+  ): Promise<boolean> {
+    if (member === undefined) return false;
+    const call = make(storeOf(member), key, randomInt(1, 2 ** 36));
+    const end = key.history.begin(member.address, call);
     try {
-      return { value: await child.call<Value>(method, key.name, value), address };
+      end({ result: await call.answer });
+      this.figures["answered calls"] += 1;
+      return true;
     } catch (error) {
+      end("failed");
+      this.figures["calls with an unknown outcome"] += 1;
       if (this.#cluster.members.includes(member)) {
-        this.calls["calls failed at a running member"] += 1;
-        note(`${method} of ${key.name} fails at ${address}: ${error}`);
+        this.figures["calls failed at a running member"] += 1;
+        note(`${call.text} of ${key.name} fails at ${member.address}: ${error}`);
       }
-      return undefined;
+      return false;
     }
   }
 
-  #retire(key: Key): void {
-    if (key.isWritable) this.#addKey();
-    key.isWritable = false;
+  #addKeys(count: number): CheckedKey[] {
+    for (let left = count; left > 0; left -= 1)
+      this.#keys.push(new CheckedKey(`key-${this.#keys.length}`, 0, () => performance.now()));
+    return this.#keys.slice(-count);
   }
+}
 
-  #addKey(): void {
-    const isCounter = this.#keys.length % 3 === 0;
-    const name = `${isCounter ? "counter" : "value"}-${this.#keys.length}`;
-    this.#keys.push({ name, isCounter, allowed: [undefined], isWritable: true, wrongReads: 0 });
-  }
+/** Passes each call to the store in the member's process. */
+function storeOf({ child }: Member): Store {
+  return new Proxy({} as Store, {
+    get:
+      (_, method) =>
+      (...args: unknown[]) =>
+        child.call("store", method, ...args),
+  });
+}
+
+function pick<Item>(items: readonly Item[]): Item {
+  return items[randomInt(items.length)] as Item;
 }

@@ -16,10 +16,7 @@ const functions = {
   },
   ready: () => store.ready({ timeoutMs: 60_000 }),
   bytes: () => peer.storeStats()[0].own.bytes,
-  get: (key) => store.get(key),
-  set: (key, value) => store.set(key, value),
-  delete: (key) => store.delete(key),
-  increment: (key) => store.increment(key),
+  store: (method, ...args) => store[method](...args),
 };
 
 process.on("disconnect", () => process.exit());

@@ -1,74 +1,152 @@
-// What a store promises of each key, checked from the calls and their results. Each write has a value of its own.
+// The calls to one key of a store, with the incidents that docs/start/guarantees.md excuses, and their verdict.
 
-/** Stamps tell apart only writes that are this far apart. */
-const STAMP_MS = 2;
+import type { KeyOperation, KeyValue, Outcome } from "./key-model.js";
+import { type Call, findDeadEnd } from "./linearizability.js";
 
-/** A `set`, or a `delete` without a value. One that has not succeeded may take effect at any time. */
-export interface Write {
-  readonly value: string | undefined;
+const TOLD_CALLS = 6;
+/** Clocks count whole milliseconds, and a lifetime grows by the time that its record travels. */
+const EXPIRY = { earlyMs: 5, lateMs: 5_000 };
+
+interface State {
+  readonly value?: KeyValue;
+  /** The key expires at some moment between these. */
+  readonly expiry?: { readonly fromMs: number; readonly untilMs: number } | undefined;
+  /** After an excused loss, any result is right until a write has settled the value. */
+  readonly isDoubtful?: boolean;
+  /** What the coming power cut will leave. */
+  readonly synced?: State | undefined;
+}
+
+/** A failed call may take effect later. A refused one has no effect. A stale one has its effect, but any result. */
+export type Ending =
+  | "failed"
+  | "refused"
+  | { readonly result: unknown; readonly isStale?: boolean };
+
+interface KeyEvent extends Call<State> {
+  end: number;
+  isOptional: boolean;
+  text: string;
   readonly startMs: number;
   endMs: number;
 }
 
-/** The calls to one store. A method that returns a text has found a broken promise. */
+/** One key, which is absent at first. */
 export class KeyHistory {
-  /** Writes that began until then may be lost, or may lose to older ones. */
-  excusedUntilMs = Number.NEGATIVE_INFINITY;
-  readonly #writes = new Map<string, Write[]>();
-  #increments = 0;
-  readonly #counts: { readonly value: number; readonly startMs: number; readonly endMs: number }[] =
-    [];
+  readonly #now: () => number;
+  readonly #events = new Set<KeyEvent>();
+  #failed: KeyEvent[] = [];
+  /** Orders the events, also within one instant of virtual time. */
+  #tick = 0;
+  #lossTick = -1;
 
-  get keys(): string[] {
-    return [...this.#writes.keys()];
+  constructor(now: () => number) {
+    this.#now = now;
   }
 
-  onWrite(key: string, value: string | undefined, startMs: number): Write {
-    const write = { value, startMs, endMs: Number.POSITIVE_INFINITY };
-    this.#writesOf(key).push(write);
-    return write;
+  /** The failed calls that may still take effect. The search may grow exponentially with them. */
+  get failedCount(): number {
+    return this.#failed.length;
   }
 
-  /** A read gives a value that was written, and that no write had replaced when the read began. */
-  onRead(key: string, value: unknown, startMs: number, mayBeStale: boolean): string | undefined {
-    const writes = this.#writesOf(key);
-    const sources = writes.filter((write) => write.value === value);
-    if (sources.length === 0) return `${key} has the value ${value}, which nobody wrote to it`;
-    const replacerOf = (source: Write): Write | undefined =>
-      writes.find(
-        (write) =>
-          write.startMs > Math.max(source.endMs + STAMP_MS, this.excusedUntilMs) &&
-          write.endMs < startMs,
-      );
-    if (mayBeStale || sources.some((source) => replacerOf(source) === undefined)) return undefined;
-    const later = replacerOf(sources.at(-1) as Write);
-    return `${key} reads as ${value}, although ${later?.value} was acknowledged after ${later?.endMs.toFixed()} ms`;
+  /** Notes the start of a call. The returned function notes its end. */
+  begin(caller: string, operation: KeyOperation): (ending: Ending) => void {
+    let answer: Exclude<Ending, string> | undefined;
+    const event: KeyEvent = {
+      text: `${operation.text} from ${caller}`,
+      kind: operation.text,
+      caller: operation.isCompound ? undefined : caller,
+      start: this.#nextTick(),
+      end: Infinity,
+      startMs: this.#now(),
+      endMs: Infinity,
+      isOptional: true,
+      step(state) {
+        const isExact = answer !== undefined && !answer.isStale;
+        if (state.isDoubtful)
+          return [
+            isExact && operation.leaves ? { value: operation.leaves(answer?.result) } : state,
+          ];
+        return statesDuring(event, state).flatMap((found) =>
+          operation
+            .outcomes(found.value)
+            .filter(({ result }) => !isExact || result === answer?.result)
+            .map((outcome) => stateAfter(event, found, outcome)),
+        );
+      },
+    };
+    this.#events.add(event);
+    return (ending) => {
+      if (ending === "refused") return void this.#events.delete(event);
+      if (ending === "failed") return void this.#failed.push(event);
+      answer = ending;
+      event.text += ` gave ${ending.result}${ending.isStale ? " (may be stale)" : ""}`;
+      event.isOptional = false;
+      event.end = this.#nextTick();
+      event.endMs = this.#now();
+    };
   }
 
-  onIncrement(): void {
-    this.#increments += 1;
+  /** No failed call is under way any longer. */
+  onRest(): void {
+    const end = this.#nextTick();
+    for (const event of this.#failed) event.end = end;
+    this.#failed = [];
   }
 
-  /** An increment counts at most once. Since `exactSinceMs` each acknowledged one counts. */
-  onCount(value: number, startMs: number, endMs: number, exactSinceMs: number): string | undefined {
-    const sinceMs = Math.max(exactSinceMs, this.excusedUntilMs);
-    const lost = this.#counts.find(
-      (other) =>
-        other.startMs > sinceMs &&
-        (other.endMs < startMs ? other.value >= value : other.value === value),
-    );
-    this.#counts.push({ value, startMs, endMs });
-    if (value > this.#increments)
-      return `the counter is ${value} after ${this.#increments} increments`;
-    return lost && startMs > sinceMs
-      ? `the counter went to ${value}, and had been ${lost.value}`
-      : undefined;
+  /** The writes so far may be lost, or may return. */
+  onLoss(): void {
+    if (this.#lossTick === this.#tick) return;
+    this.#addIncident("an excused loss", this.#nextTick(), () => ({ isDoubtful: true }));
+    this.#lossTick = this.#tick;
   }
 
-  #writesOf(key: string): Write[] {
-    const never = Number.NEGATIVE_INFINITY;
-    const writes = this.#writes.get(key) ?? [{ value: undefined, startMs: never, endMs: never }];
-    this.#writes.set(key, writes);
-    return writes;
+  /** The key may go back to any state that it has had since then. */
+  onPowerCut(sinceMs: number): void {
+    const ends = [...this.#events].filter(({ endMs }) => endMs < sinceMs).map(({ end }) => end);
+    const start = Math.max(0, ...ends) + 0.5;
+    this.#addIncident("the last sync", start, (state) => ({ ...state, synced: state }));
+    this.#addIncident("a power cut", this.#nextTick(), (state) => state.synced ?? state);
   }
+
+  /** If no order of the calls explains their results, returns the part of the history that shows it. */
+  violation(): string | undefined {
+    const deadEnd = findDeadEnd<State, KeyEvent>({}, [...this.#events]);
+    if (deadEnd === undefined) return undefined;
+    return [
+      "is not linearizable. The longest order ends with:",
+      ...deadEnd.order.slice(-TOLD_CALLS).map(lineOf),
+      "and none of these leads further:",
+      ...deadEnd.stuck.map(lineOf),
+    ].join("\n");
+  }
+
+  #addIncident(text: string, start: number, change: (state: State) => State): void {
+    const times = { start, end: this.#nextTick(), startMs: this.#now(), endMs: this.#now() };
+    this.#events.add({ ...times, text, isOptional: false, step: (state) => [change(state)] });
+  }
+
+  #nextTick(): number {
+    this.#tick += 1;
+    return this.#tick;
+  }
+}
+
+/** The states that a call may find, because the key may have expired. */
+function statesDuring({ startMs, endMs }: KeyEvent, state: State): State[] {
+  const { expiry, synced } = state;
+  if (expiry === undefined || endMs < expiry.fromMs) return [state];
+  return startMs > expiry.untilMs ? [{ synced }] : [{ synced }, state];
+}
+
+function stateAfter(call: KeyEvent, { expiry, synced }: State, { value, ttlMs }: Outcome): State {
+  if (value === undefined || ttlMs === Infinity) return { value, synced };
+  if (ttlMs === undefined) return { value, expiry, synced };
+  const fromMs = call.startMs + ttlMs - EXPIRY.earlyMs;
+  return { value, expiry: { fromMs, untilMs: call.endMs + ttlMs + EXPIRY.lateMs }, synced };
+}
+
+function lineOf({ text, startMs, endMs, isOptional }: KeyEvent): string {
+  if (isOptional) return `  from ${startMs.toFixed(1)} ms: ${text} has an unknown outcome`;
+  return `  ${startMs.toFixed(1)} to ${endMs.toFixed(1)} ms: ${text}`;
 }

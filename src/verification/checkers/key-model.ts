@@ -1,91 +1,82 @@
-// The values that one key of a store may have, given its calls in their order and their results.
+// What each operation of a store does to one key, if the calls run one at a time.
 
 /** Each write has a value of its own, so a value also stands for its version. Undefined means absent. */
 export type KeyValue = number | undefined;
 
-/** What a call does to a key. */
-export interface KeyCall {
-  readonly text: string;
-  /** The value after the call. A read has none. */
-  next?(value: KeyValue): KeyValue;
-  /** Undefined if any result is right. */
-  readonly result?: ((value: KeyValue) => unknown) | undefined;
-}
-
-interface State {
+/** One way in which an operation may end. */
+export interface Outcome {
+  readonly result: unknown;
+  /** The value that it leaves behind. */
   readonly value: KeyValue;
-  /** The failed writes that may still take effect. */
-  readonly pending: readonly KeyCall[];
+  /** Given if the key gets a new lifetime. */
+  readonly ttlMs?: number;
 }
 
-const TOLD_CALLS = 6;
-
-/** One key. */
-export class KeyModel {
-  #states: State[] = [{ value: undefined, pending: [] }];
-  readonly #past: { readonly states: State[]; readonly untilMs: number; readonly text: string }[] =
-    [];
-
-  /** The number of states grows exponentially with this. */
-  get pendingCount(): number {
-    return Math.max(...this.#states.map(({ pending }) => pending.length));
-  }
-
-  /** Returns what is wrong with the result, if anything. */
-  onAnswer(call: KeyCall, result: unknown, atMs: number): string | undefined {
-    const fitting = this.#states.filter(
-      ({ value }) => !call.result || call.result(value) === result,
-    );
-    this.#note(`${call.text} gave ${result}`, atMs);
-    if (fitting.length === 0) {
-      const values = new Set(this.#states.map(({ value }) => value ?? "absent"));
-      const calls = this.#past.slice(-TOLD_CALLS).map(({ text }) => text);
-      return `was ${[...values].join(" or ")} before the last of these calls: ${calls.join("; ")}`;
-    }
-    this.#become(fitting.map((state) => after(call, state)));
-    return undefined;
-  }
-
-  /** A write that has failed takes effect at most once, now or later. */
-  onFailure(call: KeyCall, atMs: number): void {
-    if (call.next === undefined) return;
-    this.#note(`${call.text} failed`, atMs);
-    this.#become(
-      this.#states.map(({ value, pending }) => ({ value, pending: [...pending, call] })),
-    );
-  }
-
-  /** No failed write is under way any longer. */
-  onRest(): void {
-    this.#become(this.#states.map(({ value }) => ({ value, pending: [] })));
-  }
-
-  /** The writes that were acknowledged since then may be lost. */
-  excuseSince(sinceMs: number): void {
-    const recent = this.#past.filter(({ untilMs }) => untilMs >= sinceMs);
-    this.#become([...this.#states, ...recent.flatMap(({ states }) => states)]);
-  }
-
-  #note(text: string, untilMs: number): void {
-    this.#past.push({ states: this.#states, untilMs, text: `${text} at ${untilMs.toFixed()} ms` });
-  }
-
-  #become(states: readonly State[]): void {
-    const reached = new Map<string, State>();
-    const reach = (state: State): void => {
-      const id = [state.value, ...state.pending.map(({ text }) => text)].join();
-      if (reached.has(id)) return;
-      reached.set(id, state);
-      for (const call of state.pending) reach(after(call, state));
-    };
-    states.forEach(reach);
-    this.#states = [...reached.values()];
-  }
+/** An operation with its arguments. */
+export interface KeyOperation {
+  readonly text: string;
+  /** It consists of several calls, so later calls of its caller may overtake it. */
+  readonly isCompound?: boolean;
+  outcomes(value: KeyValue): readonly Outcome[];
+  /** The value that it leaves behind, if its result is enough to tell. */
+  leaves?(result: unknown): KeyValue;
 }
 
-function after(call: KeyCall, { value, pending }: State): State {
+export function read(text: "get" | "entry"): KeyOperation {
+  return { text, outcomes: (value) => [{ result: value, value }] };
+}
+
+export function set(value: number, ttlMs = Infinity): KeyOperation {
   return {
-    value: call.next ? call.next(value) : value,
-    pending: pending.filter((each) => each !== call),
+    text: ttlMs === Infinity ? `set ${value}` : `set ${value} for ${ttlMs} ms`,
+    outcomes: () => [{ result: true, value, ttlMs }],
+    leaves: () => value,
+  };
+}
+
+export function increment(by: number): KeyOperation {
+  return {
+    text: `increment ${by}`,
+    outcomes: (value = 0) => [{ result: value + by, value: value + by }],
+    leaves: (result) => result as number,
+  };
+}
+
+export function touch(ttlMs: number): KeyOperation {
+  return {
+    text: `touch for ${ttlMs} ms`,
+    outcomes: (value) => [{ result: value !== undefined, value, ttlMs }],
+  };
+}
+
+export const remove = removal("delete", (value) => value !== undefined);
+export const take = removal("take", (value) => value);
+export const clear = removal("clear", () => undefined);
+
+/** The operation with `ifVersion`, which names the version of that value. */
+export function onlyIf(expected: KeyValue, { text, outcomes }: KeyOperation): KeyOperation {
+  return {
+    text: `${text} if ${expected ?? "absent"}`,
+    outcomes: (value) => (value === expected ? outcomes(value) : [{ result: false, value }]),
+  };
+}
+
+/** A load that was overtaken is not stored. Its value, one of `loads`, still goes to the calls that waited for it. */
+export function getOrSet(own: number, loads: readonly number[]): KeyOperation {
+  return {
+    text: `getOrSet ${own}`,
+    isCompound: true,
+    outcomes: (value) =>
+      value === undefined
+        ? [{ result: own, value: own }, ...loads.map((result) => ({ result, value }))]
+        : [{ result: value, value }],
+  };
+}
+
+function removal(text: string, resultOf: (value: KeyValue) => unknown): KeyOperation {
+  return {
+    text,
+    outcomes: (value) => [{ result: resultOf(value), value: undefined }],
+    leaves: () => undefined,
   };
 }

@@ -11,11 +11,15 @@ import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import type { Store } from "../../store/store.js";
 import type { StoreMember } from "../../store/store-member.js";
 import { KeyHistory } from "../checkers/key-history.js";
+import * as model from "../checkers/key-model.js";
 import type { ApplicationsContext } from "./applications.js";
 
 const NAME = "sessions";
 const SHARD_COUNT = 3;
 const KEYS = 5;
+const COUNTER = "counter";
+/** Stamps tell apart only writes that are this far apart. */
+const STAMP_MS = 2;
 const CALM_CALLS = 30;
 const BURST_CALLS = 6;
 const BURST_MS = 300;
@@ -43,7 +47,9 @@ interface Application {
 /** The stores of all processes. */
 export class StoreApplications implements StepObserver {
   readonly #context: ApplicationsContext;
-  readonly #history = new KeyHistory();
+  readonly #histories = new Map<string, KeyHistory>();
+  /** The key to which each value was written. */
+  readonly #keysByValue = new Map<unknown, string>();
   readonly #applications = new Map<SimPeer, Application>();
   readonly #killed = new WeakSet<Application>();
   /** The adoption and the highest stamp of each copy, at the last look. */
@@ -51,6 +57,9 @@ export class StoreApplications implements StepObserver {
   #splitAtMs = Number.NEGATIVE_INFINITY;
   #endedAtMs = Number.NEGATIVE_INFINITY;
   #hasWrongClocks = false;
+  /** Writes that began until then may be lost, or may lose to older ones. */
+  #excusedUntilMs = Number.NEGATIVE_INFINITY;
+  #increments = 0;
   #calls = 0;
   #isOver = false;
 
@@ -62,7 +71,7 @@ export class StoreApplications implements StepObserver {
   onStart(sim: SimPeer): void {
     if (sim.native === undefined || this.#isOver) return;
     const onError = (): void => {
-      if (sim.isLeaving) this.#history.excusedUntilMs = this.#nowMs;
+      if (sim.isLeaving) this.#excuseUntil(this.#nowMs);
     };
     const { stores } = sim.peer.runtime.features;
     const store = stores.open(NAME, { hold: this.#context.random() < 0.85, onError }, SHARD_COUNT);
@@ -79,7 +88,7 @@ export class StoreApplications implements StepObserver {
       sim.isLeaving && !this.#killed.has(ended)
         ? ended.member.directory.hasTaker
         : this.#isWhole(ended);
-    if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#history.excusedUntilMs = this.#nowMs;
+    if (!isSafe || this.#isSplitSince(this.#nowMs)) this.#excuseUntil(this.#nowMs);
     this.#endedAtMs = this.#nowMs;
     this.#applications.delete(sim);
   }
@@ -111,7 +120,7 @@ export class StoreApplications implements StepObserver {
     if (this.#splitAtMs === this.#nowMs || type === "member-failed") this.#schedule(2, BURST_MS);
   }
 
-  /** In a calm cluster with a holder, the store gets ready, and every key has its latest value. */
+  /** In a calm cluster with a holder, the store gets ready, and the calls to each key are linearizable. */
   async checkAndStop(): Promise<void> {
     const { sim, violate } = this.#context;
     const reader = [...this.#applications.values()].find(
@@ -120,7 +129,7 @@ export class StoreApplications implements StepObserver {
     let isDone = reader?.member.directory.hasTaker !== true;
     const readAll = async (application: Application): Promise<void> => {
       await application.store.ready();
-      await Promise.all(this.#history.keys.map((key) => this.#read(application, key)));
+      await Promise.all(Array.from(this.#histories.keys(), (key) => this.#read(application, key)));
       isDone = true;
     };
     if (reader !== undefined && !isDone) readAll(reader).catch(() => {});
@@ -128,6 +137,10 @@ export class StoreApplications implements StepObserver {
       await sim.runForAsync(LOOK_MS);
     if (!isDone)
       violate("store", `the store of ${reader?.sim.address} is not ready, or does not answer`);
+    for (const [key, history] of this.#histories) {
+      const violation = history.violation();
+      if (violation !== undefined) this.#report(`${key} ${violation}`);
+    }
     // The epilogue has no promises, which a leave with a store needs.
     this.#isOver = true;
     for (const { sim } of this.#applications.values()) sim.peer.runtime.features.stores.stop();
@@ -157,33 +170,64 @@ export class StoreApplications implements StepObserver {
   async #act(actor: Application): Promise<void> {
     const { random } = this.#context;
     this.#calls += 1;
-    const [draw, startMs, text] = [random(), this.#nowMs, `write-${this.#calls}`];
+    const { store } = actor;
+    const [draw, startMs, value] = [random(), this.#nowMs, this.#calls];
     const isNew = draw < 0.25;
-    const key = isNew ? text : `key-${randomIndex(KEYS, random)}`;
+    const key = isNew ? `write-${value}` : `key-${randomIndex(KEYS, random)}`;
     this.#look();
-    if (draw >= 0.75) return await this.#read(actor, key);
-    if (draw >= 0.7) return void (await actor.store.touch(key, 3_600_000));
-    if (draw >= 0.5) {
-      this.#history.onIncrement();
-      const { value } = await actor.store.increment("counter");
-      this.#look();
-      return this.#report(
-        this.#history.onCount(value, startMs, this.#nowMs, this.#splitAtMs + HEALED_MS),
-      );
+    if (draw >= 0.75) await this.#read(actor, key);
+    else if (draw >= 0.7)
+      await this.#record(actor, key, model.touch(Infinity), store.touch(key, Infinity));
+    else if (draw >= 0.5) await this.#increment(actor);
+    else if (draw >= 0.42) await this.#record(actor, key, model.remove, store.delete(key));
+    else {
+      this.#keysByValue.set(value, key);
+      await this.#record(actor, key, model.set(value), store.set(key, value));
+      if (isNew) this.#checkCopies(key, startMs);
     }
-    const write = this.#history.onWrite(key, draw < 0.42 ? text : undefined, startMs);
-    await (write.value === undefined ? actor.store.delete(key) : actor.store.set(key, text));
-    write.endMs = this.#nowMs;
-    this.#look();
-    if (isNew) this.#checkCopies(key, startMs);
   }
 
+  /** No incident excuses an increment that counts twice. */
+  async #increment(actor: Application): Promise<void> {
+    this.#increments += 1;
+    const answer = actor.store.increment(COUNTER).then(({ value }) => value);
+    const count = await this.#record(actor, COUNTER, model.increment(1), answer);
+    if (count > this.#increments)
+      this.#report(`the counter is ${count} after ${this.#increments} increments`);
+  }
+
+  /** No incident excuses a value that nobody wrote. */
   async #read(reader: Application, key: string): Promise<void> {
+    const value = await this.#record(reader, key, model.read("get"), reader.store.get(key));
+    if (key !== COUNTER && value !== undefined && this.#keysByValue.get(value) !== key)
+      this.#report(`${key} has the value ${value}, which nobody wrote to it`);
+  }
+
+  /** A call that fails never ends, so it may take effect at any time. */
+  async #record<Result>(
+    caller: Application,
+    key: string,
+    operation: model.KeyOperation,
+    answer: Promise<Result>,
+  ): Promise<Result> {
     const startMs = this.#nowMs;
-    const value = await reader.store.get(key);
+    const history = this.#histories.get(key) ?? new KeyHistory(() => this.#nowMs);
+    this.#histories.set(key, history);
+    const end = history.begin(caller.sim.name, operation);
+    const result = await answer;
     this.#look();
-    const mayBeStale = this.#isSplitSince(startMs) || reader.blockedAtMs + HEALED_MS >= startMs;
-    this.#report(this.#history.onRead(key, value, startMs, mayBeStale));
+    const isSplit = this.#isSplitSince(startMs);
+    if (startMs <= this.#excusedUntilMs || (isSplit && key === COUNTER)) {
+      end({ result, isStale: true });
+      history.onLoss();
+    } else if (isSplit) this.#context.sim.after(STAMP_MS, () => end({ result, isStale: true }));
+    else end({ result, isStale: caller.blockedAtMs + HEALED_MS >= startMs });
+    return result;
+  }
+
+  #excuseUntil(untilMs: number): void {
+    this.#excusedUntilMs = Math.max(this.#excusedUntilMs, untilMs);
+    for (const history of this.#histories.values()) history.onLoss();
   }
 
   /** An acknowledged write is at two members. */
@@ -232,8 +276,9 @@ export class StoreApplications implements StepObserver {
         hasShards(other) && !other.sim.peer.members().has(sim.address);
       if (all.some(overlooks)) this.#splitAtMs = this.#nowMs;
     }
-    if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs))
-      this.#history.excusedUntilMs = Infinity;
+    // A counter that both sides raise loses the increments of one.
+    if (this.#splitAtMs === this.#nowMs) this.#histories.get(COUNTER)?.onLoss();
+    if (this.#hasWrongClocks && this.#isSplitSince(this.#nowMs)) this.#excuseUntil(Infinity);
   }
 
   #isSplitSince(startMs: number): boolean {
@@ -253,8 +298,8 @@ export class StoreApplications implements StepObserver {
     });
   }
 
-  #report(fault: string | undefined): void {
-    if (fault !== undefined) this.#context.violate("store", fault);
+  #report(fault: string): void {
+    this.#context.violate("store", fault);
   }
 }
 

@@ -1,23 +1,29 @@
 // The calls of a store run, each with what it must do to its key.
 
 import type { Store } from "../../store/store.js";
-import { type KeyCall, KeyModel, type KeyValue } from "../checkers/key-model.js";
+import { KeyHistory } from "../checkers/key-history.js";
+import type { KeyOperation, KeyValue } from "../checkers/key-model.js";
+import * as model from "../checkers/key-model.js";
 
 /** Longer than any run. */
 const YEAR_MS = 365 * 86_400_000;
+const BRIEF_MS = 300;
 
 /** A key, with what its callers know about it. */
 export class CheckedKey {
   readonly name: string;
   /** If above 0, its numbers are stored as texts of this length. */
   readonly valueBytes: number;
-  readonly model = new KeyModel();
+  readonly history: KeyHistory;
+  /** What the loaders of `getOrSet` have given. */
+  readonly loads: number[] = [];
   lastRead: { readonly value: KeyValue; readonly version: number } = {
     value: undefined,
     version: 0,
   };
 
-  constructor(name: string, valueBytes: number) {
+  constructor(name: string, valueBytes: number, now: () => number) {
+    this.history = new KeyHistory(now);
     this.name = name;
     this.valueBytes = valueBytes;
   }
@@ -28,7 +34,7 @@ export class CheckedKey {
 }
 
 /** A call that is under way. */
-export interface MadeCall extends KeyCall {
+export interface MadeCall extends KeyOperation {
   readonly answer: Promise<unknown>;
 }
 
@@ -36,76 +42,80 @@ export interface MadeCall extends KeyCall {
 export type MakeCall = (store: Store, key: CheckedKey, fresh: number) => MadeCall;
 
 export const read: MakeCall = (store, key) => ({
-  text: "entry",
+  ...model.read("entry"),
   answer: store.entry(key.name).then((entry) => {
     key.lastRead = { value: decode(entry?.value), version: entry?.version ?? 0 };
     return key.lastRead.value;
   }),
-  result: (value) => value,
 });
 
 /** Unlike `entry`, it may be answered from the near cache. */
 export const get: MakeCall = (store, { name }) => ({
-  text: "get",
+  ...model.read("get"),
   answer: store.get(name).then(decode),
-  result: (value) => value,
 });
 
 export const set: MakeCall = (store, key, fresh) => ({
-  text: `set ${fresh}`,
+  ...model.set(fresh),
   answer: store.set(key.name, key.encode(fresh)),
-  next: () => fresh,
-  result: () => true,
 });
 
-const setIf: MakeCall = (store, key, fresh) => {
-  const { lastRead } = key;
+const setIf: MakeCall = (store, key, fresh) => ({
+  ...model.onlyIf(key.lastRead.value, model.set(fresh)),
+  answer: store.set(key.name, key.encode(fresh), { ifVersion: key.lastRead.version }),
+});
+
+const setBriefly: MakeCall = (store, key, fresh) => ({
+  ...model.set(fresh, BRIEF_MS),
+  answer: store.set(key.name, key.encode(fresh), { ttlMs: BRIEF_MS }),
+});
+
+const getOrSet: MakeCall = (store, key, fresh) => {
+  const load = (): number | string => {
+    key.loads.push(fresh);
+    return key.encode(fresh);
+  };
   return {
-    text: `set ${fresh} if ${lastRead.value}`,
-    answer: store.set(key.name, key.encode(fresh), { ifVersion: lastRead.version }),
-    next: (value) => (value === lastRead.value ? fresh : value),
-    result: (value) => value === lastRead.value,
+    ...model.getOrSet(fresh, key.loads),
+    answer: store.getOrSet(key.name, load).then(decode),
   };
 };
 
-const increment: MakeCall = (store, { name }, fresh) => ({
-  text: `increment ${fresh}`,
+export const increment: MakeCall = (store, { name }, fresh) => ({
+  ...model.increment(fresh),
   answer: store.increment(name, fresh).then(({ value }) => value),
-  next: (value = 0) => value + fresh,
-  result: (value = 0) => value + fresh,
 });
 
 const touch: MakeCall = (store, { name }) => ({
-  text: "touch",
+  ...model.touch(YEAR_MS),
   answer: store.touch(name, YEAR_MS),
-  result: (value) => value !== undefined,
 });
 
-const remove: MakeCall = (store, { name }) => ({
-  text: "delete",
+const touchIf: MakeCall = (store, { name, lastRead }) => ({
+  ...model.onlyIf(lastRead.value, model.touch(YEAR_MS)),
+  answer: store.touch(name, YEAR_MS, { ifVersion: lastRead.version }),
+});
+
+export const remove: MakeCall = (store, { name }) => ({
+  ...model.remove,
   answer: store.delete(name),
-  next: () => undefined,
-  result: (value) => value !== undefined,
 });
 
 const removeIf: MakeCall = (store, { name, lastRead }) => ({
-  text: `delete if ${lastRead.value}`,
+  ...model.onlyIf(lastRead.value, model.remove),
   answer: store.deleteIf(name, lastRead.version),
-  next: (value) => (value === lastRead.value ? undefined : value),
-  result: (value) => value !== undefined && value === lastRead.value,
 });
 
 const take: MakeCall = (store, { name }) => ({
-  text: "take",
+  ...model.take,
   answer: store.take(name).then(decode),
-  next: () => undefined,
-  result: (value) => value,
 });
 
 /** What these leave behind does not depend on the value that they find. */
 export const BLIND_CALLS = [read, get, get, set, set, touch, remove];
 export const TEXT_CALLS = [...BLIND_CALLS, read, setIf, removeIf, take];
 export const NUMBER_CALLS = [...TEXT_CALLS, increment, increment, increment];
+export const ALL_CALLS = [...NUMBER_CALLS, get, get, touchIf, setBriefly, getOrSet];
 
 function decode(value: unknown): KeyValue {
   return value === undefined ? undefined : Number.parseInt(String(value), 10);

@@ -44,6 +44,8 @@ export class StoreCluster {
   readonly shape: StoreShape;
   readonly random: Random;
   readonly processes = new Map<SimPeer, StoreProcess>();
+  /** The members with `hold: false`, which are not among the processes above. */
+  readonly clients = new Map<SimPeer, StoreProcess>();
   readonly story: string[] = [];
   /** How often a member has reported `STATE_LOST`. */
   lossReports = 0;
@@ -65,7 +67,7 @@ export class StoreCluster {
     });
     this.#spares = [...this.sim.peers];
     this.sim.observe({
-      onEnd: (peer) => this.processes.delete(peer),
+      onEnd: (peer) => this.processes.delete(peer) || this.clients.delete(peer),
       onFault: (kind, peers) =>
         this.tell(kind === "heal" ? kind : `${kind}: ${peers.map(({ name }) => name).join(", ")}`),
     });
@@ -98,13 +100,26 @@ export class StoreCluster {
     const others = seeds.filter((seed) => seed !== peer);
     this.sim.restart(peer, { seeds: others.map(({ address }) => address), disk });
     if (disk !== undefined) this.tell(`its disk: ${typeof disk === "string" ? disk : disk.name}`);
+    this.processes.set(peer, this.#open(peer, true));
+  }
+
+  startClient(): StoreProcess {
+    const peer = this.takeSpare();
+    this.sim.restart(peer, { seeds: this.sim.running.map(({ address }) => address) });
+    const client = this.#open(peer, false);
+    this.clients.set(peer, client);
+    return client;
+  }
+
+  #open(peer: SimPeer, hold: boolean): StoreProcess {
     const onError = ({ code, message }: GossipError): void => {
       if (code === "STATE_LOST") this.lossReports += 1;
       this.tell(`${peer.name} reports: ${message}`);
     };
     const { stores } = peer.peer.runtime.features;
-    const store = stores.open(NAME, { maxBytes: this.shape.maxBytes, onError }, this.shape.shards);
-    this.processes.set(peer, { peer, store, member: stores.members.get(NAME) as StoreMember });
+    const { maxBytes, shards } = this.shape;
+    const store = stores.open(NAME, { hold, maxBytes, onError }, shards);
+    return { peer, store, member: stores.members.get(NAME) as StoreMember };
   }
 
   tell(text: string): void {

@@ -130,7 +130,7 @@ async function blackOut(
   const cutAtMs = cluster.sim.nowMs;
   for (const peer of peers) cluster.sim.cutPower(peer);
   await load.drain();
-  load.excuseSince(cutAtMs - UNSYNCED_MS);
+  load.onPowerCut(cutAtMs - UNSYNCED_MS);
   // The others may have forgotten the newcomer, which is then merged as after a split.
   if (hasNewcomer) load.excuses = { isSplit: true };
   await bringBack(cluster, load, peers);

@@ -2,6 +2,7 @@
 
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import { get } from "./store-calls.js";
 import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import type { StoreLoad } from "./store-load.js";
 
@@ -10,7 +11,9 @@ export const HOUR_MS = 3_600_000;
 const LONGEST_PAUSE_MS = 18 * HOUR_MS;
 const OUTAGE_MS = 25_000;
 /** Long enough for a take-over, and too short for a split. */
-const DEAF_MS = 1_450;
+export const DEAF_MS = 1_450;
+/** A holder returns within this time: before, during or after its replacement. */
+const TAKE_OVER_MS = 4_000;
 
 export type Incident = (cluster: StoreCluster, load: StoreLoad) => Promise<void>;
 
@@ -103,6 +106,11 @@ export const moveUnderReader: Incident = async (cluster, load) => {
   await cluster.run(2_000);
 };
 
+export const pausedHolder: Incident = (cluster, load) => takeOver(cluster, load, "pause");
+
+export const crashedHolder: Incident = (cluster, load) =>
+  takeOver(cluster, load, cluster.pick(["crash", "killHost"] as const));
+
 export const resetLinks: Incident = async (cluster, load) => {
   for (let count = 0; count < 4; count += 1) {
     await load.burst();
@@ -152,6 +160,34 @@ export const crashLoop: Incident = async (cluster, load) => {
     }
   }
 };
+
+/** A holder fails while all members cache and call the shared keys. One of them has `hold: false`. */
+async function takeOver(
+  cluster: StoreCluster,
+  load: StoreLoad,
+  fault: "pause" | "crash" | "killHost",
+): Promise<void> {
+  const { sim } = cluster;
+  const [holder] = cluster.shuffled();
+  const client = cluster.startClient();
+  await cluster.finish(client.store.ready());
+  await cluster.runWhile(() => cluster.weakness(), 50);
+  for (let count = 0; count < 3; count += 1) {
+    load.contend([get]);
+    await load.drain(10);
+  }
+  await load.burst();
+  sim[fault](holder);
+  await cluster.run(cluster.random() * TAKE_OVER_MS);
+  if (fault === "pause") sim.resume(holder);
+  else cluster.start(holder);
+  // The holder does not know yet whether it was replaced.
+  load.contend();
+  await load.burst();
+  await load.drain();
+  sim.leave(client.peer);
+  await cluster.runWhile(() => client.peer.isRunning && "a leave goes on");
+}
 
 function processesOf(cluster: StoreCluster): [StoreProcess, StoreProcess, ...StoreProcess[]] {
   const processes = cluster.shuffled().map((peer) => cluster.processes.get(peer));

@@ -1,10 +1,13 @@
-// The load of a store run. One member at a time pipelines calls to a group of keys, so their order is known, and each
-// result can be checked. Short-lived keys come and go beside them.
+// The load of a store run. All members call a few shared keys at once. The other keys form groups, to which one member at
+// a time pipelines calls, so that the later write is known even in a split. Short-lived keys come and go beside them.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
+import type { Ending } from "../checkers/key-history.js";
+import { clear } from "../checkers/key-model.js";
 import {
+  ALL_CALLS,
   BLIND_CALLS,
   CheckedKey,
   get,
@@ -22,8 +25,10 @@ export const GROUPS = 20;
 /** The other groups are seldom called, so that their records grow old. */
 const HOT_GROUPS = 8;
 const MOST_PIPELINED = 5;
-/** A key with more failed writes is only read, until the store has been at rest. */
-const MOST_PENDING = 2;
+const SHARED_KEYS = 3;
+/** These bound the search for an order. A key with more failed calls is only read, until the store has been at rest. */
+const MOST_FAILED = 4;
+const MOST_SHARED_CALLS_OF_MEMBER = 4;
 const BURST_BATCHES = 4;
 /** The gap between two batches grows from each burst on. Stamps tell apart only writes that are the least gap apart. */
 const GAP = { leastMs: 2, mostMs: 700, growth: 1.5 };
@@ -36,7 +41,6 @@ interface Group {
 }
 
 type Batch = (readonly [CheckedKey, MadeCall])[];
-type Outcome = { readonly atMs: number } & ({ result: unknown } | { error: unknown });
 
 /** What the manual excuses in the present incident. */
 interface Excuses {
@@ -53,20 +57,30 @@ export class StoreLoad {
   excuses: Excuses = {};
   readonly #cluster: StoreCluster;
   readonly #groups: Group[];
+  readonly #sharedKeys: CheckedKey[];
+  readonly #keys: CheckedKey[];
+  /** The calls to shared keys that are under way, with their callers. */
+  readonly #sharedCalls = new Map<MadeCall, StoreProcess>();
   #gapMs = GAP.leastMs;
   /** Each burst or stop ends the series of batches before it. */
   #series = 0;
 
   constructor(cluster: StoreCluster) {
     this.#cluster = cluster;
+    const now = (): number => cluster.sim.nowMs;
     this.#groups = Array.from({ length: GROUPS }, (_, index) => ({
       prefix: `${index}/`,
       keys: [
-        new CheckedKey(`${index}/small`, 0),
-        new CheckedKey(`${index}/large`, cluster.shape.valueBytes),
+        new CheckedKey(`${index}/small`, 0, now),
+        new CheckedKey(`${index}/large`, cluster.shape.valueBytes, now),
       ],
       freeAtMs: 0,
     }));
+    this.#sharedKeys = Array.from(
+      { length: SHARED_KEYS },
+      (_, index) => new CheckedKey(`shared/${index}`, 0, now),
+    );
+    this.#keys = [...this.#sharedKeys, ...this.#groups.flatMap(({ keys }) => keys)];
   }
 
   /** Starts the load, and returns at a random moment while calls are under way. */
@@ -83,7 +97,8 @@ export class StoreLoad {
   async drain(lookMs?: number): Promise<void> {
     this.#series += 1;
     const isBusy = ({ freeAtMs }: Group): boolean => freeAtMs > this.#cluster.sim.nowMs;
-    await this.#cluster.runWhile(() => this.#groups.some(isBusy) && "a call has not ended", lookMs);
+    const hasCalls = (): boolean => this.#sharedCalls.size > 0 || this.#groups.some(isBusy);
+    await this.#cluster.runWhile(() => hasCalls() && "a call has not ended", lookMs);
   }
 
   fill(): Promise<void> {
@@ -97,8 +112,22 @@ export class StoreLoad {
     await this.drain();
     await cluster.runWhile(() => cluster.unrest());
     this.excuses = {};
-    for (const { keys } of this.#groups) for (const { model } of keys) model.onRest();
+    for (const { history } of this.#keys) history.onRest();
     await this.#callAll(read);
+  }
+
+  /** Throws unless the calls to each key are linearizable. */
+  judge(): void {
+    for (const { name, history } of this.#keys) {
+      const violation = history.violation();
+      if (violation !== undefined) throw new BrokenPromise(`${name} ${violation}`);
+    }
+  }
+
+  /** Has each member make one of these calls to each of the keys. */
+  contend(calls = ALL_CALLS, keys = this.#sharedKeys): void {
+    for (const caller of this.#callers())
+      for (const key of keys) this.#callShared(caller, key, this.#cluster.pick(calls));
   }
 
   /** Has a member read the hot keys often enough to cache them. */
@@ -120,8 +149,17 @@ export class StoreLoad {
     ]);
   }
 
-  excuseSince(sinceMs: number): void {
-    for (const { keys } of this.#groups) for (const { model } of keys) model.excuseSince(sinceMs);
+  onPowerCut(syncedAtMs: number): void {
+    for (const { history } of this.#keys) history.onPowerCut(syncedAtMs);
+  }
+
+  #callShared(caller: StoreProcess, key: CheckedKey, wanted: MakeCall): void {
+    const ownCalls = [...this.#sharedCalls.values()].filter((each) => each === caller);
+    if (ownCalls.length >= MOST_SHARED_CALLS_OF_MEMBER) return;
+    const make = key.history.failedCount > MOST_FAILED ? read : wanted;
+    const call = make(caller.store, key, this.#fresh());
+    this.#sharedCalls.set(call, caller);
+    this.#cluster.watch(this.#record(caller, key, call).then(() => this.#sharedCalls.delete(call)));
   }
 
   #inEachHotGroup(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
@@ -135,6 +173,7 @@ export class StoreLoad {
 
   async #callAll(make: MakeCall): Promise<void> {
     const caller = this.#cluster.pick(this.#callers());
+    for (const key of this.#sharedKeys) this.#callShared(caller, key, make);
     for (const group of this.#groups) {
       const batch: Batch = group.keys.map((key) => [key, make(caller.store, key, this.#fresh())]);
       this.#cluster.watch(this.#follow(caller, group, batch));
@@ -152,7 +191,8 @@ export class StoreLoad {
   }
 
   #callers(): StoreProcess[] {
-    return [...this.#cluster.processes.values()].filter(
+    const { processes, clients } = this.#cluster;
+    return [...processes.values(), ...clients.values()].filter(
       ({ peer }) => !peer.host.isPaused && !peer.isLeaving && peer !== this.excuses.idle,
     );
   }
@@ -160,6 +200,8 @@ export class StoreLoad {
   #callSome(): void {
     const cluster = this.#cluster;
     const { random, sim } = cluster;
+    if (!this.excuses.isSplit && random() < 0.4)
+      return this.contend(ALL_CALLS, [cluster.pick(this.#sharedKeys)]);
     const free = this.#groups.filter(({ freeAtMs }) => freeAtMs <= sim.nowMs);
     const callers = this.#callers();
     if (free.length === 0 || callers.length === 0) return;
@@ -173,11 +215,11 @@ export class StoreLoad {
 
   #makeBatch({ store }: StoreProcess, { prefix, keys }: Group): Batch {
     const cluster = this.#cluster;
-    if (keys.some(({ model }) => model.pendingCount > MOST_PENDING))
+    if (keys.some(({ history }) => history.failedCount > MOST_FAILED))
       return keys.map((key) => [key, read(store, key, 0)]);
     if (cluster.random() < 0.05) {
       const answer = store.clear({ prefix });
-      return keys.map((key) => [key, { text: "clear", answer, next: () => undefined }]);
+      return keys.map((key) => [key, { ...clear, answer }]);
     }
     return Array.from({ length: 1 + randomIndex(MOST_PIPELINED, cluster.random) }, () => {
       const key = keys[cluster.random() < 0.9 ? 0 : 1] as CheckedKey;
@@ -188,42 +230,31 @@ export class StoreLoad {
   }
 
   async #follow(caller: StoreProcess, group: Group, batch: Batch): Promise<void> {
-    const { sim } = this.#cluster;
-    const origin = `from ${caller.peer.name} at ${sim.nowMs.toFixed()} ms`;
     group.freeAtMs = Number.POSITIVE_INFINITY;
-    const outcomes = batch.map(([, { answer }]) =>
-      answer.then(
-        (result) => ({ result, atMs: sim.nowMs }),
-        (error: unknown) => ({ error, atMs: sim.nowMs }),
-      ),
-    );
-    for (const [index, [key, call]] of batch.entries())
-      this.#judge(
-        caller.peer,
-        key,
-        { ...call, text: `${call.text} ${origin}` },
-        (await outcomes[index]) as Outcome,
-      );
-    group.freeAtMs = sim.nowMs + GAP.leastMs;
+    await Promise.all(batch.map(([key, call]) => this.#record(caller, key, call)));
+    group.freeAtMs = this.#cluster.sim.nowMs + GAP.leastMs;
   }
 
-  #judge(caller: SimPeer, { name, model }: CheckedKey, call: MadeCall, outcome: Outcome): void {
-    if ("result" in outcome) {
-      const result = this.excuses.isSplit ? undefined : call.result;
-      const fault = model.onAnswer({ ...call, result }, outcome.result, outcome.atMs);
-      if (fault !== undefined) throw new BrokenPromise(`${name} ${fault}`);
-      return;
+  async #record({ peer }: StoreProcess, key: CheckedKey, call: MadeCall): Promise<void> {
+    const end = key.history.begin(peer.name, call);
+    try {
+      end({ result: await call.answer, isStale: this.excuses.isSplit === true });
+    } catch (error) {
+      end(this.#endingOf(error, peer, `${key.name}: ${call.text}`));
     }
-    const { error } = outcome;
+  }
+
+  /** Throws unless the manual excuses the error. */
+  #endingOf(error: unknown, caller: SimPeer, callText: string): Ending {
     if (!(error instanceof GossipError)) throw error;
     const isRefused = error.code === "STORE_FULL" && this.#cluster.shape.maxBytes !== undefined;
     // In a split, the other side may have taken the write before this one refused it.
-    if (isRefused && !this.excuses.isSplit) return;
+    if (isRefused && !this.excuses.isSplit) return "refused";
     const isTimeout = error.code === "NOT_OWNER" || error.code === "REQUEST_FAILED";
     const mayTimeOut = this.excuses.timingOut?.includes(caller);
     if (!(isRefused || error.code === "STOPPED" || (isTimeout && mayTimeOut)))
-      throw new BrokenPromise(`${name}: ${call.text} failed: ${error.message}`);
-    model.onFailure(call, outcome.atMs);
+      throw new BrokenPromise(`${callText} from ${caller.name} failed: ${error.message}`);
+    return "failed";
   }
 
   #fresh(): number {

@@ -18,6 +18,7 @@ import {
 } from "./store-disk-incidents.js";
 import {
   age,
+  crashedHolder,
   crashInTurn,
   crashLoop,
   cutOff,
@@ -27,6 +28,7 @@ import {
   type Incident,
   moveUnderReader,
   pause,
+  pausedHolder,
   resetLinks,
   split,
   unseenCrash,
@@ -44,12 +46,15 @@ export interface StoreRunResult {
   readonly traceHash: string;
 }
 
-/** The seed alone determines the run. */
-export async function playStoreRun(seed: number): Promise<StoreRunResult> {
+/** The seed alone determines the run. A script replaces the incidents that it would draw. */
+export async function playStoreRun(
+  seed: number,
+  script: Incident = drawIncidents,
+): Promise<StoreRunResult> {
   const cluster = new StoreCluster(seed, drawStoreShape(seed));
   const { sim, story } = cluster;
   try {
-    await play(cluster);
+    await play(cluster, script);
     return { violation: undefined, story, traceHash: sim.traceHash };
   } catch (error) {
     const message = error instanceof BrokenPromise ? error.message : thrownStack(error);
@@ -59,19 +64,25 @@ export async function playStoreRun(seed: number): Promise<StoreRunResult> {
   }
 }
 
-async function play(cluster: StoreCluster): Promise<void> {
-  const { shape, random } = cluster;
+async function play(cluster: StoreCluster, script: Incident): Promise<void> {
+  const { shape } = cluster;
   const load = new StoreLoad(cluster);
   cluster.tell(`a store run: ${JSON.stringify(shape)}`);
   for (let count = 0; count < shape.members; count += 1) cluster.start(cluster.takeSpare());
   await cluster.runWhile(() => cluster.unrest());
   await load.fill();
+  await script(cluster, load);
+  load.judge();
+}
+
+async function drawIncidents(cluster: StoreCluster, load: StoreLoad): Promise<void> {
+  const { shape, random } = cluster;
   if (random() < 0.7) {
     await load.burst();
     await age(cluster, load, random() * 12 * HOUR_MS);
     await load.check();
   }
-  const ofReaders = { deafReader, unseenCrash, moveUnderReader };
+  const ofReaders = { deafReader, unseenCrash, moveUnderReader, pausedHolder, crashedHolder };
   const choices = [incidentsOf(shape), ofReaders, incidentsOf(shape), { faultInMove }, { balance }];
   for (const choice of choices) {
     const [name, incident] = cluster.pick(Object.entries(choice));
