@@ -48,6 +48,8 @@ export interface HostedGroup<State> extends ShardLifecycle<State> {
   /** Another feature owns the group: it retires the host in a leave, and counts the open shards. */
   readonly isInternal?: boolean;
   readonly placement?: Placement;
+  /** Decides which members must confirm its claims, in place of {@link ShardHost.confirm}. */
+  readonly confirm?: (onDone: OnConfirmed, now: number) => () => void;
   /** Whether it opens although this peer has not joined its cluster. */
   readonly opensAlone?: () => boolean;
   /** Whether it stays closed although this peer counts as joined. */
@@ -111,7 +113,7 @@ export class ShardHost<State = unknown> {
       registry: {
         set: (...entry) => this.#announce(() => registry.set(...entry)),
         delete: (...entry) => registry.delete(...entry),
-        confirm: (onDone, now) => this.confirm(onDone, now),
+        confirm: hosted.confirm ?? ((onDone, now) => this.confirm(onDone, now)),
       },
       wake: () => this.wake(),
       open: (shard, state) => this.#later(() => this.#open(shard, state)),
@@ -139,13 +141,15 @@ export class ShardHost<State = unknown> {
   }
 
   /** Calls back once all members that matter to the group have this member's claims. Returns a way to cancel. */
-  confirm(onDone: OnConfirmed, now: number): () => void {
+  confirm(onDone: OnConfirmed, now: number, skips?: (address: string) => boolean): () => void {
     const { registry, address: own } = this.#context;
     const placement = this.#placement;
     const spares = registry.core.sparingAllWithout(CANDIDATES_TABLE, this.#group);
     const ignores =
       placement &&
-      ((address: string) => placement.excluded.has(address) && !placement.excluded.has(own));
+      ((address: string) =>
+        !placement.excluded.has(own) &&
+        (placement.excluded.has(address) || skips?.(address) === true));
     return registry.core.confirm(onDone, now, spares, ignores);
   }
 

@@ -84,7 +84,7 @@ export class StoreMember implements StoreState {
       guard: context.guard,
       wallClockMs: environment.wallClockMs,
       wake: () => mesh.run(() => {}, context.service),
-      confirm: (onDone, now) => (this.#host as ShardHost).confirm(onDone, now),
+      confirm: (...call) => (this.#host as ShardHost).confirm(...call),
       checkCrash: (address, now) => context.crashedHolders.check(address, now),
       isStalled: (now) => this.#host?.isStalled(now) !== false,
       isPaused: (shard, now) =>
@@ -291,7 +291,7 @@ export class StoreMember implements StoreState {
   #beginHolding(): void {
     const { registry, shards } = this.#context;
     if (shards.isLeaving || this.stage === "stopped") return;
-    const { targets } = this.core.hold();
+    const { targets, succession } = this.core.hold();
     this.#announce(() =>
       registry.set(HOLDERS_TABLE, this.name, Buffer.from(textOfRules(this.rules))),
     );
@@ -306,6 +306,7 @@ export class StoreMember implements StoreState {
         opensAlone: () => this.opensAlone,
         staysClosed: () => this.#awaitsSeeds && this.#context.join.hasGoneAlone,
         placement: targets,
+        confirm: (onDone, now) => succession.confirm(onDone, now),
       },
     );
   }

@@ -247,7 +247,7 @@ export class StoreCore {
   /** A former holder keeps its copy until its readers have dropped their entries, so the next cannot write before. */
   #onAdopt(channel: Channel, frame: AdoptFrame, now: number): void {
     const { shard, round } = frame;
-    const isRefused = this.holder?.readers.isRevokingIn(shard) ?? !this.copies.all.has(shard);
+    const isRefused = this.holder?.awaitsReaders(shard) ?? !this.copies.all.has(shard);
     if (isRefused) return channel.send({ kind: "refusal", shard, round });
     this.missing.onReported(frame.missing, now);
     if (channel.dialect.movesByCopy) this.copies.all.get(shard)?.copy.checkSeen();

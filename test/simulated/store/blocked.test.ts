@@ -27,21 +27,24 @@ test.each([3, 12])(
   },
 );
 
-test("the shards of a blocked holder stay open when they are handed on", async () => {
-  // The blocked member stays listed, as it does with the detector in a worker.
-  const { sim, store, run } = await cluster(5, { peerOptions: { pingPeriodMs: 60_000 } });
-  await run(countAll(store));
-  await sim.runForAsync(3_000);
-  sim.pause(sim.peer(4));
-  await run(countAll(store));
-  for (const index of [3, 2]) {
-    sim.leave(sim.peer(index));
-    await sim.runForAsync(1_000);
-    expect(sim.peer(0).peer.storeStats()[0].closedShards).toBe(0);
-  }
-  const counts = await run(countAll(store));
-  expect(counts.map(({ value }) => value)).toEqual(range(60).fill(3));
-});
+test.each(["leave", "crash"])(
+  "the shards of a blocked holder stay open when its successors %s",
+  async (ending) => {
+    // The blocked member stays listed, as it does with the detector in a worker.
+    const { sim, store, run } = await cluster(5, { peerOptions: { pingPeriodMs: 60_000 } });
+    await run(countAll(store));
+    await sim.runForAsync(3_000);
+    sim.pause(sim.peer(4));
+    await run(countAll(store));
+    for (const index of [3, 2]) {
+      sim[ending](sim.peer(index));
+      await sim.runForAsync(2_000);
+      expect(sim.peer(0).peer.storeStats()[0].closedShards).toBe(0);
+    }
+    const counts = await run(countAll(store));
+    expect(counts.map(({ value }) => value)).toEqual(range(60).fill(3));
+  },
+);
 
 test("a replaced holder that runs on answers no read from its old copy", async () => {
   const { sim, store, stores, run } = await cluster(3);

@@ -61,6 +61,11 @@ export class Leases {
     return leftMs > 0;
   }
 
+  /** Another holder would know of a successor, because it confirms each claim. Any other reader needs our lease. */
+  mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
+    return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
+  }
+
   /** Whether no successor can have taken a write before a read that was made then. Renews as {@link use} does. */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;

@@ -2,7 +2,8 @@
 // members. The fence stops the old holder's writes, and this stops its reads.
 //
 // Invariant: the successor serves only once the old holder has closed the shard or has crashed, or one lease after all
-// other members have seen its own claim. From then on none of them gives the old holder a lease.
+// other holders have seen its own claim. From then on none of them gives the old holder a lease, and so it gives none to
+// a near cache. The successor then waits until the mere callers have seen its claim too, or their leases have ended.
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { LEASE_WAIT_MS } from "./leases.js";
@@ -15,6 +16,13 @@ type Context = Pick<
   "mesh" | "checkCrash" | "directory" | "shardCount" | "confirm" | "timers"
 >;
 
+/** Why a shard that this member has taken does not serve yet. */
+interface Wait {
+  readonly awaits: "rival" | "callers";
+  endsAtMs: number;
+  cancel?(): void;
+}
+
 /** The shards of one store that are open twice. */
 export class Succession {
   readonly #context: Context;
@@ -26,7 +34,9 @@ export class Succession {
   /** By shard and address: when a member at which it was open failed, unless that is known to have crashed. */
   readonly #failures = new Map<number, Map<string, number>>();
   /** By shard that this member has taken. */
-  readonly #waits = new Map<number, { endsAtMs: number; cancel(): void }>();
+  readonly #waits = new Map<number, Wait>();
+  /** Defined while some mere caller has not confirmed this member's claims. */
+  #stopAskingCallers: (() => void) | undefined;
 
   constructor(context: Context, onEnded: (shard: number) => void) {
     this.#context = context;
@@ -45,6 +55,22 @@ export class Succession {
     return this.#waits.size > 0 && this.#waits.has(shard);
   }
 
+  awaitsCallers(shard: number): boolean {
+    return this.#waits.get(shard)?.awaits === "callers";
+  }
+
+  /** Calls back once the members that hold the store, or have copies, have this member's claims. */
+  confirm(onDone: (now: number) => void, now: number): () => void {
+    const { confirm, directory, shardCount } = this.#context;
+    if (!this.#maySkipCallers) return confirm(onDone, now);
+    this.#stopAskingCallers?.();
+    this.#stopAskingCallers = confirm(() => this.#onCallersConfirmed(), now);
+    const keepers = new Set(directory.journals.keys());
+    for (let shard = 0; shard < shardCount; shard += 1)
+      for (const address of directory.copiesOf(shard).keys()) keepers.add(address);
+    return confirm(onDone, now, (at) => !keepers.has(at) && !directory.candidates.has(at));
+  }
+
   onClaimChanged(shard: number, now: number): void {
     const { mesh, directory, checkCrash } = this.#context;
     const claims = directory.claimsOf(shard);
@@ -57,22 +83,66 @@ export class Succession {
     for (const [address, atMs] of failures)
       if (claims.has(address) || now >= atMs + FAILURE_SPREAD_MS) failures.delete(address);
     this.#readClaims(shard);
-    if (!this.#hasRival(shard)) this.#end(shard);
+    this.#checkRival(shard, now);
   }
 
   onCrashed(address: string): void {
-    for (const [shard, failures] of this.#failures)
-      if (failures.delete(address) && !this.#hasRival(shard)) this.#end(shard);
+    for (const [shard, failures] of this.#failures) {
+      const wait = this.#waits.get(shard);
+      if (!failures.delete(address) || this.#hasRival(shard) || wait?.awaits !== "rival") continue;
+      wait.endsAtMs = 0;
+      this.#context.timers.setIfEarlier("succession", 0);
+    }
   }
 
   onOpened(shard: number, now: number): void {
     this.#end(shard);
-    if (!this.#hasRival(shard)) return;
+    if (this.#hasRival(shard)) this.#awaitRival(shard, now);
+    else if (!this.#isHandedOver(shard)) this.#awaitCallers(shard, now);
+  }
+
+  /** A holder that is new or has stood still may not know all others. After a stall, its lease makes up for that. */
+  get #maySkipCallers(): boolean {
+    const { directory, mesh } = this.#context;
+    const own = directory.candidates.get(mesh.membership.address);
+    if (own?.isAdmitted !== true || !directory.dialect.guardsCallers) return false;
+    return !own.isStalled || directory.isReplaceable;
+  }
+
+  /** The giver then waits for its readers itself. */
+  #isHandedOver(shard: number): boolean {
+    const { directory, mesh } = this.#context;
+    const givers = directory.giversTo(mesh.membership.address, shard);
+    return givers.some((address) => !directory.excluded.has(address));
+  }
+
+  #checkRival(shard: number, now: number): void {
+    if (this.#waits.get(shard)?.awaits === "rival" && !this.#hasRival(shard))
+      this.#awaitCallers(shard, now);
+  }
+
+  #awaitCallers(shard: number, now: number): void {
+    this.#end(shard);
+    if (this.#stopAskingCallers === undefined) return;
+    this.#waits.set(shard, { awaits: "callers", endsAtMs: now + LEASE_WAIT_MS });
+    this.#context.timers.setIfEarlier("succession", now + LEASE_WAIT_MS);
+  }
+
+  #onCallersConfirmed(): void {
+    this.#stopAskingCallers = undefined;
+    for (const shard of this.#waits.keys()) if (this.awaitsCallers(shard)) this.#end(shard);
+  }
+
+  #awaitRival(shard: number, now: number): void {
     const onConfirmed = (confirmedAtMs: number): void => {
       wait.endsAtMs = confirmedAtMs + LEASE_WAIT_MS;
       this.#context.timers.setIfEarlier("succession", wait.endsAtMs);
     };
-    const wait = { endsAtMs: Infinity, cancel: this.#context.confirm(onConfirmed, now) };
+    const wait: Wait = {
+      awaits: "rival",
+      endsAtMs: Infinity,
+      cancel: this.confirm(onConfirmed, now),
+    };
     this.#waits.set(shard, wait);
   }
 
@@ -91,14 +161,15 @@ export class Succession {
   }
 
   #onTimeout(now: number): void {
-    for (const [shard, { endsAtMs }] of this.#waits) {
-      if (now >= endsAtMs) this.#end(shard);
-      else this.#context.timers.setIfEarlier("succession", endsAtMs);
+    for (const [shard, { awaits, endsAtMs }] of this.#waits) {
+      if (now < endsAtMs) this.#context.timers.setIfEarlier("succession", endsAtMs);
+      else if (awaits === "rival") this.#awaitCallers(shard, now);
+      else this.#end(shard);
     }
   }
 
   #end(shard: number): void {
-    this.#waits.get(shard)?.cancel();
+    this.#waits.get(shard)?.cancel?.();
     if (this.#waits.delete(shard)) this.#onEnded(shard);
   }
 }

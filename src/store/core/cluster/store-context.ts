@@ -41,8 +41,12 @@ export interface StoreHost {
   isPaused(shard: number, now: number): boolean;
   /** The same, for all shards. */
   isStalled(now: number): boolean;
-  /** Calls back once all members that are not excluded have this member's claims. Returns a way to cancel. */
-  confirm(onDone: (now: number) => void, now: number): () => void;
+  /** Calls back once all members that are not excluded or skipped have this member's claims. Returns a way to cancel. */
+  confirm(
+    onDone: (now: number) => void,
+    now: number,
+    skips?: (address: string) => boolean,
+  ): () => void;
   /** Returns true if a failed member's process is known to have ended. Otherwise it begins to find that out. */
   checkCrash(address: string, now: number): boolean;
   /** Unlike `now`, it goes on while the machine sleeps. */

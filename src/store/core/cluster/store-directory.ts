@@ -84,7 +84,9 @@ export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Arra
 function decodeListing(text: string): Listing {
   const [holderEpoch, state, round] = fieldsIn(text);
   return {
-    holderEpoch: typeof holderEpoch === "number" ? holderEpoch : 0,
+    // The next epoch is derived from it, and must still fit into a frame.
+    holderEpoch:
+      typeof holderEpoch === "number" ? Math.abs(Math.trunc(holderEpoch)) % 2 ** 52 || 0 : 0,
     round: typeof round === "number" ? round : 0,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
   };
@@ -251,15 +253,17 @@ export class StoreDirectory {
     );
   }
 
-  /** The listing of the holder that has served the shard, and is handing it over to that member. */
-  predecessorOf(address: string, shard: number): Listing | undefined {
+  /** The members that are handing the shard over to that one. */
+  giversTo(address: string, shard: number): string[] {
     const atMs = this.claimOf(shard, address)?.origin?.atMs;
-    for (const [at, listing] of this.copiesOf(shard)) {
-      const origin = this.claimOf(shard, at)?.origin;
-      const isGiver = at !== address && origin !== undefined && origin.atMs === atMs;
-      if (isGiver && isServed(listing)) return listing;
-    }
-    return undefined;
+    return [...this.claimsOf(shard)].flatMap(([at, { origin }]) =>
+      at !== address && origin !== undefined && origin.atMs === atMs ? at : [],
+    );
+  }
+
+  /** Whether every holder knows the member as one of them, and so has its claims confirmed by it. */
+  isAdmitted(address: string): boolean {
+    return this.candidates.get(address)?.isAdmitted === true;
   }
 
   holderOf(shard: number): string | undefined {

@@ -25,6 +25,8 @@ export interface Dialect {
   readonly announcesShortTimeout: boolean;
   /** It lets a shard follow its copies. Earlier releases name each holder by a hash. */
   readonly movesByCopy: boolean;
+  /** It answers the reads of mere callers only under a lease, so its successor need not wait for those. */
+  readonly guardsCallers: boolean;
   knows(operation: OperationName): boolean;
   /** The frame as that release needs it. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
@@ -39,12 +41,16 @@ export const OWN_DIALECT: Dialect = {
   heedsPlacement: true,
   announcesShortTimeout: true,
   movesByCopy: true,
+  guardsCallers: true,
   knows: () => true,
   adapt: (body) => body,
 };
 
+/** Release 0.5.0. */
+const MOVING_DIALECT: Dialect = { ...OWN_DIALECT, guardsCallers: false };
+
 /** Release 0.4.0. */
-const HASHING_DIALECT: Dialect = { ...OWN_DIALECT, movesByCopy: false };
+const HASHING_DIALECT: Dialect = { ...MOVING_DIALECT, movesByCopy: false };
 
 /** Release 0.3.0 rejects a frame with a longer value in a receipt. */
 const MAX_RECEIPT_VALUE_BYTES = 32;
@@ -61,13 +67,15 @@ export const OLDEST_DIALECT: Dialect = {
   heedsPlacement: false,
   announcesShortTimeout: false,
   movesByCopy: false,
+  guardsCallers: false,
   knows: (operation) => OPERATIONS[operation].code <= OPERATIONS.keys.code,
   adapt: forOldestRelease,
 };
 
 export function dialectOf(capabilities: number): Dialect {
   if ((capabilities & CAPABILITIES.storeTerms) === 0) return OLDEST_DIALECT;
-  return (capabilities & CAPABILITIES.storeMoves) === 0 ? HASHING_DIALECT : OWN_DIALECT;
+  if ((capabilities & CAPABILITIES.storeMoves) === 0) return HASHING_DIALECT;
+  return (capabilities & CAPABILITIES.storeReadLeases) === 0 ? MOVING_DIALECT : OWN_DIALECT;
 }
 
 /** What all these members speak. Those whose capabilities are not known yet do not count. */

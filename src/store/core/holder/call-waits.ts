@@ -49,7 +49,7 @@ export class CallWaits {
     if (channel.backlog > MAX_UNSENT_FRAMES || (!isWrite && channel.isCongested)) return "link";
     if (isWrite && !this.#parts.callBudget.mayRunWrite()) return "queue";
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
-    if (!isWrite && channel.isOwn && this.#needsLease(job, now)) return "lease";
+    if (!isWrite && this.#needsLease(job, now)) return "lease";
     const hasReaders = isScan ? this.#hasShardReaders(isWrite, now) : this.#hasKeyReaders(job, now);
     return hasReaders ? "readers" : undefined;
   }
@@ -63,10 +63,10 @@ export class CallWaits {
   }
 
   /** A member that no other holder answers for a long time is cut off. The wait must not make its reads fail. */
-  #needsLease({ call, endsAtMs }: Job, now: number): boolean {
+  #needsLease({ call, channel, endsAtMs }: Job, now: number): boolean {
     const { context, leases } = this.#parts;
     const arrivedAtMs = endsAtMs - call.timeoutMs;
-    if (leases.useOwn(arrivedAtMs, now)) return false;
+    if (leases.mayAnswer(channel, arrivedAtMs, now)) return false;
     const waitMs = Math.min(CUT_OFF_SILENCES * context.silenceMs, call.timeoutMs / 2);
     return now + context.silence.tickMs < arrivedAtMs + waitMs;
   }

@@ -173,9 +173,15 @@ export class Holder implements Waiter {
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
     const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
-    const allowsCache = isInformed && this.readers.renew(channel, now);
+    const mayAnswer = isInformed && this.#jobsParts.leases.mayAnswer(channel, now, now);
+    const allowsCache = mayAnswer && this.readers.renew(channel, now);
     const allowsOwn = isInformed && !this.succession.mayBeReplaced(channel.address);
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
+  }
+
+  /** Whether near caches may still have entries of the shard, which a successor would not know of. */
+  awaitsReaders(shard: number): boolean {
+    return this.readers.isRevokingIn(shard) || this.succession.awaitsCallers(shard);
   }
 
   /** A lease has come, or there is room again. */

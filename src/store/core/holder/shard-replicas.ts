@@ -10,9 +10,11 @@ import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
 import type { Listing } from "../cluster/store-directory.js";
+import { isServed } from "../cluster/store-directory.js";
 import { Merge } from "../copy/merge.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
+import { follows, nextEpoch } from "./epochs.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
@@ -59,6 +61,7 @@ export class ShardReplicas {
   readonly #backups: ShardBackups;
   /** By earlier epoch: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
   readonly #coveredRounds = new Map<number, number>();
+  /** The giver's listing. It served without the excluded members, even if an older release has broken the chain of epochs. */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
   /** `passed`: the shard serves although journals are absent. */
@@ -70,13 +73,14 @@ export class ShardReplicas {
     const { context, copies, local, jobs, onDue } = parts;
     this.#parts = parts;
     this.#shard = local.copy.shard;
-    this.#holderEpoch = newId(context);
-    this.#latestRound = this.#holderEpoch;
+    this.#holderEpoch = nextEpoch(context, this.#shard);
+    this.#latestRound = newId(context);
     this.#backups = new ShardBackups(local.copy, jobs, onDue);
-    this.#predecessor = context.directory.predecessorOf(
-      context.mesh.membership.address,
-      this.#shard,
-    );
+    const { directory, mesh } = context;
+    this.#predecessor = directory
+      .giversTo(mesh.membership.address, this.#shard)
+      .map((address) => directory.copiesOf(this.#shard).get(address))
+      .find(isServed);
     this.#noteCovered(local.listed);
     copies.adopt(local, { holderEpoch: this.#holderEpoch, round: 0, channel: undefined }, now);
   }
@@ -398,11 +402,15 @@ export class ShardReplicas {
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
     const { context, local, isSilent } = this.#parts;
-    // The predecessor served without the excluded members, so its copy is enough for us too.
     const hasSucceeded = this.#predecessor && this.#coveredRoundOf(this.#predecessor) === Infinity;
     if (hasSucceeded && context.directory.excluded.has(address)) return false;
-    const isCovered = formerListing && this.#coveredRoundOf(formerListing) >= formerListing.round;
-    return !(isSilent(address) && (local.isCurrent || isCovered === true));
+    const isCovered = formerListing !== undefined && this.#hasCopyAsRecentAs(formerListing);
+    return !(isSilent(address) && (local.isCurrent || isCovered));
+  }
+
+  #hasCopyAsRecentAs(listing: Listing): boolean {
+    if (this.#coveredRoundOf(listing) >= listing.round) return true;
+    return [...this.#coveredRounds.keys()].some((epoch) => follows(epoch, listing.holderEpoch));
   }
 
   #beginServing(now: number): void {
