@@ -28,6 +28,12 @@ export class JournalTimers {
     this.#cancels.set(timer, this.#clock.setTimer(onTime, delayMs));
   }
 
+  /** A stall of this process uses up only one step of the delay. */
+  setInSteps(timer: Timer, delayMs: number, stepMs: number, call: () => void): void {
+    if (delayMs <= stepMs) this.set(timer, delayMs, call);
+    else this.set(timer, stepMs, () => this.setInSteps(timer, delayMs - stepMs, stepMs, call));
+  }
+
   /** Returns true if the timer was running. */
   cancel(timer: Timer): boolean {
     this.#cancels.get(timer)?.();

@@ -308,6 +308,17 @@ describe("a sync", () => {
     expect(rig.journal.fault).toBeUndefined();
   });
 
+  test("is not slow because the process has stood still", async () => {
+    const rig = await opened();
+    rig.drive.syncMs = 12_000;
+    rig.write("a");
+    const calls = rig.awaitSync();
+    await rig.clock.advance(MOMENT_MS);
+    rig.clock.nowMs += 12_000;
+    await rig.clock.advance(MOMENT_MS);
+    expect([calls.length, rig.warn.mock.calls, rig.journal.fault]).toEqual([1, [], undefined]);
+  });
+
   test.each(["EMFILE", "ENFILE"])("is tried again after %s, which is no fault", async (code) => {
     const rig = await opened();
     rig.sync.mockImplementationOnce(failWith(code));
