@@ -1,6 +1,6 @@
 // Decides when a member whose application keeps failing lets other candidates take its work.
 
-import { backoffMs } from "../../base/core/random.js";
+import { Relapses } from "../../base/core/relapses.js";
 
 /** Failures must last this long, so that a short fault moves nothing. */
 const FAILING_MS = 3_000;
@@ -11,8 +11,7 @@ const MAX_ASIDE_MS = 600_000;
 export class StepAside {
   /** Until when the member counts as broken. */
   untilMs = Number.NEGATIVE_INFINITY;
-  #firstMs = FIRST_ASIDE_MS;
-  #attempts = 0;
+  readonly #relapses = new Relapses({ baseMs: FIRST_ASIDE_MS, maxMs: MAX_ASIDE_MS });
   /** By shard: when the first of its consecutive failed attempts began. */
   readonly #failingSinceMs = new Map<number, number>();
 
@@ -30,10 +29,8 @@ export class StepAside {
   /** The time aside doubles, because each return may interrupt the work again. */
   begin(now: number, firstMs = FIRST_ASIDE_MS): void {
     if (now < this.untilMs) return;
-    const isRelapse = now < this.untilMs + MAX_ASIDE_MS;
-    if (!isRelapse) this.#firstMs = firstMs;
-    this.#attempts = isRelapse ? this.#attempts + 1 : 1;
-    this.untilMs = now + backoffMs(this.#attempts, { baseMs: this.#firstMs, maxMs: MAX_ASIDE_MS });
+    this.#relapses.onFault(now - this.untilMs, firstMs);
+    this.untilMs = now + this.#relapses.pauseMs;
     this.#failingSinceMs.clear();
   }
 }

@@ -1,6 +1,6 @@
 // Decides when a reader has made writes wait for so long that it must do without its near cache.
 
-import { backoffMs } from "../../../base/core/random.js";
+import { Relapses } from "../../../base/core/relapses.js";
 
 /** A reader may be late for this share of the time, and for `spareMs` beyond that. */
 const ALLOWED = { share: 0.01, spareMs: 150 };
@@ -12,7 +12,7 @@ export class Lateness {
   #lateMs = 0;
   #countedAtMs = Number.NEGATIVE_INFINITY;
   #barredUntilMs = Number.NEGATIVE_INFINITY;
-  #barCount = 0;
+  readonly #relapses = new Relapses(BARRED);
 
   isBarred(now: number): boolean {
     return now < this.#barredUntilMs;
@@ -24,9 +24,8 @@ export class Lateness {
     this.#lateMs = Math.max(0, this.#lateMs - forgivenMs) + lateMs;
     this.#countedAtMs = now;
     if (this.#lateMs <= ALLOWED.spareMs) return;
-    const isRelapse = now < this.#barredUntilMs + BARRED.maxMs;
-    this.#barCount = isRelapse ? this.#barCount + 1 : 1;
-    this.#barredUntilMs = now + backoffMs(this.#barCount, BARRED);
+    this.#relapses.onFault(now - this.#barredUntilMs);
+    this.#barredUntilMs = now + this.#relapses.pauseMs;
     // Time without a lease proves nothing, so it forgives nothing.
     this.#countedAtMs = this.#barredUntilMs;
   }

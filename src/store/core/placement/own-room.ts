@@ -2,7 +2,7 @@
 //
 // Invariant: a bound falls at once, and rises only after a quiet period, so that copies do not swing back and forth.
 
-import { backoffMs } from "../../../base/core/random.js";
+import { Relapses } from "../../../base/core/relapses.js";
 import type { Room } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
@@ -53,16 +53,16 @@ export class OwnRoom {
 class Bound {
   #value = Infinity;
   #reachedAtMs = 0;
-  #relapses = 0;
+  readonly #relapses = new Relapses(QUIET);
   /** Undefined if it has fallen since. */
   #roseAtMs: number | undefined;
 
   follow(measured: number, now: number): number {
     if (measured > this.#value) {
-      if (now < this.#reachedAtMs + backoffMs(this.#relapses + 1, QUIET)) return this.#value;
+      if (now < this.#reachedAtMs + this.#relapses.pauseMs) return this.#value;
       this.#roseAtMs = now;
     } else if (measured < this.#value && this.#roseAtMs !== undefined) {
-      this.#relapses = now < this.#roseAtMs + QUIET.maxMs ? this.#relapses + 1 : 0;
+      this.#relapses.onFault(now - this.#roseAtMs);
       this.#roseAtMs = undefined;
     }
     this.#value = measured;
