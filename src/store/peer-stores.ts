@@ -93,7 +93,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
 
   readonly frames: ServiceFrames<StoreFrame> = {
     store: (link, frame, now) => {
-      this.#context.blockedMembers.onHeard(link.address, now);
+      if (frame.kind === "pong") return this.#context.blockedMembers.onPong(link, now);
       if (frame.kind === "ping") return this.#context.blockedMembers.onPing(link);
       const member =
         frame.kind === "keep" ? this.#heirOf(frame.name) : this.members.get(frame.name);
@@ -115,7 +115,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     },
     // Too few members may be left to write without a backup.
     "member-dead": ({ address }, now) => {
-      this.#context.blockedMembers.onHeard(address, now);
+      this.#context.blockedMembers.unwatch(address, now);
       this.#context.crashedHolders.onDead(address, now);
       this.#onBlockedChanged();
       for (const { core } of this.members.values()) core.holder?.onMemberChanged();

@@ -80,7 +80,7 @@ export class StoreMember implements StoreState {
         delete: (...entry) => registry.core.delete(...entry),
       },
       silenceMs: silenceMsOf(context),
-      patience: context.blockedMembers.patience,
+      patience: context.blockedMembers,
       guard: context.guard,
       wallClockMs: environment.wallClockMs,
       wake: () => mesh.run(() => {}, context.service),

@@ -125,11 +125,11 @@ describe("golden hashes", { timeout: 120_000 }, () => {
     }
     expect(hashes).toMatchInlineSnapshot(`
       [
-        "1f84b136f722d3c8 after 13194 steps, suspicion: seed 1",
+        "d1e8bdf01a78662a after 13229 steps, suspicion: seed 1",
         "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
         "a94f0d0a6fbb372e after 10687 steps, suspicion: seed 3",
-        "7cfd2bfdb5bd74a4 after 132549 steps, suspicion: seed 17",
-        "091972a01f7635a7 after 35325 steps, suspicion: seed 119",
+        "20f9a39cb37ebb60 after 132549 steps, suspicion: seed 17",
+        "b46a8962000dfbe3 after 35223 steps, suspicion: seed 119",
         "4004897b9424bf05 after 13310 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",

@@ -8,7 +8,6 @@ import { ByteWriter } from "../../../src/base/protobuf/byte-writer.js";
 import { forkRandom } from "../../../src/simulator/world/random.js";
 import { readStoreFrame, writeStoreFrame } from "../../../src/store/codec/store-codec.js";
 import { NO_EXCLUSION } from "../../../src/store/core/cluster/exclusion.js";
-import { Patience } from "../../../src/store/core/cluster/patience.js";
 import {
   COPIES_TABLE,
   HOLDERS_TABLE,
@@ -86,7 +85,7 @@ class Member {
       directory: this.directory,
       shardCount: 1,
       rules: net.rules,
-      patience: new Patience(),
+      patience: { factorAt: () => 1, watch: () => {} },
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),
       wallClockMs: () => net.now + this.sleptMs,

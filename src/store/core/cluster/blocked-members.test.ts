@@ -2,17 +2,60 @@ import { expect, test } from "vitest";
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { BlockedMembers } from "./blocked-members.js";
 
-test("an unanswered ping is sent again when its link closes and another remains", () => {
+function search() {
   const link = { linkId: 1, address: "b:1", capabilities: CAPABILITIES.storeTerms };
   const pingedLinks = [];
+  const words = new Map();
   const mesh = {
-    links: { to: () => link, want: () => {} },
+    links: { to: () => link, want: () => {}, release: () => {} },
     membership: { statusOf: () => "live" },
+    blocked: new Set(),
     send: (linkId) => pingedLinks.push(linkId),
   };
-  const members = new BlockedMembers({ mesh, silenceMs: 500 });
+  const registry = {
+    ownersOf: () => new Map(),
+    set: (_, address, word) => words.set(address, word),
+    delete: (_, address) => words.delete(address),
+  };
+  const calls = { oldestCallAtMs: () => Infinity, awaitedSince: () => [] };
+  const members = new BlockedMembers({ mesh, registry, silenceMs: 500, ...calls });
+  let now = 0;
+  /** Returns the time of the pong. */
+  const pongAfter = (delayMs, address) => {
+    members.watch(address, now);
+    for (const endMs = now + delayMs; now < endMs; ) {
+      now += 50;
+      members.onTimeout(now);
+      members.update(now);
+    }
+    members.onPong({ ...link, address }, now);
+    return now;
+  };
+  return { members, link, pingedLinks, words, pongAfter };
+}
+
+test("an unanswered ping is sent again when its link closes and another remains", () => {
+  const { members, link, pingedLinks } = search();
   members.watch("b:1", 0);
   link.linkId = 2;
   members.onLinkOver("b:1");
   expect(pingedLinks).toEqual([1, 2]);
+});
+
+test("a late pong leads to another ping, and only a timely one ends the doubt", () => {
+  const { pingedLinks, words, pongAfter } = search();
+  pongAfter(500, "b:1");
+  expect([pingedLinks.length, words.size]).toEqual([2, 1]);
+  pongAfter(450, "b:1");
+  expect([pingedLinks.length, words.size]).toEqual([2, 0]);
+});
+
+test.each([
+  ["one slow member", [100, 2_000], 1],
+  ["the quicker of two slow members", [300, 2_000], 3],
+  ["very slow members", [2_000, 2_000], 8],
+])("the waits stretch as they should for %s, and shrink again", (_, delaysMs, factor) => {
+  const { members, pongAfter } = search();
+  const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
+  expect([members.factorAt(now), members.factorAt(now + 3_000)]).toEqual([factor, 1]);
 });

@@ -1,17 +1,18 @@
-// Finds the member whose application does not answer, long before it is declared failed. A member whose calls wait
+// Finds the member whose application does not answer, long before it is declared failed. A member that waits for it
 // announces a doubt. The others then ask that member themselves, and bear witness if it stays silent.
 //
 // Invariant: it takes two witnesses, and a member that misses two others says nothing. Time is counted in ticks, so a
 // stall of this process accuses nobody.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
+import { setLatest } from "../../../base/core/latest-entries.js";
 import { thrownCode } from "../../../base/core/thrown.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Registry } from "../../../registry/core/registry.js";
 import { dialectOf } from "../compat/dialect.js";
 import type { StoreFrame } from "../model/store-frames.js";
-import { Patience } from "./patience.js";
+import type { Patience } from "./patience.js";
 import { TICKS_UNTIL_SILENT } from "./silence.js";
 
 /** The key is the silent member's address, and the value is `doubt` or `witness`. */
@@ -19,6 +20,8 @@ export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
 /** A call waits this long before its holder is pinged, and a ping this long before the doubt. */
 const TICKS = { untilPing: 2, untilDoubt: 5 };
+/** An overload lasts while two members have sent a late pong within this time. */
+const OVERLOAD = { members: 2, withinMs: 3_000, maxFactor: 8 };
 
 /** What the search needs from its peer. */
 export interface BlockedMembersContext {
@@ -31,18 +34,21 @@ export interface BlockedMembersContext {
   awaitedSince(atMs: number): Iterable<string>;
 }
 
-/** A member that has not answered a ping. */
+/** A member that has not answered a ping in time. */
 interface Watch {
   ticks: number;
   doubtedTicks: number;
+  /** The value of `ticks` at the latest ping. */
+  pingedAtTicks: number;
 }
 
 /** The search of one peer, for all its stores. */
-export class BlockedMembers {
+export class BlockedMembers implements Patience {
   nextAtMs = Infinity;
-  readonly patience = new Patience();
   readonly #context: BlockedMembersContext;
   readonly #watches = new Map<string, Watch>();
+  /** The members whose pongs were late most recently, and the factor that would have made each prompt. */
+  readonly #latePongs = new Map<string, { atMs: number; factor: number }>();
 
   constructor(context: BlockedMembersContext) {
     this.#context = context;
@@ -57,17 +63,33 @@ export class BlockedMembers {
     return all.length === 1 ? all[0] : undefined;
   }
 
+  /** Without this stretch, holders that are all equally slow replace each other, and each move makes them slower. */
+  factorAt(now: number): number {
+    if (this.#latePongs.size < OVERLOAD.members) return 1;
+    let least = OVERLOAD.maxFactor;
+    for (const { atMs, factor } of this.#latePongs.values())
+      least = Math.min(least, now < atMs + OVERLOAD.withinMs ? factor : 1);
+    return least;
+  }
+
   onPing({ linkId }: ReadyLink): void {
     this.#send(linkId, "pong");
   }
 
-  /** For each frame of a store, and for a member that has gone. */
-  onHeard(address: string, now: number): void {
+  /** Only a timely pong is an answer: a member on a saturated line sends frames all the time, and each is seconds old. */
+  onPong({ linkId, address }: ReadyLink, now: number): void {
     const watch = this.#watches.get(address);
     if (watch === undefined) return;
-    this.#watches.delete(address);
-    if (this.#context.mesh.membership.statusOf(address) === "live")
-      this.patience.onAnswered(address, watch.ticks, now);
+    const ticks = watch.ticks - watch.pingedAtTicks;
+    const factor = (ticks * this.factorAt(now)) / TICKS.untilPing;
+    if (factor > 1) setLatest(this.#latePongs, address, { atMs: now, factor }, OVERLOAD.members);
+    if (ticks < TICKS_UNTIL_SILENT) return this.unwatch(address, now);
+    watch.pingedAtTicks = watch.ticks;
+    this.#send(linkId, "ping");
+  }
+
+  unwatch(address: string, now: number): void {
+    if (!this.#watches.delete(address)) return;
     this.#context.mesh.links.release(address, "keeping");
     this.#context.registry.delete(SILENT_TABLE, address, now);
   }
@@ -88,7 +110,7 @@ export class BlockedMembers {
     const link = links.to(address);
     if (link === undefined || !dialectOf(link.capabilities).answersPings) return;
     if (this.#watches.has(address) || membership.statusOf(address) !== "live") return;
-    this.#watches.set(address, { ticks: 0, doubtedTicks: 0 });
+    this.#watches.set(address, { ticks: 0, doubtedTicks: 0, pingedAtTicks: 0 });
     links.want(address, now, "keeping");
     this.#send(link.linkId, "ping");
     this.nextAtMs = Math.min(this.nextAtMs, now + this.#tickMsAt(now));
@@ -105,10 +127,7 @@ export class BlockedMembers {
     if (now < this.nextAtMs) return;
     const { awaitedSince, mesh } = this.#context;
     this.nextAtMs = Infinity;
-    for (const [address, watch] of this.#watches) {
-      watch.ticks += 1;
-      this.patience.onWaiting(address, watch.ticks, now);
-    }
+    for (const watch of this.#watches.values()) watch.ticks += 1;
     const missed = [...this.#watches].filter(
       ([address, { ticks }]) => ticks >= TICKS.untilDoubt && !mesh.blocked.has(address),
     );
@@ -119,7 +138,7 @@ export class BlockedMembers {
   }
 
   #tickMsAt(now: number): number {
-    return (this.patience.factorAt(now) * this.#context.silenceMs) / TICKS_UNTIL_SILENT;
+    return (this.factorAt(now) * this.#context.silenceMs) / TICKS_UNTIL_SILENT;
   }
 
   #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {

@@ -6,7 +6,7 @@ import type { Timers } from "../model/timers.js";
 import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
-/** From then on the mesh watches the link, and looks for another way. */
+/** From then on the member is pinged, and the mesh looks for another way. */
 const TICKS_UNTIL_WATCHED = 2;
 
 /** A part of the store that waits for other members. */
@@ -53,11 +53,9 @@ export class Silence {
     return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }
 
-  onHeard(address: string, now: number): void {
+  onHeard(address: string, _now: number): void {
     const ticks = this.#ticks.get(address);
-    if (ticks === undefined) return;
-    this.#patience.onAnswered(address, ticks, now);
-    this.#end(address, ticks);
+    if (ticks !== undefined) this.#end(address, ticks);
   }
 
   #end(address: string, ticks: number): void {
@@ -84,8 +82,10 @@ export class Silence {
     for (const address of awaited) {
       const ticks = (this.#ticks.get(address) ?? 0) + 1;
       this.#ticks.set(address, ticks);
-      this.#patience.onWaiting(address, ticks, now);
-      if (ticks === TICKS_UNTIL_WATCHED) this.#links.want(address, now);
+      if (ticks === TICKS_UNTIL_WATCHED) {
+        this.#links.want(address, now);
+        this.#patience.watch(address, now);
+      }
       if (ticks === TICKS_UNTIL_SILENT) this.#onChange(address);
     }
   }

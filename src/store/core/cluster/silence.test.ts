@@ -1,0 +1,14 @@
+import { expect, test, vi } from "vitest";
+import { Timers } from "../model/timers.js";
+import { Silence } from "./silence.js";
+
+test("a backup that keeps its holder waiting is pinged, long before it is silent", () => {
+  const [timers, watch] = [new Timers(), vi.fn()];
+  const silence = new Silence({ want: () => {} }, timers, 500, { factorAt: () => 1, watch });
+  silence.add({ onTick: () => ["b:1"] });
+  for (const now of [0, 50, 100]) {
+    silence.scheduleTick(now);
+    timers.fire(now + 50);
+  }
+  expect([watch.mock.calls, silence.isSilent("b:1")]).toEqual([[["b:1", 100]], false]);
+});
