@@ -16,7 +16,6 @@ export class Sweep {
   readonly #context: Context;
   readonly #copies: LocalCopies;
   #lastShard = 0;
-  #isScheduled = false;
 
   constructor(context: Context, copies: LocalCopies) {
     this.#context = context;
@@ -24,15 +23,12 @@ export class Sweep {
   }
 
   schedule(now: number, delayMs = PERIOD_MS): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
     this.#context.timers.setIfEarlier("sweep", now + delayMs);
   }
 
   run(holder: Holder | undefined, now: number): void {
     const { shardCount, stamps } = this.#context;
     let swept = 0;
-    this.#isScheduled = false;
     holder?.onSweep(now);
     for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
       this.#lastShard = (this.#lastShard + 1) % shardCount;

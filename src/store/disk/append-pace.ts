@@ -1,4 +1,5 @@
 // Tells how slow a journal's disk is. An append blocks the process, and so every write of which this member has a copy.
+// Without it, one disk that writes in 150 ms makes calls of the other members take most of a second.
 
 /** One slow append may be a pause of the process, so it takes several in a row. */
 const UNUSABLE = { ms: 200, count: 3 };

@@ -125,7 +125,9 @@ export class JournalKeeper {
       },
       isRetiring: () => store.core.holder !== undefined && !store.core.copies.takesWork,
       areOthersQuick: () => gate.areOthersQuick,
-      announce: (isQuick: boolean) => store.run(() => gate.setQuick(isQuick)),
+      announce: (isQuick: boolean) => {
+        if (isQuick !== gate.isQuick) store.run(() => gate.setQuick(isQuick));
+      },
       copies: () => [...this.#loaded.all.values(), ...localCopiesOf(store)],
       roster: () => ({
         ownId: gate.drawnId ?? replay.roster.ownId,

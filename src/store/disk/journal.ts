@@ -80,7 +80,6 @@ export class Journal implements ChangeLog {
   readonly #waiting: (() => void)[] = [];
   readonly #syncing: (() => void)[] = [];
   readonly #pace = new AppendPace();
-  #isAnnouncedQuick = false;
   /** Whether it has stopped only because the other journals are quicker. */
   #hasYielded = false;
   /** Whether the files have released copies that the next start would load. */
@@ -255,10 +254,7 @@ export class Journal implements ChangeLog {
   }
 
   #announcePace(): void {
-    const isQuick = this.#failure === undefined && this.#pace.isQuick;
-    if (isQuick === this.#isAnnouncedQuick) return;
-    this.#isAnnouncedQuick = isQuick;
-    this.#parts.announce(isQuick);
+    this.#parts.announce(this.#failure === undefined && this.#pace.isQuick);
   }
 
   /** About what a compaction writes. */

@@ -1,4 +1,5 @@
 // Decides when a reader has made writes wait for so long that it must do without its near cache.
+// Without it, a busy reader sets the pace of every write to a key that it has read.
 
 import { Relapses } from "../../../base/core/relapses.js";
 

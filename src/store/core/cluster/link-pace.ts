@@ -1,4 +1,5 @@
 // How many bytes of pages may be under way on a link, so that calls do not queue behind them for long.
+// Without it, calls time out while a shard is copied over a slow link.
 //
 // It takes the link's rate from the spacing of acknowledgements. Their delay would mislead: a busy member answers late,
 // but several pages at once, and fewer pages would only slow its transfer down.

@@ -88,6 +88,10 @@ export class RecoveryGate implements Gate {
     return others.length > 0 && others.every((address) => this.#others.get(address)?.isQuick);
   }
 
+  get isQuick(): boolean {
+    return this.#isQuick;
+  }
+
   setQuick(isQuick: boolean): void {
     this.#isQuick = isQuick;
     this.#isDue = true;

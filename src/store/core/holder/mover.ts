@@ -1,11 +1,13 @@
 // Carries out the plan for the shards that this member holds: it chooses their backups, and names their successors.
 
+import { bytesOfText } from "../../../base/core/byte-text.js";
 import type { LocalCopies } from "../backup/local-copies.js";
 import type { HolderNotice } from "../cluster/holder-notice.js";
+import { NO_NOTICE, textOfNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
-import { probationNoticeOf } from "../placement/hashed-probation.js";
+import { NOTICES_TABLE } from "../cluster/store-directory.js";
+import { announceProbation } from "../placement/hashed-probation.js";
 import { nextStep } from "../placement/move-step.js";
-import { OwnNotice } from "../placement/own-notice.js";
 import { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan } from "../placement/plan.js";
 import type { ShardTargets } from "../placement/shard-targets.js";
@@ -15,7 +17,7 @@ import { Planning } from "./planning.js";
 
 /** Writes to a shard that is being copied wait for two members, so few are at a time, unless they are small. */
 const COPYING = { forSafety: 4, forBalance: 1, orBytes: 1_024 * 1_024 };
-/** All links of a member may share one slow line, on which a long queue would make every backup look silent. */
+/** All links of a member may share one slow line, on which calls would wait for seconds behind several copies. */
 const COPYING_SLOWLY = { forSafety: 1, forBalance: 1, orBytes: 96_000 };
 /** A store can grow a lot between two sweeps. */
 const NOTABLE_GROWTH = 1.03;
@@ -41,8 +43,8 @@ export class Mover {
   readonly #context: Context;
   readonly #copies: LocalCopies;
   readonly #held: ReadonlyMap<number, MovableShard>;
-  readonly #notice: OwnNotice;
   readonly #room: OwnRoom;
+  #notice = NO_NOTICE;
   #isStepDue = true;
   #measuredBytes = Number.NEGATIVE_INFINITY;
 
@@ -55,7 +57,6 @@ export class Mover {
     this.#context = context;
     this.#copies = copies;
     this.#held = held;
-    this.#notice = new OwnNotice(context);
     this.#room = new OwnRoom(context);
     this.planning = new Planning(context, { held, targets, room: this.#room });
   }
@@ -72,16 +73,14 @@ export class Mover {
 
   /** Announces what only this member knows of itself. */
   describeSelf(now: number): void {
-    const { isNearlyFull } = this.#room;
     const whole = [...this.#copies.all.values()].filter(({ copy }) => copy.versions.isComplete);
     // Deletes yield to values, or come on top of `maxBytes`.
     const sizes = whole.map(({ copy }) => copy.bytes - copy.records.bytesOf("deleted"));
     this.#measuredBytes = this.#context.usage.recordBytes;
-    this.#notice.change(
+    this.#announce(
       { isNew: isNewMember(this.#context, now), room: this.#room.measure(sizes, now) },
       now,
     );
-    if (isNearlyFull !== this.#room.isNearlyFull) this.planning.onNews();
   }
 
   update(now: number): void {
@@ -94,17 +93,22 @@ export class Mover {
     this.#isStepDue = false;
     if (!needsPlan) this.planning.onIdle();
     const plan = needsPlan ? this.planning.planAt(now) : undefined;
-    const probation =
-      plan && isHashed
-        ? probationNoticeOf(directory, plan.survey.own, plan.situation.sites)
-        : undefined;
-    this.#notice.setProbation(probation, now);
-    this.#notice.change(plan === undefined ? NO_MOVES : this.#carryOut(plan), now);
+    announceProbation(this.#context, isHashed ? plan?.survey : undefined, now);
+    this.#announce(plan === undefined ? NO_MOVES : this.#carryOut(plan), now);
+  }
+
+  /** The registry ignores a write that changes nothing. */
+  #announce(change: Partial<HolderNotice>, now: number): void {
+    const { registry, directory } = this.#context;
+    this.#notice = { ...this.#notice, ...change };
+    const text = textOfNotice(this.#notice);
+    if (text === textOfNotice(NO_NOTICE)) registry.delete(NOTICES_TABLE, directory.name, now);
+    else registry.set(NOTICES_TABLE, directory.name, bytesOfText(text), now);
   }
 
   #carryOut({ survey, situation, shards: plans }: Plan): Partial<HolderNotice> {
     const { sites, own } = survey;
-    const named = this.#notice.current.successors;
+    const named = this.#notice.successors;
     const successors = new Map([...named].filter(([shard]) => this.#held.has(shard)));
     const copying = new Set([...this.#held.values()].filter(({ replicas }) => replicas?.isCopying));
     let isMoving = false;

@@ -118,7 +118,8 @@ export class Planning {
     const { held, room } = this.#parts;
     const clock = this.#balanceClock;
     const sites = [...survey.sites.values()];
-    const isEager = room.storeBytes < SMALL_STORE_BYTES || room.isNearlyFull || survey.isJointStart;
+    // Otherwise the last replica of a first start would serve nothing for a minute.
+    const isEager = room.storeBytes < SMALL_STORE_BYTES || survey.isJointStart;
     clock.onSites(sites, now);
     const situation = {
       sites,

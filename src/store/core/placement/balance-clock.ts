@@ -1,14 +1,16 @@
-// Says what may move only to even out the load. In a deploy, each step would undo the balance of the one before, and
-// in an overloaded cluster each move would make the next member fall silent.
+// Says what may move only to even out the load.
 
 import type { Situation } from "./plan.js";
 import type { Site } from "./risks.js";
 import { FEW_HOLDERS } from "./sites.js";
 
+/** Without it, each step of a deploy undoes the balance of the one before, and the store is sent once more. */
 const QUIET_MS = 60_000;
+/** Without it, holders that keep changing are never balanced. */
 const LONGEST_WAIT_MS = 300_000;
+/** Without it, a member that keeps falling silent gets shards back at once, and their calls wait for it again. */
 const AFTER_SILENCE_MS = 5_000;
-/** Every member hears of each move, so among many holders even a cheap balance lets a change pass first. */
+/** Every member hears of each move, so without this pause a deploy of many holders costs far more frames. */
 const SETTLING_MS = 10_000;
 
 /** The time for the balance of one store. */

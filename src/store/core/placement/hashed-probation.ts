@@ -1,15 +1,31 @@
 // Probation beside release 0.4.0, where a hash names the holders. A new member whose backups would be at other new
 // members, for the sake of zones or machines, declines to hold shards.
 
-import { fieldsIn } from "../../../base/core/json-fields.js";
+import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
+import type { Registry } from "../../../registry/core/registry.js";
 import type { StoreDirectory } from "../cluster/store-directory.js";
+import { PROBATION_TABLE } from "../cluster/store-directory.js";
 import type { Site } from "./risks.js";
 
 /** `declines` is void while some holder finds the store `too-large` for one member. */
-export type ProbationNotice = "declines" | "too-large";
+type ProbationNotice = "declines" | "too-large";
 
 export function declinesOnProbation(directory: StoreDirectory, address: string): boolean {
   return directory.probations.has(address) && !hasNotice(directory, "too-large");
+}
+
+/** Without a survey, it withdraws this member's notice. */
+export function announceProbation(
+  {
+    registry,
+    directory,
+  }: { registry: Pick<Registry, "set" | "delete">; directory: StoreDirectory },
+  survey: { own: Site; sites: ReadonlyMap<string, Site> } | undefined,
+  now: number,
+): void {
+  const notice = survey && probationNoticeOf(directory, survey.own, [...survey.sites.values()]);
+  if (notice === undefined) registry.delete(PROBATION_TABLE, directory.name, now);
+  else registry.set(PROBATION_TABLE, directory.name, encodeFields([notice]), now);
 }
 
 export function probationNoticeOf(

@@ -12,7 +12,7 @@ test.each([
   expect(room.measure(Array(43).fill(size), 0).inMaxBytes).toBe(count);
 });
 
-test("room that is lost again soon after its return stays away twice as long", () => {
+test("room is lost at once, and returns after a quiet minute", () => {
   const allowance = { roomBytes: 0 };
   const room = new OwnRoom({
     shardCount: 64,
@@ -30,21 +30,16 @@ test("room that is lost again soon after its return stays away twice as long", (
     while (copiesIn(100) < Infinity) seconds += 1;
     return seconds - start;
   };
-  expect([quietSeconds(), quietSeconds(), quietSeconds()]).toEqual([60, 120, 240]);
-  seconds += 3_600;
+  expect([quietSeconds(), quietSeconds()]).toEqual([60, 60]);
   for (const mebibytes of [10, 20, 30, 40]) {
     expect(copiesIn(mebibytes)).toBe(0.9 * mebibytes);
     seconds += 60;
   }
 });
 
-test("a member is nearly full above 80 %, and remembers the store's size without copies", () => {
+test("a member remembers the store's size without copies", () => {
   const shortage = { allowance: { roomBytes: 2 * MIB } };
   const room = new OwnRoom({ shardCount: 4, rules: { maxBytes: MIB }, shortage });
-  const isNearlyFull = (sizes) => {
-    expect(room.measure(sizes, 0).inMemory).toBe(0);
-    return room.isNearlyFull;
-  };
-  expect([[0.8 * MIB], [MIB], []].map(isNearlyFull)).toEqual([false, true, false]);
+  for (const sizes of [[MIB], []]) expect(room.measure(sizes, 0).inMemory).toBe(0);
   expect(room.storeBytes).toBe(4 * MIB);
 });

@@ -1,16 +1,16 @@
-// How many copies of a store this member has room for.
+// How many copies of a store this member has room for. A shortage alone moves no whole copy, so without this
+// number a member that is short of memory would keep its copies, and refuse their writes.
 //
-// Invariant: a bound falls at once, and rises only after a quiet period, so that copies do not swing back and forth.
+// Invariant: a bound falls at once, and rises at most once a minute, so that copies do not swing back and forth.
 
-import { Relapses } from "../../../base/core/relapses.js";
 import type { Room } from "../cluster/holder-notice.js";
+import { NO_NOTICE } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 
 /** Copies move before the limit is reached, because they go on growing meanwhile. */
 const USABLE_SHARE = 0.9;
-const NEARLY_FULL = 0.8;
-const QUIET = { baseMs: 60_000, maxMs: 960_000 };
+const QUIET_MS = 60_000;
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 
@@ -18,11 +18,9 @@ type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 export class OwnRoom {
   /** The size of the store, judged by the copies that this member has, or had last. */
   storeBytes = 0;
-  /** Its copies approach its `maxBytes`, so the balance cannot wait. */
-  isNearlyFull = false;
   readonly #context: Context;
-  readonly #inMemory = new Bound();
-  readonly #inMaxBytes = new Bound();
+  #room = NO_NOTICE.room;
+  #mayRiseAtMs = 0;
 
   constructor(context: Context) {
     this.#context = context;
@@ -34,7 +32,6 @@ export class OwnRoom {
     const { roomBytes } = shortage.allowance;
     const ownBytes = sizes.reduce((sum, size) => sum + size, 0);
     if (sizes.length > 0) this.storeBytes = (shardCount * ownBytes) / sizes.length;
-    this.isNearlyFull = ownBytes > NEARLY_FULL * rules.maxBytes;
     const countIn = (bytes: number): number =>
       Math.floor((USABLE_SHARE * bytes * shardCount) / this.storeBytes);
     // The guard leaves that much even to a process that has no memory.
@@ -42,31 +39,25 @@ export class OwnRoom {
     const fitsMemory = this.storeBytes <= USABLE_SHARE * roomBytes;
     // The copies that it lacks may be much smaller. Probation needs room for all, even in a full store.
     const fitsMaxBytes = ownBytes + (this.storeBytes - ownBytes) / 2 <= rules.maxBytes;
-    return {
-      inMemory: this.#inMemory.follow(fitsMemory ? Infinity : inMemory, now),
-      inMaxBytes: this.#inMaxBytes.follow(fitsMaxBytes ? Infinity : countIn(rules.maxBytes), now),
+    const measured = {
+      inMemory: fitsMemory ? Infinity : inMemory,
+      inMaxBytes: fitsMaxBytes ? Infinity : countIn(rules.maxBytes),
     };
+    const room = now < this.#mayRiseAtMs ? lesserOf(measured, this.#room) : measured;
+    // The quiet minute passes only while the room stands still below the measured one.
+    if (isSame(room, measured) || !isSame(room, this.#room)) this.#mayRiseAtMs = now + QUIET_MS;
+    this.#room = room;
+    return room;
   }
 }
 
-/** The quiet period doubles each time that the bound falls again soon after a rise. */
-class Bound {
-  #value = Infinity;
-  #reachedAtMs = 0;
-  readonly #relapses = new Relapses(QUIET);
-  /** Undefined if it has fallen since. */
-  #roseAtMs: number | undefined;
+function lesserOf(a: Room, b: Room): Room {
+  return {
+    inMemory: Math.min(a.inMemory, b.inMemory),
+    inMaxBytes: Math.min(a.inMaxBytes, b.inMaxBytes),
+  };
+}
 
-  follow(measured: number, now: number): number {
-    if (measured > this.#value) {
-      if (now < this.#reachedAtMs + this.#relapses.pauseMs) return this.#value;
-      this.#roseAtMs = now;
-    } else if (measured < this.#value && this.#roseAtMs !== undefined) {
-      this.#relapses.onFault(now - this.#roseAtMs);
-      this.#roseAtMs = undefined;
-    }
-    this.#value = measured;
-    this.#reachedAtMs = now;
-    return measured;
-  }
+function isSame(a: Room, b: Room): boolean {
+  return a.inMemory === b.inMemory && a.inMaxBytes === b.inMaxBytes;
 }

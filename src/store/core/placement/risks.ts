@@ -34,20 +34,33 @@ export interface Option {
   readonly load: number;
 }
 
-/** The gravest comes first, and outweighs all that follow. */
+/**
+ * The gravest comes first, and outweighs all that follow. Holders that rank differently undo each other's moves, so a
+ * change needs a new dialect. Each comment says what happens without that risk.
+ */
 const RISKS = [
+  // A silent backup stays unless a fit member can replace it.
   { name: "silent", of: each(({ site }) => site.isSilent) },
+  // A copy is sent to a member that will never complete it.
   { name: "no-memory", of: each(({ site, copy }) => site.refusesCopies && copy !== "whole") },
+  // A leaver keeps its copies unless a fit member can take them.
   { name: "leaving", of: each(({ site }) => site.status === "leaving") },
+  // Other holders pair two members that cannot reach each other.
   {
     name: "cut",
     of: both((a, b) => a.unreachable.includes(b.address) || b.unreachable.includes(a.address)),
   },
+  // Both copies stay at members that would not claim the shard.
   { name: "no-holder", of: both((a, b) => !a.mayHold && !b.mayHold) },
+  // A member that is cordoned or short of memory keeps its copies.
   { name: "unfit", of: each((option) => !isFit(option)) },
+  // The loss of one zone loses keys.
   { name: "zone", of: both((a, b) => a.zone === b.zone) },
+  // The loss of one machine loses keys.
   { name: "machine", of: both((a, b) => a.machine === b.machine) },
+  // Probation fills the last old member beyond its `maxBytes`.
   { name: "max-bytes", of: each(({ site, load }) => Math.max(0, load - site.room.inMaxBytes)) },
+  // New replicas that crash together lose keys.
   { name: "probation", of: both((a, b) => a.isOnProbation && b.isOnProbation) },
 ] as const;
 
