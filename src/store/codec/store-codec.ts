@@ -72,7 +72,7 @@ export function storeCodec(): FrameCodec<StoreFrame> {
 
 export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
   const { kind } = frame;
-  writer.number(FRAME.kind, KINDS.indexOf(kind) + 1);
+  writer.number(FRAME.kind, KINDS.indexOf(kind === "write-refused" ? "refusal" : kind) + 1);
   writer.text(FRAME.name, frame.name);
   writer.number(FRAME.clockMs, frame.clockMs);
   if (kind === "ack") return writer.flag(FRAME.needsAll, frame.needsAll === true);
@@ -86,18 +86,29 @@ export function writeStoreFrame(writer: ByteWriter, frame: StoreFrame): void {
     writeAll(writer, FRAME.records, frame.records, items.writeRecord);
     return writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
   }
-  if (!("shard" in frame)) return writeNotice(writer, frame);
+  if ("shard" in frame) writeCopyFrame(writer, frame);
+  else writeNotice(writer, frame);
+}
+
+/** On the wire, 0 stands for an absent round or digest. */
+function writeCopyFrame(writer: ByteWriter, frame: CopyFrame): void {
+  const { kind } = frame;
   writer.number(FRAME.shard, frame.shard);
-  writer.number(FRAME.round, frame.round);
+  if ("round" in frame) writer.number(FRAME.round, frame.round ?? 0);
   if (kind === "adopt") writer.number(FRAME.holderEpoch, frame.holderEpoch);
-  if (kind === "summary") writer.number(FRAME.previousRound, frame.previousRound);
+  if (kind === "summary") writer.number(FRAME.previousRound, frame.previousRound ?? 0);
   if ("isFirst" in frame) {
     writer.flag(FRAME.isFirst, frame.isFirst);
     writer.flag(FRAME.isLast, frame.isLast);
   }
-  if ("summary" in frame) writeAll(writer, FRAME.summary, [frame.summary], writeSummary);
+  if ("summary" in frame) {
+    // Every release pulls a copy that has no digest, and so gets its receipts.
+    const summary = frame.receipts ? frame.summary : { ...frame.summary, digest: undefined };
+    writeAll(writer, FRAME.summary, [summary], writeSummary);
+  }
   if ("records" in frame) writeAll(writer, FRAME.records, frame.records, items.writeRecord);
-  if ("receipts" in frame) writeAll(writer, FRAME.receipts, frame.receipts, items.writeReceipt);
+  if ("receipts" in frame)
+    writeAll(writer, FRAME.receipts, frame.receipts ?? [], items.writeReceipt);
   if ("missing" in frame) writeAll(writer, FRAME.missing, frame.missing, items.writeMissing);
   if (kind === "resync") writeResyncFields(writer, frame);
 }
@@ -152,7 +163,7 @@ export function writeAll<Part>(
 
 export function writeSummary(writer: ByteWriter, summary: Summary): void {
   for (const [name, tag] of Object.entries(SUMMARY))
-    writer.number(tag, Number(summary[name as keyof typeof SUMMARY]));
+    writer.number(tag, Number(summary[name as keyof typeof SUMMARY] ?? 0));
   writer.flag(SUMMARY_HAS_MARKS, summary.marks !== undefined);
   writeAll(writer, SUMMARY_MARKS, summary.marks ?? [], items.writeMark);
 }
@@ -192,6 +203,8 @@ function readCopyFrame(
   const adoption = { shard: fields.uint32(FRAME.shard), round: fields.safeInteger(FRAME.round) };
   if (records.some(({ shard }) => shard !== adoption.shard))
     throw new Error("A page of a store has a record of another shard.");
+  if (kind === "write-refused" || (kind === "refusal" && adoption.round === 0))
+    return { kind: "write-refused", shard: adoption.shard };
   if (kind === "refusal" || kind === "pull" || kind === "release") return { kind, ...adoption };
   const missing = readAll(fields, FRAME.missing, items.missingOf, MAX_MISSING);
   if (kind === "adopt")
@@ -200,8 +213,16 @@ function readCopyFrame(
   if (summaryEnd === undefined) throw new Error("A copy of a store has no summary.");
   const summary = summaryOf(new NativeFields(reader, summaryEnd));
   if (kind === "summary") {
-    const previousRound = fields.safeInteger(FRAME.previousRound);
-    return { kind, ...adoption, previousRound, summary, receipts, missing };
+    const previousRound = fields.safeInteger(FRAME.previousRound) || undefined;
+    const mayLackSome = summary.digest === undefined && !summary.isRecovered;
+    return {
+      kind,
+      ...adoption,
+      previousRound,
+      summary,
+      receipts: mayLackSome ? undefined : receipts,
+      missing,
+    };
   }
   const [isFirst, isLast] = [fields.flag(FRAME.isFirst), fields.flag(FRAME.isLast)];
   const page = { kind, summary, records, receipts, isFirst, isLast, ...adoption };
@@ -213,7 +234,7 @@ export function summaryOf(fields: NativeFields): Summary {
   const highestStamp = fields.safeInteger(SUMMARY.highestStamp);
   const stampOf = (tag: number): number => Math.min(highestStamp, fields.safeInteger(tag));
   return {
-    digest: fields.safeInteger(SUMMARY.digest),
+    digest: fields.safeInteger(SUMMARY.digest) || undefined,
     highestStamp,
     isComplete: fields.flag(SUMMARY.isComplete),
     since: stampOf(SUMMARY.since),

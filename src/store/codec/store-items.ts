@@ -240,14 +240,17 @@ export function markOf(item: ItemFields, highestStamp: number): TermMark {
 }
 
 const MISSING = { address: 0x1a, missingForMs: 0x38 } as const;
+/** What every release writes in place of an unknown address. */
+const NO_ADDRESS = "a journal";
 
 export function writeMissing(writer: ByteWriter, { address, missingForMs }: MissingHolder): void {
-  writer.text(MISSING.address, address);
+  writer.text(MISSING.address, address ?? NO_ADDRESS);
   writer.number(MISSING.missingForMs, missingForMs);
 }
 
 export function missingOf(item: ItemFields): MissingHolder {
-  return { address: item.key, missingForMs: item.number(MISSING.missingForMs) };
+  const address = item.key === NO_ADDRESS ? undefined : item.key;
+  return { address, missingForMs: item.number(MISSING.missingForMs) };
 }
 
 const KEY_REFERENCE = { key: 0x1a, hash: 0x40 } as const;

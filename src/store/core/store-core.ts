@@ -223,6 +223,7 @@ export class StoreCore {
         missing.onReported(frame.missing, now);
         return holder?.onReplicaFrame(channel, frame, now);
       case "refusal":
+      case "write-refused":
         this.handoff?.onRefusal(channel.address);
         return holder?.onReplicaFrame(channel, frame, now);
       case "page":

@@ -31,7 +31,7 @@ function* chunksOf(name: string, copies: Copy[], clock: Clock): Generator<Uint8A
     for (const page of pagesOf({ kind: "page", copy, summary: () => copy.summary }, own)) {
       // The records are read anew for each page, but the receipts are the copy's own.
       const receipts = page.receipts.map((each) => ({ ...each, answer: { ...each.answer } }));
-      const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page", round: 0 }, own.ms);
+      const body = OLDEST_DIALECT.adapt({ ...page, receipts, kind: "page" }, own.ms);
       shiftPage(body, clockMs - own.ms);
       const start = writer.open(STORE_TAG);
       writeStoreFrame(writer, {

@@ -243,7 +243,7 @@ export class StoreApplications implements StepObserver {
 
   /** The fence: an adopted copy gets no write that its holder does not know. */
   #checkFence({ sim, member }: Application): void {
-    for (const [shard, { copy, channel, holderEpoch, round }] of member.core.copies.all) {
+    for (const [shard, { copy, channel, holderEpoch, round = 0 }] of member.core.copies.all) {
       const before = this.#stamps.get(copy);
       this.#stamps.set(copy, { round, stamp: copy.highestStamp });
       if (channel === undefined || before?.round !== round || before.stamp === copy.highestStamp)

@@ -362,7 +362,7 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
 
 test("a holder that has given its copy to an heir does not take it back", () => {
   const { net, caller, holder } = store(1);
-  holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1, round: 0 }]]);
+  holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1 }]]);
   holder.core.handOffLastCopies([caller.address], () => {});
   net.settle();
   expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);

@@ -30,7 +30,7 @@ export function summary(fields: Partial<Summary> = {}): Summary {
     isOld: false,
     foldedUntil: 0,
     marks: [],
-    digest: 0,
+    digest: undefined,
     highestStamp: 1_000,
     openTerm: 0,
     openStamp: 0,

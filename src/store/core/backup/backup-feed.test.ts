@@ -65,7 +65,7 @@ test.each([
   const { copy, page, stamps } = backupWith(A, B);
   copy.onClockStepped();
   page({ kind, records: [B] });
-  expect([stamps(), copy.digest !== 0]).toEqual([{ ...left, b: 6 }, isChecked]);
+  expect([stamps(), copy.digest !== undefined]).toEqual([{ ...left, b: 6 }, isChecked]);
 });
 
 test("named records stay, over several pages", () => {

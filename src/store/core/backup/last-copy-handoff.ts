@@ -77,7 +77,7 @@ export class LastCopyHandoff implements Waiter {
       assert(heir.unconfirmedCopies >= 0, "an heir confirms each copy once");
     };
     for (const copy of this.#copies) {
-      const transfer = { round: 0, copy, summary: () => copy.summary, isWanted, onArrived };
+      const transfer = { copy, summary: () => copy.summary, isWanted, onArrived };
       sendCopy(channel, { kind: "keep", ...transfer }, now);
     }
   }

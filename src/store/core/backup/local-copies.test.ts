@@ -98,10 +98,10 @@ test("the fence: a copy refuses the writes and receipts of its former holder", (
   const rig = adopted();
   rig.reply("onAdopt", { shard: 0, round: 1, holderEpoch: 8 }, rig.b);
   expect(rig.write(record(5), record(6, { kind: "touched" }), record(7, { shard: 1 }))).toEqual([
-    "refusal",
-    "refusal",
+    "write-refused",
+    "write-refused",
   ]);
-  expect(rig.reply("onWrites", { records: [], receipts: [receipt(1)] })).toEqual(["refusal"]);
+  expect(rig.reply("onWrites", { records: [], receipts: [receipt(1)] })).toEqual(["write-refused"]);
   expect(rig.reply("onWrites", { records: [], receipts: [receipt(2)] }, rig.b)).toEqual([]);
   expect([rig.keys, rig.copies.of(0).copy.receipts.all()]).toMatchObject([[], [receipt(2)]]);
 });
@@ -130,7 +130,7 @@ test.each([
   expect(rig.reply("onAdopt", { ...ADOPTION, round })).toEqual(replies);
 });
 
-test("a summary has the receipts if they fit, and otherwise no digest", () => {
+test("a summary has the receipts only if they fit", () => {
   const { copies, a } = adopted();
   const { copy } = copies.of(0);
   const summaryAfter = (added) => {
@@ -144,8 +144,7 @@ test("a summary has the receipts if they fit, and otherwise no digest", () => {
     bytes: ITEM_BYTES + copy.receipts.bytes,
   });
   expect(summaryAfter(receipt(2, { value: "x".repeat(1e6) }))).toMatchObject({
-    summary: { digest: 0 },
-    receipts: [],
+    receipts: undefined,
   });
 });
 
@@ -172,19 +171,21 @@ test("only an unlisted copy refuses a replaced holder by itself", () => {
   const [listed, unlisted] = [adopted(), adopted()];
   listed.write(record(5));
   for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
-  expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["refusal"]]);
+  expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["write-refused"]]);
 });
 
 test("a touch of a missing value refuses its whole frame", () => {
   const rig = adopted();
   rig.write(record(5));
   expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
-  expect(rig.write(record(8, { key: "x" }), record(7, { kind: "touched" }))).toEqual(["refusal"]);
+  expect(rig.write(record(8, { key: "x" }), record(7, { kind: "touched" }))).toEqual([
+    "write-refused",
+  ]);
   expect([rig.keys, rig.copies.of(0).copy.records.get("k").value]).toEqual([["k"], "v"]);
 });
 
 test.each([
-  ["onWrites", {}, true, 201, ["refusal"]],
+  ["onWrites", {}, true, 201, ["write-refused"]],
   ["onWrites", {}, true, 200, []],
   ["onWrites", {}, false, 201, []],
   ["onWrites", { records: [record(5, { kind: "deleted" })] }, true, 201, []],
@@ -206,7 +207,7 @@ test("an heir takes a copy from its first page to its last, and leaves its holde
   const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
     rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
   );
-  expect(replies).toEqual([[], [], ["refusal"]]);
+  expect(replies).toEqual([[], [], ["write-refused"]]);
   expect([rig.keys, rig.listings]).toEqual([["k"], ["1 partial 0", "1 whole 0"]]);
 });
 
@@ -215,10 +216,10 @@ test("after a refused page, an heir does not complete the copy", () => {
   rig.reply("onKeep", { ...PAGE, isLast: false });
   for (const refusesCopies of [true, false]) {
     rig.context.shortage.allowance = { refusesCopies };
-    expect(rig.reply("onKeep", { ...PAGE, isFirst: false })).toEqual(["refusal"]);
+    expect(rig.reply("onKeep", { ...PAGE, isFirst: false })).toEqual(["write-refused"]);
   }
   rig.context.mayInherit = () => false;
-  expect(rig.reply("onKeep", { ...PAGE, shard: 1 })).toEqual(["refusal"]);
+  expect(rig.reply("onKeep", { ...PAGE, shard: 1 })).toEqual(["write-refused"]);
   expect(rig.listings).toEqual(["0 partial 0"]);
 });
 
@@ -263,7 +264,7 @@ test.each(["common", "own"])(
       clocks[clock] = ms;
       copies.checkClock(9_000);
       return [
-        ...all.map(({ digest }) => digest !== 0),
+        ...all.map(({ digest }) => digest !== undefined),
         ...rig.reply("onPull", ADOPTION).slice(0, 1),
       ];
     };

@@ -34,7 +34,7 @@ const SAME_CLOCK_MS = 5_000;
 export interface LocalCopy {
   readonly copy: Copy;
   holderEpoch: number;
-  round: number;
+  round: Listing["round"];
   /** The link over which it was adopted. Undefined at its holder, and after a refusal. */
   channel: Channel | undefined;
   /** Whether it has all acknowledged writes of its adoption. */
@@ -67,6 +67,12 @@ export function mergeInto(copy: Copy, other: Copy, now: number): void {
   const source = { kind: "page", copy: other, summary: () => summary } as const;
   for (const page of pagesOf(source, { ms: clockAt(now) })) merge.add(page, now);
   other.discard();
+}
+
+function refuse(channel: Channel, { shard, round }: Pick<PageFrame, "shard" | "round">): void {
+  channel.send(
+    round === undefined ? { kind: "write-refused", shard } : { kind: "refusal", shard, round },
+  );
 }
 
 /** The copies of one store at this member. */
@@ -151,13 +157,13 @@ export class LocalCopies {
     // The pages that follow a refused one must not complete the copy.
     if (local === undefined) this.all.get(shard)?.handoffs.delete(channel);
     else if (isFirst) {
-      if (local.round !== 0) this.#disown(local, now);
+      if (local.round !== undefined) this.#disown(local, now);
       local.handoffs.set(channel, new Merge(local.copy, summary));
     }
     const merge = local?.handoffs.get(channel);
     merge?.add(page, now);
     if (local === undefined || merge === undefined)
-      return channel.send({ kind: "refusal", shard, round: 0 });
+      return channel.send({ kind: "write-refused", shard });
     if (isLast) local.handoffs.delete(channel);
     this.announce(local, now);
   }
@@ -200,17 +206,16 @@ export class LocalCopies {
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
     // It has come late over an earlier link.
-    if (holderEpoch === local.holderEpoch && round < local.round) return;
+    if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
-    // Without a digest, the holder pulls the copy, and gets the receipts in pages.
     const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
     const answer: SummaryFrame = {
       kind: "summary",
       shard,
       round,
       previousRound: local.round,
-      summary: isShort ? summary : { ...summary, digest: 0 },
-      receipts: isShort ? receipts.all() : [],
+      summary,
+      receipts: isShort ? receipts.all() : undefined,
       missing: missing.list(now),
     };
     channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));
@@ -231,7 +236,10 @@ export class LocalCopies {
     const local = this.#adopted(channel, page);
     if (local === undefined) return;
     const needsRoom = page.records.length > 0 || page.packed !== undefined;
-    if (this.#refuses(channel, local, needsRoom)) return this.#refuse(local);
+    if (this.#refuses(channel, local, needsRoom)) {
+      local.channel = undefined;
+      return refuse(channel, page);
+    }
     local.isCurrent = local.feed.onPage(page, now);
     this.announce(local, now);
   }
@@ -256,7 +264,7 @@ export class LocalCopies {
       copy?.receipts.add(receipt, now);
       copy?.commitReceipt(receipt);
     }
-    for (const shard of refused ?? []) channel.send({ kind: "refusal", shard, round: 0 });
+    for (const shard of refused ?? []) channel.send({ kind: "write-refused", shard });
   }
 
   onRelease(channel: Channel, { shard, round }: Adoption, now: number): void {
@@ -290,32 +298,31 @@ export class LocalCopies {
     return isReplaced || (needsRoom && this.#isOverrun);
   }
 
-  #refuse(local: LocalCopy): void {
-    local.channel?.send({ kind: "refusal", shard: local.copy.shard, round: local.round });
-    local.channel = undefined;
-  }
-
   #isRightful({ address }: Channel, shard: number): boolean {
     return (this.#context.directory.holderOf(shard) ?? address) === address;
   }
 
   /** The copy, if that adoption still stands. Otherwise the holder is told. */
-  #adopted(channel: Channel, { shard, round }: Adoption): LocalCopy | undefined {
+  #adopted(channel: Channel, { shard, round }: Adoption | PageFrame): LocalCopy | undefined {
     const local = this.all.get(shard);
     if (local?.channel === channel && local.round === round) return local;
-    return void channel.send({ kind: "refusal", shard, round });
+    return void refuse(channel, { shard, round });
   }
 
   /** A holder that has adopted the copy sees another epoch, and merges it again. */
   #disown(local: LocalCopy, now: number): void {
-    this.adopt(local, { holderEpoch: newId(this.#context), round: 0, channel: undefined }, now);
+    this.adopt(
+      local,
+      { holderEpoch: newId(this.#context), round: undefined, channel: undefined },
+      now,
+    );
   }
 
   #add(copy: Copy): LocalCopy {
     const local = {
       copy,
       holderEpoch: 0,
-      round: 0,
+      round: undefined,
       channel: undefined,
       isCurrent: false,
       feed: new BackupFeed(copy),

@@ -21,7 +21,7 @@ interface Absence {
 /** The missing holders of one store, as one member knows them. */
 export class MissingHolders {
   readonly #directory: Pick<StoreDirectory, "holders">;
-  readonly #absences = new Map<string, Absence>();
+  readonly #absences = new Map<MissingHolder["address"], Absence>();
 
   constructor(directory: Pick<StoreDirectory, "holders">) {
     this.#directory = directory;
@@ -36,11 +36,16 @@ export class MissingHolders {
 
   list(now: number): MissingHolder[] {
     return [...this.#absences]
-      .filter(([address]) => !this.#directory.holders.has(address))
+      .filter(([address]) => !this.#isBack(address))
       .map(([address, { sinceMs }]) => ({ address, missingForMs: Math.ceil(now - sinceMs) }));
   }
 
-  onFailed(address: string, sinceMs: number): void {
+  /** A shard serves without a journal that may have a later copy. */
+  onJournalAbsent(now: number): void {
+    this.onFailed(undefined, now);
+  }
+
+  onFailed(address: MissingHolder["address"], sinceMs: number): void {
     this.#absences.set(address, { sinceMs, backAtMs: Infinity });
     if (this.#absences.size <= MAX_MISSING) return;
     const [oldest] = [...this.#absences].reduce((a, b) => (a[1].sinceMs <= b[1].sinceMs ? a : b));
@@ -55,10 +60,13 @@ export class MissingHolders {
   /** Forgets those that are back, and those that have been gone for too long. */
   prune(now: number): void {
     for (const [address, absence] of this.#absences) {
-      const isBack = this.#directory.holders.has(address);
-      absence.backAtMs = isBack ? Math.min(absence.backAtMs, now) : Infinity;
+      absence.backAtMs = this.#isBack(address) ? Math.min(absence.backAtMs, now) : Infinity;
       if (now - absence.backAtMs >= RETURN_MS || now - absence.sinceMs >= REMEMBERED_MS)
         this.#absences.delete(address);
     }
+  }
+
+  #isBack(address: MissingHolder["address"]): boolean {
+    return address !== undefined && this.#directory.holders.has(address);
   }
 }

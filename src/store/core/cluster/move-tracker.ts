@@ -101,7 +101,7 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
 /** Such a copy has an epoch of its own, although its member has not opened the shard. */
 function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
   const hasOpened = claim?.state === "open" || claim?.state === "moving";
-  return state === "whole" && round === 0 && holderEpoch !== 0 && !hasOpened;
+  return state === "whole" && round === undefined && holderEpoch !== 0 && !hasOpened;
 }
 
 function kindOf(

@@ -55,8 +55,8 @@ const MAX_DECODED_LISTINGS = 512;
 export interface Listing {
   /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
   readonly holderEpoch: number;
-  /** Rises with each adoption in an epoch; 0 at the holder. */
-  readonly round: number;
+  /** Rises with each adoption in an epoch. Undefined for a member's own copy, which no other has adopted. */
+  readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
 }
 
@@ -74,11 +74,11 @@ export function storeNameIn(group = ""): string {
 
 /** Whether it is the copy of a holder that has begun to serve. */
 export function isServed(listing: Listing | undefined): boolean {
-  return listing?.state === "current" && listing.round === 0;
+  return listing?.state === "current" && listing.round === undefined;
 }
 
 export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Array {
-  return encodeFields([holderEpoch, state, round]);
+  return encodeFields([holderEpoch, state, round ?? 0]);
 }
 
 function decodeListing(text: string): Listing {
@@ -87,7 +87,7 @@ function decodeListing(text: string): Listing {
     // The next epoch is derived from it, and must still fit into a frame.
     holderEpoch:
       typeof holderEpoch === "number" ? Math.abs(Math.trunc(holderEpoch)) % 2 ** 52 || 0 : 0,
-    round: typeof round === "number" ? round : 0,
+    round: typeof round === "number" && round !== 0 ? round : undefined,
     state: COPY_STATES.find((each) => each === state) ?? "partial",
   };
 }

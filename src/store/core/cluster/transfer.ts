@@ -23,7 +23,7 @@ const EXPIRES_SOON_MS = 5_000;
 /** One sending of a copy. */
 export interface Transfer {
   readonly kind: PageFrame["kind"];
-  readonly round: number;
+  readonly round?: number | undefined;
   readonly copy: Copy;
   /** For a first resync: what the member said of its copy when it was adopted. */
   readonly theirs?: Summary | undefined;
@@ -104,7 +104,7 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
   };
   const sendPage = (sentAtMs: number): number => {
     // The missing records of a released copy would count as deleted.
-    if (!isWanted() || transfer.copy.isDiscarded) return 0;
+    if (!isWanted() || transfer.copy.state === "discarded") return 0;
     clock.ms = clockAt(sentAtMs);
     const page = pages.next().value as Page;
     const bytes = sizeOfPage(page);

@@ -86,7 +86,7 @@ export function commonDialect(addresses: readonly string[], membership: Membersh
 
 function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): Body {
   if (!("receipts" in body)) return body;
-  const receipts = body.receipts.filter(
+  const receipts = body.receipts?.filter(
     ({ answer }) => (answer.value?.length ?? 0) <= MAX_RECEIPT_VALUE_BYTES,
   );
   if (!("isLast" in body)) return { ...body, receipts };

@@ -24,24 +24,31 @@ export interface Usage extends RecordMemory {
   receiptBytes: number;
 }
 
-/** One copy. */
+type CopyState =
+  /** This member keeps it for another holder, or for none. */
+  | "kept"
+  /** Its shard is open here, so only this member changes it. */
+  | "held"
+  /** It has given its memory back, and must not be used. */
+  | "discarded";
+
+/** One copy. Its version vector says how much of the shard it has. */
 export class Copy {
   readonly shard: number;
   readonly usage: Usage;
   readonly records: RecordTable;
   readonly receipts: Receipts;
+  state: CopyState = "kept";
   versions = new VersionVector();
   highestStamp = 0;
   /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
   isDoubtful = false;
-  isDiscarded = false;
   /** It comes from a disk, and has not served since. Other disks may have later writes. */
   isRecovered = false;
   log: ChangeLog | undefined;
   bytes = 0;
   /** Whether its marks are known to cover all its records, so that a holder with later marks need not pull it. */
   #isAllSeen = false;
-  #isHeld = false;
   readonly #floorRule = new FloorRule();
 
   constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
@@ -52,8 +59,8 @@ export class Copy {
     this.receipts = new Receipts(usage);
   }
 
-  get digest(): number {
-    return this.isDoubtful ? 0 : this.records.digest;
+  get digest(): number | undefined {
+    return this.isDoubtful ? undefined : this.records.digest;
   }
 
   get summary(): Summary {
@@ -71,16 +78,16 @@ export class Copy {
   }
 
   get isHeld(): boolean {
-    return this.#isHeld;
+    return this.state === "held";
   }
 
-  hasDigest(digest: number): boolean {
-    return digest !== 0 && digest === this.digest;
+  hasDigest(digest: number | undefined): boolean {
+    return digest !== undefined && digest === this.digest;
   }
 
   setHeld(isHeld: boolean): void {
-    this.usage.heldBytes += (Number(isHeld) - Number(this.#isHeld)) * this.bytes;
-    this.#isHeld = isHeld;
+    this.usage.heldBytes += (Number(isHeld) - Number(this.isHeld)) * this.bytes;
+    this.state = isHeld ? "held" : "kept";
   }
 
   raiseStamp(stamp: number): void {
@@ -136,7 +143,7 @@ export class Copy {
 
   /** Stores the values whose keys are certainly new, and returns the others. None may be above `highestStamp`. */
   addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
-    assert(!this.isDiscarded, "a discarded copy takes no record");
+    assert(this.state !== "discarded", "a discarded copy takes no record");
     const { log } = this;
     this.raiseStamp(highestStamp);
     this.#isAllSeen = false;
@@ -196,8 +203,8 @@ export class Copy {
 
   /** Gives its bytes back. The copy must not be used afterwards. */
   discard(): void {
-    assert(!this.#isHeld, "the copy of an open shard stays");
-    this.isDiscarded = true;
+    assert(!this.isHeld, "the copy of an open shard stays");
+    this.state = "discarded";
     this.records.discard();
     this.receipts.dropIdle(Infinity);
     assert(this.bytes + this.receipts.bytes === 0, "a discarded copy gives all its bytes back");
@@ -206,7 +213,7 @@ export class Copy {
   }
 
   #store(record: StoreRecord): void {
-    assert(!this.isDiscarded, "a discarded copy takes no record");
+    assert(this.state !== "discarded", "a discarded copy takes no record");
     this.raiseStamp(lastChangeOf(record));
     this.#floorRule.onStored(record);
     this.#isAllSeen = false;
@@ -221,6 +228,6 @@ export class Copy {
   #grow(bytes: number): void {
     this.bytes += bytes;
     this.usage.recordBytes += bytes;
-    if (this.#isHeld) this.usage.heldBytes += bytes;
+    if (this.isHeld) this.usage.heldBytes += bytes;
   }
 }

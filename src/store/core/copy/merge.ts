@@ -53,7 +53,7 @@ export class Merge {
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
-    // The answer to an adoption may lack the digest for another reason.
+    // On the wire, the answer to an adoption also lacks the digest if it lacks the receipts.
     this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
@@ -141,7 +141,7 @@ export class Merge {
       this.hasChanged = true;
     }
     if (this.#hasBetterLifetimes || !copy.versions.isComplete) {
-      if (this.#summary.digest === 0) copy.onClockStepped();
+      if (this.#summary.digest === undefined) copy.onClockStepped();
       else copy.onExpiriesChecked();
     }
     copy.absorb(this.#summary);
@@ -154,5 +154,5 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
 
 /** Ranks the lifetimes of a copy. A doubtful one has no digest, and one from a disk depends on the time of day. */
 function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
-  return 2 * Number(!isRecovered) + Number(digest !== 0);
+  return 2 * Number(!isRecovered) + Number(digest !== undefined);
 }

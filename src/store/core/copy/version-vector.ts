@@ -19,16 +19,21 @@ const RECENT_TERMS = 128;
 
 type Mark = { -readonly [Field in keyof TermMark]: TermMark[Field] };
 
+type Extent =
+  /** The copy has never had all records, so its lack of one proves nothing. */
+  | "partial"
+  /** It once had all records. */
+  | "whole"
+  /** It is whole, but the shard is known to have gone on without it, and without all that it has merged. */
+  | "old";
+
 /** The version vector of one copy. */
 export class VersionVector {
-  /** Whether the copy was once whole. */
-  isComplete = false;
+  #extent: Extent = "partial";
   /** The stamp at which the copy, or the oldest one that it descends from, opened empty. */
   since = Infinity;
   /** Whether it was known then that other copies had existed. */
   wasLost = false;
-  /** Whether it is known that the shard went on without this copy, and without all that it has merged. */
-  isOld = false;
   /** The highest stamp that the copy has dropped. It judges the records that have no term. */
   #floor = 0;
   /** Terms that ended until this stamp may have been dropped from the table. */
@@ -42,6 +47,14 @@ export class VersionVector {
     const versions = new VersionVector();
     versions.absorb(summary);
     return versions;
+  }
+
+  get isComplete(): boolean {
+    return this.#extent !== "partial";
+  }
+
+  get isOld(): boolean {
+    return this.#extent === "old";
   }
 
   get summary(): VectorSummary {
@@ -117,7 +130,7 @@ export class VersionVector {
 
   /** The stamp must be just above those of the copy, so that the fork of an older copy has a lower one. */
   beginFork(stamp: number, servedAt: number): void {
-    this.isOld = false;
+    this.#extent = "whole";
     this.see(stamp, stamp);
     if (servedAt > stamp) this.see(servedAt, stamp);
   }
@@ -131,11 +144,11 @@ export class VersionVector {
   }
 
   markOld(): void {
-    this.isOld = this.isComplete;
+    if (this.isComplete) this.#extent = "old";
   }
 
   beginEmpty(since: number, wasLost: boolean): void {
-    this.isComplete = true;
+    if (!this.isComplete) this.#extent = "whole";
     this.since = since;
     this.wasLost = wasLost;
   }
@@ -159,7 +172,7 @@ export class VersionVector {
   /** To be called once this copy has merged all records of the other. */
   absorb(other: VectorSummary): void {
     if (!other.isComplete) return;
-    this.isOld = other.isOld && (this.isOld || !this.isComplete);
+    this.#extent = other.isOld && this.#extent !== "whole" ? "old" : "whole";
     if (other.since < this.since) this.beginEmpty(other.since, other.wasLost);
     this.raiseFloor(other.floor);
     this.#foldedUntil = Math.max(this.#foldedUntil, other.foldedUntil);

@@ -4,7 +4,7 @@ import { follows, nextEpoch } from "./epochs.js";
 
 const random = forkRandom(1, "epochs");
 const FIRST = 2 ** 40;
-const holder = (holderEpoch) => ({ holderEpoch, round: 0, state: "current" });
+const holder = (holderEpoch) => ({ holderEpoch, state: "current" });
 const backup = (holderEpoch) => ({ holderEpoch, round: 7, state: "current" });
 
 function epochAfter(copies) {

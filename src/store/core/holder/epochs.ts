@@ -5,7 +5,7 @@
 
 import type { StoreContext } from "../cluster/store-context.js";
 import { newId } from "../cluster/store-context.js";
-import { isServed } from "../cluster/store-directory.js";
+import { isServed, type Listing } from "../cluster/store-directory.js";
 
 /** Each step is random, so that rivals differ. Epochs can be compared across hundreds of steps. */
 const MAX_STEP = 2 ** 16;
@@ -31,4 +31,31 @@ export function nextEpoch(
   const epochs = copies.map(([, { holderEpoch }]) => holderEpoch);
   const later = epochs.filter((epoch) => follows(epoch, start.holderEpoch));
   return Math.max(start.holderEpoch, ...later) + 1 + Math.floor(context.mesh.random() * MAX_STEP);
+}
+
+/** The current copies of earlier epochs that a new holder has merged. */
+export class MergedEpochs {
+  /** By epoch: the latest round. Its holder's copy counts as Infinity. */
+  readonly #rounds = new Map<number, number>();
+
+  get isEmpty(): boolean {
+    return this.#rounds.size === 0;
+  }
+
+  add(listing: Listing | undefined): void {
+    if (listing?.state !== "current") return;
+    const { holderEpoch, round = Infinity } = listing;
+    this.#rounds.set(holderEpoch, Math.max(round, this.#rounds.get(holderEpoch) ?? round));
+  }
+
+  hasHolderOf({ holderEpoch }: Listing): boolean {
+    return this.#rounds.get(holderEpoch) === Infinity;
+  }
+
+  /** Whether they have all acknowledged writes of that copy. A current backup has those of its holder. */
+  covers({ holderEpoch, round }: Listing): boolean {
+    return [...this.#rounds].some(([epoch, latest]) =>
+      epoch === holderEpoch ? latest >= (round ?? latest) : follows(epoch, holderEpoch),
+    );
+  }
 }

@@ -100,7 +100,7 @@ export class Losses {
 
   #onCopyMissing(loss: Loss, now: number): void {
     this.#count(loss, 1);
-    this.#context.missing.onFailed("a journal", now);
+    this.#context.missing.onJournalAbsent(now);
   }
 
   #count(loss: Loss, count: number): void {

@@ -61,9 +61,14 @@ export class Replica {
     this.mayHaveNewerWrites = true;
   }
 
+  /** Whether nobody has adopted it since it was merged. */
+  isUnchanged({ previousRound }: SummaryFrame): boolean {
+    return previousRound !== undefined && previousRound === this.mergedRound;
+  }
+
   /** What it had under its former holder need not be merged. */
   skipFormerWrites(): void {
-    this.mergedRound = this.formerListing?.round || undefined;
+    this.mergedRound = this.formerListing?.round;
   }
 
   onRefused(): void {

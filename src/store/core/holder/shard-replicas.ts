@@ -14,7 +14,7 @@ import { isServed } from "../cluster/store-directory.js";
 import { Merge } from "../copy/merge.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { follows, nextEpoch } from "./epochs.js";
+import { MergedEpochs, nextEpoch } from "./epochs.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
@@ -59,8 +59,7 @@ export class ShardReplicas {
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  /** By earlier epoch: the latest round of which we have a current copy. Its holder's copy counts as Infinity. */
-  readonly #coveredRounds = new Map<number, number>();
+  readonly #merged = new MergedEpochs();
   /** The giver's listing. It served without the excluded members, even if an older release has broken the chain of epochs. */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
@@ -81,8 +80,12 @@ export class ShardReplicas {
       .giversTo(mesh.membership.address, this.#shard)
       .map((address) => directory.copiesOf(this.#shard).get(address))
       .find(isServed);
-    this.#noteCovered(local.listed);
-    copies.adopt(local, { holderEpoch: this.#holderEpoch, round: 0, channel: undefined }, now);
+    this.#merged.add(local.listed);
+    copies.adopt(
+      local,
+      { holderEpoch: this.#holderEpoch, round: undefined, channel: undefined },
+      now,
+    );
   }
 
   /** Whether no listed copy lags behind the holder's. */
@@ -203,9 +206,9 @@ export class ShardReplicas {
     const replica = this.#replicas.get(channel.address);
     if (replica?.channel !== channel) return;
     // Writes that are refused during an adoption were sent before it.
-    const isOfWrite = frame.kind === "refusal" && frame.round === 0;
+    const isOfWrite = frame.kind === "write-refused";
     if (isOfWrite ? replica.stage.name === "adopting" : frame.round !== replica.round) return;
-    if (frame.kind === "refusal") this.#onRefusal(replica);
+    if (isOfWrite || frame.kind === "refusal") this.#onRefusal(replica);
     else if (frame.kind === "summary") this.#onSummary(replica, frame);
     else this.#onPage(replica, frame, now);
     this.#parts.onDue();
@@ -294,10 +297,10 @@ export class ShardReplicas {
 
   #onSummary(replica: Replica, answer: SummaryFrame): void {
     if (replica.stage.name !== "adopting") return;
-    const { summary, previousRound } = answer;
+    const { summary } = answer;
     const isEmpty = !summary.isComplete && summary.highestStamp === 0;
     this.#parts.local.copy.raiseStamp(summary.highestStamp);
-    if (isEmpty || previousRound === replica.mergedRound) return replica.onMerged(summary);
+    if (isEmpty || replica.isUnchanged(answer)) return replica.onMerged(summary);
     replica.onDiffering(answer);
     this.#expectNewerWrites(replica);
   }
@@ -310,11 +313,9 @@ export class ShardReplicas {
       return replica.onMerged(summary);
     // The lifetimes in a journal depend on the time of day, so those of a running copy replace them.
     if (copy.isRecovered && !summary.isRecovered) return;
-    const digest = summary.isRecovered && !copy.isRecovered ? 0 : summary.digest;
-    // Without a digest, its receipts did not fit into the answer.
-    const hasAllReceipts = summary.digest !== 0 || summary.isRecovered;
-    const isIncluded =
-      summary.isAllSeen && hasAllReceipts && !copy.isDoubtful && copy.versions.includes(summary);
+    if (receipts === undefined) return;
+    const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
+    const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
     copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
@@ -354,7 +355,7 @@ export class ShardReplicas {
 
   #onMerged(replica: Replica, summary: Summary): void {
     replica.onMerged(summary);
-    this.#noteCovered(replica.formerListing);
+    this.#merged.add(replica.formerListing);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
     this.#unsyncedMerges += 1;
@@ -367,7 +368,7 @@ export class ShardReplicas {
   #passesGate(now: number): boolean {
     if (this.#gate === "passed") return true;
     const { context, local, losses } = this.#parts;
-    const wasCurrent = local.isCurrent || this.#coveredRounds.size > 0;
+    const wasCurrent = local.isCurrent || !this.#merged.isEmpty;
     const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
     if (verdict === "open") this.#gate = "open";
     else if (verdict === "wait" && !this.#isOverdue(now)) this.#gate = "closed";
@@ -388,29 +389,14 @@ export class ShardReplicas {
     return context.rules.recoveryMs === undefined && jobs.isOverdue(nextTickAtMs, startedAtMs);
   }
 
-  #noteCovered(listing: Listing | undefined): void {
-    if (listing?.state !== "current") return;
-    const round = listing.round === 0 ? Infinity : listing.round;
-    this.#coveredRounds.set(listing.holderEpoch, Math.max(round, this.#coveredRoundOf(listing)));
-  }
-
-  #coveredRoundOf({ holderEpoch }: Listing): number {
-    return this.#coveredRounds.get(holderEpoch) ?? -1;
-  }
-
   /** A silent copy is not needed once we serve, or if we have one that is as recent. */
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
     const { context, local, isSilent } = this.#parts;
-    const hasSucceeded = this.#predecessor && this.#coveredRoundOf(this.#predecessor) === Infinity;
+    const hasSucceeded = this.#predecessor && this.#merged.hasHolderOf(this.#predecessor);
     if (hasSucceeded && context.directory.excluded.has(address)) return false;
-    const isCovered = formerListing !== undefined && this.#hasCopyAsRecentAs(formerListing);
+    const isCovered = formerListing !== undefined && this.#merged.covers(formerListing);
     return !(isSilent(address) && (local.isCurrent || isCovered));
-  }
-
-  #hasCopyAsRecentAs(listing: Listing): boolean {
-    if (this.#coveredRoundOf(listing) >= listing.round) return true;
-    return [...this.#coveredRounds.keys()].some((epoch) => follows(epoch, listing.holderEpoch));
   }
 
   #beginServing(now: number): void {
@@ -428,8 +414,8 @@ export class ShardReplicas {
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     return (
       listing?.state === "current" &&
-      listing.round > 0 &&
-      this.#coveredRoundOf(listing) === Infinity
+      listing.round !== undefined &&
+      this.#merged.hasHolderOf(listing)
     );
   }
 
@@ -443,7 +429,8 @@ export class ShardReplicas {
 
 /** Only until it is merged. */
 function isFormerHolder({ formerListing, stage }: Replica): boolean {
-  return formerListing?.round === 0 && (stage.name === "adopting" || stage.name === "differing");
+  const isOwnCopy = formerListing !== undefined && formerListing.round === undefined;
+  return isOwnCopy && (stage.name === "adopting" || stage.name === "differing");
 }
 
 function isUnpulledJournal({ stage }: Replica): boolean {

@@ -94,8 +94,8 @@ export interface VectorSummary {
 
 /** What a copy says about itself. */
 export interface Summary extends VectorSummary {
-  /** Equal for copies with the same records. 0 equals nothing. */
-  readonly digest: number;
+  /** Equal for copies with the same records. Undefined if the copy's expiries are doubtful. */
+  readonly digest: number | undefined;
   readonly highestStamp: number;
   /** In a resync: the holder's present term, and the stamp of its latest change, acknowledged or not. */
   readonly openTerm: number;
@@ -107,7 +107,8 @@ export interface Summary extends VectorSummary {
 
 /** A holder that has failed, and may return with its copies. */
 export interface MissingHolder {
-  readonly address: string;
+  /** Undefined for a member of which only its journal is known. */
+  readonly address: string | undefined;
   readonly missingForMs: number;
 }
 
@@ -141,16 +142,18 @@ export interface AdoptFrame extends Adoption {
 /** Accepts an adoption. */
 export interface SummaryFrame extends Adoption {
   readonly kind: "summary";
-  readonly previousRound: number;
+  /** Undefined if the copy was its member's own. */
+  readonly previousRound: number | undefined;
   readonly summary: Summary;
-  readonly receipts: readonly Receipt[];
+  /** Undefined if they do not fit, so that the holder must pull the copy. */
+  readonly receipts: readonly Receipt[] | undefined;
   readonly missing: readonly MissingHolder[];
 }
 
-/** The copy belongs to another holder. The round is 0 if writes are refused. */
-export interface RefusalFrame extends Adoption {
-  readonly kind: "refusal";
-}
+/** The copy belongs to another holder. `write-refused` answers the frames that name no adoption: `writes` and `keep`. */
+export type RefusalFrame =
+  | (Adoption & { readonly kind: "refusal" })
+  | { readonly kind: "write-refused"; readonly shard: number };
 
 /** The holder asks for an adopted copy, or lets the member drop it. */
 interface OrderFrame extends Adoption {
@@ -189,8 +192,10 @@ export interface Page {
  * `page` answers a pull, and `resync` goes to the backup. `same` is a resync without records, for an equal copy. `keep` goes
  * to an heir.
  */
-export interface PageFrame extends Adoption, Page {
+export interface PageFrame extends Page {
   readonly kind: "page" | "resync" | "same" | "keep";
+  /** That of its adoption. A page for an heir or a file has none. */
+  readonly round?: number | undefined;
 }
 
 /** Changes, for the backup. */
@@ -285,7 +290,7 @@ export function shiftFrame(body: FrameBody, byMs: number): void {
       for (const answer of body.answers) shift(answer, byMs);
       return;
     case "summary":
-      return shiftChanges([], body.receipts, byMs);
+      return shiftChanges([], body.receipts ?? [], byMs);
     case "writes":
       return shiftChanges(body.records, body.receipts, byMs);
     case "page":

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ShardTargets } from "./shard-targets.js";
 
-const [SERVED, BACKUP, LATER] = [0, 1, 2].map((round) => ({ state: "current", round }));
+const [SERVED, BACKUP, LATER] = [undefined, 1, 2].map((round) => ({ state: "current", round }));
 const [WHOLE, PARTIAL] = ["whole", "partial"].map((state) => ({ state, round: 9 }));
 
 /** Each letter is a member. Later changes of `facts` show in the directory. */

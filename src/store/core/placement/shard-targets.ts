@@ -113,7 +113,8 @@ export class ShardTargets implements Placement {
 
   /** The most recent copy comes first. */
   #compare([a, first]: [string, Listing], [b, second]: [string, Listing], shard: number): number {
-    const recencyOf = ({ state, round }: Listing): number => (state === "current" ? 1 + round : 0);
+    const recencyOf = ({ state, round = 0 }: Listing): number =>
+      state === "current" ? 1 + round : 0;
     const order = recencyOf(second) - recencyOf(first);
     return order || lotOf(this.#siteOf(a), shard) - lotOf(this.#siteOf(b), shard);
   }
