@@ -23,11 +23,11 @@ import {
   HOLDERS_TABLE,
   JOURNALS_TABLE,
   NOTICES_TABLE,
-  PROBATION_TABLE,
   SHORTAGES_TABLE,
   StoreDirectory,
   storeNameIn,
 } from "./core/cluster/store-directory.js";
+import { PROBATION_TABLE } from "./core/compat/hashed-probation.js";
 import { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { StoreFrame } from "./core/model/store-frames.js";
 import { CrashedHolders } from "./crashed-holders.js";

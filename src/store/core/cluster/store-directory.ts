@@ -7,10 +7,11 @@ import type { ShardDirectory } from "../../../shards/core/shard-directory.js";
 import type { Candidacy, Claim, GroupId } from "../../../shards/core/shard-entries.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
 import type { Dialect } from "../compat/dialect.js";
+import { PROBATION_TABLE } from "../compat/hashed-probation.js";
+import type { HolderNotice } from "../model/holder-notice.js";
+import { NO_NOTICE, noticeIn } from "../model/holder-notice.js";
 import type { Exclusion } from "./exclusion.js";
 import { NO_EXCLUSION } from "./exclusion.js";
-import type { HolderNotice } from "./holder-notice.js";
-import { NO_NOTICE, noticeIn } from "./holder-notice.js";
 
 /** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
 export const HOLDERS_TABLE = "store-holders";
@@ -24,8 +25,6 @@ export const SHORTAGES_TABLE = "store-shortages";
 export const SHORT_TIMEOUTS_TABLE = "store-hurried";
 /** One entry for each holder with a {@link HolderNotice}. The key is the name. */
 export const NOTICES_TABLE = "store-moves";
-/** Beside release 0.4.0: one entry for each holder that declines shards, or objects to that. The key is the name. */
-export const PROBATION_TABLE = "store-probation";
 
 /** What a member that is short of memory asks of the holders. */
 export interface Shortage {

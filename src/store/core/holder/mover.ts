@@ -2,11 +2,11 @@
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import type { LocalCopies } from "../backup/local-copies.js";
-import type { HolderNotice } from "../cluster/holder-notice.js";
-import { NO_NOTICE, textOfNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { NOTICES_TABLE } from "../cluster/store-directory.js";
-import { announceProbation } from "../placement/hashed-probation.js";
+import { announceProbation } from "../compat/hashed-probation.js";
+import type { HolderNotice } from "../model/holder-notice.js";
+import { NO_NOTICE, textOfNotice } from "../model/holder-notice.js";
 import { nextStep } from "../placement/move-step.js";
 import { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan } from "../placement/plan.js";

@@ -5,11 +5,11 @@
 
 import type { StoreContext } from "../cluster/store-context.js";
 import type { Copy } from "../copy/copy.js";
+import type { Site } from "../model/site.js";
 import { BalanceClock } from "../placement/balance-clock.js";
 import type { OwnRoom } from "../placement/own-room.js";
 import type { ShardPlan, ShardState, Situation } from "../placement/plan.js";
 import { planOf } from "../placement/plan.js";
-import type { Site } from "../placement/risks.js";
 import type { ShardTargets } from "../placement/shard-targets.js";
 import type { Survey } from "../placement/sites.js";
 import { changedSites, FEW_HOLDERS, surveyOf } from "../placement/sites.js";

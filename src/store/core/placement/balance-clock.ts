@@ -1,7 +1,7 @@
 // Says what may move only to even out the load.
 
+import type { Site } from "../model/site.js";
 import type { Situation } from "./plan.js";
-import type { Site } from "./risks.js";
 import { FEW_HOLDERS } from "./sites.js";
 
 /** Without it, each step of a deploy undoes the balance of the one before, and the store is sent once more. */

@@ -1,6 +1,6 @@
 // Counts copies or shards by member, and compares the members' shares.
 
-import type { Site } from "./risks.js";
+import type { Site } from "../model/site.js";
 
 /** A smaller difference between two shares is not worth a move. */
 const TOLERANCE = 0.08;

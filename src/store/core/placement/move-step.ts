@@ -2,8 +2,8 @@
 //
 // Invariant: a backup that is in sync and answers stays until the members that replace it are in sync.
 
+import type { Site } from "../model/site.js";
 import type { ShardPlan, ShardState } from "./plan.js";
-import type { Site } from "./risks.js";
 
 /** A shard at its holder. */
 export interface Progress {

@@ -3,10 +3,10 @@
 //
 // Invariant: a bound falls at once, and rises at most once a minute, so that copies do not swing back and forth.
 
-import type { Room } from "../cluster/holder-notice.js";
-import { NO_NOTICE } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
+import type { Room } from "../model/holder-notice.js";
+import { NO_NOTICE } from "../model/holder-notice.js";
 
 /** Copies move before the limit is reached, because they go on growing meanwhile. */
 const USABLE_SHARE = 0.9;

@@ -4,8 +4,9 @@
 //
 // Invariant: a copy moves only if that lowers a risk, or evens out the load at equal risks. So moves end.
 
+import type { Site } from "../model/site.js";
 import { Loads, leastOf, lotOf } from "./loads.js";
-import type { Option, Pair, Risk, Site } from "./risks.js";
+import type { Option, Pair, Risk } from "./risks.js";
 import { compareRisks, isFit, isGrave, risksOf, unavoidableRisks } from "./risks.js";
 
 /** One shard as it is. */

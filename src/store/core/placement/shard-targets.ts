@@ -7,9 +7,9 @@ import type { Placement } from "../../../shards/core/placement.js";
 import { isHeld } from "../../../shards/core/shard-entries.js";
 import type { Listing } from "../cluster/store-directory.js";
 import { isServed, type StoreDirectory } from "../cluster/store-directory.js";
-import { declinesOnProbation } from "./hashed-probation.js";
+import { declinesOnProbation } from "../compat/hashed-probation.js";
+import type { Site } from "../model/site.js";
 import { deal, leastOf, lotOf } from "./loads.js";
-import type { Site } from "./risks.js";
 import { siteHashOf } from "./sites.js";
 
 /** The targets of one store's shards. */

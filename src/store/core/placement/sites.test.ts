@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { StoreDirectory } from "../cluster/store-directory.js";
-import { probationNoticeOf } from "./hashed-probation.js";
+import { probationNoticeOf } from "../compat/hashed-probation.js";
 import { changedSites, isNewMember, surveyOf } from "./sites.js";
 
 /** Each member has an age in seconds, and perhaps a zone and a weight. */

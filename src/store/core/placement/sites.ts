@@ -1,10 +1,10 @@
 // Describes the holders of a store for the placement function.
 
 import { keyHashOf } from "../../../routing/core/owner-set.js";
-import type { HolderNotice } from "../cluster/holder-notice.js";
 import type { StoreContext } from "../cluster/store-context.js";
 import type { StoreDirectory } from "../cluster/store-directory.js";
-import type { Site } from "./risks.js";
+import { guessedNotice } from "../compat/hashed-probation.js";
+import type { Site } from "../model/site.js";
 
 /** The replicas of a bad release crash soon after their start, so two new ones must not have both copies of a shard. */
 const PROBATION_MS = 180_000;
@@ -50,7 +50,7 @@ export function surveyOf(context: Context, earlier: Survey | undefined, now: num
     const isSilent = silence.isSilent(address) || directory.excluded.has(address);
     const { isNew, room, silent } = directory.dialect.movesByCopy
       ? directory.noticeOf(address)
-      : guessedNotice(context, address, ageMs);
+      : guessedNotice(directory.noticeOf(address), directory.noticeOf(own), ageMs < PROBATION_MS);
     sites.set(address, {
       address,
       hash: siteHashOf(directory, address),
@@ -90,13 +90,6 @@ export function changedSites(before: Survey, after: Survey): Set<string> {
 
 export function isNewMember({ mesh: { membership } }: Pick<Context, "mesh">, now: number): boolean {
   return membership.wallMs(now) - membership.generation() < PROBATION_MS;
-}
-
-/** An older release announces neither its age nor its room, and is likely to have this member's `maxBytes`. */
-function guessedNotice({ directory, mesh }: Context, address: string, ageMs: number): HolderNotice {
-  const notice = directory.noticeOf(address);
-  const { inMaxBytes } = directory.noticeOf(mesh.membership.address).room;
-  return { ...notice, isNew: ageMs < PROBATION_MS, room: { ...notice.room, inMaxBytes } };
 }
 
 /** A member that is excluded answers or fails soon, unless it has announced its block. Only then is it left out. */

@@ -3,23 +3,37 @@
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
-import type { StoreDirectory } from "../cluster/store-directory.js";
-import { PROBATION_TABLE } from "../cluster/store-directory.js";
-import type { Site } from "./risks.js";
+import type { Owners } from "../../../registry/core/registry-index.js";
+import type { HolderNotice } from "../model/holder-notice.js";
+import type { Site } from "../model/site.js";
+
+/** One entry for each holder that declines shards, or objects to that. The key is the store's name. */
+export const PROBATION_TABLE = "store-probation";
+
+interface Directory {
+  readonly name: string;
+  readonly probations: Owners;
+}
 
 /** `declines` is void while some holder finds the store `too-large` for one member. */
 type ProbationNotice = "declines" | "too-large";
 
-export function declinesOnProbation(directory: StoreDirectory, address: string): boolean {
+/** That release announces neither its age nor its room, and is likely to have this member's `maxBytes`. */
+export function guessedNotice(
+  notice: HolderNotice,
+  own: HolderNotice,
+  isNew: boolean,
+): HolderNotice {
+  return { ...notice, isNew, room: { ...notice.room, inMaxBytes: own.room.inMaxBytes } };
+}
+
+export function declinesOnProbation(directory: Directory, address: string): boolean {
   return directory.probations.has(address) && !hasNotice(directory, "too-large");
 }
 
 /** Without a survey, it withdraws this member's notice. */
 export function announceProbation(
-  {
-    registry,
-    directory,
-  }: { registry: Pick<Registry, "set" | "delete">; directory: StoreDirectory },
+  { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },
   survey: { own: Site; sites: ReadonlyMap<string, Site> } | undefined,
   now: number,
 ): void {
@@ -29,7 +43,7 @@ export function announceProbation(
 }
 
 export function probationNoticeOf(
-  directory: StoreDirectory,
+  directory: Directory,
   own: Site,
   sites: readonly Site[],
 ): ProbationNotice | undefined {
@@ -43,6 +57,6 @@ export function probationNoticeOf(
   return isTooLarge && hasNotice(directory, "declines") ? "too-large" : undefined;
 }
 
-function hasNotice({ probations }: StoreDirectory, notice: ProbationNotice): boolean {
+function hasNotice({ probations }: Directory, notice: ProbationNotice): boolean {
   return [...probations.values()].some((text) => fieldsIn(text)[0] === notice);
 }

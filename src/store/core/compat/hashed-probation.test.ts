@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { declinesOnProbation, probationNoticeOf } from "./hashed-probation.js";
+import { announceProbation, declinesOnProbation } from "./hashed-probation.js";
 
 const NEW = { isOnProbation: true };
 const FAR = { ...NEW, machine: "far" };
@@ -28,7 +28,13 @@ test.each([
     room: { inMaxBytes: Infinity },
     ...own,
   }));
-  expect(probationNoticeOf(directoryWith(notices), sites[0], sites)).toBe(expected);
+  const written = [];
+  const registry = {
+    set: (_table, _key, bytes) => written.push(...JSON.parse(Buffer.from(bytes).toString())),
+    delete: () => written.push(undefined),
+  };
+  announceProbation({ registry, directory: directoryWith(notices) }, { own: sites[0], sites }, 0);
+  expect(written).toEqual([expected]);
 });
 
 test("a member declines only while none finds the store too large", () => {
