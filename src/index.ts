@@ -154,15 +154,15 @@ export type {
   SingletonOptions,
 } from "./shards/singleton.js";
 export type { StoreStats } from "./store/peer-stores.js";
+export type { Store } from "./store/store.js";
+export type { StoreShare } from "./store/store-share.js";
 export type {
   GetOrSetOptions,
   LifetimeOptions,
-  Store,
   StoreEntry,
   StoreOptions,
   StoreSetOptions,
-} from "./store/store.js";
-export type { StoreShare } from "./store/store-share.js";
+} from "./store/store-types.js";
 export type { GapReason } from "./topics/core/subscriber-queue.js";
 export type { Retention } from "./topics/core/topic-frames.js";
 export type { PatternOptions } from "./topics/peer-topics.js";

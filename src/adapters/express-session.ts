@@ -1,7 +1,8 @@
 // `gossip/express-session`: sessions of express-session and @fastify/session in a store. It imports neither.
 
 import { EventEmitter } from "node:events";
-import type { Store, StoreEntry } from "../store/store.js";
+import type { Store } from "../store/store.js";
+import type { StoreEntry } from "../store/store-types.js";
 import type { PeerOrPromise } from "./common/starting-peer.js";
 import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
 import {

@@ -43,7 +43,8 @@ import {
   type SingletonOptions,
   startSingleton,
 } from "../shards/singleton.js";
-import type { Store, StoreOptions } from "../store/store.js";
+import type { Store } from "../store/store.js";
+import type { StoreOptions } from "../store/store-types.js";
 import type { PatternOptions } from "../topics/peer-topics.js";
 import type { Confirmation, Subscription } from "../topics/subscription.js";
 import type { Topic, TopicOptions } from "../topics/topic.js";

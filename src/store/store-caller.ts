@@ -7,12 +7,16 @@ import { warnOfRefusal } from "../base/refusals.js";
 import { isTraced, traced } from "../base/traces.js";
 import { CallFigures } from "./call-figures.js";
 import type { CallResult, OnResult } from "./core/client/calls.js";
+import { CALL_BYTES } from "./core/client/calls.js";
 import type { Operation } from "./core/model/operation.js";
+import { OPERATIONS } from "./core/model/operation.js";
 import type { Answer } from "./core/model/store-frames.js";
 import { clockAt } from "./core/model/store-frames.js";
+import { sizeOf } from "./core/model/store-record.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
 import type { StoreState } from "./store-state.js";
 import { timeoutError, timeoutReason } from "./store-timeouts.js";
+import { type Change, StoreUpdates } from "./store-updates.js";
 import type { MemberContext } from "./stores-context.js";
 
 /** A loop of reads that need no other member lets the event loop turn after this many, or after this time. */
@@ -21,6 +25,7 @@ const AT_ONCE = { reads: 4_096, ms: 5 };
 /** The calls of this peer to one store. */
 export class StoreCaller {
   readonly figures = new CallFigures();
+  readonly updates: StoreUpdates;
   readonly #context: MemberContext;
   readonly #store: StoreState;
   /** The reads of this turn of the event loop that were answered at once. */
@@ -31,6 +36,17 @@ export class StoreCaller {
   constructor(context: MemberContext, store: StoreState) {
     this.#context = context;
     this.#store = store;
+    const { environment, guard } = context;
+    this.updates = new StoreUpdates({
+      environment,
+      rules: store.rules,
+      send: (operation) => this.#start(operation, (answer) => answer),
+      timedOut: (operation) => this.#timedOut(operation, "queue", environment.now()),
+      count: (operation, sign) => {
+        guard.countCall(sign * (CALL_BYTES + sizeOf(operation)));
+        if (store.stage !== "running") store.waits.lookSoon();
+      },
+    });
   }
 
   /** Makes an operation, sends it, and reads its answer. Whatever they throw rejects the promise. */
@@ -42,12 +58,27 @@ export class StoreCaller {
       if (this.#store.stage !== "running") throw stopped();
       const { name } = this.#store.directory;
       const operation = this.warnIfRefused(make);
-      if (!isTraced(name)) return this.#start(operation, read);
+      if (!isTraced(name)) return this.#startInOrder(operation, read);
       const call = { type: "store", name, operation: operation.name, headers: {} } as const;
-      return kept(traced(call, () => this.#start(operation, read)));
+      return kept(traced(call, () => this.#startInOrder(operation, read)));
     } catch (error) {
       return kept(Promise.reject(error));
     }
+  }
+
+  /** The same for an update, whose operation is its `set` without a value. */
+  async update<Result>(
+    make: () => Operation,
+    change: Change,
+    read: (text: string | undefined) => Result,
+  ): Promise<Result> {
+    if (this.#store.stage !== "running") throw stopped();
+    const { name } = this.#store.directory;
+    const operation = this.warnIfRefused(make);
+    const start = (): Promise<Result> =>
+      this.#refusalForMemory() ?? this.updates.add(operation, change, read);
+    const call = { type: "store", name, operation: "update", headers: {} } as const;
+    return await (isTraced(name) ? traced(call, start) : start());
   }
 
   /** Runs a check of the application's input. A refusal is also logged, because nobody may await the call. */
@@ -65,10 +96,21 @@ export class StoreCaller {
     return error;
   }
 
+  #startInOrder<Result>(
+    operation: Operation,
+    read: (answer: Answer, now: number) => Result,
+  ): Promise<Result> {
+    if (!this.updates.isUpdating(operation.key) || OPERATIONS[operation.name].isScan)
+      return this.#start(operation, read);
+    const start = (): Promise<Result> => this.#start(operation, read);
+    return this.#refusalForMemory() ?? kept(this.updates.add(operation, undefined, start));
+  }
+
   #start<Result>(
     operation: Operation,
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
+    if (this.#store.stage === "stopped") throw stopped();
     if (operation.name === "get") {
       const now = this.#context.environment.now();
       const answer = this.#store.core.calls.readAtOnce(operation, now);
@@ -78,7 +120,11 @@ export class StoreCaller {
         return this.#inTurn(read(answer, now), now);
       }
     }
-    if (!this.#context.guard.refusesCalls) return kept(this.#send(operation, read));
+    return this.#refusalForMemory() ?? kept(this.#send(operation, read));
+  }
+
+  #refusalForMemory(): Promise<never> | undefined {
+    if (!this.#context.guard.refusesCalls) return undefined;
     this.figures.onFailed("out-of-memory");
     this.#refusal ??= kept(Promise.reject(this.refused(this.#outOfMemory())));
     return this.#refusal;

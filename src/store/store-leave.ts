@@ -86,7 +86,8 @@ async function drain(
 ): Promise<void> {
   const { calls, copies } = store.core;
   const listed = (): number => [...copies.all.values()].filter((local) => local.listed).length;
-  const left = (): number => calls.size + (store.directory.hasTaker ? listed() : 0);
+  const left = (): number =>
+    Math.max(calls.size, store.caller.updates.size) + (store.directory.hasTaker ? listed() : 0);
   const allCopies = (): string[] => stores.flatMap((each) => [...currentCopies(each)]);
   const seen = new Set(allCopies());
   for (let before = left(); before > 0; before = left()) {

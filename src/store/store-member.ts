@@ -249,6 +249,7 @@ export class StoreMember implements StoreState {
     this.stage = "stopped";
     this.waits.stop();
     this.loads.stop();
+    this.caller.updates.stop();
     this.core.calls.stop(this.#context.environment.now());
     this.#disk?.close();
     if (wasLeaving) reportLastCopies(this, this.#context, this.#disk?.isLoaded === true);

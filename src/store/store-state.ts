@@ -13,6 +13,8 @@ export interface StoreState {
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
   readonly rules: StoreRules;
+  /** The calls that wait before they reach the core. */
+  readonly caller: { readonly updates: { readonly size: number } };
   readonly waits: Waits;
   readonly faults: StoreFaults;
   /** `flushing` is the last step of a leave. */

@@ -5,12 +5,14 @@ import { kept } from "../base/callbacks.js";
 import { GossipError } from "../base/core/errors.js";
 import { fieldsIn, fieldsText } from "../base/core/json-fields.js";
 import { MAX_KEY_BYTES } from "../base/core/payload.js";
+import { keepContext } from "../base/empty-context.js";
 import { warnOnce } from "../base/logger.js";
+import { isThenable } from "../base/traces.js";
 import { json } from "../base/values/payload-encoding.js";
 import type { StandardSchema } from "../base/values/standard-schema.js";
 import type { KeyFilter } from "../base/values/state-values.js";
 import { checkKey, plainPrefix } from "../base/values/state-values.js";
-import type { PublishedValue, ReceivedValue, ValueOptions } from "../base/values/value-options.js";
+import type { PublishedValue, ReceivedValue } from "../base/values/value-options.js";
 import { checkName } from "../base/values/value-options.js";
 import type { WaitOptions } from "../base/waits.js";
 import { WAIT_OPTIONS } from "../base/waits.js";
@@ -20,73 +22,20 @@ import type { Answer } from "./core/model/store-frames.js";
 import { hashOf, shardOf } from "./core/model/store-frames.js";
 import type { StoreMember } from "./store-member.js";
 import { invalidOption, lifetimeOf } from "./store-options.js";
+import type {
+  GetOrSetOptions,
+  LifetimeOptions,
+  StoreEntry,
+  StoreOptions,
+  StoreSetOptions,
+} from "./store-types.js";
 import type { StoreValues } from "./store-values.js";
+
+export type { StoreOptions };
 
 /** Scans of this many shards run at once. */
 const SCANS_AT_ONCE = 16;
 const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
-
-/** Options of {@link Peer.store}. */
-export interface StoreOptions<
-  Schema extends StandardSchema | undefined = undefined,
-  Value = unknown,
-> extends ValueOptions<Schema, Value> {
-  /** The lifetime of a key whose write names none, in milliseconds. Default: for ever. */
-  readonly ttlMs?: number | undefined;
-  /** Bounds the copies at one member. An entry counts with its key, its value and 100 bytes. Default 256 MiB. */
-  readonly maxBytes?: number | undefined;
-  /** A full store refuses writes with STORE_FULL, or drops the least recently used keys. Default `"refuse"`. */
-  readonly whenFull?: "refuse" | "evict" | undefined;
-  /** With `false` this member holds no part of the store, and only calls. */
-  readonly hold?: boolean | undefined;
-  /** Whether each write goes to the peer's `dataDir` before it is acknowledged. Default: yes, unless the store evicts. */
-  readonly journal?: boolean | undefined;
-  /**
-   * How long shards wait for members with a journal to return, after several have failed. By default they wait for
-   * 10,000 ms, but not so long that a call fails. A given time is waited in full.
-   */
-  readonly recoveryMs?: number | undefined;
-  /** Bounds the answers that this member keeps for repeated reads. They are never stale. Default 8 MiB; 0 keeps none. */
-  readonly nearCacheBytes?: number | undefined;
-  /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * Gets each fault: STATE_LOST, STORE_FULL, or INVALID_OPTION if holders have different options. Faults also go to
-   * the peer's logger. With neither, they become process warnings.
-   */
-  readonly onError?: ((error: GossipError) => void) | undefined;
-}
-
-/** The lifetime of a write. */
-export interface LifetimeOptions {
-  /** In milliseconds; `Infinity` is for ever. Default: the store's `ttlMs`. */
-  readonly ttlMs?: number | undefined;
-}
-
-/** Options of {@link Store.set}. */
-export interface StoreSetOptions extends LifetimeOptions {
-  /**
-   * Writes only if the key still has this version. 0 means that it is absent. In a network split a write may succeed
-   * on each side, even with `minMembers`.
-   */
-  readonly ifVersion?: number | undefined;
-}
-
-/** Options of {@link Store.getOrSet}. */
-export interface GetOrSetOptions extends LifetimeOptions {
-  /** Then the loader's signal is aborted, its call fails, and another call loads. Default 10,000. */
-  readonly loadTimeoutMs?: number | undefined;
-}
-
-/** A value with what the store knows about it. */
-export interface StoreEntry<Value> {
-  /** The value. */
-  readonly value: Value;
-  /** Rises with each `set` and `increment` of the key. */
-  readonly version: number;
-  /** When the key expires, in milliseconds since 1970 on this member's clock; undefined for never. */
-  readonly expiresAt: number | undefined;
-}
 
 /**
  * A key-value store whose parts are spread over the members, each with a backup. See {@link Peer.store}.
@@ -207,6 +156,35 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       if (ifVersion !== undefined) checkVersion("ifVersion", ifVersion);
       return this.#operation("set", key, this.#values.encode(value), ttlMs, ifVersion);
     }, isDone);
+  }
+
+  /**
+   * Changes a value atomically, and resolves with the key's value. `change` must be synchronous, and runs again after a
+   * conflict. If it returns undefined, nothing changes. An absent key gets the lifetime; a present one keeps its expiry.
+   *
+   * @throws Whatever `change` throws.
+   */
+  update(
+    key: string,
+    change: (
+      value: ReceivedValue<Schema, Value> | undefined,
+    ) => PublishedValue<Schema, Value> | undefined,
+    options: LifetimeOptions = {},
+  ): Promise<ReceivedValue<Schema, Value> | undefined> {
+    const { caller } = this.#member;
+    const make = (): Operation => {
+      const { ttlMs } = this.#known("update", options, ["ttlMs"]);
+      if (typeof change === "function") return this.#operation("set", key, undefined, ttlMs);
+      throw invalidOption(
+        `update needs a function that returns the new value, not ${typeText(change)}`,
+      );
+    };
+    const changeText = keepContext((text: string | undefined) => {
+      const value = change(this.#decode(key, text));
+      if (value === undefined) return undefined;
+      return caller.warnIfRefused(() => this.#values.encode(checkSynchronous(value)));
+    });
+    return kept(caller.update(make, changeText, (text) => this.#decode(key, text)));
   }
 
   /** Adds to a number. An absent key counts as 0, and gets the lifetime; a present one keeps its expiry. */
@@ -351,6 +329,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       ttlMs: ttlMs === undefined ? this.#ttlMs : lifetimeOf(ttlMs),
       ifVersion,
       expiryLagMs: Infinity,
+      updateAgeMs: undefined,
     };
   }
 
@@ -404,6 +383,15 @@ function loadTimeoutOf(givenMs = LOAD_TIMEOUT_MS.byDefault): number {
   const { most } = LOAD_TIMEOUT_MS;
   if (typeof givenMs === "number" && givenMs >= 1 && givenMs <= most) return Math.ceil(givenMs);
   throw invalidOption(`loadTimeoutMs is ${optionText(givenMs)}: give 1 to ${most} milliseconds`);
+}
+
+function checkSynchronous(value: unknown): unknown {
+  if (!isThenable(value)) return value;
+  void kept(Promise.resolve(value));
+  throw new GossipError(
+    "INVALID_VALUE",
+    "the function of update has returned a promise: make it synchronous, and await what it needs before the call",
+  );
 }
 
 function checkVersion(what: string, version: number): void {

@@ -2,7 +2,8 @@
 // later logout or change of the lifetime at any member. After any other save it is repeated.
 
 import type { Peer } from "../../peer/peer.js";
-import type { Store, StoreEntry } from "../../store/store.js";
+import type { Store } from "../../store/store.js";
+import type { StoreEntry } from "../../store/store-types.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 import type { Report } from "../stores/adapter-store.js";
 import { areMaxAgesApart, maxAgeOf, TOLERANCE_MS } from "./session-lifetimes.js";

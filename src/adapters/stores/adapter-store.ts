@@ -7,7 +7,8 @@ import { keepContext } from "../../base/empty-context.js";
 import { warnOnce } from "../../base/logger.js";
 import type { KeyFilter } from "../../base/values/state-values.js";
 import type { Peer } from "../../peer/peer.js";
-import { Store, type StoreOptions } from "../../store/store.js";
+import { Store } from "../../store/store.js";
+import type { StoreOptions } from "../../store/store-types.js";
 import {
   checkPeer,
   isPromise,

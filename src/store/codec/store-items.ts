@@ -42,6 +42,7 @@ const CALL = {
   timeoutMs: 0x50,
   oldestId: 0x60,
   wantsGrant: 0x68,
+  updateAgeMs: 0x70,
   readId: 0x78,
 } as const;
 const OPERATIONS_BY_CODE = (Object.keys(OPERATIONS) as OperationName[]).sort(
@@ -62,6 +63,7 @@ export function writeCall(writer: ByteWriter, call: Call): void {
   writer.number(CALL.timeoutMs, call.timeoutMs);
   writer.number(CALL.oldestId, call.oldestId);
   writer.flag(CALL.wantsGrant, call.wantsGrant);
+  writer.number(CALL.updateAgeMs, operation.updateAgeMs ?? 0);
   writer.number(CALL.readId, call.readId);
 }
 
@@ -95,6 +97,7 @@ function operationOf(item: ItemFields): Operation {
     ttlMs,
     ifVersion: ifVersion < 0 ? undefined : ifVersion,
     expiryLagMs: Infinity,
+    updateAgeMs: item.number(CALL.updateAgeMs) || undefined,
   };
 }
 

@@ -130,7 +130,7 @@ export class StoreCore {
     if (channel.isOver) return mesh.reject("store-overloaded", link.address);
     this.#hasInput = true;
     channel.endBurst();
-    this.#context.silence.onHeard(link.address, now);
+    this.#context.silence.onHeard(link.address);
     shiftFrame(frame, channel.senderClock.offsetOf(frame.clockMs, clockAt(now)));
     this.#handle(channel, frame, now);
   }

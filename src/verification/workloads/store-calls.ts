@@ -86,6 +86,13 @@ export const increment: MakeCall = (store, { name }, fresh) => ({
   answer: store.increment(name, fresh).then(({ value }) => value),
 });
 
+/** It must do just what an increment does, also to the key's lifetime. */
+const update: MakeCall = (store, { name }, fresh) => ({
+  ...model.increment(fresh),
+  text: `update by ${fresh}`,
+  answer: store.update(name, (value = 0) => Number(value) + fresh),
+});
+
 const touch: MakeCall = (store, { name }) => ({
   ...model.touch(YEAR_MS),
   answer: store.touch(name, YEAR_MS),
@@ -115,7 +122,7 @@ const take: MakeCall = (store, { name }) => ({
 export const BLIND_CALLS = [read, get, get, set, set, touch, remove];
 export const TEXT_CALLS = [...BLIND_CALLS, read, setIf, removeIf, take];
 export const NUMBER_CALLS = [...TEXT_CALLS, increment, increment, increment];
-export const ALL_CALLS = [...NUMBER_CALLS, get, get, touchIf, setBriefly, getOrSet];
+export const ALL_CALLS = [...NUMBER_CALLS, get, get, touchIf, setBriefly, getOrSet, update, update];
 
 function decode(value: unknown): KeyValue {
   return value === undefined ? undefined : Number.parseInt(String(value), 10);

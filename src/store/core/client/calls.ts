@@ -25,7 +25,7 @@ const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
 const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
 /** The heap that a call takes beside its operation: its promise, its callbacks and its places in the queues. */
-const CALL_BYTES = 800;
+export const CALL_BYTES = 800;
 /** Keys share the counts of their pending writes. That only sends a few more reads to their holders. */
 const WRITE_COUNTS = 1_024;
 

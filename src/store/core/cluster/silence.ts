@@ -53,7 +53,7 @@ export class Silence {
     return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }
 
-  onHeard(address: string, _now: number): void {
+  onHeard(address: string): void {
     const ticks = this.#ticks.get(address);
     if (ticks !== undefined) this.#end(address, ticks);
   }

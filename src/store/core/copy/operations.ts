@@ -170,12 +170,12 @@ function put(
   const { name, shard, key, ifVersion } = operation;
   const old = found?.kind === "value" ? found : undefined;
   let { value = JSON_MARK } = operation;
-  let expiresAtMs = expiryOf(operation, now);
+  const keepsExpiry = name === "increment" || operation.updateAgeMs !== undefined;
+  const expiresAtMs = old && keepsExpiry ? old.expiresAtMs : expiryOf(operation, now);
   if (name === "increment") {
     const sum = numberIn(old?.value ?? `${JSON_MARK}0`) + Number(value);
     if (!Number.isFinite(sum)) return unchanged(answerOf(id, "no-number"));
     value = JSON_MARK + sum;
-    expiresAtMs = old?.expiresAtMs ?? expiresAtMs;
   }
   const bytes = sizeOf({ key, value });
   if (!view.hasRoom(bytes, bytes - (old ? sizeOf(old) : 0), now))

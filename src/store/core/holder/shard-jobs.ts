@@ -24,6 +24,7 @@ import type { WaitParts } from "./call-waits.js";
 import { CallWaits } from "./call-waits.js";
 import { type Job, JobQueue } from "./job-queue.js";
 import { LoadTokens } from "./load-tokens.js";
+import { UpdateTurn } from "./update-turn.js";
 
 type Context = Pick<StoreContext, "mesh" | "mayWriteAlone" | "silence" | "silenceMs" | "stamps">;
 
@@ -57,6 +58,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** Whether the backups have every committed value, so that a touch need not carry one. */
   #allowsBareTouches = false;
   readonly tokens: LoadTokens;
+  readonly #updateTurn = new UpdateTurn();
   readonly #parts: JobsParts;
   readonly #context: Context;
   readonly #copy: Copy;
@@ -308,14 +310,17 @@ export class ShardJobs implements ShardView, AckListener {
     return this.#addReceipt(job, read(readId, operation.key, this, now), now);
   }
 
-  #execute({ call }: Job, now: number): Effect {
+  #execute(job: Job, now: number): Effect {
+    const { call } = job;
     assert(
       this.#copy.isHeld && this.#copy.versions.isComplete,
       "a write runs on a whole, open copy",
     );
-    if (!this.tokens.allows(call.operation)) return unchanged(answerOf(call.id, "absent"));
+    if (!this.tokens.allows(call.operation) || !this.#updateTurn.allows(job, now))
+      return unchanged(answerOf(call.id, "absent"));
     const effect = execute(call, this, now);
     this.tokens.onWrite(call.operation, effect.records.length > 0, now);
+    this.#updateTurn.onWrite(job, effect.answer, now);
     return effect;
   }
 

@@ -46,6 +46,8 @@ export interface Operation {
   readonly ifVersion: number | undefined;
   /** The age up to which a cached answer will do. A conditional touch may have lengthened its lifetime since. */
   expiryLagMs?: number;
+  /** Given for the `set` of an `update`, which keeps the key's expiry: the time since the update was called. */
+  readonly updateAgeMs?: number | undefined;
 }
 
 /** Whether a near cache may answer it. */

@@ -1,0 +1,39 @@
+// Keeps a distant member's `update` from starving. A nearer member that updates the key all the time would change its
+// version between each read and write.
+//
+// Invariant: only an update that has just lost, and is the oldest to have done so, holds up the others of its key.
+
+import type { Answer } from "../model/store-frames.js";
+import type { Job } from "./job-queue.js";
+
+/** An update gets the turn once it has tried for this long. */
+const STARVING_MS = 50;
+/** A turn ends by itself, because its member may have gone, or have nothing left to change. */
+const LONGEST_TURN_MS = 1_000;
+
+/** The update that goes first at one shard. */
+export class UpdateTurn {
+  #turn: { key: string; caller: number; madeAtMs: number; endsAtMs: number } | undefined;
+
+  allows(job: Job, now: number): boolean {
+    const { key, updateAgeMs } = job.call.operation;
+    if (updateAgeMs === undefined || key !== this.#turn?.key) return true;
+    return this.#comesFirst(job, now - updateAgeMs, now);
+  }
+
+  onWrite(job: Job, { outcome }: Answer, now: number): void {
+    const { key, updateAgeMs: ageMs } = job.call.operation;
+    if (ageMs === undefined || !this.#comesFirst(job, now - ageMs, now)) return;
+    if (outcome === "done" || outcome === "full") this.#turn = undefined;
+    else if (ageMs >= STARVING_MS) {
+      const endsAtMs = now + Math.min(ageMs, LONGEST_TURN_MS);
+      this.#turn = { key, caller: job.caller, madeAtMs: now - ageMs, endsAtMs };
+    }
+  }
+
+  #comesFirst({ caller, call }: Job, madeAtMs: number, now: number): boolean {
+    const turn = this.#turn;
+    if (turn === undefined || now >= turn.endsAtMs || madeAtMs < turn.madeAtMs) return true;
+    return caller === turn.caller && call.operation.key === turn.key;
+  }
+}

@@ -1,0 +1,177 @@
+// `update`: reads a key, runs the application's function, and writes if the version is unchanged.
+//
+// Invariant: this member's later calls to the key wait behind an update, or its retry would undo them. A function runs
+// again only after the holder has refused its write.
+
+import { type GossipError, stopped } from "../base/core/errors.js";
+import { LinkedQueue } from "../base/core/linked-queue.js";
+import { backoffMs } from "../base/core/random.js";
+import type { Environment } from "../transport/host/environment.js";
+import type { Operation } from "./core/model/operation.js";
+import type { Answer } from "./core/model/store-frames.js";
+import { clockAt, MAX_TTL_MS } from "./core/model/store-frames.js";
+
+const RETRY_BACKOFF = { baseMs: 1, maxMs: 16 };
+/** This many updates in a row share a write. Their functions run without a break. */
+const MAX_SHARED = 64;
+
+/** Values are text, as the store keeps them. A result of undefined changes nothing. */
+export type Change = (text: string | undefined) => string | undefined;
+
+/** An update, or another call behind one. */
+interface Turn {
+  /** The key, and the lifetime that it gets if it is absent. */
+  readonly operation: Operation;
+  readonly madeAtMs: number;
+  /** Undefined for another call. */
+  readonly change: Change | undefined;
+  /** An update gets the key's value. Another call starts. */
+  resolve(text?: string): void;
+  reject(error: unknown): void;
+}
+
+/** What updates need from the store's other calls. */
+export interface UpdatesContext {
+  readonly environment: Environment;
+  readonly rules: { readonly timeoutMs: number };
+  send(operation: Operation): Promise<Answer>;
+  timedOut(operation: Operation): GossipError;
+  /** A call begins to wait here, or has ended. */
+  count(operation: Operation, sign: 1 | -1): void;
+}
+
+/** The updates of one store in this process. */
+export class StoreUpdates {
+  readonly #context: UpdatesContext;
+  /** By key, the oldest first. */
+  readonly #queues = new Map<string, LinkedQueue<Turn>>();
+  readonly #unsettled = new Set<Turn>();
+
+  constructor(context: UpdatesContext) {
+    this.#context = context;
+  }
+
+  get size(): number {
+    return this.#unsettled.size;
+  }
+
+  isUpdating(key: string): boolean {
+    return this.#queues.size > 0 && this.#queues.has(key);
+  }
+
+  /** `finish` runs when the update has taken effect. Without a `change`, it runs after the earlier updates. */
+  add<Result>(
+    operation: Operation,
+    change: Change | undefined,
+    finish: (text: string | undefined) => Result | Promise<Result>,
+  ): Promise<Result> {
+    const { environment, rules, timedOut, count } = this.#context;
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        cancel();
+        if (this.#unsettled.delete(turn)) count(operation, -1);
+      };
+      const turn: Turn = {
+        operation,
+        change,
+        madeAtMs: environment.now(),
+        resolve: (text) => void (async () => await finish(text))().then(resolve, reject).then(end),
+        reject: (error) => {
+          end();
+          reject(error);
+        },
+      };
+      const cancel = environment.setTimer(() => turn.reject(timedOut(operation)), rules.timeoutMs);
+      count(operation, 1);
+      this.#enqueue(turn);
+    });
+  }
+
+  stop(): void {
+    for (const turn of this.#unsettled) turn.reject(stopped());
+  }
+
+  #enqueue(turn: Turn): void {
+    const { key } = turn.operation;
+    const running = this.#queues.get(key);
+    const queue = running ?? new LinkedQueue<Turn>();
+    this.#unsettled.add(turn);
+    this.#queues.set(key, queue);
+    queue.push(turn);
+    if (running === undefined) void this.#serve(key, queue);
+  }
+
+  async #serve(key: string, queue: LinkedQueue<Turn>): Promise<void> {
+    const { setTimer, random } = this.#context.environment;
+    let conflicts = 0;
+    for (let first = queue.first; first !== undefined; first = queue.first) {
+      if (!this.#unsettled.has(first)) queue.shift();
+      else if (first.change === undefined) queue.shift()?.resolve();
+      else if (await this.#attempt(first, queue)) conflicts = 0;
+      else {
+        conflicts += 1;
+        const delayMs = random() * backoffMs(conflicts, RETRY_BACKOFF);
+        await new Promise<void>((resolve) => setTimer(resolve, delayMs));
+      }
+    }
+    this.#queues.delete(key);
+  }
+
+  /** Ends the first updates of the queue. Returns false if they have met a conflict, and are back in it. */
+  async #attempt(first: Turn, queue: LinkedQueue<Turn>): Promise<boolean> {
+    const { send, environment } = this.#context;
+    let turns = [first];
+    try {
+      const found = await send({ ...first.operation, name: "get", expiryLagMs: 0 });
+      turns = this.#takeUpdates(queue);
+      const { write, endings } = applyAll(turns, found.value);
+      const answer = write && (await send(conditional(write, found, first, environment.now())));
+      if (answer !== undefined && answer.outcome !== "done") {
+        for (const turn of turns.toReversed()) queue.unshift(turn);
+        return false;
+      }
+      for (const end of endings) end();
+    } catch (error) {
+      for (const turn of turns) turn.reject(error);
+    }
+    return true;
+  }
+
+  #takeUpdates(queue: LinkedQueue<Turn>): Turn[] {
+    const turns: Turn[] = [];
+    while (turns.length < MAX_SHARED && queue.first?.change !== undefined)
+      turns.push(queue.shift() as Turn);
+    return turns.filter((turn) => this.#unsettled.has(turn));
+  }
+}
+
+/** Runs the functions in turn. Even an error counts only if the write succeeds, because it may rest on an earlier result. */
+function applyAll(
+  turns: readonly Turn[],
+  found: string | undefined,
+): { write: Operation | undefined; endings: (() => void)[] } {
+  let write: Operation | undefined;
+  const endings = turns.map(({ operation, change, resolve, reject }) => {
+    try {
+      const before = write?.value ?? found;
+      const value = change?.(before);
+      if (value !== undefined) write = { ...(write ?? operation), value };
+      return () => resolve(value ?? before);
+    } catch (error) {
+      return () => reject(error);
+    }
+  });
+  return { write, endings };
+}
+
+/** A holder keeps the key's expiry by itself. One of an older release needs the time that remains. */
+function conditional(write: Operation, found: Answer, { madeAtMs }: Turn, now: number): Operation {
+  const leftMs = Math.min(MAX_TTL_MS, Math.max(1, found.expiresAtMs - clockAt(now)));
+  const keptMs = found.expiresAtMs === 0 ? 0 : leftMs;
+  return {
+    ...write,
+    ttlMs: found.value === undefined ? write.ttlMs : keptMs,
+    ifVersion: found.version,
+    updateAgeMs: Math.max(1, Math.floor(now - madeAtMs)),
+  };
+}

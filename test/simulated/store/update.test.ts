@@ -1,0 +1,89 @@
+import { expect, test } from "vitest";
+import { cluster, range } from "./cluster.js";
+
+const add = (count = 0) => count + 1;
+
+test("each of three members' updates counts once, and updates in a row share a write", async () => {
+  const { stores, store, run, sum } = await cluster(3);
+  const results = await run(
+    Promise.all(range(300).map((id) => stores[id % 3].update("ids", (ids = []) => [...ids, id]))),
+  );
+  expect(results.map((ids) => ids.at(-1))).toEqual(range(300));
+  expect((await run(store.get("ids"))).sort((a, b) => a - b)).toEqual(range(300));
+  expect(sum("writes")).toBeLessThan(30);
+});
+
+test.each([0, 1])("holder %i starves no other member by updating all the time", async (index) => {
+  const { stores, run } = await cluster(3, { holderCount: 2, timeoutMs: 1_000 });
+  let isOver = false;
+  const loop = (async () => {
+    while (!isOver) await stores[index].update("count", add);
+  })();
+  for (const _ of range(3)) expect(await run(stores[2].update("count", add))).toBeGreaterThan(0);
+  isOver = true;
+  await run(loop);
+});
+
+test("later calls wait behind an update, also through a conflict and a leave", async () => {
+  const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
+  const [, caller] = stores;
+  const conflicting = (count) => {
+    if (count === undefined) void store.set("key", 10);
+    return add(count);
+  };
+  const calls = [
+    caller.update("key", conflicting),
+    caller.get("key"),
+    caller.delete("key"),
+    caller.update("key", add),
+  ];
+  await run(sim.peer(1).peer.leave());
+  expect(await Promise.all(calls)).toEqual([11, 11, true, 1]);
+});
+
+test("only an absent key gets the lifetime, and a concurrent touch stands", async () => {
+  const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
+  await run(store.update("brief", add, { ttlMs: 1_000 }));
+  await run(store.update("brief", add, { ttlMs: Infinity }));
+  await run(store.set("touched", 1, { ttlMs: 1_000 }));
+  await run(stores[1].update("touched", (count) => store.touch("touched", 9_000) && count + 1));
+  await sim.runForAsync(1_100);
+  expect(await run(Promise.all([store.get("brief"), store.get("touched")]))).toEqual([
+    undefined,
+    2,
+  ]);
+});
+
+test("a bad function fails only its own call, and changes nothing", async () => {
+  const { store, run } = await cluster(1);
+  const changes = [
+    () => [1],
+    (list) => void list.push(2),
+    () => expect.fail("its own error"),
+    () => Promise.reject(new Error("late")),
+    () => "x".repeat(2 ** 21),
+    () => 1n,
+    "no function",
+    (list) => [...list, 3],
+  ];
+  const calls = changes.map((change) =>
+    store.update("key", change).catch(({ message }) => message),
+  );
+  const errors = [/its own error/, /synchronous/, /bytes/, /BigInt/, /needs a function/];
+  expect(await run(Promise.all(calls))).toEqual([
+    [1],
+    [1],
+    ...errors.map((error) => expect.stringMatching(error)),
+    [1, 3],
+  ]);
+});
+
+test("an update and the calls behind it end within timeoutMs", async () => {
+  const { sim, stores, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
+  const startMs = sim.nowMs;
+  sim.pause(sim.peer(0));
+  const calls = [stores[1].update("key", add), stores[1].delete("key")];
+  const codes = await run(Promise.all(calls.map((call) => call.catch(({ code }) => code))));
+  expect(codes).toEqual(["REQUEST_FAILED", "REQUEST_FAILED"]);
+  expect(sim.nowMs - startMs).toBeLessThan(1_200);
+});
