@@ -1,10 +1,11 @@
-// What a deploy costs a store, beside release 0.4.0. The part `cpu` needs redis-server.
+// What a deploy costs a store, beside another revision. The part `cpu` needs redis-server.
 //   --only surge,no-surge,switch,in-place,registry   simulated; `switch` is blue/green
 //          cpu,blue-green,kill                       real processes
 //   --members 3,6   --seed 1   of the simulated deploys
 //   --megabytes 150            of the real stores
 //   --rounds 3                 of `cpu` and `kill`
-//   --alone                    leaves release 0.4.0 out
+//   --with a8614dc1            the other revision; by default release 0.4.0
+//   --alone                    leaves it out
 
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -21,13 +22,14 @@ const { values: flags } = parseArgs({
     seed: { type: "string", default: "1" },
     megabytes: { type: "string", default: "150" },
     rounds: { type: "string", default: "3" },
+    with: { type: "string", default: "a8614dc1" },
     alone: { type: "boolean", default: false },
   },
 });
 const seed = Number(flags.seed);
 const bytes = 1e6 * Number(flags.megabytes);
 const builds = new Map([["this build", ROOT]]);
-if (!flags.alone) builds.set("0.4.0", (await buildRevision("a8614dc1")).source);
+if (!flags.alone) builds.set(flags.with, (await buildRevision(flags.with)).source);
 
 /** The builds take turns, so that a slow moment of the machine hits them alike. */
 async function ofEachBuild(
