@@ -31,8 +31,6 @@ import type {
 } from "./store-types.js";
 import type { StoreValues } from "./store-values.js";
 
-export type { StoreOptions };
-
 /** Scans of this many shards run at once. */
 const SCANS_AT_ONCE = 16;
 const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };

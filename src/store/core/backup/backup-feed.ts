@@ -5,6 +5,7 @@
 // change of the holder's term, in their order.
 
 import { assert } from "../../../base/core/assert.js";
+import { EXPIRY_LAG_MS } from "../cluster/transfer.js";
 import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
 import { SAME_EXPIRY_MS } from "../copy/merge.js";
@@ -13,9 +14,6 @@ import type { PageFrame, Receipt, RecordName, Summary } from "../model/store-fra
 import { clockAt, hashOf } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { compareVersions, lastChangeOf } from "../model/store-record.js";
-
-/** A value expires at the backup later than at its holder, by the time that it took to arrive. */
-const EXPIRY_LAG_MS = 5_000;
 
 /** A resync under way. */
 interface Resync {

@@ -17,8 +17,8 @@ import type { Channel } from "./channel.js";
 /** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
-/** A value that expires this soon is sent, because the receiver may have dropped it before its name arrives. */
-const EXPIRES_SOON_MS = 5_000;
+/** A value may expire this much earlier at one copy than at another. */
+export const EXPIRY_LAG_MS = 5_000;
 
 /** One sending of a copy. */
 export interface Transfer {
@@ -72,7 +72,8 @@ function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> 
 
 function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Content> {
   const seenBy = theirs?.isComplete === true ? VersionVector.from(theirs) : undefined;
-  const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRES_SOON_MS);
+  // A value that expires soon is sent, because the receiver may have dropped it before its name arrives.
+  const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRY_LAG_MS);
   const names = [...snapshot.names.values()];
   for (let next = 0; next < names.length; next += MAX_NAMES)
     yield { names: names.slice(next, next + MAX_NAMES) };

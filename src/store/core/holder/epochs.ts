@@ -33,29 +33,9 @@ export function nextEpoch(
   return Math.max(start.holderEpoch, ...later) + 1 + Math.floor(context.mesh.random() * MAX_STEP);
 }
 
-/** The current copies of earlier epochs that a new holder has merged. */
-export class MergedEpochs {
-  /** By epoch: the latest round. Its holder's copy counts as Infinity. */
-  readonly #rounds = new Map<number, number>();
-
-  get isEmpty(): boolean {
-    return this.#rounds.size === 0;
-  }
-
-  add(listing: Listing | undefined): void {
-    if (listing?.state !== "current") return;
-    const { holderEpoch, round = Infinity } = listing;
-    this.#rounds.set(holderEpoch, Math.max(round, this.#rounds.get(holderEpoch) ?? round));
-  }
-
-  hasHolderOf({ holderEpoch }: Listing): boolean {
-    return this.#rounds.get(holderEpoch) === Infinity;
-  }
-
-  /** Whether they have all acknowledged writes of that copy. A current backup has those of its holder. */
-  covers({ holderEpoch, round }: Listing): boolean {
-    return [...this.#rounds].some(([epoch, latest]) =>
-      epoch === holderEpoch ? latest >= (round ?? latest) : follows(epoch, holderEpoch),
-    );
-  }
+/** Whether a current copy has all acknowledged writes of the other. A holder and its current backups have the same. */
+export function covers(current: Listing, other: Listing): boolean {
+  if (current.holderEpoch !== other.holderEpoch)
+    return follows(current.holderEpoch, other.holderEpoch);
+  return current.round === undefined || other.round === undefined || current.round >= other.round;
 }

@@ -14,7 +14,7 @@ import { isServed } from "../cluster/store-directory.js";
 import { Merge } from "../copy/merge.js";
 import type { PageFrame, RefusalFrame, Summary, SummaryFrame } from "../model/store-frames.js";
 import type { WaitReason } from "../model/wait-reason.js";
-import { MergedEpochs, nextEpoch } from "./epochs.js";
+import { covers, nextEpoch } from "./epochs.js";
 import type { Losses } from "./losses.js";
 import { Replica } from "./replica.js";
 import { ShardBackups } from "./shard-backups.js";
@@ -59,7 +59,8 @@ export class ShardReplicas {
   readonly #holderEpoch: number;
   readonly #replicas = new Map<string, Replica>();
   readonly #backups: ShardBackups;
-  readonly #merged = new MergedEpochs();
+  /** The current copies of earlier epochs that it has merged. */
+  readonly #merged = new Set<Listing>();
   /** The giver's listing. It served without the excluded members, even if an older release has broken the chain of epochs. */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
@@ -80,7 +81,7 @@ export class ShardReplicas {
       .giversTo(mesh.membership.address, this.#shard)
       .map((address) => directory.copiesOf(this.#shard).get(address))
       .find(isServed);
-    this.#merged.add(local.listed);
+    if (local.listed?.state === "current") this.#merged.add(local.listed);
     copies.adopt(
       local,
       { holderEpoch: this.#holderEpoch, round: undefined, channel: undefined },
@@ -355,7 +356,7 @@ export class ShardReplicas {
 
   #onMerged(replica: Replica, summary: Summary): void {
     replica.onMerged(summary);
-    this.#merged.add(replica.formerListing);
+    if (replica.formerListing?.state === "current") this.#merged.add(replica.formerListing);
     const { log } = this.#parts.local.copy;
     if (log === undefined) return;
     this.#unsyncedMerges += 1;
@@ -368,7 +369,7 @@ export class ShardReplicas {
   #passesGate(now: number): boolean {
     if (this.#gate === "passed") return true;
     const { context, local, losses } = this.#parts;
-    const wasCurrent = local.isCurrent || !this.#merged.isEmpty;
+    const wasCurrent = local.isCurrent || this.#merged.size > 0;
     const verdict = context.gate.verdictOn(local.copy, wasCurrent, now);
     if (verdict === "open") this.#gate = "open";
     else if (verdict === "wait" && !this.#isOverdue(now)) this.#gate = "closed";
@@ -393,10 +394,15 @@ export class ShardReplicas {
   #mustWaitFor({ mayHaveNewerWrites, address, formerListing }: Replica): boolean {
     if (!mayHaveNewerWrites) return false;
     const { context, local, isSilent } = this.#parts;
-    const hasSucceeded = this.#predecessor && this.#merged.hasHolderOf(this.#predecessor);
+    const hasSucceeded = this.#predecessor && this.#hasHoldersCopy(this.#predecessor);
     if (hasSucceeded && context.directory.excluded.has(address)) return false;
-    const isCovered = formerListing !== undefined && this.#merged.covers(formerListing);
+    const isCovered =
+      formerListing !== undefined && [...this.#merged].some((each) => covers(each, formerListing));
     return !(isSilent(address) && (local.isCurrent || isCovered));
+  }
+
+  #hasHoldersCopy({ holderEpoch }: Listing): boolean {
+    return [...this.#merged].some((each) => each.holderEpoch === holderEpoch && isServed(each));
   }
 
   #beginServing(now: number): void {
@@ -413,9 +419,7 @@ export class ShardReplicas {
   /** Whether it was a backup in sync, and we have its holder's copy. */
   #hasOnlyUndoneWrites({ formerListing: listing }: Replica): boolean {
     return (
-      listing?.state === "current" &&
-      listing.round !== undefined &&
-      this.#merged.hasHolderOf(listing)
+      listing?.state === "current" && listing.round !== undefined && this.#hasHoldersCopy(listing)
     );
   }
 

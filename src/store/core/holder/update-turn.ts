@@ -6,8 +6,6 @@
 import type { Answer } from "../model/store-frames.js";
 import type { Job } from "./job-queue.js";
 
-/** An update gets the turn once it has tried for this long. */
-const STARVING_MS = 50;
 /** A turn ends by itself, because its member may have gone, or have nothing left to change. */
 const LONGEST_TURN_MS = 1_000;
 
@@ -25,7 +23,7 @@ export class UpdateTurn {
     const { key, updateAgeMs: ageMs } = job.call.operation;
     if (ageMs === undefined || !this.#comesFirst(job, now - ageMs, now)) return;
     if (outcome === "done" || outcome === "full") this.#turn = undefined;
-    else if (ageMs >= STARVING_MS) {
+    else {
       const endsAtMs = now + Math.min(ageMs, LONGEST_TURN_MS);
       this.#turn = { key, caller: job.caller, madeAtMs: now - ageMs, endsAtMs };
     }

@@ -5,7 +5,7 @@ import type { Situation } from "./plan.js";
 import { FEW_HOLDERS } from "./sites.js";
 
 /** Without it, each step of a deploy undoes the balance of the one before, and the store is sent once more. */
-const QUIET_MS = 60_000;
+export const QUIET_MS = 60_000;
 /** Without it, holders that keep changing are never balanced. */
 const LONGEST_WAIT_MS = 300_000;
 /** Every member hears of each move, so without this pause a deploy of many holders costs far more frames. */

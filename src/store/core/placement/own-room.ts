@@ -7,10 +7,10 @@ import type { StoreContext } from "../cluster/store-context.js";
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Room } from "../model/holder-notice.js";
 import { NO_NOTICE } from "../model/holder-notice.js";
+import { QUIET_MS } from "./balance-clock.js";
 
 /** Copies move before the limit is reached, because they go on growing meanwhile. */
 const USABLE_SHARE = 0.9;
-const QUIET_MS = 60_000;
 
 type Context = Pick<StoreContext, "shardCount" | "rules" | "shortage">;
 
