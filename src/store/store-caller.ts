@@ -41,7 +41,10 @@ export class StoreCaller {
       environment,
       rules: store.rules,
       send: (operation) => this.#start(operation, (answer) => answer),
-      timedOut: (operation) => this.#timedOut(operation, "queue", environment.now()),
+      timedOut: (operation, conflicts) => {
+        const progress = store.core.calls.progressAt(operation);
+        return this.#timedOut(operation, progress, environment.now(), conflicts);
+      },
       count: (operation, sign) => {
         guard.countCall(sign * (CALL_BYTES + sizeOf(operation)));
         if (store.stage !== "running") store.waits.lookSoon();
@@ -195,8 +198,8 @@ export class StoreCaller {
     }
   }
 
-  #timedOut(operation: Operation, progress: WaitReason, now: number): GossipError {
-    const call = { store: this.#store, context: this.#context, operation };
+  #timedOut(operation: Operation, progress: WaitReason, now: number, conflicts = 0): GossipError {
+    const call = { store: this.#store, context: this.#context, operation, conflicts };
     const reason = timeoutReason(call, progress, now);
     this.figures.onFailed(`timeout-${reason}`);
     return timeoutError(call, reason);

@@ -15,6 +15,8 @@ export interface TimedOutCall {
   readonly store: StoreState;
   readonly context: Context;
   readonly operation: Operation;
+  /** How often an update has lost to another write. */
+  readonly conflicts?: number;
 }
 
 /** `progress` says how far the call has come. Only its holder knows more, and the registry shows some of that. */
@@ -39,7 +41,10 @@ export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: num
 export function timeoutError(call: TimedOutCall, reason: WaitReason): GossipError {
   const { subject, rules, directory } = call.store;
   const holder = directory.holderOf(call.operation.shard);
-  const message = `${subject} did not answer within ${rules.timeoutMs} ms: ${causeOf(call, reason, holder)}`;
+  const advice = call.conflicts
+    ? `. The update lost ${call.conflicts} of its attempts to other writes: spread them over more keys`
+    : "";
+  const message = `${subject} did not answer within ${rules.timeoutMs} ms: ${causeOf(call, reason, holder)}${advice}`;
   if (holder === undefined) return new GossipError("NOT_OWNER", message);
   return new GossipError("REQUEST_FAILED", message, { reason: "timed-out" });
 }

@@ -3,7 +3,7 @@
 // Invariant: this member's later calls to the key wait behind an update, or its retry would undo them. A function runs
 // again only after the holder has refused its write.
 
-import { type GossipError, stopped } from "../base/core/errors.js";
+import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
 import { backoffMs } from "../base/core/random.js";
 import type { Environment } from "../transport/host/environment.js";
@@ -12,8 +12,8 @@ import type { Answer } from "./core/model/store-frames.js";
 import { clockAt, MAX_TTL_MS } from "./core/model/store-frames.js";
 
 const RETRY_BACKOFF = { baseMs: 1, maxMs: 16 };
-/** This many updates in a row share a write. Their functions run without a break. */
-const MAX_SHARED = 64;
+/** Bounds the updates that share a write, and the text of their results. Their functions run without a break. */
+const MAX_SHARED = { updates: 1_024, characters: 2 * 1_024 * 1_024 };
 
 /** Values are text, as the store keeps them. A result of undefined changes nothing. */
 export type Change = (text: string | undefined) => string | undefined;
@@ -25,9 +25,19 @@ interface Turn {
   readonly madeAtMs: number;
   /** Undefined for another call. */
   readonly change: Change | undefined;
+  conflicts: number;
+  /** False once a shared write has found no room, which may be the fault of another update. */
+  mayShare: boolean;
   /** An update gets the key's value. Another call starts. */
   resolve(text?: string): void;
   reject(error: unknown): void;
+}
+
+/** Updates whose functions have run. Even an error counts only after the write, because it may rest on an earlier result. */
+interface Batch {
+  readonly turns: Turn[];
+  readonly endings: (() => void)[];
+  write?: Operation;
 }
 
 /** What updates need from the store's other calls. */
@@ -35,7 +45,7 @@ export interface UpdatesContext {
   readonly environment: Environment;
   readonly rules: { readonly timeoutMs: number };
   send(operation: Operation): Promise<Answer>;
-  timedOut(operation: Operation): GossipError;
+  timedOut(operation: Operation, conflicts: number): GossipError;
   /** A call begins to wait here, or has ended. */
   count(operation: Operation, sign: 1 | -1): void;
 }
@@ -75,13 +85,18 @@ export class StoreUpdates {
         operation,
         change,
         madeAtMs: environment.now(),
+        conflicts: 0,
+        mayShare: true,
         resolve: (text) => void (async () => await finish(text))().then(resolve, reject).then(end),
         reject: (error) => {
           end();
           reject(error);
         },
       };
-      const cancel = environment.setTimer(() => turn.reject(timedOut(operation)), rules.timeoutMs);
+      const cancel = environment.setTimer(
+        () => turn.reject(timedOut(operation, turn.conflicts)),
+        rules.timeoutMs,
+      );
       count(operation, 1);
       this.#enqueue(turn);
     });
@@ -117,51 +132,61 @@ export class StoreUpdates {
     this.#queues.delete(key);
   }
 
-  /** Ends the first updates of the queue. Returns false if they have met a conflict, and are back in it. */
+  /** Ends the first updates of the queue. Returns false if they must try again, and are back in it. */
   async #attempt(first: Turn, queue: LinkedQueue<Turn>): Promise<boolean> {
     const { send, environment } = this.#context;
     let turns = [first];
     try {
       const found = await send({ ...first.operation, name: "get", expiryLagMs: 0 });
-      turns = this.#takeUpdates(queue);
-      const { write, endings } = applyAll(turns, found.value);
+      const batch = this.#takeBatch(queue, found.value);
+      const { write, endings } = batch;
+      turns = batch.turns;
       const answer = write && (await send(conditional(write, found, first, environment.now())));
-      if (answer !== undefined && answer.outcome !== "done") {
-        for (const turn of turns.toReversed()) queue.unshift(turn);
-        return false;
+      if (answer === undefined || answer.outcome === "done") {
+        for (const end of endings) end();
+        return true;
       }
-      for (const end of endings) end();
+      for (const turn of turns) turn.conflicts += 1;
     } catch (error) {
-      for (const turn of turns) turn.reject(error);
+      if (!mayFitAlone(turns, error)) {
+        for (const turn of turns) turn.reject(error);
+        return true;
+      }
+      for (const turn of turns) turn.mayShare = false;
     }
-    return true;
+    for (const turn of turns.toReversed()) queue.unshift(turn);
+    return false;
   }
 
-  #takeUpdates(queue: LinkedQueue<Turn>): Turn[] {
-    const turns: Turn[] = [];
-    while (turns.length < MAX_SHARED && queue.first?.change !== undefined)
-      turns.push(queue.shift() as Turn);
-    return turns.filter((turn) => this.#unsettled.has(turn));
+  #takeBatch(queue: LinkedQueue<Turn>, found: string | undefined): Batch {
+    const batch: Batch = { turns: [], endings: [] };
+    let characters = 0;
+    for (let turn = queue.first; turn?.change !== undefined; turn = queue.first) {
+      queue.shift();
+      if (!this.#unsettled.has(turn)) continue;
+      apply(turn, batch, found);
+      characters += (batch.write?.value ?? found ?? "").length;
+      const hasRoom = batch.turns.length < MAX_SHARED.updates && characters < MAX_SHARED.characters;
+      if (!hasRoom || !turn.mayShare) break;
+    }
+    return batch;
   }
 }
 
-/** Runs the functions in turn. Even an error counts only if the write succeeds, because it may rest on an earlier result. */
-function applyAll(
-  turns: readonly Turn[],
-  found: string | undefined,
-): { write: Operation | undefined; endings: (() => void)[] } {
-  let write: Operation | undefined;
-  const endings = turns.map(({ operation, change, resolve, reject }) => {
-    try {
-      const before = write?.value ?? found;
-      const value = change?.(before);
-      if (value !== undefined) write = { ...(write ?? operation), value };
-      return () => resolve(value ?? before);
-    } catch (error) {
-      return () => reject(error);
-    }
-  });
-  return { write, endings };
+function apply(turn: Turn, batch: Batch, found: string | undefined): void {
+  batch.turns.push(turn);
+  try {
+    const before = batch.write?.value ?? found;
+    const value = turn.change?.(before);
+    if (value !== undefined) batch.write = { ...(batch.write ?? turn.operation), value };
+    batch.endings.push(() => turn.resolve(value ?? before));
+  } catch (error) {
+    batch.endings.push(() => turn.reject(error));
+  }
+}
+
+function mayFitAlone(turns: readonly Turn[], error: unknown): boolean {
+  return turns.length > 1 && error instanceof GossipError && error.code === "STORE_FULL";
 }
 
 /** A holder keeps the key's expiry by itself. One of an older release needs the time that remains. */

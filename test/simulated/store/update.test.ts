@@ -87,3 +87,29 @@ test("an update and the calls behind it end within timeoutMs", async () => {
   expect(codes).toEqual(["REQUEST_FAILED", "REQUEST_FAILED"]);
   expect(sim.nowMs - startMs).toBeLessThan(1_200);
 });
+
+test("an update that does not fit the store fails alone", async () => {
+  const { store, run } = await cluster(1, { maxBytes: 200_000 });
+  const calls = ["a", "x".repeat(500_000), "b"].map((part) =>
+    store.update("key", (text = "") => text + part).catch(({ code }) => code),
+  );
+  expect(await run(Promise.all(calls))).toEqual(["a", "STORE_FULL", "ab"]);
+});
+
+test("many small updates share a write, and few large ones", async () => {
+  const { store, run, sum } = await cluster(1);
+  await run(Promise.all(range(1_000).map(() => store.update("small", add))));
+  expect(sum("writes")).toBe(1);
+  await run(Promise.all(range(6).map(() => store.update("large", () => "x".repeat(1e6)))));
+  expect(sum("writes")).toBe(3);
+});
+
+test("a timeout names the conflicts, or the silent holder", async () => {
+  const { sim, stores, store, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
+  const losing = stores[1].update("key", () => store.increment("key") && 0);
+  await expect(run(losing)).rejects.toThrow(/lost \d+ of its attempts/);
+  sim.pause(sim.peer(0));
+  await expect(run(stores[1].update("key", add))).rejects.toThrow(
+    /waited for its holder .*member$/,
+  );
+});

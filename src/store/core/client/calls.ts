@@ -139,6 +139,12 @@ export class Calls {
     });
   }
 
+  /** How far the oldest call to the operation's shard has come. */
+  progressAt(operation: Operation): WaitReason {
+    const oldest = this.#byId.get(this.#idsOf(operation).first ?? 0)?.value;
+    return oldest === undefined ? "queue" : progressOf(oldest);
+  }
+
   /** Answers a `get` from this member's own memory, if it can. It needs no step of the core. */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
