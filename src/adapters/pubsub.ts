@@ -2,6 +2,7 @@
 
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
+import { endOfTurn } from "../base/clock.js";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
 import { SILENT_LOGGER, warnOnce } from "../base/logger.js";
@@ -20,6 +21,7 @@ import {
 import type { PubSubGap } from "./pubsub/channel-gap.js";
 import { type ChannelHub, hubOf, type Subscriber } from "./pubsub/channel-hub.js";
 import type { Kind } from "./pubsub/channel-index.js";
+import { ChannelListeners, hasListener, type PubSubListener } from "./pubsub/channel-listeners.js";
 import {
   buffersOf,
   type ChannelMessage,
@@ -31,9 +33,9 @@ import {
   textsOf,
 } from "./pubsub/channel-messages.js";
 import { keepListenerContexts } from "./pubsub/listener-contexts.js";
-import { otherCommands, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
+import { otherCommands, refuseCommand, SYNCHRONOUS_COMMANDS } from "./pubsub/other-commands.js";
 
-export type { PubSubGap };
+export type { PubSubGap, PubSubListener };
 
 const OBJECT_WARNING =
   'publish sends an object as "[object Object]", as ioredis does: use JSON.stringify';
@@ -91,20 +93,28 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     onGap: (gap) => this.#guard(() => this.emit("gap", gap)),
     onStopped: () => this.#end(),
   };
+  readonly #listeners = { channels: new ChannelListeners(), globs: new ChannelListeners() };
   #published: Promise<number> | undefined;
   #quitting: Promise<"OK"> | undefined;
 
   static {
     keepListenerContexts(PubSubClient.prototype);
-    for (const [name, refuse] of otherCommands()) {
-      function reject(this: PubSubClient, ...given: unknown[]): Promise<never> {
-        return this.#call(given.at(-1), refuse);
-      }
-      const value = SYNCHRONOUS_COMMANDS.includes(name) ? refuse : reject;
+    const define = (name: string, value: (this: PubSubClient, ...given: unknown[]) => unknown) =>
       Object.defineProperty(PubSubClient.prototype, name, {
         value,
         writable: true,
         configurable: true,
+      });
+    for (const [name, refuse] of otherCommands()) {
+      define(name, function (...given) {
+        if (!SYNCHRONOUS_COMMANDS.includes(name)) return this.#refuse(name, given.at(-1), refuse);
+        void this.#refuse(name, undefined, refuse);
+        return refuse();
+      });
+    }
+    for (const name of ["call", "send_command"]) {
+      define(name, function (...given) {
+        return this.#command(given);
       });
     }
   }
@@ -140,8 +150,21 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     });
   }
 
+  /** As in node-redis: the listener gets the messages as bytes. */
+  subscribe(
+    channels: PubSubName | readonly PubSubName[],
+    listener: PubSubListener<Buffer>,
+    isBuffer: true,
+  ): Promise<number>;
+  /** As in node-redis: the listener gets the messages as text. */
+  subscribe(
+    channels: PubSubName | readonly PubSubName[],
+    listener: PubSubListener<string>,
+    isBuffer: false,
+  ): Promise<number>;
   /** Resolves with the number of this client's subscriptions, once the members that answer know of them. */
-  subscribe(...channels: PubSubArguments): Promise<number> {
+  subscribe(...channels: PubSubArguments): Promise<number>;
+  subscribe(...channels: unknown[]): Promise<number> {
     return this.#change("subscribe", "channels", channels);
   }
 
@@ -150,14 +173,29 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     return this.#change("subscribe", "globs", patterns);
   }
 
+  /** As in node-redis: removes a listener, and leaves the channels that have no other. */
+  unsubscribe(
+    channels: PubSubName | readonly PubSubName[],
+    listener: PubSubListener<never>,
+    isBuffer: boolean,
+  ): Promise<number>;
   /** Leaves these channels, or all. Resolves with the number of subscriptions that are left. */
-  unsubscribe(...channels: PubSubArguments): Promise<number> {
+  unsubscribe(...channels: PubSubArguments): Promise<number>;
+  unsubscribe(...channels: unknown[]): Promise<number> {
     return this.#change("unsubscribe", "channels", channels);
   }
 
   /** The same for patterns. */
   punsubscribe(...patterns: PubSubArguments): Promise<number> {
     return this.#change("unsubscribe", "globs", patterns);
+  }
+
+  /** Resolves with each channel, followed by the number of its subscriptions at all members. Patterns do not count. */
+  pubsub(
+    subcommand: "NUMSUB" | "numsub",
+    ...channels: (PubSubName | readonly PubSubName[] | PubSubCallback<(string | number)[]>)[]
+  ): Promise<(string | number)[]> {
+    return this.#command(["pubsub", subcommand, ...channels]);
   }
 
   /** Returns a new client of the same peer, without subscriptions. */
@@ -172,7 +210,9 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   /** Resolves while the client is open and its peer runs. */
   ping(callback?: PubSubCallback<"PONG">): Promise<"PONG"> {
-    return this.#call(callback, () => this.#withHub(async () => "PONG" as const));
+    return this.#call(callback, () =>
+      this.#withHub(() => this.#connected.then(() => "PONG" as const)),
+    );
   }
 
   /** Closes the client after its earlier calls and the messages on their way. The peer keeps running. */
@@ -196,6 +236,13 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   async #connect(): Promise<void> {
     await this.#withHub(async (hub) => hub.add(this.#subscriber));
+    // As with ioredis, a caller may listen after an `await`. The real turn serves a simulator that stands still.
+    await this.#withPeer(({ environment }) =>
+      Promise.race([
+        endOfTurn(environment, () => {}),
+        new Promise<void>((resolve) => setImmediate(resolve)),
+      ]),
+    );
     if (this.status === "end") return;
     this.status = "ready";
     this.#guard(() => this.emit("connect"));
@@ -227,15 +274,45 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     given: readonly unknown[],
   ): Promise<number> {
     return this.#call(given.at(-1), () => {
-      const names = given.filter((each) => each !== undefined && typeof each !== "function").flat();
+      const names = wordsOf(hasListener(given) ? [given[0]] : given);
       const keys = names.map((name) => (kind === "globs" ? patternOf(name) : keyOf(nameOf(name))));
       const subscriber = this.#subscriber;
       checkOption("the list of names", keys.length > 0 || action === "unsubscribe", "at least one");
       const isAll = given.flat().every((each) => typeof each === "function");
-      return this.#withHub((hub) =>
-        hub[action](subscriber, kind, isAll ? [...subscriber.keys[kind]] : keys),
-      );
+      const [, listener, isBuffer = false] = hasListener(given) ? given : [];
+      const listeners = this.#listeners[kind];
+      return this.#withHub((hub) => {
+        if (action === "unsubscribe") {
+          const ended = listeners.remove(isAll ? [...subscriber.keys[kind]] : keys, listener);
+          return hub.unsubscribe(subscriber, kind, ended);
+        }
+        if (listener !== undefined) listeners.add(keys, listener, isBuffer);
+        return hub.subscribe(subscriber, kind, keys);
+      });
     });
+  }
+
+  /** Runs a command that is given as words. */
+  #command(given: readonly unknown[]): Promise<(string | number)[]> {
+    const words = wordsOf(given);
+    const length = /^pubsub$/i.test(String(words[0])) ? 2 : 1;
+    const command = words.splice(0, length).join(" ").toLowerCase();
+    if (command !== "pubsub numsub")
+      return this.#refuse(command, given.at(-1), () => refuseCommand(command));
+    return this.#call(given.at(-1), () =>
+      this.#withHub(async (hub) => {
+        const pairs = words
+          .map(nameOf)
+          .map(async (name) => [textOf(name), await hub.count(keyOf(name))]);
+        return (await Promise.all(pairs)).flat();
+      }),
+    );
+  }
+
+  /** A library may swallow the error. So each command is logged, and as a kind of its own, because the log limits each kind. */
+  #refuse(command: string, callback: unknown, refuse: () => never): Promise<never> {
+    const refused = this.#call<never>(typeof callback === "function" ? callback : () => {}, refuse);
+    return kept(refused, (error) => this.#log(error, `the command ${command} of a pub/sub client`));
   }
 
   #withHub<Result>(call: (hub: ChannelHub) => Promise<Result>): Promise<Result> {
@@ -269,6 +346,9 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #onMessage(message: ChannelMessage, pattern: string | undefined): void {
     if (this.status === "end") return;
+    const listeners = pattern === undefined ? this.#listeners.channels : this.#listeners.globs;
+    for (const deliver of listeners.match(message.channel, pattern))
+      this.#guard(() => Promise.resolve(deliver(message)).catch(this.#log));
     this.#guard(() => {
       if (pattern === undefined) {
         if (this.listenerCount("message") > 0) this.emit("message", ...textsOf(message));
@@ -291,8 +371,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     }
   }
 
-  readonly #log = (error: unknown): void => {
-    const what = "a call or listener of a pub/sub client";
+  readonly #log = (error: unknown, what = "a call or listener of a pub/sub client"): void => {
     void this.#withPeer((peer) => {
       const { logger } = peer;
       if (logger === SILENT_LOGGER) {
@@ -302,6 +381,11 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
       return peer.callOut(what, () => Promise.reject(error));
     });
   };
+}
+
+/** The arguments of a call, without its callback. */
+function wordsOf(given: readonly unknown[]): unknown[] {
+  return given.filter((each) => each !== undefined && typeof each !== "function").flat();
 }
 
 function isLostAsText(message: unknown): boolean {

@@ -10,6 +10,8 @@ import { registryCodec } from "./registry-codec.js";
 interface Confirming {
   isJoined?(): boolean;
   readonly spares?: Spares;
+  /** Gets the members that had not confirmed when the wait was given up. */
+  onSkipped?(addresses: readonly string[]): void;
 }
 
 /** The registry of one peer. */
@@ -40,7 +42,7 @@ export class PeerRegistry implements Feature {
   /** Waits until `isJoined`, and then until this peer and all live members have each other's entries. */
   async confirmed(
     options: WaitOptions,
-    { isJoined = () => true, spares }: Confirming = {},
+    { isJoined = () => true, spares, onSkipped }: Confirming = {},
   ): Promise<void> {
     const { mesh, join } = this.#context;
     let cancel: (() => void) | undefined;
@@ -60,7 +62,10 @@ export class PeerRegistry implements Feature {
     try {
       await this.#waits.until(isReached, options, whyNot);
     } finally {
-      if (!isDone && cancel !== undefined) mesh.run(cancel);
+      if (!isDone && cancel !== undefined) {
+        onSkipped?.(this.core.awaitedBy(onDone));
+        mesh.run(cancel);
+      }
     }
   }
 

@@ -9,12 +9,16 @@ import { messageId } from "./topic-events.js";
 const LATEST_MESSAGES = 20;
 /** Topics with counts of their own. Counts are never dropped, so names that come and go must not add up. */
 const MAX_COUNTED_TOPICS = 1_024;
+/** `gossip/pubsub` has a topic for each member, and each deploy may bring new addresses. */
+export const INBOX_PREFIX = "gossip/pubsub/";
+const ALL_INBOXES = `${INBOX_PREFIX}all`;
 
 /** The figures of one topic at one peer; see {@link Peer.topicStats}. */
 export interface TopicStats {
   /**
    * The topic. A peer counts separately for the first 1,024 topics that it publishes on or reads from. It adds
-   * the counts of later topics to one entry with an empty name.
+   * the counts of later topics to one entry with an empty name. The topics of `gossip/pubsub` share the entry
+   * `gossip/pubsub/all`.
    */
   readonly name: string;
   /** Messages that this peer published. */
@@ -98,7 +102,8 @@ export class TopicCounters {
   stats(all: readonly HeldLog[], now: number): TopicStats[] {
     const byTopic = new Map<string, HeldLog[]>();
     for (const held of all) {
-      if (byTopic.get(held.id.topic)?.push(held) === undefined) byTopic.set(held.id.topic, [held]);
+      const name = countedName(held.id.topic);
+      if (byTopic.get(name)?.push(held) === undefined) byTopic.set(name, [held]);
     }
     const names = new Set([...this.#counts.keys(), ...byTopic.keys()]);
     return [...names].sort().map((name) => {
@@ -115,15 +120,19 @@ export class TopicCounters {
   }
 
   #countsOf(topic: string): Counts {
-    const own = this.#counts.get(topic);
+    const own = this.#counts.get(topic) ?? this.#counts.get(countedName(topic));
     if (own !== undefined) return own;
-    const name = this.#counts.size < this.#maxTopics ? topic : "";
+    const name = this.#counts.size < this.#maxTopics ? countedName(topic) : "";
     const known = this.#counts.get(name);
     if (known !== undefined) return known;
     const counts = { ...NO_COUNTS };
     this.#counts.set(name, counts);
     return counts;
   }
+}
+
+function countedName(topic: string): string {
+  return topic.startsWith(INBOX_PREFIX) ? ALL_INBOXES : topic;
 }
 
 /** The publishers and the latest messages in the logs of one topic. */

@@ -138,3 +138,95 @@ test("subscribe waits for members that are far away, and keeps its order with un
   const first = Promise.race([b.unsubscribe("news"), b.subscribe("news")]);
   expect([await after(290, first), await after(500, first)]).toEqual(["pending", 0]);
 });
+
+/** `b` subscribes while the member of `a` is paused, after a message that `b` cannot expect. */
+async function skipping({ peers = 3, method = "subscribe", name = "job:1", pausedMs = 0 }) {
+  const rig = await cluster({ peers });
+  const { sim, a, b, after } = rig;
+  const gaps = [];
+  b.on("gap", ({ from, reason }) => reason === "not-retained" && gaps.push(from));
+  await after(200, a.publish("job:1", "early"));
+  sim.pause(sim.peer(0));
+  await sim.runForAsync(pausedMs);
+  expect(await after(400, b[method](name))).toBe(1);
+  return { ...rig, gaps, publisher: sim.peer(0) };
+}
+
+test.each([
+  [{}, "job:1", 1],
+  [{}, "other", 0],
+  [{ method: "psubscribe", name: "job:*" }, "job:2", 1],
+  [{ method: "psubscribe", name: "job:*" }, "other", 0],
+  [{ peers: 16 }, "job:1", 1],
+  [{ peers: 40 }, "job:1", 1],
+  [{ pausedMs: 20_000 }, "job:1", 1],
+  [{ pausedMs: 20_000 }, "other", 0],
+])("a skipped member (%j) that publishes on %s causes %i gaps", async (options, channel, count) => {
+  const { sim, a, gaps, got, publisher } = await skipping(options);
+  void a.publish(channel, "lost");
+  sim.resume(publisher);
+  await sim.runForAsync(8_000);
+  expect([gaps, got]).toEqual([Array(count).fill(publisher.address), []]);
+});
+
+test("a skipped member that never answers causes a gap", async () => {
+  const { sim, gaps, publisher } = await skipping({});
+  await sim.runForAsync(30_000);
+  expect(gaps).toEqual([publisher.address]);
+});
+
+test("a new process is not asked what it has published", async () => {
+  const { sim, b, after } = await cluster();
+  await after(1_000, [b.subscribe("news"), sim.peer(2).peer.leave()]);
+  const before = sim.peer(1).peer.stats().requestsSent;
+  sim.restart(sim.peer(2));
+  await sim.runForAsync(5_000);
+  expect(sim.peer(1).peer.stats().requestsSent).toEqual(before);
+});
+
+test("a leave does not wait for the answer of a skipped member", async () => {
+  const { sim, after, gaps } = await skipping({});
+  const { peer } = sim.peer(1);
+  await after(10, peer.leave());
+  expect([peer.stats().requestsSent.cancelled, gaps]).toEqual([1, []]);
+});
+
+test("while many members subscribe, each takes a few round trips", async () => {
+  const { sim, after } = await cluster({ peers: 12 });
+  const clients = sim.peers.map(({ peer }) => pubSubClient(peer));
+  for (const channel of "abc") {
+    const subscribed = Promise.all(clients.map((client) => client.subscribe(channel)));
+    expect(await after(10, subscribed)).toHaveLength(12);
+  }
+});
+
+test("a channel's messages reach only the members that subscribe, and are counted under one name", async () => {
+  const { sim, a, b, c, after } = await cluster({ peers: 12 });
+  const bystander = pubSubClient(sim.peer(3).peer);
+  await after(50, [b.subscribe("news"), c.psubscribe("n*"), bystander.subscribe("other")]);
+  await after(200, a.publish("news", "x"));
+  const stats = sim.peers.map(({ peer }) => peer.topicStats());
+  expect(stats.flat()).toMatchObject([
+    { name: "gossip/pubsub/all", published: 2 },
+    { delivered: 1 },
+    { delivered: 1 },
+  ]);
+  expect(stats.slice(3).flat()).toEqual([]);
+});
+
+test("a skipped member that cannot be asked, like one of release 0.5.0, causes a gap only if it has a client", async () => {
+  const sim = new Simulator({ seed: 1, peers: 3, start: "converged" });
+  const client = pubSubClient(sim.peer(0).peer);
+  const [old, plain] = [sim.peer(1), sim.peer(2)];
+  const onGap = vi.fn();
+  old.peer.topic(`gossip/pubsub/${old.address}`).subscribe();
+  await sim.runForAsync(6_000);
+  for (const member of [old, plain]) sim.pause(member);
+  void client.on("gap", onGap).subscribe("news");
+  await sim.runForAsync(400);
+  for (const member of [old, plain]) sim.resume(member);
+  await sim.runForAsync(500);
+  expect(onGap.mock.calls).toEqual([
+    [{ from: old.address, isCertain: false, reason: "not-retained" }],
+  ]);
+});

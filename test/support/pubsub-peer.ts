@@ -11,7 +11,7 @@ export class ScriptedPeer {
   address = "own";
   environment = new ManualClock();
   logger = { warn: vi.fn() };
-  limits = { maxPayloadBytes: 2 ** 16 };
+  limits = { maxPayloadBytes: 2 ** 16, maxMembers: 10 };
   inbox = new PassThrough({ objectMode: true });
   ownEvents = new PassThrough({ objectMode: true });
   members = new Map([
@@ -43,7 +43,7 @@ export class ScriptedPeer {
   };
   runtime = {
     join: { isLearning: false },
-    usable: { registry: this.registry },
+    usable: { registry: this.registry, requests: { handlers: { add: () => {} } } },
     features: {
       registry: this.registry,
       topics: {

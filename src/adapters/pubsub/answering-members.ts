@@ -12,8 +12,8 @@ const SILENT_MS = 150;
 /** Entries and their acknowledgement take several hops. */
 const ROUND_TRIPS = 6;
 
-/** It waits for the join first, and also resolves if the peer stops. */
-export async function confirmedByAnswering(peer: Peer): Promise<void> {
+/** Resolves with the members that it has skipped. It waits for the join first, and also resolves if the peer stops. */
+export async function confirmedByAnswering(peer: Peer): Promise<readonly string[]> {
   const { environment, runtime } = peer;
   const timeout = new AbortController();
   const isJoined = (): boolean => !runtime.join.isLearning;
@@ -27,8 +27,13 @@ export async function confirmedByAnswering(peer: Peer): Promise<void> {
   };
   let cancel = environment.setTimer(onStep, STEP_MS);
   const { signal } = timeout;
-  await runtime.features.registry.confirmed({ signal }, { isJoined }).catch(() => {});
+  let skipped: readonly string[] = [];
+  const onSkipped = (addresses: readonly string[]): void => {
+    skipped = addresses;
+  };
+  await runtime.features.registry.confirmed({ signal }, { isJoined, onSkipped }).catch(() => {});
   cancel();
+  return skipped;
 }
 
 function expectsAnswer(peer: Peer, waitedMs: number): boolean {

@@ -2,13 +2,16 @@
 // are remembered for a while, so that its topic queues or counts what it misses.
 
 import { textOfBytes } from "../../base/core/byte-text.js";
+import { setLatest } from "../../base/core/latest-entries.js";
 import type { Peer } from "../../peer/peer.js";
 import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
 import type { PeerRegistry } from "../../registry/peer-registry.js";
 import { HEAD_KEPT_MS } from "../../topics/core/topic-timing.js";
+import { INBOX_PREFIX } from "../../topics/topic-stats.js";
 import { confirmedByAnswering } from "./answering-members.js";
 import { type Audience, ChannelIndex, KINDS, type Kind } from "./channel-index.js";
 import { keyOf, MAX_PATTERN_BYTES } from "./channel-messages.js";
+import { RecentChannels } from "./recent-channels.js";
 
 interface Absence {
   readonly entries: [Kind, string][];
@@ -17,16 +20,18 @@ interface Absence {
 
 /** The topic on which a member gets the messages of all its channels. */
 export function inboxOf(address: string): string {
-  return `gossip/pubsub/${keyOf(address)}`;
+  return INBOX_PREFIX + keyOf(address);
 }
 
 export class ChannelDirectory {
+  readonly published = new RecentChannels();
   readonly #peer: Peer;
   readonly #registry: PeerRegistry;
   readonly #index = new ChannelIndex<string>();
   readonly #absences = new Map<string, Absence>();
+  readonly #missedAtMs = new Map<string, number>();
   /** The confirmation that the calls of this tick share. */
-  #confirming: Promise<void> | undefined;
+  #confirming: Promise<readonly string[]> | undefined;
 
   constructor(peer: Peer) {
     this.#peer = peer;
@@ -50,14 +55,28 @@ export class ChannelDirectory {
     return this.#index.match(channel);
   }
 
+  /** The number of a channel's subscriptions at other members. */
+  countOf(key: string): number {
+    return this.#index.countOf("channels", key);
+  }
+
+  hasClient(address: string): boolean {
+    return this.#registry.core.ownersOf(SUBSCRIPTION_TABLES.topics, inboxOf(address)).has(address);
+  }
+
+  /** The time of our latest message that a member did not get, because its subscription arrived afterwards. */
+  missedAtMs(address: string): number {
+    return this.#missedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
+  }
+
   /** @throws GossipError REGISTRY_FULL */
   announce(kind: Kind, key: string, count: number): void {
     if (count === 0) this.#registry.delete(SUBSCRIPTION_TABLES[kind], key);
     else this.#registry.set(SUBSCRIPTION_TABLES[kind], key, Buffer.from(String(count)));
   }
 
-  /** Resolves once the members that answer have our entries, or the peer has stopped. */
-  confirmed(): Promise<void> {
+  /** Resolves with the skipped members, once those that answer have our entries, or the peer has stopped. */
+  confirmed(): Promise<readonly string[]> {
     this.#confirming ??= Promise.resolve().then(() => {
       this.#confirming = undefined;
       return confirmedByAnswering(this.#peer);
@@ -66,11 +85,16 @@ export class ChannelDirectory {
   }
 
   #onEntry(kind: Kind, key: string, owner: string, value: string | undefined): void {
-    const { environment, runtime } = this.#peer;
+    const { environment, runtime, limits } = this.#peer;
     const { membership } = runtime.mesh.context;
     if (owner === membership.address || key.length > MAX_PATTERN_BYTES) return;
     this.#endAbsences();
     const inbox = inboxOf(owner);
+    if (value !== undefined && !this.#index.has(kind, key, inbox)) {
+      const atMs = this.published.latestAtMs(kind, key);
+      if (atMs > this.missedAtMs(owner))
+        setLatest(this.#missedAtMs, owner, atMs, limits.maxMembers);
+    }
     if (value !== undefined) return this.#index.set(kind, key, inbox, Number(value) >>> 0);
     this.#index.set(kind, key, inbox, 0);
     if (membership.statusOf(owner) !== "failed") return this.#index.prune(kind, key, inbox);

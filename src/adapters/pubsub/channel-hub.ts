@@ -10,6 +10,7 @@ import type { PubSubGap } from "./channel-gap.js";
 import { ChannelIndex, KINDS, type Kind } from "./channel-index.js";
 import { type ChannelMessage, copyOf, decodeMessages } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";
+import { SkippedMembers } from "./skipped-members.js";
 
 /** A client. Its functions do not throw. */
 export interface Subscriber {
@@ -34,6 +35,7 @@ export class ChannelHub {
   readonly #peer: Peer;
   readonly #directory: ChannelDirectory;
   readonly #sender: ChannelSender;
+  readonly #skipped: SkippedMembers<Subscriber>;
   readonly #index = new ChannelIndex<Subscriber>();
   readonly #subscribers = new Set<Subscriber>();
   #turn: Promise<void> | undefined;
@@ -42,6 +44,9 @@ export class ChannelHub {
     this.#peer = peer;
     this.#directory = new ChannelDirectory(peer);
     this.#sender = new ChannelSender(peer, this.#directory);
+    this.#skipped = new SkippedMembers(peer, this.#directory, (from, subscribers) =>
+      this.#report({ from, isCertain: false, reason: "not-retained" }, subscribers),
+    );
     void this.#read(peer.topic(inboxOf(peer.runtime.mesh.context.membership.address)).subscribe());
     void peer.callOut("watching the peer of a pub/sub client", () => this.#watch());
   }
@@ -53,6 +58,7 @@ export class ChannelHub {
   /** Ends a client's subscriptions, as {@link unsubscribe} does. It does not wait for a join. */
   async remove(subscriber: Subscriber): Promise<void> {
     this.#subscribers.delete(subscriber);
+    this.#skipped.onClosed(subscriber);
     const ends = KINDS.map((kind) =>
       this.unsubscribe(subscriber, kind, [...subscriber.keys[kind]]),
     );
@@ -74,6 +80,12 @@ export class ChannelHub {
     return Promise.all([sent, this.#nextTurn()]).then(([count]) => count + localCount);
   }
 
+  /** Resolves with the number of a channel's subscriptions at all members, without patterns. */
+  async count(key: string): Promise<number> {
+    await this.#sender.subscribersKnown();
+    return this.#index.countOf("channels", key) + this.#directory.countOf(key);
+  }
+
   /** Resolves with the number of the client's subscriptions. */
   async subscribe(subscriber: Subscriber, kind: Kind, keys: readonly string[]): Promise<number> {
     for (const key of keys) {
@@ -83,7 +95,8 @@ export class ChannelHub {
       subscriber.keys[kind].add(key);
     }
     const count = countOf(subscriber);
-    await this.#directory.confirmed();
+    const skipped = await this.#directory.confirmed();
+    if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
     // As in `unsubscribe`, so that the two resolve in their order.
     await this.#nextTurn();
     return count;
@@ -140,15 +153,17 @@ export class ChannelHub {
 
   async #watch(): Promise<void> {
     const from = this.#peer.address;
-    for await (const { type } of this.#peer.events()) {
-      if (type === "self-refuted")
+    for await (const event of this.#peer.events()) {
+      if (event.type === "member-failed") this.#skipped.onFailed(event.member);
+      if (event.type === "member-joined") this.#skipped.onJoined(event.member);
+      if (event.type === "self-refuted")
         this.#report({ from, isCertain: false, reason: "declared-failed" });
     }
   }
 
-  #report(gap: PubSubGap): void {
+  #report(gap: PubSubGap, subscribers: Iterable<Subscriber> = this.#subscribers): void {
     const { from, isCertain, reason } = gap;
-    const concerned = [...this.#subscribers].filter((subscriber) => countOf(subscriber) > 0);
+    const concerned = [...subscribers].filter((subscriber) => countOf(subscriber) > 0);
     for (const subscriber of concerned) subscriber.onGap(gap);
     // Each deploy restarts the publishers.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;

@@ -33,6 +33,10 @@ export class ChannelIndex<Subscriber> {
     return this.#entries[kind].get(key)?.total ?? 0;
   }
 
+  has(kind: Kind, key: string, subscriber: Subscriber): boolean {
+    return this.#entries[kind].get(key)?.counts.has(subscriber) === true;
+  }
+
   set(kind: Kind, key: string, subscriber: Subscriber, count: number): void {
     const entry = this.#entries[kind].get(key) ?? this.#open(kind, key);
     entry.total += count - (entry.counts.get(subscriber) ?? 0);

@@ -119,3 +119,28 @@ test("a directory reads the entries from before its start, except overlong patte
     [["gossip/pubsub/b", 3]],
   ]);
 });
+
+test("after a stall a message waits for the input, unless a flush or a long burst follows", async () => {
+  const { peer, send, flush } = rig();
+  const afterInput = [];
+  peer.environment.afterInput = (call) => afterInput.push(call);
+  void send("new", 1);
+  peer.hear("b", "channels", "new", 1);
+  afterInput.pop()();
+  await peer.outcomeOf(send("new", 2), 100);
+  void send("new", 3);
+  flush();
+  expect([peer.parcels.splice(0), afterInput.length]).toEqual([["b: 1,2", "b: 3"], 1]);
+  peer.environment.nowMs += 100;
+  for (let count = 0; count <= 256; count += 1) void send("a");
+  expect(peer.parcels).toHaveLength(4);
+});
+
+test("a message counts as missed even if its channel is forgotten", () => {
+  const { peer, directory, send } = rig();
+  peer.environment.nowMs = 7;
+  for (let channel = 0; channel < 2_000; channel += 1) void send(channel);
+  peer.hear("a", "channels", "0", 1);
+  peer.hear("b", "channels", "b", 2);
+  expect([directory.missedAtMs("a"), directory.missedAtMs("b")]).toEqual([7, -Infinity]);
+});

@@ -10,6 +10,10 @@ import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 /** Many programs do not await `publish`, so messages wait up to this size. */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_LOOK_MS = 10;
+/** After this time a message waits until the input has been read. A subscriber waits longer for a silent member. */
+const MAX_UNREAD_MS = 100;
+/** A longer burst does not wait for that, because holding it would slow it down. */
+const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
   readonly #peer: Peer;
@@ -19,6 +23,8 @@ export class ChannelSender {
   readonly #held: ((inboxes?: readonly string[]) => void)[] = [];
   #hasReadMembers = false;
   #heldBytes = 0;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #awaitsInput = false;
 
   constructor(peer: Peer, directory: ChannelDirectory) {
     this.#peer = peer;
@@ -38,20 +44,31 @@ export class ChannelSender {
       throw new GossipError("TOO_MANY_MESSAGES", message);
     }
     const size = MESSAGE_OVERHEAD_BYTES + bytes.length;
-    if (this.#held.length === 0 && this.#knowsSubscribers()) return this.#route(channel, bytes);
-    if (this.#held.length === 0) this.#releaseLater();
+    const now = this.#peer.environment.now();
+    if (this.#awaitsInput && this.#held.length >= MAX_HELD_FOR_INPUT) this.#release();
+    if (this.#held.length === 0) {
+      if (!this.#knowsSubscribers()) this.#whenKnown(() => this.#release());
+      else if (this.#mayHaveInput(now)) this.#releaseAfterInput();
+      else return this.#route(channel, bytes, now);
+    }
     this.#heldBytes += size;
     return new Promise((resolve, reject) => {
       this.#held.push((inboxes) => {
         this.#heldBytes -= size;
         if (this.#peer.runtime.isStopping) reject(stopped());
-        else resolve(this.#route(channel, bytes, inboxes));
+        else resolve(this.#route(channel, bytes, now, inboxes));
       });
     });
   }
 
+  /** Resolves once this peer knows the subscribers, or stops. */
+  async subscribersKnown(): Promise<void> {
+    if (!this.#knowsSubscribers()) await new Promise<void>((resolve) => this.#whenKnown(resolve));
+  }
+
   /** A flush or leave waits only for topics. So held messages go to all inboxes, whose readers pick what they want. */
   #handOver(): void {
+    if (this.#awaitsInput) this.#release();
     const members = this.#peer.runtime.mesh.context.membership.liveMembers();
     if (this.#held.length > 0 && members.size > 0) {
       const inboxes = Array.from(members.keys(), inboxOf);
@@ -60,7 +77,13 @@ export class ChannelSender {
     this.#writer.close();
   }
 
-  #route(channel: string, bytes: Uint8Array, allInboxes?: readonly string[]): Promise<number> {
+  #route(
+    channel: string,
+    bytes: Uint8Array,
+    atMs: number,
+    allInboxes?: readonly string[],
+  ): Promise<number> {
+    this.#directory.published.onPublished(channel, atMs);
     const audiences = this.#directory.match(channel);
     let inboxes: string[] = [];
     let total = 0;
@@ -85,11 +108,30 @@ export class ChannelSender {
     return isKnown;
   }
 
-  #releaseLater(): void {
+  /** A process that was busy may have subscriptions in its sockets. A simulated one has no such input. */
+  #mayHaveInput(now: number): boolean {
+    if (now - this.#readAtMs < MAX_UNREAD_MS) return false;
+    return this.#peer.environment.afterInput !== undefined && !this.#peer.isEnding;
+  }
+
+  #releaseAfterInput(): void {
+    this.#awaitsInput = true;
+    this.#peer.environment.afterInput?.(() => {
+      if (this.#awaitsInput) this.#release();
+    });
+  }
+
+  #release(): void {
+    this.#awaitsInput = false;
+    this.#readAtMs = this.#peer.environment.now();
+    for (const send of this.#held.splice(0)) send();
+  }
+
+  #whenKnown(call: () => void): void {
     const { environment, runtime } = this.#peer;
     environment.setTimer(() => {
-      if (!runtime.isStopping && !this.#knowsSubscribers()) return this.#releaseLater();
-      for (const send of this.#held.splice(0)) send();
+      if (runtime.isStopping || this.#knowsSubscribers()) call();
+      else this.#whenKnown(call);
     }, JOIN_LOOK_MS);
   }
 }

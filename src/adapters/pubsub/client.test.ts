@@ -146,7 +146,11 @@ test("a callback gets the outcome, and other failures are logged", async () => {
     throw new Error("thrown");
   });
   await receive("x");
-  expect(peer.errors.toSorted()).toEqual([`${LOGGED}: rejected`, `${LOGGED}: thrown`]);
+  expect(peer.errors.toSorted()).toEqual([
+    `${LOGGED}: rejected`,
+    `${LOGGED}: thrown`,
+    expect.stringContaining("the command set"),
+  ]);
   expect(peer.logger.warn).not.toHaveBeenCalled();
 });
 
@@ -205,4 +209,47 @@ test("only a subscriber learns that its member was declared failed", async () =>
     [{ from: "own", isCertain: false, reason: "declared-failed" }],
   ]);
   expect(peer.logger.warn).toHaveBeenCalledOnce();
+});
+
+test("a refused command is logged once, even if its caller swallows the error", async () => {
+  const { peer, client, after } = rig();
+  expect(() => client.defineCommand("lock")).toThrow();
+  await after([client.call("GET", "key", () => {}), client.pubsub("CHANNELS")]);
+  const commands = peer.errors.map((line) => /has no (.+): use/.exec(line)[1]);
+  expect(commands).toEqual(["defineCommand", "get", "pubsub channels"]);
+});
+
+test("ready comes in a later turn, even if the peer's clock stands still", async () => {
+  const { client } = rig();
+  await new Promise(process.nextTick);
+  const events = eventsOf(client, LIFE);
+  await client.connect();
+  expect(events).toEqual(["connect", "ready"]);
+});
+
+test("NUMSUB waits for the subscribers, and counts all but patterns", async () => {
+  const { peer, client, after } = rig();
+  await after([client.subscribe("é"), client.psubscribe("*"), client.subscribe("news")]);
+  peer.knowsSubscribers = false;
+  const counts = client.pubsub("NUMSUB", "news", "é", "none");
+  expect(await after(counts)).toBe("pending");
+  peer.hear("a", "channels", "news", 2);
+  peer.knowsSubscribers = true;
+  expect(await peer.outcomeOf(counts, 10)).toEqual(["news", 3, "é", 1, "none", 0]);
+  expect(await after(client.send_command("PUBSUB", ["numsub", "news"]))).toEqual(["news", 3]);
+});
+
+test("a listener of node-redis gets each message once, until it is removed", async () => {
+  const { peer, client, after, receive } = rig();
+  const [onBytes, onText] = [vi.fn(), vi.fn()];
+  await after([client.subscribe("news", onBytes, true), client.subscribe("news", onBytes, true)]);
+  await after(client.subscribe(["news"], onText, false));
+  await receive("1");
+  await after(client.unsubscribe("news", onBytes, true));
+  await receive("2");
+  await after([client.unsubscribe(), client.subscribe("news")]);
+  await receive("3");
+  expect(onBytes.mock.calls).toEqual([[Buffer.from("1"), Buffer.from("news")]]);
+  expect(onText.mock.calls.flat()).toEqual(["1", "news", "2", "news"]);
+  expect(peer.entries).toEqual({ news: "1" });
 });

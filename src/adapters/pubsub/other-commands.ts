@@ -13,12 +13,12 @@ const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
   "peer.store(name).keys": "keys scan scanStream dbsize",
   "peer.store(name).clear": "flushdb flushall",
   "peer.map(name)": "hget hset hsetnx hmget hmset hdel hgetall hexists hkeys hvals hlen hscan",
-  "peer.presence(name)": "sadd srem spop smembers sismember scard sinter sunion sscan pubsub",
+  "peer.presence(name)": "sadd srem spop smembers sismember scard sinter sunion sscan",
   "peer.shards": `lpush rpush lpop rpop blpop brpop lrange llen lrem ltrim zadd zrem zrange zrevrange
     zrangebyscore zremrangebyscore zscore zcard zincrby eval evalsha script defineCommand`,
   "peer.topic(name) with cursors": "xadd xread xrange xreadgroup xack xlen xtrim",
   "publish, subscribe and unsubscribe":
-    "spublish ssubscribe sunsubscribe pipeline call sendCommand send_command publishBuffer",
+    "spublish ssubscribe sunsubscribe pipeline sendCommand publishBuffer",
   "the options and stats() of the peer": "auth select config client info",
 };
 
@@ -30,15 +30,22 @@ export const SYNCHRONOUS_COMMANDS: readonly string[] = [
   "defineCommand",
 ];
 
+/** Throws the error of a command that is given by its name. */
+export function refuseCommand(command: string): never {
+  new Map(otherCommands()).get(command)?.();
+  refuse(command, "the client's methods, or PUBSUB NUMSUB");
+}
+
+function refuse(command: string, counterpart: string): never {
+  const message = `gossip/pubsub has no ${command}: use ${counterpart} (see docs/start/from-redis.md)`;
+  throw new GossipError("INVALID_OPTION", message);
+}
+
 /** Each command, with a function that throws its error. */
 export function otherCommands(): [string, () => never][] {
   return Object.entries(COMMANDS_BY_COUNTERPART).flatMap(([counterpart, commands]) =>
-    commands.split(/\s+/).map((command): [string, () => never] => [
-      command,
-      () => {
-        const message = `gossip/pubsub has no ${command}: use ${counterpart} (see docs/start/from-redis.md)`;
-        throw new GossipError("INVALID_OPTION", message);
-      },
-    ]),
+    commands
+      .split(/\s+/)
+      .map((command): [string, () => never] => [command, () => refuse(command, counterpart)]),
   );
 }

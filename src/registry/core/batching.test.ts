@@ -51,3 +51,15 @@ test("the pause grows with the members that may send to one seed", () => {
   batching.setSeedSenders(300);
   expect(batching.pauseMs(0)).toBe(75);
 });
+
+test.each([
+  ["lifts the pause", 63, 0, 0],
+  ["keeps the pause of a large cluster", 64, 0, 20],
+  ["keeps the pause of an overloaded machine", 9, 1_000, 80],
+])("an urgent change %s", (_, otherMembers, delayMs, nextAtMs) => {
+  const batching = busyAt(0);
+  batching.onSent(-delayMs, 0);
+  batching.hurry(otherMembers, 0);
+  batching.onSent(0, 0);
+  expect(batching.nextAtMs).toBe(nextAtMs);
+});

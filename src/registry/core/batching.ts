@@ -29,6 +29,12 @@ const MAX_BACKLOG_MS = 2_000;
 const BACKLOG_MEMORY = 5;
 /** One slow neighbour must not hold up its own replacement. */
 const SLOW_NEIGHBOURS = 2;
+/** An urgent change lifts the pause for this time, so that its confirmation does not wait either. */
+const HURRY_MS = 200;
+/** A longer pause is a sign of overload, and is never lifted. */
+const MAX_LIFTED_PAUSE_MS = 2 * MIN_PAUSE_MS;
+/** In a larger cluster, members that start together would send too many frames. */
+const MAX_HURRIED_MEMBERS = 64;
 
 /** The pace of one peer's changes, announcements and confirmations. */
 export class Batching {
@@ -36,6 +42,7 @@ export class Batching {
   nextAtMs = Number.NEGATIVE_INFINITY;
   #pauseMs = MIN_PAUSE_MS;
   #seedPauseMs = 0;
+  #hurriesUntilMs = Number.NEGATIVE_INFINITY;
   #sentAtMs = Number.NEGATIVE_INFINITY;
   /** When each of the latest owners was active, oldest first. */
   readonly #activeAtMs = new Map<string, number>();
@@ -44,6 +51,13 @@ export class Batching {
 
   onActive(owner: string, now: number): void {
     setLatest(this.#activeAtMs, owner, now, BUSY_OWNERS);
+  }
+
+  /** A caller waits for the confirmation of a change. */
+  hurry(otherMembers: number, now: number): void {
+    if (otherMembers >= MAX_HURRIED_MEMBERS) return;
+    this.#hurriesUntilMs = now + HURRY_MS;
+    if (this.#isHurried(now)) this.nextAtMs = Math.min(this.nextAtMs, now);
   }
 
   /** A neighbour has answered a fetch. */
@@ -82,7 +96,11 @@ export class Batching {
     const weight = aimMs > this.#pauseMs ? RISE : Math.min(1, (now - this.#sentAtMs) / FALL_MS);
     this.#pauseMs += weight * (aimMs - this.#pauseMs);
     this.#sentAtMs = now;
-    if (this.isBusy(now)) this.nextAtMs = now + this.#busyPauseMs(now);
+    if (this.isBusy(now) && !this.#isHurried(now)) this.nextAtMs = now + this.#busyPauseMs(now);
+  }
+
+  #isHurried(now: number): boolean {
+    return now < this.#hurriesUntilMs && this.#busyPauseMs(now) <= MAX_LIFTED_PAUSE_MS;
   }
 
   #busyPauseMs(now: number): number {

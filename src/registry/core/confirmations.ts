@@ -91,6 +91,14 @@ export class Confirmations {
     return [...(this.#own[0]?.confirmation.awaited() ?? [])];
   }
 
+  /** The members that have not confirmed one call: all, if its request has not begun. */
+  awaitedBy(onDone: OnConfirmed): string[] {
+    const own = this.#own.find(({ waiters }) =>
+      [...waiters].some((each) => each.onDone === onDone),
+    );
+    return [...(own?.confirmation.awaited() ?? this.#parts.context.members.generations.keys())];
+  }
+
   /**
    * Whether we have all that a blocked member wrote before it was blocked. Only a member that ran beside it can
    * have seen that: this peer, or one that has confirmed.

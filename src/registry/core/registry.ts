@@ -18,7 +18,7 @@ import { Batching } from "./batching.js";
 import { Confirmations, type OnConfirmed, type Waiter } from "./confirmations.js";
 import { DirectMembers } from "./direct-members.js";
 import { latestOf, OwnerEntries } from "./owner-entries.js";
-import { RecentSubscriptions } from "./recent-subscriptions.js";
+import { RecentSubscriptions, SUBSCRIPTION_TABLES } from "./recent-subscriptions.js";
 import type { RegistryContext } from "./registry-context.js";
 import { RegistryCopies } from "./registry-copies.js";
 import {
@@ -120,6 +120,12 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       commit: () => this.#commit(),
     });
     this.facts = { ...links.facts, "member-blocked": () => this.#confirmations.recheck() };
+    // Libraries that were written for Redis subscribe for each request.
+    for (const table of [SUBSCRIPTION_TABLES.channels, SUBSCRIPTION_TABLES.globs]) {
+      this.observe(table, (_key, _owner, _value, now) =>
+        this.#batching.hurry(context.members.generations.size, now),
+      );
+    }
   }
 
   /** Sets an entry of our own. Throws `REGISTRY_FULL` beyond a limit, and then changes nothing. */
@@ -184,6 +190,11 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
   /** The members that {@link confirm} is waiting for. */
   get awaited(): readonly string[] {
     return this.#confirmations.awaited;
+  }
+
+  /** The same for one call. */
+  awaitedBy(onDone: OnConfirmed): readonly string[] {
+    return this.#confirmations.awaitedBy(onDone);
   }
 
   nextAtMs(): number {
