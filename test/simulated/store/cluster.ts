@@ -9,10 +9,10 @@ export const range = (length: number) => Array.from({ length }, (_, index) => in
 /** A cluster in which each member has opened one store. */
 export async function cluster(
   peers: number,
-  { peerOptions, holderCount = peers, ...options } = {},
+  { peerOptions, network, holderCount = peers, ...options } = {},
   zoneOf?,
 ) {
-  const sim = new Simulator({ seed: peers, peers, options: peerOptions });
+  const sim = new Simulator({ seed: peers, peers, network, options: peerOptions });
   for (const { peer, index } of zoneOf ? sim.peers : [])
     peer.updateInfo({ name: "", metadata: { zone: zoneOf(index) } });
   const errors = [];

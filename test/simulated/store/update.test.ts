@@ -113,3 +113,12 @@ test("a timeout names the conflicts, or the silent holder", async () => {
     /waited for its holder .*member$/,
   );
 });
+
+test("a member 300 ms away gets its turn", async () => {
+  const network = { latency: { oneWayMs: 300, jitterMs: 0 } };
+  const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
+  const { environment } = sim.peer(0).peer;
+  const compete = () => store.update("key", add).then(() => environment.setTimer(compete, 100));
+  void compete();
+  expect(await run(stores[1].update("key", add))).toBeGreaterThan(1);
+});

@@ -6,8 +6,8 @@
 import type { Answer } from "../model/store-frames.js";
 import type { Job } from "./job-queue.js";
 
-/** A turn ends by itself, because its member may have gone, or have nothing left to change. */
-const LONGEST_TURN_MS = 1_000;
+/** A turn ends by itself, because its member may have gone, or have nothing left to change. It must cover two round trips. */
+const LONGEST_TURN_MS = 2_000;
 
 /** The update that goes first at one shard. */
 export class UpdateTurn {
