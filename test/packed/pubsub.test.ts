@@ -11,6 +11,7 @@ import { packBuilt } from "../../scripts/npm.js";
 import { ROOT } from "../files/packages.js";
 import { startNode } from "../support/child.js";
 import { eventually } from "../support/eventually.js";
+import { read, tableRows } from "../support/markdown.js";
 import { startCluster } from "../support/peers.js";
 import { seededRandom } from "../support/seeded-random.js";
 import { node, npmInstall, PINNED } from "./projects.js";
@@ -81,6 +82,19 @@ describe("with the packed package", () => {
     "mqemitter-redis@7.2.1",
     "graphql@16.15.0",
     "graphql-redis-subscriptions@2.7.0",
+    "@boringnode/bus@0.9.2",
+    "@feathersjs/feathers@5.0.56",
+    "feathers-sync@3.1.1",
+    "@graphql-yoga/redis-event-target@3.0.4",
+    "@nestjs/common@11.2.14",
+    "@nestjs/core@11.2.14",
+    "@nestjs/microservices@11.2.12",
+    "rxjs@7.8.2",
+    "@socket.io/redis-adapter@8.3.0",
+    "socket.io@4.8.4",
+    "moleculer@0.14.36",
+    "ioredis@5.6.1",
+    "reflect-metadata@0.2.2",
   ];
   let folder = "";
   beforeAll(async () => {
@@ -90,6 +104,8 @@ describe("with the packed package", () => {
     await npmInstall(
       folder,
       "--ignore-scripts",
+      // The libraries disagree about optional clients that these tests do not use.
+      "--legacy-peer-deps",
       PINNED,
       await packBuilt(ROOT, folder),
       ...libraries,
@@ -104,6 +120,12 @@ describe("with the packed package", () => {
     await child.lines.next((line) => line.startsWith("address"));
     return { name, child, printed, address: printed("address")[0] };
   }
+
+  test("each row of the guide's table of libraries works between two peers", async () => {
+    const rows = tableRows(read("docs/guides/pubsub.md"), "library");
+    const printed = await node(folder, "libraries.js", JSON.stringify(rows));
+    expect(JSON.parse(printed)).toEqual(rows.map(([name]) => name));
+  });
 
   test("mqemitter-redis passes the suite of mqemitter", async () => {
     expect(await node(folder, "--test-reporter=tap", "mqemitter.js")).toContain("# pass 24\n");
