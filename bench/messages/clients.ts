@@ -80,7 +80,9 @@ async function gossipClient(
 
 async function channelClient(seed: string | undefined): Promise<Client> {
   const peer = await startPeer(seed);
-  const client = (await import("gossip/pubsub")).pubSubClient(peer);
+  const { href } = new URL("adapters/pubsub.js", process.argv[4]);
+  const adapter: typeof import("gossip/pubsub") = await import(href);
+  const client = adapter.pubSubClient(peer);
   return {
     address: peer.address,
     waitFor: (count) => peer.waitFor((members) => members.size === count),
