@@ -52,3 +52,16 @@ test.each([
   for (const _ of range(50)) await readAll();
   expect([written.size, [...stale]]).toEqual([KEYS.length, []]);
 });
+
+test("a caller that reads ten times a second keeps its near cache", async () => {
+  const { sim, stores } = await withCaller();
+  const hitsAfter = async (reads) => {
+    for (const _ of range(reads)) await Promise.all([stores[4].get("k0"), sim.runForAsync(100)]);
+    return sim.peer(4).peer.storeStats()[0].own.nearCacheHits;
+  };
+  await hitsAfter(5);
+  // All leases end meanwhile.
+  await sim.runForAsync(1_000);
+  const before = await hitsAfter(5);
+  expect(await hitsAfter(20)).toBe(before + 20);
+});

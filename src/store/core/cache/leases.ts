@@ -66,11 +66,19 @@ export class Leases {
     return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
   }
 
+  /** The same for a near cache. Our lease is renewed with the reader's, or it could end before that one asks again. */
+  mayRenew(channel: Channel, now: number): boolean {
+    const { directory } = this.#context;
+    const needsOwn = directory.isReplaceable && !directory.isAdmitted(channel.address);
+    if (needsOwn) this.#askForOwn(now);
+    return this.mayAnswer(channel, now, now);
+  }
+
   /** Whether no successor can have taken a write before a read that was made then. Renews as {@link use} does. */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;
     const leftMs = this.#ownSinceMs + LEASE_MS - madeAtMs;
-    if (leftMs < RENEWAL_MS && now >= this.#mayAskForOwnAtMs) this.#askForOwn(now);
+    if (leftMs < RENEWAL_MS) this.#askForOwn(now);
     return leftMs > 0;
   }
 
@@ -83,6 +91,7 @@ export class Leases {
   }
 
   #askForOwn(now: number): void {
+    if (now < this.#mayAskForOwnAtMs) return;
     const { directory, mesh, channelTo } = this.#context;
     let left = ASKED_HOLDERS;
     this.#mayAskForOwnAtMs = now + ASK_AGAIN_MS.answered;

@@ -173,8 +173,8 @@ export class Holder implements Waiter {
   onRenew(channel: Channel, id: number, now: number): void {
     const { directory, mesh, isStalled } = this.#context;
     const isInformed = !isStalled(now) && !directory.excluded.has(mesh.membership.address);
-    const mayAnswer = isInformed && this.#jobsParts.leases.mayAnswer(channel, now, now);
-    const allowsCache = mayAnswer && this.readers.renew(channel, now);
+    const mayRenew = isInformed && this.#jobsParts.leases.mayRenew(channel, now);
+    const allowsCache = mayRenew && this.readers.renew(channel, now);
     const allowsOwn = isInformed && !this.succession.mayBeReplaced(channel.address);
     channel.send({ kind: "lease", id, allowsCache, allowsOwn });
   }
