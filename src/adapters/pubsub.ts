@@ -146,7 +146,9 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
       if (isLostAsText(message))
         void this.#withPeer(async ({ logger }) => warnOnce(logger, OBJECT_WARNING));
       this.#published = this.#withHub((hub) => hub.publish(encoded));
-      return this.#published;
+      if (this.status !== "connecting") return this.#published;
+      // As with ioredis, a client whose call has succeeded is ready.
+      return this.#published.then((count) => this.#connected.then(() => count));
     });
   }
 

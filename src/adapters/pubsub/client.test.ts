@@ -227,6 +227,14 @@ test("ready comes in a later turn, even if the peer's clock stands still", async
   expect(events).toEqual(["connect", "ready"]);
 });
 
+test("a client is ready once its first publish has resolved", async () => {
+  const { client, after } = rig();
+  await after(client.publish("news", "first"));
+  const fresh = client.duplicate();
+  await fresh.publish("news", "second");
+  expect(fresh.status).toBe("ready");
+});
+
 test("NUMSUB waits for the subscribers, and counts all but patterns", async () => {
   const { peer, client, after } = rig();
   await after([client.subscribe("é"), client.psubscribe("*"), client.subscribe("news")]);
