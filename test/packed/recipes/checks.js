@@ -53,7 +53,8 @@ test("a logout ends all sessions of one user", async (context) => {
 });
 
 test("the work of an idempotency key runs once", async () => {
-  const [a, b] = peers.map(idempotency);
+  const a = idempotency(peers[0]);
+  const b = idempotency(peers[1]);
   let runs = 0;
   const work = () => ({ status: 201, body: ++runs });
   await Promise.all([a, b, a, b].map((run) => run("order", work)));
