@@ -38,9 +38,7 @@ async function thrownRun(): Promise<RandomRunResult> {
   return expect.fail("no run threw");
 }
 
-test("a run that throws is shrunk to the cause, and its story ends at the exception", {
-  timeout: 90_000,
-}, async () => {
+test("a run that throws is shrunk to the cause, and its story ends at the exception", async () => {
   breakCrashes();
   const failed = await thrownRun();
   const { seed, peers, faults } = failed;
