@@ -4,7 +4,7 @@ import { BalanceClock } from "./balance-clock.js";
 test("holders that keep changing put the balance off for five minutes at most", () => {
   const clock = new BalanceClock();
   const dueAfterChangeAt = (seconds) => {
-    clock.onSites([{ address: `member ${seconds}` }], 1_000 * seconds);
+    clock.onSites([{ address: `member ${seconds}`, unreachable: [] }], 1_000 * seconds);
     let due = seconds;
     while (clock.scopeAt(1_000 * due, false) !== "copies") due += 1;
     return due;
@@ -15,22 +15,30 @@ test("holders that keep changing put the balance off for five minutes at most", 
 });
 
 test.each([
-  ["three members", 3, 0],
-  ["many members", 10, 10_000],
-])("the balance of a small store waits as long as it should with %s", (_, length, dueMs) => {
-  const clock = new BalanceClock();
-  const sites = Array.from({ length }, (_, address) => ({ address }));
-  clock.onSites(sites, 0);
-  expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
-});
+  ["three members", 3, [], 0],
+  ["a member that was slow", 3, [1], 5_000],
+  ["many members", 10, [], 10_000],
+])(
+  "the balance of a small store waits as long as it should with %s",
+  (_, length, unreachable, dueMs) => {
+    const clock = new BalanceClock();
+    const sites = Array.from({ length }, (_, address) => ({ address, unreachable: [] }));
+    clock.onSites(sites.with(0, { address: 0, unreachable }), 0);
+    clock.onSites(sites, 0);
+    expect([dueMs - 1, dueMs].map((now) => clock.scopeAt(now, true))).toEqual([
+      "nothing",
+      "copies",
+    ]);
+  },
+);
 
-test("the same holders in another order put nothing off", () => {
+test("the same holders in another order, or one that stays silent, put nothing off", () => {
   const clock = new BalanceClock();
-  const sites = Array.from({ length: 9 }, (_, address) => ({ address }));
+  const sites = Array.from({ length: 9 }, (_, address) => ({ address, unreachable: [0] }));
   clock.onSites(sites, 0);
   clock.onSites(sites.toReversed(), 1_000);
   expect(clock.scopeAt(1_000, false)).toBe("holders");
   expect([-1, 0, 60_000].map((now) => clock.nextChangeAfter(now))).toEqual([0, 60_000, Infinity]);
-  clock.onSites([...sites, { address: 9 }], 299_000);
+  clock.onSites([{ address: 0, unreachable: [] }], 299_000);
   expect([299_999, 300_000].map((now) => clock.scopeAt(now, true))).toEqual(["nothing", "copies"]);
 });

@@ -8,6 +8,8 @@ import { FEW_HOLDERS } from "./sites.js";
 export const QUIET_MS = 60_000;
 /** Without it, holders that keep changing are never balanced. */
 const LONGEST_WAIT_MS = 300_000;
+/** Without it, a member that keeps falling silent gets shards back at once, and their calls wait for it again. */
+const AFTER_SILENCE_MS = 5_000;
 /** Every member hears of each move, so without this pause a deploy of many holders costs far more frames. */
 const SETTLING_MS = 10_000;
 
@@ -17,6 +19,7 @@ export class BalanceClock {
   #changedAtMs = 0;
   #firstChangedAtMs = Infinity;
   #calmAtMs = 0;
+  #silent: ReadonlySet<string> = new Set();
 
   get #dueAtMs(): number {
     return Math.min(this.#changedAtMs + QUIET_MS, this.#firstChangedAtMs + LONGEST_WAIT_MS);
@@ -35,6 +38,13 @@ export class BalanceClock {
 
   /** The end of a probation counts as a change, because it frees copies to move. */
   onSites(sites: readonly Site[], now: number): void {
+    const silent = new Set(
+      sites.flatMap((site) => (site.isSilent ? site.address : site.unreachable)),
+    );
+    // A member that answers again was only slow, which is the sign of an overload.
+    if (sites.some(({ address }) => this.#silent.has(address) && !silent.has(address)))
+      this.#calmAtMs = Math.max(this.#calmAtMs, now + AFTER_SILENCE_MS);
+    this.#silent = silent;
     const holders = sites
       .map(({ address, status, isOnProbation }) => `${address} ${status} ${isOnProbation}`)
       .sort()
