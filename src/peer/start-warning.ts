@@ -68,7 +68,7 @@ function obstacleOf(peer: Watched): string | undefined {
   }
   if (reason !== undefined) return reason;
   if (join.stage === "met")
-    return "its member list matches no other member's: check that the members can dial each other's advertised addresses";
+    return "its member list matches no other member's: check that the members can dial each other's advertised addresses, and have enough CPU time";
   if (readiness.isAwaitedInCordon)
     return "it is cordoned, which a dataDir keeps across restarts: call uncordon()";
   const { minMembers } = setup.options;
