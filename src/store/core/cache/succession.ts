@@ -106,7 +106,8 @@ export class Succession {
     const { directory, mesh } = this.#context;
     const own = directory.candidates.get(mesh.membership.address);
     if (own?.isAdmitted !== true || !directory.dialect.guardsCallers) return false;
-    return !own.isStalled || directory.isReplaceable;
+    const hasCallers = mesh.membership.liveMembers().size >= directory.candidates.size;
+    return hasCallers && (!own.isStalled || directory.isReplaceable);
   }
 
   /** The giver then waits for its readers itself. */

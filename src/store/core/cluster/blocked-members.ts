@@ -13,13 +13,11 @@ import type { Registry } from "../../../registry/core/registry.js";
 import { dialectOf } from "../compat/dialect.js";
 import type { StoreFrame } from "../model/store-frames.js";
 import type { Patience } from "./patience.js";
-import { TICKS_UNTIL_SILENT } from "./silence.js";
+import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 
 /** The key is the silent member's address, and the value is `doubt` or `witness`. */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
-/** A call waits this long before its holder is pinged, and a ping this long before the doubt. */
-const TICKS = { untilPing: 2, untilDoubt: 5 };
 /** An overload lasts while two members have sent a late pong within this time. */
 const OVERLOAD = { members: 2, withinMs: 3_000, maxFactor: 8 };
 

@@ -6,8 +6,8 @@ import type { Timers } from "../model/timers.js";
 import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
-/** From then on the member is pinged, and the mesh looks for another way. */
-const TICKS_UNTIL_WATCHED = 2;
+/** A member owes an answer for this long before it is pinged, and a pong for this long before it is doubted. */
+export const TICKS = { untilPing: 2, untilDoubt: 5 };
 
 /** A part of the store that waits for other members. */
 export interface Waiter {
@@ -60,7 +60,7 @@ export class Silence {
 
   #end(address: string, ticks: number): void {
     this.#ticks.delete(address);
-    if (ticks >= TICKS_UNTIL_WATCHED) this.#links.release(address);
+    if (ticks >= TICKS.untilPing) this.#links.release(address);
     if (ticks >= TICKS_UNTIL_SILENT) this.#onChange(address);
   }
 
@@ -82,7 +82,7 @@ export class Silence {
     for (const address of awaited) {
       const ticks = (this.#ticks.get(address) ?? 0) + 1;
       this.#ticks.set(address, ticks);
-      if (ticks === TICKS_UNTIL_WATCHED) {
+      if (ticks === TICKS.untilPing) {
         this.#links.want(address, now);
         this.#patience.watch(address, now);
       }
