@@ -188,7 +188,9 @@ describe("invalid protobuf is dropped", () => {
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), almost, cut), (bytes) => {
         const { record, rejections } = decode(bytes);
-        expect(rejections.length).toBe(record === undefined ? 1 : 0);
+        // Unknown fields that are too large are dropped, but their record stays.
+        const fatal = rejections.filter(({ reason }) => reason !== "metadata-too-large");
+        expect(fatal.length).toBe(record === undefined ? 1 : 0);
         if (record === undefined) return;
         expect(parseAddress(record.address)).toBeDefined();
         expect(record.version).toBeGreaterThanOrEqual(0);
