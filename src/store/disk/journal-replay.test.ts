@@ -133,7 +133,7 @@ test.each([
       { ageMs },
     );
     expect(copy.records.get("b").expiresAtMs).toBe(clockAt(leftMs));
-    expect([replay.differs, copy.digest === 0]).toEqual([isSetBack, isSetBack]);
+    expect([replay.differs, copy.isDoubtful]).toEqual([isSetBack, isSetBack]);
     expect(replay.roster).toEqual({
       ownId: 3,
       ids: [4],
