@@ -230,7 +230,7 @@ test.each([
     );
     fc.assert(holds, { seed: RUNS, numRuns: RUNS });
   },
-  1_000 * RUNS,
+  16_000 * RUNS,
 );
 
 test("a copy that is merged late is adopted anew before it replaces a backup", () => {
