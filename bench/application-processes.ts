@@ -1,16 +1,21 @@
 // The application of the suite `application` in real processes: a rolling deploy, a kill -9 and a pause.
 //
 //   --members 24
-//   --revision REV   measures that revision in place of this build
+//   --agents 0       this many agents hold the stores, and the members have `hold: false`
+//   --only deploy    some of rest, deploy, kill and pause
+//   --revision REV   measures that revision or folder in place of this build
 
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { buildRevision, ROOT } from "../scripts/revision.js";
-import { type Child, fork } from "../test/support/child.js";
+import { type Child, fork, startNode } from "../test/support/child.js";
+import { checkoutOf } from "./support/builds.js";
 import { type Figures, printColumns } from "./support/report.js";
 
 const STORES = ["sessions", "rate-limits", "cache"];
 const FIRST_PORT = 21_000;
+const FIRST_AGENT_PORT = 20_900;
+const CLOCK_TICKS_A_SECOND = 100;
 const CALL_EVERY_MS = 25;
 const PUBLISH_EVERY_CALLS = 41;
 const WAVES = 4;
@@ -18,9 +23,21 @@ const PAUSE_MS = 8_000;
 const AFTERMATH_MS = 5_000;
 
 const { values } = parseArgs({
-  options: { members: { type: "string", default: "24" }, revision: { type: "string" } },
+  options: {
+    members: { type: "string", default: "24" },
+    agents: { type: "string", default: "0" },
+    only: { type: "string", default: "rest,deploy,kill,pause" },
+    revision: { type: "string", default: "gossip" },
+  },
 });
-const root = values.revision ? (await buildRevision(values.revision)).source : ROOT;
+const root = await checkoutOf(values.revision);
+const agentPorts = Array.from(
+  { length: Number(values.agents) },
+  (_, index) => FIRST_AGENT_PORT + index,
+);
+const hold = agentPorts.length === 0;
+// The first two members are replaced in different waves.
+const seeds = (hold ? [FIRST_PORT, FIRST_PORT + 1] : agentPorts).map(addressOf);
 const indices = Array.from({ length: Number(values.members) }, (_, index) => index);
 /** The members that get calls, as a load balancer would know them. */
 const serving = new Map<number, Child>();
@@ -29,15 +46,30 @@ const running = new Map<Promise<void>, Child>();
 const written: [store: string, key: string][] = [];
 let tally = { calls: 0, failed: 0, longestMs: 0, reports: 0 };
 
+function addressOf(port: number): string {
+  return `127.0.0.1:${port}`;
+}
+
+async function startAgent(port: number): Promise<Child> {
+  const child = startNode([
+    `${root}/dist/cli/main.js`,
+    "agent",
+    `--listen=${addressOf(port)}`,
+    `--admin=${addressOf(0)}`,
+    `--seed=${seeds}`,
+    `--store=${STORES}`,
+  ]);
+  await child.lines.next((line) => line.includes("admin service on"));
+  return child;
+}
+
 async function start(index: number): Promise<void> {
   const child = fork(new URL("application-processes/member.mjs", import.meta.url), [root]);
   child.messages.each((report) => {
     tally.reports += 1;
     console.error(`member ${index} reports ${report}`);
   });
-  // The two seeds are replaced in different waves.
-  const [address, ...seeds] = [index, 0, 1].map((each) => `127.0.0.1:${FIRST_PORT + each}`);
-  await child.call("start", { address, seeds }, STORES);
+  await child.call("start", { address: addressOf(FIRST_PORT + index), seeds }, STORES, hold);
   serving.set(index, child);
 }
 
@@ -89,9 +121,22 @@ async function pause(index: number): Promise<void> {
   serving.set(index, child);
 }
 
+/** The user and system time of all members and agents, with those that have ended. See proc_pid_stat(5). */
+function cpuSeconds(): number {
+  const fieldsOf = (pid: number): string[] => readFileSync(`/proc/${pid}/stat`, "utf8").split(" ");
+  const ofRunning = [...agents, ...serving.values()].flatMap(({ pid }) =>
+    fieldsOf(pid).slice(13, 15),
+  );
+  const ofEnded = fieldsOf(process.pid).slice(15, 17);
+  return (
+    [...ofRunning, ...ofEnded].reduce((sum, ticks) => sum + Number(ticks), 0) / CLOCK_TICKS_A_SECOND
+  );
+}
+
 async function underTraffic(incident: () => Promise<unknown>): Promise<Figures> {
   await callAll("ready");
   tally = { calls: 0, failed: 0, longestMs: 0, reports: 0 };
+  const cpuBefore = cpuSeconds();
   const traffic = setInterval(() => {
     const child = memberFor(tally.calls);
     const call: Promise<void> = write(child).finally(() => running.delete(call));
@@ -101,22 +146,31 @@ async function underTraffic(incident: () => Promise<unknown>): Promise<Figures> 
   await sleep(AFTERMATH_MS);
   clearInterval(traffic);
   await Promise.all(running.keys());
+  const cpu = cpuSeconds() - cpuBefore;
   const read = await Promise.all(written.map((at, turn) => memberFor(turn).call("get", ...at)));
   return {
     calls: tally.calls,
     "failed calls": tally.failed,
     "the longest call, ms": tally.longestMs,
+    "CPU time, s": cpu,
     "lost or repeated writes": read.filter((value) => value !== 1).length,
     "reported losses and gaps": tally.reports,
     "singletons afterwards": (await callAll("runsSingleton")).filter(Boolean).length,
   };
 }
 
+const incidents = {
+  rest: async () => {},
+  deploy,
+  kill: () => signal(indices.length - 1, "SIGKILL"),
+  pause: () => pause(0),
+};
+
+const agents = await Promise.all(agentPorts.map(startAgent));
 await Promise.all(indices.map(start));
-printColumns({
-  rest: await underTraffic(async () => {}),
-  deploy: await underTraffic(deploy),
-  "kill -9": await underTraffic(() => signal(indices.length - 1, "SIGKILL")),
-  pause: await underTraffic(() => pause(0)),
-});
+const columns: Record<string, Figures> = {};
+for (const [name, incident] of Object.entries(incidents)) {
+  if (values.only.split(",").includes(name)) columns[name] = await underTraffic(incident);
+}
+printColumns(columns);
 process.exit();

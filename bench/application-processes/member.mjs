@@ -11,11 +11,11 @@ let news;
 let report;
 
 const functions = {
-  async start(options, names) {
+  async start(options, names, hold) {
     const peer = await Peer.start(options);
     shutDownOnSignal(peer);
     const onError = (error) => process.send(`${error.code}: ${error.message}`);
-    stores = new Map(names.map((name) => [name, peer.store(name, { onError })]));
+    stores = new Map(names.map((name) => [name, peer.store(name, { hold, onError })]));
     report = peer.singleton("report", ({ signal }) => once(signal, "abort"));
     news = peer.topic("news");
     void read(news.subscribe());
