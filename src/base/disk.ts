@@ -81,3 +81,11 @@ export async function readWhole(disk: Disk, name: string): Promise<Buffer> {
   for await (const chunk of disk.read(name)) chunks.push(chunk);
   return Buffer.concat(chunks);
 }
+
+const LEAST_SAVE_MS = 2_000;
+const SLOW_BYTES_PER_MS = 2_000;
+
+/** How long a stop waits for a slow disk to save that much. */
+export function saveTimeoutMs(bytes: number): number {
+  return Math.ceil(LEAST_SAVE_MS + bytes / SLOW_BYTES_PER_MS);
+}

@@ -75,6 +75,12 @@ export function afterTurns(callback: () => void): void {
 /** The longest delay of a timer. Node fires a longer one at once. */
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
+/** Returns a function that cancels the timer. */
+export function setTimer(onTimeout: () => void, delayMs: number): () => void {
+  const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));
+  return () => clearTimeout(timer);
+}
+
 /** Resolves after the duration or when the signal aborts. Beyond `MAX_TIMER_MS`, only the signal resolves it. */
 export function pause(durationMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {

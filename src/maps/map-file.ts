@@ -2,6 +2,8 @@
 // outgrown that, and at the stop. Errors are logged and counted, and do not stop the peer.
 
 import { thrownText, unlessMissing } from "../base/core/thrown.js";
+import { saveTimeoutMs } from "../base/disk.js";
+import { waitInSteps } from "../base/stepped-wait.js";
 import type { MapDelta, MapHead } from "./core/map-frames.js";
 import type { MapStore } from "./core/map-store.js";
 import type { MapTable } from "./core/map-table.js";
@@ -15,9 +17,6 @@ const CHECK_PERIOD_MS = 5_000;
 const SAVE_DELAY_MS = 1_000;
 /** A smaller journal is never folded before the stop. */
 const MIN_FOLDED_BYTES = 1_024 * 1_024;
-/** The last save may stall for this long, and for as long as a slow disk takes to flush what was written. */
-const STALL_MS = 2_000;
-const FLUSHED_BYTES_PER_MS = 2_000;
 const LOOK_MS = 250;
 
 /** The map file in one data directory, which has to be this peer's. */
@@ -105,14 +104,15 @@ export class MapFile {
     if (this.#store === undefined) return;
     const firstBytes = this.#writtenBytes;
     const stalled = new Promise<void>((resolve) => {
-      const look = (bytes: number, stalledMs: number): void => {
-        const allowedMs = STALL_MS + (bytes - firstBytes) / FLUSHED_BYTES_PER_MS;
-        if (bytes !== this.#writtenBytes) look(this.#writtenBytes, 0);
-        else if (stalledMs < allowedMs)
-          this.#cancelTimer = clock.setTimer(() => look(bytes, stalledMs + LOOK_MS), LOOK_MS);
-        else resolve(this.#report("may lack the latest changes: the last save made no progress"));
-      };
-      look(firstBytes, 0);
+      let bytes = firstBytes;
+      let idleMs = 0;
+      this.#cancelTimer = waitInSteps(clock, LOOK_MS, () => {
+        idleMs = bytes === this.#writtenBytes ? idleMs + LOOK_MS : 0;
+        bytes = this.#writtenBytes;
+        if (idleMs < saveTimeoutMs(bytes - firstBytes)) return true;
+        resolve(this.#report("may lack the latest changes: the last save made no progress"));
+        return false;
+      });
     });
     await Promise.race([this.#saveLast(), stalled]);
     this.#cancelTimer?.();

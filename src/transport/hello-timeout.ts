@@ -1,13 +1,9 @@
 // How long a link that we opened waits for its first frame. Real and simulated links share it.
 
+import { waitInSteps } from "../base/stepped-wait.js";
 import type { LinkRequest } from "./transport.js";
 
-/**
- * A timer this late means that the process stalled or is overloaded, so the silence may not be the other side's fault.
- * The timeout then restarts, a few times at most. Otherwise a slow process would time out its links faster than it can
- * open them.
- */
-const STALL_MS = 100;
+/** A stall restarts the timeout, or a slow process would time out its links faster than it can open them. */
 const MAX_STALLS = 4;
 
 /** The link that waits, and its clock. */
@@ -23,17 +19,15 @@ export interface HelloWaiter {
 
 /** Starts the wait, and returns a function that ends it. */
 export function awaitHello({ timeoutMs, graceMs }: LinkRequest, waiter: HelloWaiter): () => void {
-  let cancel: () => void;
-  const wait = (stalls: number): void => {
-    const dueAtMs = waiter.now() + timeoutMs;
-    cancel = waiter.setTimer(() => {
-      if (graceMs !== undefined && waiter.isConnected()) {
-        cancel = waiter.setTimer(() => waiter.onTimeout(timeoutMs + graceMs), graceMs);
-        waiter.onOverdue();
-      } else if (waiter.now() > dueAtMs + STALL_MS && stalls < MAX_STALLS) wait(stalls + 1);
-      else waiter.onTimeout(timeoutMs);
-    }, timeoutMs);
-  };
-  wait(0);
+  let cancel = waitInSteps(waiter, timeoutMs, (steps, hasStalled) => {
+    if (graceMs !== undefined && waiter.isConnected()) {
+      cancel = waiter.setTimer(() => waiter.onTimeout(timeoutMs + graceMs), graceMs);
+      waiter.onOverdue();
+      return false;
+    }
+    if (hasStalled && steps <= MAX_STALLS) return true;
+    waiter.onTimeout(timeoutMs);
+    return false;
+  });
   return () => cancel();
 }

@@ -1,9 +1,9 @@
 // Waits until the members that answer have this peer's registry entries, and only briefly for a silent one.
 
+import { waitInSteps } from "../../base/stepped-wait.js";
 import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
 import type { Peer } from "../../peer/peer.js";
 
-/** The wait is counted in steps, so that a stall of our own uses up only one. */
 const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
 const MAX_WAIT_MS = 5_000;
@@ -18,14 +18,13 @@ export async function confirmedByAnswering(peer: Peer): Promise<readonly string[
   const timeout = new AbortController();
   const isJoined = (): boolean => !runtime.join.isLearning;
   let waitedMs = 0;
-  const onStep = (): void => {
+  const cancel = waitInSteps(environment, STEP_MS, () => {
     if (isJoined()) waitedMs += STEP_MS;
     const goesOn =
       waitedMs < MIN_WAIT_MS || (waitedMs < MAX_WAIT_MS && expectsAnswer(peer, waitedMs));
-    if (goesOn) cancel = environment.setTimer(onStep, STEP_MS);
-    else timeout.abort();
-  };
-  let cancel = environment.setTimer(onStep, STEP_MS);
+    if (!goesOn) timeout.abort();
+    return goesOn;
+  });
   const { signal } = timeout;
   let skipped: readonly string[] = [];
   const onSkipped = (addresses: readonly string[]): void => {

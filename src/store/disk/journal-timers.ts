@@ -1,6 +1,7 @@
 // The timers of a journal, each of which runs at most once at a time.
 
 import type { Clock } from "../../base/clock.js";
+import { waitInSteps } from "../../base/stepped-wait.js";
 
 type Timer = "sync" | "slow" | "page" | "retry" | "hand-over";
 
@@ -18,20 +19,17 @@ export class JournalTimers {
     return this.#cancels.has(timer);
   }
 
-  set(timer: Timer, delayMs: number, call: () => void): void {
+  /** A stall of this process uses up only one of the steps. */
+  set(timer: Timer, delayMs: number, call: () => void, stepMs = delayMs): void {
     this.cancel(timer);
     if (this.#isClosed) return;
-    const onTime = (): void => {
+    const goesOn = (steps: number): boolean => {
+      if (steps * stepMs < delayMs) return true;
       this.#cancels.delete(timer);
       call();
+      return false;
     };
-    this.#cancels.set(timer, this.#clock.setTimer(onTime, delayMs));
-  }
-
-  /** A stall of this process uses up only one step of the delay. */
-  setInSteps(timer: Timer, delayMs: number, stepMs: number, call: () => void): void {
-    if (delayMs <= stepMs) this.set(timer, delayMs, call);
-    else this.set(timer, stepMs, () => this.setInSteps(timer, delayMs - stepMs, stepMs, call));
+    this.#cancels.set(timer, waitInSteps(this.#clock, stepMs, goesOn));
   }
 
   /** Returns true if the timer was running. */

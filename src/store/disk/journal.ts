@@ -362,7 +362,7 @@ export class Journal implements ChangeLog {
     let isPostponed = false;
     this.#isSyncing = true;
     if (this.#isComplete) this.#syncing.push(...this.#waiting.splice(0));
-    this.#timers.setInSteps("slow", SLOW_SYNC_MS, SYNC_PERIOD_MS, () => this.#onSlow());
+    this.#timers.set("slow", SLOW_SYNC_MS, () => this.#onSlow(), SYNC_PERIOD_MS);
     try {
       await segments.sync();
       if (this.#compaction === "syncing") await this.#endCompaction();

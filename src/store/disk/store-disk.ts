@@ -2,7 +2,7 @@
 // journal, and saves the file at the next stop.
 
 import { thrownText } from "../../base/core/thrown.js";
-import { readWhole } from "../../base/disk.js";
+import { readWhole, saveTimeoutMs } from "../../base/disk.js";
 import { withTimeout } from "../../base/timeouts.js";
 import { lacksSpace } from "./disk-faults.js";
 import { isOldFile } from "./file-names.js";
@@ -14,10 +14,6 @@ import { localCopiesOf } from "./saved-store.js";
 import { mergeStoreFile, writeStoreFile } from "./store-file.js";
 import type { StoreFolder } from "./store-folder.js";
 import { StrandedJournals } from "./stranded-journals.js";
-
-/** A save may take this long, and as long as a slow disk needs for its bytes. */
-const LEAST_SAVE_MS = 2_000;
-const SAVED_BYTES_PER_MS = 2_000;
 
 /** The files of one store. No method rejects. */
 export class StoreDisk {
@@ -101,7 +97,7 @@ export class StoreDisk {
     this.#folder.queue(() => this.#save());
     // Without the mark, the directory opens as after a crash.
     this.#folder.queue(() =>
-      withTimeout(clock, LEAST_SAVE_MS, undefined, markStopped).catch(() => {}),
+      withTimeout(clock, saveTimeoutMs(0), undefined, markStopped).catch(() => {}),
     );
   }
 
@@ -153,7 +149,7 @@ export class StoreDisk {
     const file = `${this.#folder.stemOf(name)}.bin`;
     const copies = localCopiesOf(this.#store).filter(({ versions }) => !versions.isOld);
     if (copies.length === 0) return await this.#remove([file]);
-    const timeoutMs = Math.ceil(LEAST_SAVE_MS + core.usage.recordBytes / SAVED_BYTES_PER_MS);
+    const timeoutMs = saveTimeoutMs(core.usage.recordBytes);
     const write = (signal: AbortSignal): Promise<void> =>
       disk.replace(file, writeStoreFile(name, copies, clock), () => signal.throwIfAborted());
     try {

@@ -1,15 +1,14 @@
 // An inbound call: reads its messages, gets the answer, and sends it no faster than the caller reads. Reading
 // and sending each have a time limit.
 
-import { clearTimeout, monotonicMs, setTimeout } from "../../base/platform-timers.js";
+import { monotonicMs, setTimer } from "../../base/platform-timers.js";
+import { waitInSteps } from "../../base/stepped-wait.js";
 import type { InboundConnection } from "../connections/inbound-connection.js";
 import type { ListenOptions } from "../transport.js";
 import { CallInbox } from "./call-inbox.js";
 import type { InboundStream, InboundStreamListener } from "./inbound-stream.js";
 import type { ReadingTurns } from "./reading-turns.js";
 
-/** A timer this late means that the process stalled, and has not yet read what arrived meanwhile. */
-const STALL_MS = 200;
 /** Messages per write of an answer. A write costs far more than a message. */
 const MESSAGES_A_WRITE = 32;
 
@@ -23,9 +22,8 @@ export class InboundCall implements InboundStreamListener {
   readonly #inbox: CallInbox;
   #phase: "receiving" | "handling" | "sending" | "ended" = "receiving";
   #hasCallerFinished = false;
-  #hasStalled = false;
   /** The receive timeout, then the send timeout. */
-  #timer: NodeJS.Timeout;
+  #cancelTimer: () => void;
 
   constructor(
     method: string,
@@ -40,7 +38,7 @@ export class InboundCall implements InboundStreamListener {
     this.#connection = connection;
     this.#options = options;
     this.#inbox = new CallInbox(options.maxMessages);
-    this.#timer = this.#startReceiveTimer();
+    this.#cancelTimer = this.#startReceiveTimer();
     connection.onCallStarted();
   }
 
@@ -55,25 +53,23 @@ export class InboundCall implements InboundStreamListener {
     this.#onReceived();
   }
 
-  #startReceiveTimer(): NodeJS.Timeout {
-    const dueAtMs = monotonicMs() + this.#options.receiveTimeoutMs;
-    return setTimeout(() => this.#onReceiveTimeout(dueAtMs), this.#options.receiveTimeoutMs);
-  }
-
   /**
    * A legacy peer treats an answer as an error if it arrives before the peer has finished sending. So after a stall of
    * this process the timeout restarts, once.
    */
-  #onReceiveTimeout(dueAtMs: number): void {
-    if (this.#hasStalled || monotonicMs() < dueAtMs + STALL_MS) return this.#onReceived();
-    this.#hasStalled = true;
-    this.#timer = this.#startReceiveTimer();
+  #startReceiveTimer(): () => void {
+    const clock = { now: monotonicMs, setTimer };
+    return waitInSteps(clock, this.#options.receiveTimeoutMs, (steps, hasStalled) => {
+      if (hasStalled && steps === 1) return true;
+      this.#onReceived();
+      return false;
+    });
   }
 
   #onReceived(): void {
     if (this.#phase !== "receiving") return;
     this.#phase = "handling";
-    clearTimeout(this.#timer);
+    this.#cancelTimer();
     this.#turns.run(this.#handle);
   }
 
@@ -86,7 +82,7 @@ export class InboundCall implements InboundStreamListener {
   #onAnswer(answers: readonly Uint8Array[]): void {
     if (this.#phase !== "handling") return;
     this.#phase = "sending";
-    this.#timer = setTimeout(() => this.#connection.cut(), this.#options.sendTimeoutMs);
+    this.#cancelTimer = setTimer(() => this.#connection.cut(), this.#options.sendTimeoutMs);
     this.#sendMore(answers, 0);
   }
 
@@ -105,7 +101,7 @@ export class InboundCall implements InboundStreamListener {
   onEnded(): void {
     if (this.#phase === "ended") return;
     this.#phase = "ended";
-    clearTimeout(this.#timer);
+    this.#cancelTimer();
     this.#turns.cancel(this.#handle);
     this.#connection.onCallEnded();
     // If the caller never closes its side, the stream would last as long as the connection.

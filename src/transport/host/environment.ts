@@ -10,12 +10,10 @@ import { detached } from "../../base/empty-context.js";
 import {
   afterTurns,
   callSurely,
-  clearTimeout,
-  MAX_TIMER_MS,
   monotonicMs,
   nextTick,
   nextTurn,
-  setTimeout,
+  setTimer,
 } from "../../base/platform-timers.js";
 import { PROCESS_MEMORY } from "../../base/process-memory.js";
 import { NameResolver } from "../dns/name-resolver.js";
@@ -48,10 +46,7 @@ export function realEnvironment(
     now: monotonicMs,
     wallClockMs: () => Date.now(),
     // One timer or tick serves many calls, so it must not inherit the async context of the one that sets it.
-    setTimer: detached((onTimeout, delayMs) => {
-      const timer = setTimeout(onTimeout, Math.min(delayMs, MAX_TIMER_MS));
-      return () => clearTimeout(timer);
-    }),
+    setTimer: detached(setTimer),
     suggested: new Map(),
     callSurely: detached(callSurely),
     defer: detached(nextTick),

@@ -1,0 +1,15 @@
+import { expect, test } from "vitest";
+import { waitInSteps } from "./stepped-wait.js";
+
+test("a stall uses up one step of a wait, and is reported with it", () => {
+  const timers = [];
+  const stalls = [];
+  let nowMs = 0;
+  const clock = { now: () => nowMs, setTimer: (call) => timers.push(call) };
+  waitInSteps(clock, 50, (steps, hasStalled) => {
+    stalls.push(hasStalled);
+    return steps < 3;
+  });
+  for (nowMs of [50, 9_000, 9_060]) timers.shift()();
+  expect([stalls, timers]).toEqual([[false, true, false], []]);
+});
