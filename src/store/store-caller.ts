@@ -32,6 +32,8 @@ export class StoreCaller {
   #turn: { readonly next: Promise<void>; readonly startMs: number; reads: number } | undefined;
   /** One for all refused calls, whose promises and stack traces would fill the heap too. */
   #refusal: Promise<never> | undefined;
+  /** A call among the updates has a deadline there and one in the core, but counts as one failure. */
+  readonly #timedOutCalls = new WeakSet<Operation>();
 
   constructor(context: MemberContext, store: StoreState) {
     this.#context = context;
@@ -57,31 +59,17 @@ export class StoreCaller {
     make: () => Operation,
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
-    try {
-      if (this.#store.stage !== "running") throw stopped();
-      const { name } = this.#store.directory;
-      const operation = this.warnIfRefused(make);
-      if (!isTraced(name)) return this.#startInOrder(operation, read);
-      const call = { type: "store", name, operation: operation.name, headers: {} } as const;
-      return kept(traced(call, () => this.#startInOrder(operation, read)));
-    } catch (error) {
-      return kept(Promise.reject(error));
-    }
+    return this.#begin(make, (operation) => this.#startInOrder(operation, read));
   }
 
   /** The same for an update, whose operation is its `set` without a value. */
-  async update<Result>(
+  update<Result>(
     make: () => Operation,
     change: Change,
     read: (text: string | undefined) => Result,
   ): Promise<Result> {
-    if (this.#store.stage !== "running") throw stopped();
-    const { name } = this.#store.directory;
-    const operation = this.warnIfRefused(make);
-    const start = (): Promise<Result> =>
-      this.#refusalForMemory() ?? this.updates.add(operation, change, read);
-    const call = { type: "store", name, operation: "update", headers: {} } as const;
-    return await (isTraced(name) ? traced(call, start) : start());
+    const start = (operation: Operation): Promise<Result> => this.#enqueue(operation, change, read);
+    return this.#begin(make, start, "update");
   }
 
   /** Runs a check of the application's input. A refusal is also logged, because nobody may await the call. */
@@ -99,14 +87,43 @@ export class StoreCaller {
     return error;
   }
 
+  #begin<Result>(
+    make: () => Operation,
+    start: (operation: Operation) => Promise<Result>,
+    tracedAs?: "update",
+  ): Promise<Result> {
+    try {
+      if (this.#store.stage !== "running") throw stopped();
+      const { name } = this.#store.directory;
+      const operation = this.warnIfRefused(make);
+      if (!isTraced(name)) return start(operation);
+      const call = {
+        type: "store",
+        name,
+        operation: tracedAs ?? operation.name,
+        headers: {},
+      } as const;
+      return kept(traced(call, () => start(operation)));
+    } catch (error) {
+      return kept(Promise.reject(error));
+    }
+  }
+
   #startInOrder<Result>(
     operation: Operation,
     read: (answer: Answer, now: number) => Result,
   ): Promise<Result> {
     if (!this.updates.isUpdating(operation.key) || OPERATIONS[operation.name].isScan)
       return this.#start(operation, read);
-    const start = (): Promise<Result> => this.#start(operation, read);
-    return this.#refusalForMemory() ?? kept(this.updates.add(operation, undefined, start));
+    return this.#enqueue(operation, undefined, () => this.#start(operation, read));
+  }
+
+  #enqueue<Result>(
+    operation: Operation,
+    change: Change | undefined,
+    finish: (text: string | undefined) => Result | Promise<Result>,
+  ): Promise<Result> {
+    return this.#refusalForMemory() ?? kept(this.updates.add(operation, change, finish));
   }
 
   #start<Result>(
@@ -201,7 +218,9 @@ export class StoreCaller {
   #timedOut(operation: Operation, progress: WaitReason, now: number, conflicts = 0): GossipError {
     const call = { store: this.#store, context: this.#context, operation, conflicts };
     const reason = timeoutReason(call, progress, now);
-    this.figures.onFailed(`timeout-${reason}`);
+    const whole = operation.partOf ?? operation;
+    if (!this.#timedOutCalls.has(whole)) this.figures.onFailed(`timeout-${reason}`);
+    this.#timedOutCalls.add(whole);
     return timeoutError(call, reason);
   }
 

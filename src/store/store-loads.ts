@@ -1,9 +1,9 @@
 // `getOrSet`: the calls of this process take turns at a key, and ask the holder for a token to load it. One runs at a
 // time until a loader fails: no other call may get that error, so each must then run its own.
 
-import { AsyncResource } from "node:async_hooks";
 import { GossipError, stopped } from "../base/core/errors.js";
 import { LinkedQueue } from "../base/core/linked-queue.js";
+import { keepContext } from "../base/empty-context.js";
 import { pause, withTimeout } from "../base/timeouts.js";
 import type { Environment } from "../transport/host/environment.js";
 import { parallelLoadsAfter, TOKEN_MARGIN_MS } from "./core/holder/key-tokens.js";
@@ -31,7 +31,7 @@ interface Waiter extends Load {
   readonly id: number;
   readonly givesUpAtMs: number;
   /** Its turn may come within another call, but its loader and its traces need its own async context. */
-  readonly context: AsyncResource;
+  ask(waiter: Waiter, calls: KeyCalls): Promise<boolean>;
   resolve(text: string): void;
   reject(error: unknown): void;
 }
@@ -66,7 +66,7 @@ export class StoreLoads {
     const { key } = load.operation;
     const waitMs = AWAITED_LOADS * load.timeoutMs + this.#store.rules.timeoutMs;
     const givesUpAtMs = this.#environment.now() + waitMs;
-    const context = new AsyncResource("GossipLoad");
+    const ask = keepContext(this.#ask.bind(this));
     return new Promise((resolve, reject) => {
       const calls = this.#calls.get(key) ?? {
         key,
@@ -77,7 +77,7 @@ export class StoreLoads {
       };
       this.#calls.set(key, calls);
       this.#lastId += 1;
-      calls.waiters.push({ ...load, id: this.#lastId, givesUpAtMs, context, resolve, reject });
+      calls.waiters.push({ ...load, id: this.#lastId, givesUpAtMs, ask, resolve, reject });
       void this.#serve(calls);
     });
   }
@@ -93,9 +93,7 @@ export class StoreLoads {
     let servedAtMs = this.#environment.now();
     let askers = takeAskers(calls, 1);
     while (askers.length > 0) {
-      const isServed = await Promise.all(
-        askers.map((waiter) => waiter.context.runInAsyncScope(() => this.#ask(waiter, calls))),
-      );
+      const isServed = await Promise.all(askers.map((waiter) => waiter.ask(waiter, calls)));
       const refused = askers.filter((_, index) => !isServed[index]);
       for (const waiter of refused.toReversed()) calls.waiters.unshift(waiter);
       if (refused.length < askers.length) servedAtMs = this.#environment.now();

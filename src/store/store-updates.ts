@@ -46,7 +46,7 @@ export interface UpdatesContext {
   readonly rules: { readonly timeoutMs: number };
   send(operation: Operation): Promise<Answer>;
   timedOut(operation: Operation, conflicts: number): GossipError;
-  /** A call begins to wait here, or has ended. */
+  /** A call begins to wait here, or ceases to. */
   count(operation: Operation, sign: 1 | -1): void;
 }
 
@@ -77,8 +77,7 @@ export class StoreUpdates {
   ): Promise<Result> {
     const { environment, rules, timedOut, count } = this.#context;
     return new Promise((resolve, reject) => {
-      const end = (): void => {
-        cancel();
+      const leave = (): void => {
         if (this.#unsettled.delete(turn)) count(operation, -1);
       };
       const turn: Turn = {
@@ -87,9 +86,14 @@ export class StoreUpdates {
         madeAtMs: environment.now(),
         conflicts: 0,
         mayShare: true,
-        resolve: (text) => void (async () => await finish(text))().then(resolve, reject).then(end),
+        resolve: (text) => {
+          // The core counts a call that starts now, but the deadline from here still holds.
+          leave();
+          void (async () => await finish(text))().then(resolve, reject).then(cancel);
+        },
         reject: (error) => {
-          end();
+          leave();
+          cancel();
           reject(error);
         },
       };
@@ -137,7 +141,8 @@ export class StoreUpdates {
     const { send, environment } = this.#context;
     let turns = [first];
     try {
-      const found = await send({ ...first.operation, name: "get", expiryLagMs: 0 });
+      const { operation } = first;
+      const found = await send({ ...operation, name: "get", expiryLagMs: 0, partOf: operation });
       const batch = this.#takeBatch(queue, found.value);
       const { write, endings } = batch;
       turns = batch.turns;
@@ -190,13 +195,14 @@ function mayFitAlone(turns: readonly Turn[], error: unknown): boolean {
 }
 
 /** A holder keeps the key's expiry by itself. One of an older release needs the time that remains. */
-function conditional(write: Operation, found: Answer, { madeAtMs }: Turn, now: number): Operation {
+function conditional(write: Operation, found: Answer, first: Turn, now: number): Operation {
   const leftMs = Math.min(MAX_TTL_MS, Math.max(1, found.expiresAtMs - clockAt(now)));
   const keptMs = found.expiresAtMs === 0 ? 0 : leftMs;
   return {
     ...write,
     ttlMs: found.value === undefined ? write.ttlMs : keptMs,
     ifVersion: found.version,
-    updateAgeMs: Math.max(1, Math.floor(now - madeAtMs)),
+    updateAgeMs: Math.max(1, Math.floor(now - first.madeAtMs)),
+    partOf: first.operation,
   };
 }

@@ -182,7 +182,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
       if (value === undefined) return undefined;
       return caller.warnIfRefused(() => this.#values.encode(checkSynchronous(value)));
     });
-    return kept(caller.update(make, changeText, (text) => this.#decode(key, text)));
+    return caller.update(make, changeText, (text) => this.#decode(key, text));
   }
 
   /** Adds to a number. An absent key counts as 0, and gets the lifetime; a present one keeps its expiry. */

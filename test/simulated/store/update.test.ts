@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { cluster, range } from "./cluster.js";
 
 const add = (count = 0) => count + 1;
@@ -121,4 +121,28 @@ test("a member 300 ms away gets its turn", async () => {
   const compete = () => store.update("key", add).then(() => environment.setTimer(compete, 100));
   void compete();
   expect(await run(stores[1].update("key", add))).toBeGreaterThan(1);
+});
+
+test("an update that times out counts as one failure, and so does a call behind it", async () => {
+  const { sim, stores } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
+  sim.pause(sim.peer(0));
+  void stores[1].update("key", add);
+  await sim.runForAsync(100);
+  void stores[1].delete("key");
+  await sim.runForAsync(3_000);
+  const { failures } = sim.peer(1).peer.storeStats()[0].calls;
+  expect(Object.values(failures).reduce((sum, count) => sum + count)).toBe(2);
+});
+
+test("the memory guard counts a call behind an update once", async () => {
+  const { sim, store, run } = await cluster(1);
+  const [{ core }] = sim.peer(0).peer.runtime.features.stores.members.values();
+  const countCall = vi.spyOn(core.usage.guard, "countCall");
+  await run(Promise.all([store.update("key", add), store.set("key", "x".repeat(100_000))]));
+  let total = 0;
+  for (const [bytes] of countCall.mock.calls) {
+    total += bytes;
+    expect(total).toBeLessThan(200_000);
+  }
+  expect([countCall.mock.calls.length > 0, total]).toEqual([true, 0]);
 });

@@ -48,6 +48,8 @@ export interface Operation {
   expiryLagMs?: number;
   /** Given for the `set` of an `update`, which keeps the key's expiry: the time since the update was called. */
   readonly updateAgeMs?: number | undefined;
+  /** At its caller: the `update` for which it reads or writes. */
+  readonly partOf?: Operation;
 }
 
 /** Whether a near cache may answer it. */
