@@ -411,3 +411,28 @@ test("with a short heap, writes wait for a slow backup before they run, and resu
   }
   expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
 });
+
+test("a stale copy that returns with a high epoch does not outrank silent newer ones", () => {
+  const leads = range(6).map((seed) => {
+    const net = new StoreNet(4, {}, seed);
+    const { caller, holder, backup: stale } = net;
+    caller.run("set", "k", { value: 1 });
+    net.split([stale]);
+    caller.run("set", "k", { value: 2 });
+    const [staleEpoch, newerEpoch] = [stale, holder].map(
+      ({ core }) => core.copies.of(0).holderEpoch,
+    );
+    const newer = [holder, net.backup];
+    for (const member of newer) member.isStalled = true;
+    net.heal();
+    net.moveTo(net.spare);
+    const read = caller.call("get", "k");
+    net.runFor(3_000);
+    expect(read.result).toBeUndefined();
+    for (const member of newer) member.isStalled = false;
+    net.settle();
+    expect(resultsOf([read])).toEqual(["2"]);
+    return staleEpoch - newerEpoch;
+  });
+  expect(Math.max(...leads)).toBeGreaterThan(0);
+});
