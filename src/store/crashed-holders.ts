@@ -2,6 +2,8 @@
 //
 // A crash ends the holder's links before it is declared failed, and closes its port. The port is probed as soon as the
 // links end, so the result is there before the take-over needs it.
+//
+// A wrong verdict allows a stale read, so the longer probe of shards will not do: a live TLS server closes that one too.
 
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import { FIRST_TUNNEL_ID } from "../mesh/core/ready-links.js";
@@ -20,11 +22,11 @@ interface Verdict {
 /** What one peer knows of the holders that it has just lost, for all its stores. */
 export class CrashedHolders {
   readonly #context: FeatureContext;
-  readonly #onCrashed: (address: string) => void;
+  readonly #onCrashed: (address: string, now: number) => void;
   /** Oldest first. */
   readonly #verdicts = new Map<string, Verdict>();
 
-  constructor(context: FeatureContext, onCrashed: (address: string) => void) {
+  constructor(context: FeatureContext, onCrashed: (address: string, now: number) => void) {
     this.#context = context;
     this.#onCrashed = onCrashed;
   }
@@ -54,7 +56,7 @@ export class CrashedHolders {
     const onEnd = (outcome: PortProbeOutcome): void => {
       if (this.#verdicts.get(address) !== verdict) return;
       verdict.hasCrashed = outcome === "refused";
-      if (verdict.hasCrashed) mesh.run(() => this.#onCrashed(address));
+      if (verdict.hasCrashed) mesh.run((atMs) => this.#onCrashed(address, atMs));
       else this.#verdicts.delete(address);
     };
     // The connection is held, because a proxy in front of a dead process accepts it before it closes it.

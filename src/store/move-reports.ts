@@ -42,7 +42,6 @@ export class MoveReports {
   readonly #sources: MoveSources;
   readonly #stores = new Map<string, WatchedStore>();
   readonly #listeners = new Set<(report: MoveReport) => void>();
-  #isStopped = false;
 
   constructor(sources: MoveSources) {
     this.#sources = sources;
@@ -73,7 +72,7 @@ export class MoveReports {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#listeners.clear();
     for (const { cancelTimer } of this.#stores.values()) cancelTimer?.();
     this.#stores.clear();
   }
@@ -108,7 +107,7 @@ export class MoveReports {
   #add(name: string, now: number): WatchedStore | undefined {
     const { hasOpened, directoryOf, shardCountOf } = this.#sources;
     const hasAudience = this.#listeners.size > 0 && this.#stores.size < MAX_UNOPENED_STORES;
-    if (this.#isStopped || !(hasAudience || hasOpened(name))) return undefined;
+    if (!hasAudience && !hasOpened(name)) return undefined;
     const directory = directoryOf(name);
     const tracker = new MoveTracker(directory, shardCountOf(directory));
     const store = { tracker, changedAtMs: now, cancelTimer: undefined };

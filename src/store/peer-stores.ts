@@ -143,8 +143,8 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       oldestCallAtMs: () => this.#oldestCallAtMs,
       awaitedSince: (atMs) => this.#awaitedSince(atMs),
     });
-    const crashedHolders = new CrashedHolders(context, (address) => {
-      for (const { core } of this.members.values()) core.holder?.succession.onCrashed(address);
+    const crashedHolders = new CrashedHolders(context, (address, now) => {
+      for (const { core } of this.members.values()) core.holder?.succession.onCrashed(address, now);
     });
     const hasUrgentMove = (): boolean =>
       [...this.members.values()].some((member) => member.hasUrgentMove);

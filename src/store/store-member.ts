@@ -47,9 +47,7 @@ export class StoreMember implements StoreState {
   /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
   role: "heir" | "caller" | "holder" = "heir";
   stage: StoreState["stage"] = "running";
-  opensAlone = false;
-  /** As the last holder it waits `recoveryMs` for its seeds, which `aloneAfterMs` must not shorten. */
-  #awaitsSeeds = false;
+  opening: StoreState["opening"] = "with-peer";
   readonly #context: MemberContext;
   readonly #disk: StoreDisk | undefined;
   #loading: Promise<void> | undefined;
@@ -57,7 +55,6 @@ export class StoreMember implements StoreState {
   /** Why the holders' options differ, while they do. */
   #optionsFault: string | undefined;
   #haveHoldersChanged = false;
-  #isLeaving = false;
   #reviewedTakers: ReadonlySet<string> | undefined;
 
   constructor(context: MemberContext, directory: StoreDirectory, shardCount: number) {
@@ -232,7 +229,6 @@ export class StoreMember implements StoreState {
 
   /** The first step of a leave. It still serves the shards that no other member takes. */
   async handOver(): Promise<void> {
-    this.#isLeaving = true;
     if (this.#host === undefined) return;
     this.#context.registry.delete(HOLDERS_TABLE, this.name);
     await this.#host.retire();
@@ -245,7 +241,7 @@ export class StoreMember implements StoreState {
   }
 
   stop(): void {
-    const wasLeaving = this.#isLeaving || this.stage === "flushing";
+    const wasLeaving = this.#context.shards.isLeaving || this.stage === "flushing";
     this.stage = "stopped";
     this.waits.stop();
     this.loads.stop();
@@ -273,9 +269,9 @@ export class StoreMember implements StoreState {
   async #holdOnceLoaded(disk: StoreDisk): Promise<void> {
     await this.load();
     if (!this.rules.journal) disk.endJournal();
-    this.#awaitsSeeds = disk.wasLastHolder;
+    if (disk.wasLastHolder) this.opening = "awaits-seeds";
     this.#beginHolding();
-    if (this.#awaitsSeeds) void this.#openAloneLater();
+    if (disk.wasLastHolder) void this.#openAloneLater();
     if (!disk.isLoaded || (disk.journal && disk.journal.fault === undefined)) return;
     await this.ready({}).then(
       () => disk.removeOutdated(),
@@ -284,9 +280,9 @@ export class StoreMember implements StoreState {
   }
 
   async #openAloneLater(): Promise<void> {
-    this.opensAlone = await waitForSeeds(this, this.#context);
-    this.#awaitsSeeds = false;
-    if (this.opensAlone || this.#context.join.hasGoneAlone) this.run(() => this.#host?.wake());
+    const isAlone = await waitForSeeds(this, this.#context);
+    this.opening = isAlone ? "alone" : "with-peer";
+    if (isAlone || this.#context.join.hasGoneAlone) this.run(() => this.#host?.wake());
   }
 
   #beginHolding(): void {
@@ -304,8 +300,8 @@ export class StoreMember implements StoreState {
       {
         open: () => {},
         isInternal: true,
-        opensAlone: () => this.opensAlone,
-        staysClosed: () => this.#awaitsSeeds && this.#context.join.hasGoneAlone,
+        opensAlone: () => this.opening === "alone",
+        staysClosed: () => this.opening === "awaits-seeds" && this.#context.join.hasGoneAlone,
         placement: targets,
         confirm: (onDone, now) => succession.confirm(onDone, now),
       },

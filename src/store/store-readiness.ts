@@ -27,7 +27,7 @@ export async function whenReady(
   // Neither a move nor the recovery gate at its default makes this fail: calls go on, or wait in its place.
   let mayGoOn = false;
   const isReady = (): boolean => {
-    if (!(isConfirmed || store.opensAlone) || store.isLoading) return false;
+    if (!(isConfirmed || store.opening === "alone") || store.isLoading) return false;
     mayGoOn ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     mayGoOn ||= store.directory.hasAllCopies(store.shardCount);
     return store.directory.isAtRest(store.shardCount);

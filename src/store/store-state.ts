@@ -21,7 +21,11 @@ export interface StoreState {
   readonly stage: "running" | "flushing" | "stopped";
   /** It will hold shards once it has read its disk. */
   readonly isLoading: boolean;
-  /** It serves although its peer has not joined. */
-  readonly opensAlone: boolean;
+  readonly opening: /** It serves once its peer has joined, or has gone alone. */
+    | "with-peer"
+    /** As the last holder it waits `recoveryMs` for its seeds, which `aloneAfterMs` must not shorten. */
+    | "awaits-seeds"
+    /** It serves although its peer has not joined. */
+    | "alone";
   readonly awaitedJournals: number;
 }

@@ -251,7 +251,6 @@ export class StoreCore {
     const isRefused = this.holder?.awaitsReaders(shard) ?? !this.copies.all.has(shard);
     if (isRefused) return channel.send({ kind: "refusal", shard, round });
     this.missing.onReported(frame.missing, now);
-    if (channel.dialect.movesByCopy) this.copies.all.get(shard)?.copy.checkSeen();
     this.copies.onAdopt(channel, frame, now);
   }
 

@@ -62,19 +62,14 @@ const FIELD = { first: 0x08, second: 0x10, summary: 0x1a, ids: 0x22, missing: 0x
 /** Gathers the entries of one block. */
 export class BlockWriter {
   readonly #writer = new ByteWriter(1_048_576);
-  #isOpen = false;
 
   get bytes(): number {
-    return this.#isOpen ? this.#writer.length : 0;
+    return this.#writer.length;
   }
 
   add(entry: JournalEntry): void {
     const writer = this.#writer;
-    if (!this.#isOpen) {
-      writer.reset();
-      while (writer.length < BLOCK_HEAD_BYTES) writer.fixed32(0);
-      this.#isOpen = true;
-    }
+    while (writer.length < BLOCK_HEAD_BYTES) writer.fixed32(0);
     const type = entry.type === "keep" ? "release" : entry.type;
     const start = writer.open(8 * (TYPES.indexOf(type) + 1) + 2);
     writeEntry(writer, entry);
@@ -89,7 +84,7 @@ export class BlockWriter {
     head.setUint32(0, content.length, true);
     head.setUint32(4, content.length ^ LENGTH_MASK, true);
     head.setUint32(8, crc32(content), true);
-    this.#isOpen = false;
+    this.#writer.reset();
     return block;
   }
 }

@@ -62,10 +62,8 @@ export class Journal implements ChangeLog {
   /** Why the files lack changes, until they are written anew. */
   #failure: string | undefined;
   #isSlow = false;
-  /** Whether the files have all copies. */
-  #isComplete: boolean;
-  /** The same, but perhaps as they were before a failure. */
-  #wasComplete: boolean;
+  /** `partial` files lack copies. `outdated` ones have all, perhaps from before a failure, and are being written anew. */
+  #files: "partial" | "outdated" | "complete";
   /** Whether a record has changed since the last flush. */
   #hasChanges = false;
   /** Only a sync that began after its last page may end it. */
@@ -92,8 +90,7 @@ export class Journal implements ChangeLog {
   constructor(parts: JournalParts, isComplete: boolean) {
     this.#parts = parts;
     this.#timers = new JournalTimers(parts.clock);
-    this.#isComplete = isComplete;
-    this.#wasComplete = isComplete;
+    this.#files = isComplete ? "complete" : "partial";
     this.#clockOffsetMs = offsetOf(parts.clock);
   }
 
@@ -105,7 +102,7 @@ export class Journal implements ChangeLog {
 
   /** Whether the files have all copies, and every change. */
   get isWhole(): boolean {
-    return this.#isComplete && this.#failure === undefined;
+    return this.#files === "complete" && this.#failure === undefined;
   }
 
   get bytes(): number {
@@ -129,8 +126,9 @@ export class Journal implements ChangeLog {
     if (this.#isClosed) return;
     // Each start adds a segment. A process that keeps crashing must still finish a compaction.
     const hasManySegments = this.#parts.segments.count >= COMPACTED_AT.segments;
-    this.#isComplete &&= this.#failure === undefined && !hasManySegments && !differs;
-    this.#beginSegment(!this.#isComplete);
+    const mustRewrite = this.#failure !== undefined || hasManySegments || differs;
+    if (mustRewrite && this.#files === "complete") this.#files = "outdated";
+    this.#beginSegment(this.#files !== "complete");
     this.#announcePace();
     await written;
     if (hasManySegments) await new Promise<void>((resolve) => this.whenSynced(resolve));
@@ -145,13 +143,13 @@ export class Journal implements ChangeLog {
   /** Releases a copy, which the next start still loads. A compaction would drop it, and so gives way. */
   keepAsOld(shard: number): void {
     const { segments } = this.#parts;
-    if (this.#isComplete || !segments.isOpen) {
+    if (this.#files === "complete" || !segments.isOpen) {
       this.#hasOldCopies = true;
       this.#timers.set("hand-over", HAND_OVER_MS, () => this.#compactIfDue());
     }
     if (!segments.isOpen) return;
-    this.#write({ type: this.#isComplete ? "keep" : "release", shard });
-    if (!this.#isComplete) return;
+    this.#write({ type: this.#files === "complete" ? "keep" : "release", shard });
+    if (this.#files !== "complete") return;
     this.#timers.cancel("page");
     if (typeof this.#compaction === "object") this.#compaction = undefined;
   }
@@ -159,7 +157,7 @@ export class Journal implements ChangeLog {
   /** Removes the old files if the copies in memory can then be written in their place. Returns true if it has. */
   makeRoom(): boolean {
     const { segments, spare } = this.#parts;
-    if (this.#wasComplete || !segments.hasOld || this.#isHandingOver) return false;
+    if (this.#files !== "partial" || !segments.hasOld || this.#isHandingOver) return false;
     const wouldFit = segments.oldBytes + segments.bytes >= this.#dataBytes;
     segments.abandon(false);
     if (!wouldFit || !spare.canBeWritten()) return false;
@@ -211,9 +209,8 @@ export class Journal implements ChangeLog {
   #abandon(): void {
     const { segments } = this.#parts;
     if (segments.count === 0 || this.#isClosed) return;
-    segments.abandon(this.#wasComplete);
-    this.#isComplete = false;
-    this.#wasComplete = false;
+    segments.abandon(this.#files !== "partial");
+    this.#files = "partial";
   }
 
   #endOpening(): void {
@@ -341,8 +338,7 @@ export class Journal implements ChangeLog {
     if (!isDone) return this.#timers.set("page", 0, () => this.#writePage(records));
     assert(this.#parts.segments.isOpen, "a journal that has failed is not complete");
     this.#compaction = "written";
-    this.#isComplete = true;
-    this.#wasComplete = true;
+    this.#files = "complete";
     this.#failure = undefined;
     this.#announcePace();
     this.#endOpening();
@@ -361,7 +357,7 @@ export class Journal implements ChangeLog {
     if (this.#compaction === "written") this.#compaction = "syncing";
     let isPostponed = false;
     this.#isSyncing = true;
-    if (this.#isComplete) this.#syncing.push(...this.#waiting.splice(0));
+    if (this.#files === "complete") this.#syncing.push(...this.#waiting.splice(0));
     this.#timers.set("slow", SLOW_SYNC_MS, () => this.#onSlow(), SYNC_PERIOD_MS);
     try {
       await segments.sync();
@@ -379,7 +375,9 @@ export class Journal implements ChangeLog {
   }
 
   get #isSyncAwaited(): boolean {
-    return this.#compaction === "written" || (this.#waiting.length > 0 && this.#isComplete);
+    return (
+      this.#compaction === "written" || (this.#waiting.length > 0 && this.#files === "complete")
+    );
   }
 
   async #endCompaction(): Promise<void> {

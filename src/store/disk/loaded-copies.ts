@@ -13,7 +13,6 @@ export class LoadedCopies {
   readonly shardCount: number;
   /** The copies that the journal has gone on without, until a whole one replaces them. */
   readonly #old = new Map<number, Copy>();
-  #isRead = false;
   readonly #usage: Usage;
   #log: ChangeLog | undefined;
 
@@ -25,7 +24,7 @@ export class LoadedCopies {
   /** Throws, in words that follow a file's name, for a shard that the store does not have, or without memory. */
   of(shard: number): Copy {
     const { guard, recordBytes } = this.#usage;
-    if (guard.isExhausted && recordBytes > HARMLESS_BYTES && !this.#isRead)
+    if (guard.isExhausted && recordBytes > HARMLESS_BYTES)
       throw new Error("does not fit into this process's memory");
     const known = this.all.get(shard);
     if (known !== undefined) return known;
@@ -33,11 +32,6 @@ export class LoadedCopies {
     const copy = new Copy(shard, this.#usage, this.#log);
     this.all.set(shard, copy);
     return copy;
-  }
-
-  /** The files have been read, so a lack of memory refuses no further copy. */
-  onRead(): void {
-    this.#isRead = true;
   }
 
   discard(shard: number): void {

@@ -15,6 +15,7 @@ export interface SavedStore {
     onJournalFailed(fault: string): void;
   };
   readonly shardCount: number;
+  readonly stage: "running" | "flushing" | "stopped";
   /** 0 unless a shard is closed until they return. */
   readonly awaitedJournals: number;
   /** Calls into the core. */

@@ -4,6 +4,7 @@
 import { thrownText } from "../../base/core/thrown.js";
 import { readWhole, saveTimeoutMs } from "../../base/disk.js";
 import { withTimeout } from "../../base/timeouts.js";
+import { Copy } from "../core/copy/copy.js";
 import { lacksSpace } from "./disk-faults.js";
 import { isOldFile } from "./file-names.js";
 import type { Journal } from "./journal.js";
@@ -26,7 +27,6 @@ export class StoreDisk {
   readonly #stranded: StrandedJournals;
   /** The sizes of the stops' files that have been read, by name. */
   readonly #savedBytes = new Map<string, number>();
-  #isClosed = false;
 
   constructor(folder: StoreFolder, store: SavedStore) {
     this.#folder = folder;
@@ -60,7 +60,7 @@ export class StoreDisk {
       return this.#store.run((now) => core.gate.begin(0, now));
     }
     await this.#handToCore();
-    this.isLoaded = !this.#isClosed;
+    this.isLoaded = this.#store.stage !== "stopped";
     this.#store.run((now) => core.gate.begin(announcedId, now));
     if (announcedId !== 0) this.#stranded.watch();
   }
@@ -88,7 +88,6 @@ export class StoreDisk {
 
   /** The store must have stopped. The journal stays beside the file, which is also for a rollback to release 0.3.0. */
   close(): void {
-    this.#isClosed = true;
     this.#stranded.close();
     this.#keeper.close();
     if (!this.isLoaded) return;
@@ -108,7 +107,7 @@ export class StoreDisk {
       this.#savedBytes.set(name, file.length);
       await mergeStoreFile(file, this.#loaded, clock, isOldFile(name));
     } catch (error) {
-      if (this.#isClosed) return;
+      if (this.#store.stage === "stopped") return;
       const place = await this.#folder.keepAside(name);
       const message = `its file is not loaded whole (${disk.pathOf(name)} ${thrownText(error)}), and is kept as ${place}. Other members may have its keys`;
       return this.#store.faults.report("STATE_LOST", message);
@@ -117,26 +116,25 @@ export class StoreDisk {
     if (journal === undefined) return;
     // Before the next write, or release 0.3.0 would revive deleted keys from it after a crash.
     await new Promise<void>((resolve) => journal.whenSynced(resolve));
-    if (journal.fault !== undefined || this.#isClosed) return;
+    if (journal.fault !== undefined || this.#store.stage === "stopped") return;
     await this.#remove([name]);
     void disk.sync();
   }
 
   /** Copies that this member has kept for a holder that left are merged in, so that the journal has them too. */
   async #handToCore(): Promise<void> {
-    const { copies } = this.#store.core;
+    const { copies, usage } = this.#store.core;
     const loaded = this.#loaded;
-    loaded.onRead();
     for (const copy of loaded.all.values()) {
       copy.onLoaded();
       await this.#folder.clock.nextTurn?.();
     }
-    if (this.#isClosed) return;
+    if (this.#store.stage === "stopped") return;
     this.#store.run((now) => {
       copies.logTo(this.journal);
       this.journal?.onRosterChanged();
       for (const shard of new Set([...loaded.all.keys(), ...copies.all.keys()])) {
-        copies.restore(loaded.of(shard), now);
+        copies.restore(loaded.all.get(shard) ?? new Copy(shard, usage, this.journal), now);
         loaded.all.delete(shard);
         this.journal?.flush();
       }

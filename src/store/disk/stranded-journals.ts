@@ -19,7 +19,6 @@ export class StrandedJournals {
   /** The ids of those that have been read during the present wait. */
   readonly #read = new Set<number>();
   #cancel: (() => void) | undefined;
-  #isClosed = false;
 
   constructor(folder: StoreFolder, store: SavedStore) {
     this.#folder = folder;
@@ -27,7 +26,7 @@ export class StrandedJournals {
   }
 
   watch(): void {
-    if (this.#isClosed || this.#folder.siblings === undefined) return;
+    if (this.#store.stage === "stopped" || this.#folder.siblings === undefined) return;
     const { logger, subject } = this.#store;
     const look = async (): Promise<void> => {
       await this.#look().catch((error) =>
@@ -39,7 +38,6 @@ export class StrandedJournals {
   }
 
   close(): void {
-    this.#isClosed = true;
     this.#cancel?.();
   }
 
@@ -68,13 +66,13 @@ export class StrandedJournals {
     const { segments } = await folder.filesOf(store.name);
     await replay.run(segments, id, numberOf(segments.at(-1)) >= manifest.newestNumber);
     for (const copy of loaded.all.values()) {
-      if (this.#isClosed) return;
+      if (this.#store.stage === "stopped") return;
       copy.onLoaded();
       store.run((now) => store.core.copies.takeIn(copy, now));
       await folder.clock.nextTurn?.();
     }
     // Otherwise the wait ends as for an absent journal, with a report.
-    if (!replay.isComplete || this.#isClosed) return;
+    if (!replay.isComplete || this.#store.stage === "stopped") return;
     store.run(() => store.core.gate.standIn(id, replay.roster.ids));
     store.logger.info({}, `${store.subject}: has read the journal in ${folder.disk.pathOf("")}`);
   }

@@ -208,13 +208,14 @@ export class LocalCopies {
     // It has come late over an earlier link.
     if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
+    const isWorthChecking = channel.dialect.movesByCopy || summary.isRecovered;
     const isShort = receipts.bytes <= RECEIPT_FRAME_BYTES;
     const answer: SummaryFrame = {
       kind: "summary",
       shard,
       round,
       previousRound: local.round,
-      summary,
+      summary: { ...summary, isAllSeen: isWorthChecking && local.copy.isAllSeen() },
       receipts: isShort ? receipts.all() : undefined,
       missing: missing.list(now),
     };

@@ -27,7 +27,6 @@ interface Entry {
   readonly claimVersion: number;
   readonly askedAtMs: number;
   readonly endsAtMs: number;
-  hasUnreportedHit: boolean;
 }
 
 /** A read that has asked for a grant. */
@@ -55,7 +54,8 @@ export class NearCache {
   /** By shard: rises with each change of its claims. */
   readonly #claimVersions: number[];
   #reads: RecentReads | undefined;
-  #hits: Entry[] = [];
+  /** The entries whose hits their holders have not heard of. */
+  readonly #hits = new Set<Entry>();
 
   constructor(context: Context, leases: Leases) {
     this.#context = context;
@@ -75,7 +75,7 @@ export class NearCache {
     if (now >= entry.askedAtMs + expiryLagMs) return undefined;
     if (entry.lease.channel.isOver || this.#mayBeSkipped) return undefined;
     if (!this.#leases.use(entry.lease, now)) return undefined;
-    if (!entry.hasUnreportedHit && this.#context.shortage.evicts) this.#noteHit(entry, now);
+    if (this.#context.shortage.evicts && !this.#hits.has(entry)) this.#noteHit(entry, now);
     this.hitCount += 1;
     return entry.answer;
   }
@@ -106,7 +106,6 @@ export class NearCache {
       claimVersion,
       askedAtMs,
       endsAtMs: askedAtMs + LIFETIME_SHARE * lifetimeMs,
-      hasUnreportedHit: false,
     };
     this.drop(hash);
     if (bytesOf(entry) > ENTRY_SHARE * this.#context.rules.nearCacheBytes) return;
@@ -159,8 +158,7 @@ export class NearCache {
   }
 
   #noteHit(entry: Entry, now: number): void {
-    entry.hasUnreportedHit = true;
-    if (this.#hits.push(entry) > 1) return;
+    if (this.#hits.add(entry).size > 1) return;
     this.#context.timers.set("hit-report", now + REPORT_HITS_MS);
     this.#context.wake();
   }
@@ -173,11 +171,10 @@ export class NearCache {
       const keys = byChannel.get(channel) ?? [];
       byChannel.set(channel, keys);
       keys.push(entry.key);
-      entry.hasUnreportedHit = false;
     }
     for (const [channel, keys] of byChannel)
       while (keys.length > 0) channel.sendUses(keys.splice(0, MAX_USES));
-    this.#hits = [];
+    this.#hits.clear();
   }
 }
 

@@ -86,13 +86,9 @@ export class Succession {
     this.#checkRival(shard, now);
   }
 
-  onCrashed(address: string): void {
-    for (const [shard, failures] of this.#failures) {
-      const wait = this.#waits.get(shard);
-      if (!failures.delete(address) || this.#hasRival(shard) || wait?.awaits !== "rival") continue;
-      wait.endsAtMs = 0;
-      this.#context.timers.setIfEarlier("succession", 0);
-    }
+  onCrashed(address: string, now: number): void {
+    for (const [shard, failures] of this.#failures)
+      if (failures.delete(address)) this.#checkRival(shard, now);
   }
 
   onOpened(shard: number, now: number): void {

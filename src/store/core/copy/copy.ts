@@ -43,12 +43,10 @@ export class Copy {
   highestStamp = 0;
   /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
   isDoubtful = false;
-  /** It comes from a disk, and has not served since. Other disks may have later writes. */
+  /** It comes from a disk, and has not served since. Other disks may have later writes. It may be doubtful too, or not. */
   isRecovered = false;
   log: ChangeLog | undefined;
   bytes = 0;
-  /** Whether its marks are known to cover all its records, so that a holder with later marks need not pull it. */
-  #isAllSeen = false;
   readonly #floorRule = new FloorRule();
 
   constructor(shard: number, usage: Usage, log: ChangeLog | undefined) {
@@ -71,7 +69,7 @@ export class Copy {
       openTerm: NO_TERM,
       openStamp: 0,
       isRecovered,
-      isAllSeen: this.#isAllSeen,
+      isAllSeen: false,
       // Last, because V8 is slow to add fields after a spread.
       ...this.versions.summary,
     };
@@ -96,13 +94,12 @@ export class Copy {
 
   onLoaded(): void {
     this.isRecovered = true;
-    this.checkSeen();
   }
 
-  /** Finds out whether the marks cover all records, or once did. It visits each of them. */
-  checkSeen(): void {
+  /** Whether the marks cover all records, or once did. It visits each of them. */
+  isAllSeen(): boolean {
     const { records, versions } = this;
-    this.#isAllSeen = records.everyVersion(
+    return records.everyVersion(
       (version) => versions.hasSeen(version) || versions.hasFolded(version),
     );
   }
@@ -146,7 +143,6 @@ export class Copy {
     assert(this.state !== "discarded", "a discarded copy takes no record");
     const { log } = this;
     this.raiseStamp(highestStamp);
-    this.#isAllSeen = false;
     return this.records.addPacked(packed, log && ((record) => log.add({ type: "put", record })));
   }
 
@@ -216,7 +212,6 @@ export class Copy {
     assert(this.state !== "discarded", "a discarded copy takes no record");
     this.raiseStamp(lastChangeOf(record));
     this.#floorRule.onStored(record);
-    this.#isAllSeen = false;
     this.records.put(record);
   }
 

@@ -208,7 +208,7 @@ test("a value of a dropped term goes without a report if the copies share a late
 test("a tombstone of a dropped term does not make a holder pull a loaded copy", () => {
   const copy = copyOf({ records: [record(10, { kind: "deleted" })], foldedUntil: 20 });
   copy.onLoaded();
-  expect(copy.summary.isAllSeen).toBe(true);
+  expect(copy.isAllSeen()).toBe(true);
 });
 
 describe("a clear", () => {

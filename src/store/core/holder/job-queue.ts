@@ -22,7 +22,6 @@ export class JobQueue {
   #parked: Job[] = [];
   /** The hashes of keys, and the links, whose later calls are parked too. */
   readonly #held = new Map<number | Channel, WaitReason>();
-  #holdsKeys = false;
 
   get size(): number {
     return this.#ready.size + this.#parked.length;
@@ -30,7 +29,8 @@ export class JobQueue {
 
   /** Whether a call waits for the readers of its key. */
   get holdsKeys(): boolean {
-    return this.#holdsKeys;
+    for (const held of this.#held.keys()) if (typeof held === "number") return true;
+    return false;
   }
 
   get hasParked(): boolean {
@@ -62,7 +62,6 @@ export class JobQueue {
     const holdsKey = reason === "readers" && !OPERATIONS[name].isScan;
     this.#parked.push(job);
     this.#held.set(holdsKey ? hash : job.channel, reason);
-    this.#holdsKeys ||= holdsKey;
   }
 
   /** Tries the calls again that were parked, after these earlier ones. */
@@ -72,7 +71,6 @@ export class JobQueue {
     this.#ready = new LinkedQueue();
     this.#parked = [];
     this.#held.clear();
-    this.#holdsKeys = false;
     for (const job of all) this.#ready.push(job);
   }
 

@@ -26,7 +26,6 @@ export class ShardBackups {
   readonly #copy: Copy;
   readonly #jobs: ShardJobs;
   readonly #onInSync: () => void;
-  #isAlone = false;
   #latestRound = 0;
 
   constructor(copy: Copy, jobs: ShardJobs, onInSync: () => void) {
@@ -37,7 +36,7 @@ export class ShardBackups {
 
   /** Whether writes wait for a backup. */
   get isMissing(): boolean {
-    return this.#all.size === 0 && !this.#isAlone;
+    return this.#all.size === 0 && !this.#jobs.isAlone;
   }
 
   has(replica: Replica): boolean {
@@ -70,9 +69,7 @@ export class ShardBackups {
       this.#latestRound = round;
       this.#all.set(replica, { channel, round, resync: "first" });
     }
-    if (size === this.#all.size && isAlone === this.#isAlone) return;
-    this.#isAlone = isAlone;
-    this.#redirectWrites();
+    if (size !== this.#all.size || isAlone !== this.#jobs.isAlone) this.#redirectWrites(isAlone);
   }
 
   /** The backups of earlier rounds go too, because the dropped copy would pass for the more recent one. */
@@ -86,8 +83,7 @@ export class ShardBackups {
   /** Undoes the unacknowledged writes. The next resync removes them from a backup. */
   rollBack(): void {
     this.#all.clear();
-    this.#isAlone = false;
-    this.#redirectWrites();
+    this.#redirectWrites(false);
     this.#jobs.rollBack();
   }
 
@@ -122,10 +118,10 @@ export class ShardBackups {
     sendCopy(backup.channel, transfer, now);
   }
 
-  #redirectWrites(): void {
+  #redirectWrites(isAlone = this.#jobs.isAlone): void {
     const channels = Array.from(this.#all.values(), ({ channel }) => channel);
     this.#noteSync();
-    this.#jobs.setBackups(channels, this.#isAlone);
+    this.#jobs.setBackups(channels, isAlone);
   }
 
   #noteSync(): void {

@@ -73,7 +73,7 @@ export class ShardJobs implements ShardView, AckListener {
   /** By key: its latest pending call, and its latest pending record. */
   #overlay = new BusyMap<string, { last: PendingJob; record: StoreRecord | undefined }>();
   /** Whether writes need no backup, because there is no other holder. */
-  #isAlone = false;
+  isAlone = false;
 
   constructor(parts: JobsParts, copy: Copy) {
     const { context, budget } = parts;
@@ -172,7 +172,7 @@ export class ShardJobs implements ShardView, AckListener {
   setBackups(backups: readonly Channel[], isAlone: boolean): void {
     const before = this.backups;
     this.backups = backups;
-    this.#isAlone = isAlone;
+    this.isAlone = isAlone;
     if (isAlone && this.hasPending) this.rollBack();
     for (const pending of this.#pending) this.#replicate(pending, pending.records, before);
   }
@@ -326,7 +326,7 @@ export class ShardJobs implements ShardView, AckListener {
 
   /** A lone member below `minMembers` acknowledges no change, but it still refuses a write at once. */
   #needsBackup({ records }: PendingJob): boolean {
-    if (this.backups.length > 0 || this.#isAlone) return !this.#isAlone;
+    if (this.backups.length > 0 || this.isAlone) return !this.isAlone;
     return records.length > 0 || this.hasPending || this.#context.mayWriteAlone();
   }
 
@@ -376,7 +376,7 @@ export class ShardJobs implements ShardView, AckListener {
 
   #commit(pending: PendingJob, now: number): void {
     const { job, answer, records, isRepeat, batches, receipt, readReceipt } = pending;
-    const isSafe = this.#isAlone || isAcknowledged(pending);
+    const isSafe = this.isAlone || isAcknowledged(pending);
     assert(isSafe || records.length === 0, "a write is committed only once the backup has it");
     if (records.length === 0) this.#leaveOverlay(job.call.operation.key, pending);
     for (const record of records) {

@@ -61,7 +61,7 @@ export class ShardReplicas {
   readonly #backups: ShardBackups;
   /** The current copies of earlier epochs that it has merged. */
   readonly #merged = new Set<Listing>();
-  /** The giver's listing. It served without the excluded members, even if an older release has broken the chain of epochs. */
+  /** The giver's listing. It served without the excluded members, even if a crash or an older release has broken the chain of epochs. */
   readonly #predecessor: Listing | undefined;
   #latestRound: number;
   /** `passed`: the shard serves although journals are absent. */

@@ -102,6 +102,7 @@ export interface Summary extends VectorSummary {
   readonly openStamp: number;
   /** As in `Copy`. */
   readonly isRecovered: boolean;
+  /** Only in the answer to an adoption: a holder with later marks need not pull the copy. */
   readonly isAllSeen: boolean;
 }
 
