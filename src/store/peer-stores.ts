@@ -142,6 +142,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
       silenceMs: silenceMsOf(context),
       oldestCallAtMs: () => this.#oldestCallAtMs,
       awaitedSince: (atMs) => this.#awaitedSince(atMs),
+      holdsWith: (address) => this.#holdsWith(address),
     });
     const crashedHolders = new CrashedHolders(context, (address, now) => {
       for (const { core } of this.members.values()) core.holder?.succession.onCrashed(address, now);
@@ -296,6 +297,12 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     );
   }
 
+  #holdsWith(address: string): boolean {
+    return [...this.members.values()].some(
+      ({ role, directory }) => role === "holder" && directory.candidates.has(address),
+    );
+  }
+
   #onBlockedChanged(): void {
     for (const member of this.members.values()) member.onHoldersChanged();
   }
@@ -371,7 +378,7 @@ export class PeerStores implements Feature, Service<StoreFrame> {
     );
     registry.observe(PROBATION_TABLE, (name) => this.members.get(name)?.onPlacementChanged());
     registry.observe(SILENT_TABLE, (address, _owner, value, now) => {
-      if (value !== undefined) this.#context.blockedMembers.watch(address, now);
+      if (value !== undefined) this.#context.blockedMembers.onDoubt(address, now);
       this.#onBlockedChanged();
     });
     registry.observe(CANDIDATES_TABLE, (group) => memberOf(group)?.onHoldersChanged());

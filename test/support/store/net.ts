@@ -85,7 +85,7 @@ class Member {
       directory: this.directory,
       shardCount: 1,
       rules: net.rules,
-      patience: { factorAt: () => 1, watch: () => {} },
+      patience: { factorAt: () => 1, onTick: () => {}, watch: () => {} },
       silenceMs: 500,
       guard: new MemoryGuard(UNLIMITED_MEMORY),
       wallClockMs: () => net.now + this.sleptMs,

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { CAPABILITIES } from "../../../base/core/capabilities.js";
 import { BlockedMembers } from "./blocked-members.js";
 
-function search() {
+function search(holdsWith = () => true) {
   const link = { linkId: 1, address: "b:1", capabilities: CAPABILITIES.storeTerms };
   const pingedLinks = [];
   const words = new Map();
@@ -13,12 +13,12 @@ function search() {
     send: (linkId) => pingedLinks.push(linkId),
   };
   const registry = {
-    ownersOf: () => new Map(),
-    set: (_, address, word) => words.set(address, word),
+    ownersOf: (_, address) => new Map(words.has(address) ? [["a:1", words.get(address)]] : []),
+    set: (_, address, word) => words.set(address, Buffer.from(word).toString()),
     delete: (_, address) => words.delete(address),
   };
   const calls = { oldestCallAtMs: () => Infinity, awaitedSince: () => [] };
-  const members = new BlockedMembers({ mesh, registry, silenceMs: 500, ...calls });
+  const members = new BlockedMembers({ mesh, registry, silenceMs: 500, holdsWith, ...calls });
   let now = 0;
   /** Returns the time of the pong. */
   const pongAfter = (delayMs, address) => {
@@ -52,10 +52,28 @@ test("a late pong leads to another ping, and only a timely one ends the doubt", 
 
 test.each([
   ["one slow member", [100, 2_000], 1],
-  ["the quicker of two slow members", [300, 2_000], 3],
-  ["very slow members", [2_000, 2_000], 8],
+  ["the quicker of two slow members", [2_000, 300], 3],
+  ["very slow members", [1_000, 1_000], 8],
 ])("the waits stretch as they should for %s, and shrink again", (_, delaysMs, factor) => {
   const { members, pongAfter } = search();
   const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
-  expect([members.factorAt(now), members.factorAt(now + 3_000)]).toEqual([factor, 1]);
+  expect([members.factorAt(now), members.factorAt(now + 14_000)]).toEqual([factor, 1]);
+});
+
+test("repeated stalls of this process stretch the waits, and a single pause does not", () => {
+  const { members } = search();
+  members.onTick(0, 5_000);
+  members.onTick(20, 5_000);
+  expect(members.factorAt(5_000)).toBe(1);
+  members.onTick(5_050, 5_450);
+  expect(members.factorAt(5_450)).toBe(4);
+});
+
+test.each([
+  ["a holder", "witness", true],
+  ["a caller", "doubt", false],
+])("the last word of %s about a silent holder is %s", (_, word, isHolder) => {
+  const { words, pongAfter } = search(() => isHolder);
+  pongAfter(2_000, "b:1");
+  expect(words.get("b:1")).toBe(word);
 });

@@ -1,11 +1,10 @@
 // Finds the member whose application does not answer, long before it is declared failed. A member that waits for it
-// announces a doubt. The others then ask that member themselves, and bear witness if it stays silent.
+// announces a doubt. The other holders then ask that member themselves, and bear witness if it stays silent.
 //
 // Invariant: it takes two witnesses, and a member that misses two others says nothing. Time is counted in ticks, so a
 // stall of this process accuses nobody.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
-import { setLatest } from "../../../base/core/latest-entries.js";
 import { thrownCode } from "../../../base/core/thrown.js";
 import type { ReadyLink } from "../../../membership/core/links/link-details.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
@@ -18,8 +17,8 @@ import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 /** The key is the silent member's address, and the value is `doubt` or `witness`. */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
-/** An overload lasts while two members have sent a late pong within this time. */
-const OVERLOAD = { members: 2, withinMs: 3_000, maxFactor: 8 };
+/** It takes two signs to stretch the waits. The factor then falls by one in each `decayMs`. */
+const OVERLOAD = { signs: 2, decayMs: 2_000, maxFactor: 8 };
 
 /** What the search needs from its peer. */
 export interface BlockedMembersContext {
@@ -30,6 +29,8 @@ export interface BlockedMembersContext {
   oldestCallAtMs(): number;
   /** The members for which calls have waited since then. */
   awaitedSince(atMs: number): Iterable<string>;
+  /** Whether this member and that one hold the same store. */
+  holdsWith(address: string): boolean;
 }
 
 /** A member that has not answered a ping in time. */
@@ -45,8 +46,8 @@ export class BlockedMembers implements Patience {
   nextAtMs = Infinity;
   readonly #context: BlockedMembersContext;
   readonly #watches = new Map<string, Watch>();
-  /** The members whose pongs were late most recently, and the factor that would have made each prompt. */
-  readonly #latePongs = new Map<string, { atMs: number; factor: number }>();
+  /** The strongest signs of an overload, strongest first. Each late member is one, and so is each own stall. */
+  #signs: { readonly source: string | number; readonly endAtMs: number }[] = [];
 
   constructor(context: BlockedMembersContext) {
     this.#context = context;
@@ -63,11 +64,12 @@ export class BlockedMembers implements Patience {
 
   /** Without this stretch, holders that are all equally slow replace each other, and each move makes them slower. */
   factorAt(now: number): number {
-    if (this.#latePongs.size < OVERLOAD.members) return 1;
-    let least = OVERLOAD.maxFactor;
-    for (const { atMs, factor } of this.#latePongs.values())
-      least = Math.min(least, now < atMs + OVERLOAD.withinMs ? factor : 1);
-    return least;
+    const endAtMs = this.#signs[OVERLOAD.signs - 1]?.endAtMs ?? now;
+    return Math.max(1, Math.ceil((endAtMs - now) / OVERLOAD.decayMs));
+  }
+
+  onTick(dueAtMs: number, now: number): void {
+    this.#noteDelay(now, ((now - dueAtMs) * TICKS_UNTIL_SILENT) / this.#context.silenceMs, now);
   }
 
   onPing({ linkId }: ReadyLink): void {
@@ -79,8 +81,7 @@ export class BlockedMembers implements Patience {
     const watch = this.#watches.get(address);
     if (watch === undefined) return;
     const ticks = watch.ticks - watch.pingedAtTicks;
-    const factor = (ticks * this.factorAt(now)) / TICKS.untilPing;
-    if (factor > 1) setLatest(this.#latePongs, address, { atMs: now, factor }, OVERLOAD.members);
+    this.#noteDelay(address, ticks * this.factorAt(now), now);
     if (ticks < TICKS_UNTIL_SILENT) return this.unwatch(address, now);
     watch.pingedAtTicks = watch.ticks;
     this.#send(linkId, "ping");
@@ -100,6 +101,10 @@ export class BlockedMembers implements Patience {
   onLinkOver(address: string): void {
     const link = this.#context.mesh.links.to(address);
     if (link !== undefined) this.onLinkReady(link);
+  }
+
+  onDoubt(address: string, now: number): void {
+    if (this.#context.holdsWith(address)) this.watch(address, now);
   }
 
   /** Pings a member, if there is a link to it. A slow dial would prove nothing. */
@@ -124,6 +129,7 @@ export class BlockedMembers implements Patience {
   onTimeout(now: number): void {
     if (now < this.nextAtMs) return;
     const { awaitedSince, mesh } = this.#context;
+    this.onTick(this.nextAtMs, now);
     this.nextAtMs = Infinity;
     for (const watch of this.#watches.values()) watch.ticks += 1;
     const missed = [...this.#watches].filter(
@@ -135,14 +141,26 @@ export class BlockedMembers implements Patience {
       this.watch(address, now);
   }
 
+  /** A sign is as strong as the factor that would have made its delay too short for a ping. */
+  #noteDelay(source: string | number, ticks: number, now: number): void {
+    const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);
+    if (factor <= 1) return;
+    const sign = { source, endAtMs: now + factor * OVERLOAD.decayMs };
+    this.#signs = [...this.#signs, sign]
+      .sort((a, b) => b.endAtMs - a.endAtMs)
+      .filter((each, index, all) => each.source !== all[index - 1]?.source)
+      .slice(0, OVERLOAD.signs);
+  }
+
   #tickMsAt(now: number): number {
     return (this.factorAt(now) * this.#context.silenceMs) / TICKS_UNTIL_SILENT;
   }
 
   #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {
-    const { registry } = this.#context;
+    const { registry, holdsWith } = this.#context;
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
-    if (isDoubted) watch.doubtedTicks += 1;
+    // A caller has less work than a holder, and cannot tell how slow the other holders are.
+    if (isDoubted && holdsWith(address)) watch.doubtedTicks += 1;
     if (!maySpeak || this.#isWitnessed(address)) return;
     if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#say("witness", address, now);
     else if (!isDoubted && watch.ticks >= TICKS.untilDoubt) this.#say("doubt", address, now);

@@ -4,7 +4,8 @@ import { Silence } from "./silence.js";
 
 test("a backup that keeps its holder waiting is pinged, long before it is silent", () => {
   const [timers, watch] = [new Timers(), vi.fn()];
-  const silence = new Silence({ want: () => {} }, timers, 500, { factorAt: () => 1, watch });
+  const patience = { factorAt: () => 1, onTick: () => {}, watch };
+  const silence = new Silence({ want: () => {} }, timers, 500, patience);
   silence.add({ onTick: () => ["b:1"] });
   for (const now of [0, 50, 100]) {
     silence.scheduleTick(now);

@@ -37,7 +37,10 @@ export class Silence {
     this.tickMs = silenceMs / TICKS_UNTIL_SILENT;
     this.#links = links;
     this.#timers = timers;
-    timers.on("tick", (now) => this.#tick(now));
+    timers.on("tick", (now, dueAtMs) => {
+      patience.onTick(dueAtMs, now);
+      this.#tick(now);
+    });
   }
 
   add(waiter: Waiter): void {

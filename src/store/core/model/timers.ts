@@ -26,9 +26,11 @@ const TIMER_NAMES = [
 
 export type TimerName = (typeof TIMER_NAMES)[number];
 
+type Handler = (now: number, dueAtMs: number) => void;
+
 interface Timer {
   atMs: number;
-  handler: ((now: number) => void) | undefined;
+  handler: Handler | undefined;
 }
 
 /** The timers of one store. Each fires once for each time that it is set. */
@@ -41,7 +43,7 @@ export class Timers {
   }
 
   /** A timer without a handler only causes an update of the store. */
-  on(name: TimerName, handler: (now: number) => void): void {
+  on(name: TimerName, handler: Handler): void {
     this.#named(name).handler = handler;
   }
 
@@ -58,9 +60,10 @@ export class Timers {
 
   fire(now: number): void {
     for (const timer of this.#all) {
-      if (now < timer.atMs) continue;
+      const { atMs } = timer;
+      if (now < atMs) continue;
       this.#move(timer, Infinity);
-      timer.handler?.(now);
+      timer.handler?.(now, atMs);
     }
   }
 
