@@ -59,7 +59,7 @@ export class StoreDisk {
       this.#store.faults.report("STATE_LOST", message);
       return this.#store.run((now) => core.gate.begin(0, now));
     }
-    await this.#handToCore();
+    this.#handToCore();
     this.isLoaded = this.#store.stage !== "stopped";
     this.#store.run((now) => core.gate.begin(announcedId, now));
     if (announcedId !== 0) this.#stranded.watch();
@@ -122,13 +122,10 @@ export class StoreDisk {
   }
 
   /** Copies that this member has kept for a holder that left are merged in, so that the journal has them too. */
-  async #handToCore(): Promise<void> {
+  #handToCore(): void {
     const { copies, usage } = this.#store.core;
     const loaded = this.#loaded;
-    for (const copy of loaded.all.values()) {
-      copy.onLoaded();
-      await this.#folder.clock.nextTurn?.();
-    }
+    for (const copy of loaded.all.values()) copy.onLoaded();
     if (this.#store.stage === "stopped") return;
     this.#store.run((now) => {
       copies.logTo(this.journal);
