@@ -25,7 +25,7 @@ export const CAPABILITIES = {
   registryBundles: 32_768,
   /** Subscriptions that travel ahead of messages and requests, and groups of batches. */
   topicOrder: 65_536,
-  /** A store's holder needs a lease of its own to answer the reads of members that hold nothing. */
+  /** A store's holder needs a lease of its own to answer the reads of members that hold nothing. Receipts have ages. */
   storeReadLeases: 131_072,
 } as const;
 /** All capabilities of this version. */

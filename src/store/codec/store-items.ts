@@ -145,17 +145,20 @@ function outcomeOf(item: ItemFields): Answer["outcome"] {
 }
 
 /** A receipt also has the fields of an answer and of a caller. */
-const RECEIPT = { shard: 0x10 } as const;
+const RECEIPT = { shard: 0x10, ageMs: 0x30 } as const;
 
 export function writeReceipt(writer: ByteWriter, receipt: Receipt): void {
   writer.number(RECEIPT.shard, receipt.shard);
   writeAnswer(writer, receipt.answer);
   writeCaller(writer, receipt);
+  writer.number(RECEIPT.ageMs, receipt.ageMs ?? 0);
 }
 
 export function receiptOf(item: ItemFields): Receipt {
   const { caller, oldestId } = callerOf(item);
-  return { caller, oldestId, shard: item.number(RECEIPT.shard), answer: answerOf(item) };
+  const receipt = { caller, oldestId, shard: item.number(RECEIPT.shard), answer: answerOf(item) };
+  const ageMs = item.number(RECEIPT.ageMs);
+  return ageMs === 0 ? receipt : { ...receipt, ageMs };
 }
 
 const RECORD = {

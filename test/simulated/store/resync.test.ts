@@ -97,6 +97,14 @@ class Pair {
   }
 }
 
+test("only the last page has the marks of earlier terms", () => {
+  const pair = new Pair(["a"]);
+  pair.holder.commit(pair.next("b"));
+  pair.resync();
+  const terms = pair.pages.map(({ summary }) => summary.marks?.map(({ term }) => term));
+  expect(terms).toEqual([[OPEN_TERM], undefined, [1, OPEN_TERM]]);
+});
+
 test("a returning member gets only what it has missed, and drops what the holder has dropped", () => {
   const pair = new Pair(Array.from({ length: MAX_NAMES + 10 }, (_, index) => `${index}`));
   const { holder, backup } = pair;

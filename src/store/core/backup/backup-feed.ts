@@ -17,7 +17,7 @@ import { compareVersions, lastChangeOf } from "../model/store-record.js";
 
 /** A resync under way. */
 interface Resync {
-  /** What the holder had seen when it listed its keys. */
+  /** What the holder had seen of its term when it listed its keys. */
   readonly versions: VersionVector;
   readonly term: number;
   /** By digest: the records that the holder does not send. Undefined once they have been compared with the copy. */

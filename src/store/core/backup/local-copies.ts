@@ -216,7 +216,7 @@ export class LocalCopies {
       round,
       previousRound: local.round,
       summary: { ...summary, isAllSeen: isWorthChecking && local.copy.isAllSeen() },
-      receipts: isShort ? receipts.all() : undefined,
+      receipts: isShort ? receipts.withAges(receipts.all(), channel.dialect, now) : undefined,
       missing: missing.list(now),
     };
     channel.send(answer, ITEM_BYTES + (isShort ? receipts.bytes : 0));

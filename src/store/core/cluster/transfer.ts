@@ -5,6 +5,7 @@
 
 import { pageAt } from "../../../mesh/core/transfer-window.js";
 import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
+import { NO_TERM } from "../compat/floor.js";
 import type { Copy } from "../copy/copy.js";
 import { sizeOfReceipt } from "../copy/receipts.js";
 import { VersionVector } from "../copy/version-vector.js";
@@ -48,7 +49,7 @@ export function* pagesOf(
 ): Generator<Page> {
   const { kind, copy } = source;
   const { shard } = copy;
-  const first = source.summary();
+  const first = kind === "resync" ? withOpenMarks(source.summary()) : source.summary();
   let isFirst = true;
   for (const { names, packed, records = [] } of contentsOf(source, clock)) {
     const { highestStamp } = copy;
@@ -64,6 +65,12 @@ export function* pagesOf(
     isLast = next === all.length;
     yield { shard, summary: source.summary(), records: [], receipts, isFirst, isLast };
   }
+}
+
+/** Until the last page, a backup only asks which writes of the open term the holder had committed. */
+function withOpenMarks(summary: Summary): Summary {
+  const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);
+  return { ...summary, marks };
 }
 
 function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> {
@@ -116,7 +123,8 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
       channel.pages.release(windowBytes);
       channel.pages.startWaiting(now);
     };
-    channel.send(Object.assign(page, { kind, round }), bytes, { onAck });
+    const receipts = transfer.copy.receipts.withAges(page.receipts, channel.dialect, sentAtMs);
+    channel.send(Object.assign(page, { kind, round, receipts }), bytes, { onAck });
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };

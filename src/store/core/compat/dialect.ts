@@ -27,6 +27,8 @@ export interface Dialect {
   readonly movesByCopy: boolean;
   /** It answers the reads of mere callers only under a lease, so its successor need not wait for those. */
   readonly guardsCallers: boolean;
+  /** It keeps the receipts of a copy only for the time that they have left. */
+  readonly takesReceiptAges: boolean;
   knows(operation: OperationName): boolean;
   /** The frame as that release needs it. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
@@ -42,12 +44,13 @@ export const OWN_DIALECT: Dialect = {
   announcesShortTimeout: true,
   movesByCopy: true,
   guardsCallers: true,
+  takesReceiptAges: true,
   knows: () => true,
   adapt: (body) => body,
 };
 
 /** Release 0.5.0. */
-const MOVING_DIALECT: Dialect = { ...OWN_DIALECT, guardsCallers: false };
+const MOVING_DIALECT: Dialect = { ...OWN_DIALECT, guardsCallers: false, takesReceiptAges: false };
 
 /** Release 0.4.0. */
 const HASHING_DIALECT: Dialect = { ...MOVING_DIALECT, movesByCopy: false };
@@ -68,6 +71,7 @@ export const OLDEST_DIALECT: Dialect = {
   announcesShortTimeout: false,
   movesByCopy: false,
   guardsCallers: false,
+  takesReceiptAges: false,
   knows: (operation) => OPERATIONS[operation].code <= OPERATIONS.keys.code,
   adapt: forOldestRelease,
 };

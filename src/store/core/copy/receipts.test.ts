@@ -19,6 +19,23 @@ test("a receipt is found only by its own caller and id", () => {
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
+test("an age shortens the receipts' life, unless its copy lacks the caller's latest call", () => {
+  const idsAfter = (id: number): number[] => {
+    const receipts = holding(receipt(5));
+    receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);
+    receipts.dropIdle(1_000);
+    return idsIn(receipts);
+  };
+  expect([4, 5].map(idsAfter)).toEqual([[5, 4], []]);
+});
+
+test("a merge does not bring back the receipts that have ended", () => {
+  const receipts = holding(receipt(5));
+  receipts.dropIdle(60_000);
+  receipts.merge([receipt(5), receipt(6)], 60_000);
+  expect(idsIn(receipts)).toEqual([6]);
+});
+
 test("a release drops only that caller's receipts below its oldest call", () => {
   const receipts = holding(receipt(2), receipt(3), receipt(4), receipt(1, { caller: 2 }));
   receipts.release({ caller: 1, oldestId: 3 });

@@ -4,6 +4,7 @@
 
 import { assert } from "../../../base/core/assert.js";
 import { setLatest } from "../../../base/core/latest-entries.js";
+import type { Dialect } from "../compat/dialect.js";
 import type { Caller, Receipt } from "../model/store-frames.js";
 import { ITEM_BYTES } from "../model/store-record.js";
 
@@ -66,9 +67,18 @@ export class Receipts {
     return this.all().filter(({ isPending }) => isPending !== true);
   }
 
+  /** For another member. Without their ages, the receipts of a shard that keeps moving would never end. */
+  withAges(receipts: readonly Receipt[], dialect: Dialect, now: number): readonly Receipt[] {
+    if (!dialect.takesReceiptAges) return receipts;
+    return receipts.map((receipt) => {
+      const usedAtMs = this.#accounts.get(receipt.caller)?.usedAtMs ?? now;
+      return { ...receipt, ageMs: Math.max(0, Math.floor(now - usedAtMs)) };
+    });
+  }
+
   /** A receipt for a call that has ended only releases the earlier ones. */
   add(receipt: Receipt, now: number): void {
-    const { caller, oldestId, answer } = receipt;
+    const { caller, oldestId, answer, ageMs } = receipt;
     this.release(receipt);
     const account = this.#accounts.get(caller) ?? {
       oldestId,
@@ -79,16 +89,22 @@ export class Receipts {
     if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
     const old = account.byId.get(answer.id);
     this.#accounts.set(caller, account);
-    account.usedAtMs = now;
+    // The age from a copy that lacks the caller's latest call would end that call's receipt too early.
+    if (ageMs === undefined) account.usedAtMs = now;
+    else if (answer.id + 1 >= account.nextId) account.usedAtMs = now - ageMs;
     account.nextId = Math.max(account.nextId, answer.id + 1);
-    account.byId.set(answer.id, receipt);
+    account.byId.set(answer.id, ageMs === undefined ? receipt : { ...receipt, ageMs: undefined });
     this.#grow(sizeOfReceipt(receipt) - (old === undefined ? 0 : sizeOfReceipt(old)));
   }
 
   /** Takes in the receipts of another copy. Ours stand, because the other may have undone writes. */
   merge(receipts: readonly Receipt[], now: number): void {
-    for (const receipt of receipts)
-      if (this.find(receipt.caller, receipt.answer.id) === undefined) this.add(receipt, now);
+    for (const receipt of receipts) {
+      const { caller, answer } = receipt;
+      const isKnown =
+        this.hasEnded(caller, answer.id) || this.find(caller, answer.id) !== undefined;
+      if (!isKnown) this.add(receipt, now);
+    }
   }
 
   /** Drops the receipts for which the caller no longer waits. Returns true if there were any. */

@@ -318,7 +318,8 @@ export class ShardReplicas {
     const digest = summary.isRecovered && !copy.isRecovered ? undefined : summary.digest;
     const isIncluded = summary.isAllSeen && !copy.isDoubtful && copy.versions.includes(summary);
     if (!isIncluded && !copy.hasDigest(summary.digest)) return;
-    copy.receipts.merge(receipts, now);
+    // A disk keeps no ages, so a leaver's copy would bring back ended receipts at each deploy.
+    if (!isIncluded || !summary.isOld || copy.versions.isOld) copy.receipts.merge(receipts, now);
     if (!isIncluded) copy.absorb(summary);
     this.#onMerged(replica, { ...summary, digest });
   }

@@ -69,6 +69,8 @@ export interface Receipt extends Caller {
   readonly answer: Answer;
   /** At its holder, until the write is committed. Such a receipt goes only to the backup. */
   isPending?: boolean;
+  /** While it travels with its copy: the time since its caller's latest write to the shard. */
+  readonly ageMs?: number | undefined;
 }
 
 /** What a copy knows of one term. */
