@@ -129,6 +129,15 @@ test("a service that times out alone wakes no other, unless that is due too", ()
   expect(other.onTimeout.mock.calls).toEqual([[10]]);
 });
 
+test("an overdue service is updated in the next step, before its timer fires", () => {
+  const core = new MeshCore({ limits: DEFAULT_LIMITS });
+  const alone = { timesOutAlone: true, nextAtMs: () => 5, update: vi.fn() };
+  core.add(alone);
+  core.nextTimeoutMs();
+  for (const now of [4, 5]) core.step(now);
+  expect(alone.update.mock.calls).toEqual([[5, true]]);
+});
+
 test("after the first step of all services in a turn, the others share one, unless something is to be done", async () => {
   const environment = { ...ENVIRONMENT, now: () => 0, defer: queueMicrotask };
   const mesh = new Mesh(LEGACY_BASE, environment, DEFAULT_LIMITS);

@@ -79,6 +79,8 @@ export interface ShardFigures {
 
 /** The shards and singletons of one peer. */
 export class ShardGroups implements Feature, Service {
+  /** Whatever a tick changes goes through the registry, which has the other services updated. */
+  readonly timesOutAlone = true;
   readonly context: GroupsContext;
   readonly directory: ShardDirectory;
   /** Requests that wait for a holder, and a leave that waits for requests. */

@@ -3,6 +3,7 @@
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
+import { nextTickMs } from "../base/core/ticks.js";
 import { pause } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -341,9 +342,8 @@ export class ShardHost<State = unknown> {
     const isBroken = now < this.#aside.untilMs;
     this.#claims.update({ ...this.#standing(), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
-    // All groups tick at the same moments, and so share their wake-ups.
     const tickMs = Math.ceil(stallMs / 2);
-    const tickAtMs = this.#claims.size > 0 ? (Math.floor(now / tickMs) + 1) * tickMs : Infinity;
+    const tickAtMs = this.#claims.size > 0 ? nextTickMs(now, tickMs) : Infinity;
     this.nextAtMs = Math.min(
       tickAtMs,
       this.#claims.nextAtMs(),

@@ -163,11 +163,12 @@ export class MeshCore {
 
   /** Updates the concerned services, and returns their effects since the last step, in order. */
   step(now: number): readonly MeshEffect[] {
-    // After a stall, shards must notice it before a request reaches them.
     if (now >= this.#dueAtMs) this.concern();
     const { concernsAll } = this;
-    for (const { update, isConcerned } of this.#all) {
-      if (concernsAll || isConcerned) update?.(now, !concernsAll);
+    for (const runner of this.#all) {
+      // After a stall, shards must notice it before a request reaches them.
+      runner.isConcerned ||= now >= runner.atMs;
+      if (concernsAll || runner.isConcerned) runner.update?.(now, !concernsAll);
     }
     if (this.concernsAll !== concernsAll) return this.step(now);
     const effects = this.#effects;

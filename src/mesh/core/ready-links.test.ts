@@ -26,8 +26,8 @@ test("a wanted link is requested until it is ready, and then kept alive", () => 
   expect(usedBy(LINK_RETRY_MS)).toEqual(["a"]);
   links.add(link(1, "a"), LINK_RETRY_MS);
   expect(usedBy(2 * LINK_RETRY_MS)).toEqual(["a"]);
-  expect(usedBy(2 * LINK_RETRY_MS + LINK_REFRESH_MS - 1)).toEqual([]);
-  expect(usedBy(2 * LINK_RETRY_MS + LINK_REFRESH_MS)).toEqual(["a"]);
+  expect(usedBy(LINK_REFRESH_MS - 1)).toEqual([]);
+  expect(usedBy(LINK_REFRESH_MS)).toEqual(["a"]);
 });
 
 test("a link is no longer requested after its last user releases it", () => {

@@ -1,5 +1,6 @@
 // The links that can carry messages, and the members that still need a link.
 
+import { nextTickMs } from "../../base/core/ticks.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
 
 /** Links that are opened at once because messages need them; other members wait for their turn. */
@@ -110,8 +111,8 @@ export class ReadyLinks {
     this.#wishes.set(address, wish);
     wish[role] += 1;
     if (wish[role] > 1) return;
-    const pauseMs = this.directTo(address) === undefined ? 0 : pauseOf(wish);
-    wish.dueAtMs = Math.min(wish.dueAtMs, now + pauseMs);
+    const atMs = this.directTo(address) === undefined ? now : nextUseOf(wish, now);
+    wish.dueAtMs = Math.min(wish.dueAtMs, atMs);
     this.#dueAtMs = Math.min(this.#dueAtMs, wish.dueAtMs);
   }
 
@@ -137,7 +138,8 @@ export class ReadyLinks {
       if (!isThere) missing += 1;
       if (!isThere && missing > MAX_LINKS_WANTED) continue;
       if (now >= wish.dueAtMs) {
-        wish.dueAtMs = now + (this.directTo(address) === undefined ? LINK_RETRY_MS : pauseOf(wish));
+        wish.dueAtMs =
+          this.directTo(address) === undefined ? now + LINK_RETRY_MS : nextUseOf(wish, now);
         this.#use(address, wish.waiting > 0, now);
       }
       this.#dueAtMs = Math.min(this.#dueAtMs, wish.dueAtMs);
@@ -149,6 +151,6 @@ function isDirect({ linkId }: ReadyLink): boolean {
   return linkId < FIRST_TUNNEL_ID;
 }
 
-function pauseOf({ waiting }: Wish): number {
-  return waiting > 0 ? LINK_CHECK_MS : LINK_REFRESH_MS;
+function nextUseOf({ waiting }: Wish, now: number): number {
+  return waiting > 0 ? now + LINK_CHECK_MS : nextTickMs(now, LINK_REFRESH_MS);
 }

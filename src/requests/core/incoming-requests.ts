@@ -4,6 +4,7 @@
 import { BusyMap } from "../../base/core/busy-map.js";
 import { setLatest } from "../../base/core/latest-entries.js";
 import { LinkedQueue, type QueueNode } from "../../base/core/linked-queue.js";
+import { nextTickMs } from "../../base/core/ticks.js";
 import type { ServiceContext } from "../../mesh/core/service.js";
 import {
   BUILT_IN_REQUESTS,
@@ -183,7 +184,7 @@ export class IncomingRequests {
     for (const [owner, held] of this.#held) if (held.size === 0) this.#held.delete(owner);
     for (const [from, queue] of this.#remembered)
       if (queue.size === 0) this.#remembered.delete(from);
-    this.#sweepAtMs = this.size === 0 ? Number.POSITIVE_INFINITY : now + SWEEP_MS;
+    this.#sweepAtMs = this.size === 0 ? Number.POSITIVE_INFINITY : nextTickMs(now, SWEEP_MS);
   }
 
   nextAtMs(): number {
@@ -224,7 +225,7 @@ export class IncomingRequests {
     else held.set(request.id, incoming);
     add(this.#openOf, asker, 1);
     this.size += 1;
-    this.#sweepAtMs = Math.min(this.#sweepAtMs, now + SWEEP_MS);
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, nextTickMs(now, SWEEP_MS));
     handler.bytes += incoming.bytes;
     if (handler.running < handler.bounds.concurrency) return this.#serve(incoming, request);
     incoming.node = handler.waiting.push(incoming);

@@ -5,6 +5,7 @@
 // A shared limit, which other programs may have filled, only shrinks evicting stores.
 
 import type { HeapUse, Memory, MemoryLimit } from "../../../base/core/memory.js";
+import { nextTickMs } from "../../../base/core/ticks.js";
 
 const MIB = 1_024 * 1_024;
 /** The unit of the headroom below the container's limit. Small stores need little, however large the container is. */
@@ -104,7 +105,7 @@ export class MemoryGuard {
   }
 
   nextAtMs(): number {
-    return this.#isWatching ? this.#lookedAtMs + this.#slack * LOOK.everyMs : Infinity;
+    return this.#isWatching ? nextTickMs(this.#lookedAtMs, this.#slack * LOOK.everyMs) : Infinity;
   }
 
   onTimeout(now: number): void {
