@@ -1,5 +1,6 @@
 // Frees what has expired. Every member that keeps a copy does that, whether or not it holds the store.
 
+import { nextTickMs } from "../../base/core/ticks.js";
 import type { LocalCopies, LocalCopy } from "./backup/local-copies.js";
 import type { StoreContext } from "./cluster/store-context.js";
 import type { Holder } from "./holder/holder.js";
@@ -7,7 +8,7 @@ import { clockAt } from "./model/store-frames.js";
 
 const PERIOD_MS = 1_000;
 /** One sweep looks at about this many records. If more are due, the next follows sooner. */
-const SWEPT_RECORDS = 20_000;
+const SWEPT_RECORDS = 5_000;
 
 type Context = Pick<StoreContext, "shardCount" | "timers" | "stamps">;
 
@@ -15,31 +16,36 @@ type Context = Pick<StoreContext, "shardCount" | "timers" | "stamps">;
 export class Sweep {
   readonly #context: Context;
   readonly #copies: LocalCopies;
-  #lastShard = 0;
+  /** Each shard takes two: its values expire, and then its tombstones go. */
+  #steps = 0;
 
   constructor(context: Context, copies: LocalCopies) {
     this.#context = context;
     this.#copies = copies;
   }
 
-  schedule(now: number, delayMs = PERIOD_MS): void {
-    this.#context.timers.setIfEarlier("sweep", now + delayMs);
+  schedule(now: number): void {
+    this.#context.timers.setIfEarlier("sweep", nextTickMs(now, PERIOD_MS));
   }
 
   run(holder: Holder | undefined, now: number): void {
-    const { shardCount, stamps } = this.#context;
+    const { shardCount, timers } = this.#context;
     let swept = 0;
     holder?.onSweep(now);
-    for (let left = shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
-      this.#lastShard = (this.#lastShard + 1) % shardCount;
-      const local = this.#copies.all.get(this.#lastShard);
+    for (let left = 2 * shardCount; left > 0 && swept < SWEPT_RECORDS; left -= 1) {
+      const step = this.#steps++;
+      const local = this.#copies.all.get(Math.floor(step / 2) % shardCount);
       if (local === undefined) continue;
-      stamps.see(local.copy.highestStamp, now);
-      local.copy.receipts.dropIdle(now);
-      swept += local.copy.records.expire(local.copy.expiryClock(clockAt(now)));
-      swept += holder ? holder.sweepShard(this.#lastShard, now) : forgetExpired(local, now);
+      if (step % 2 === 0) swept += this.#expire(local, now);
+      else swept += holder ? holder.sweepShard(local.copy.shard, now) : forgetExpired(local, now);
     }
-    if (swept >= SWEPT_RECORDS) this.schedule(now, PERIOD_MS / 10);
+    if (swept >= SWEPT_RECORDS) timers.setIfEarlier("sweep", now + PERIOD_MS / 40);
+  }
+
+  #expire({ copy }: LocalCopy, now: number): number {
+    this.#context.stamps.see(copy.highestStamp, now);
+    copy.receipts.dropIdle(now);
+    return copy.records.expire(copy.expiryClock(clockAt(now)));
   }
 }
 

@@ -199,9 +199,20 @@ export class MemoryBudget {
       if (visited < STEP.expiries) visited += shard.copy.records.expire(clockAt(now));
       this.#tombstones.dropExpired(shard, now);
     }
-    for (let dropped = 1; dropped > 0 && !fits(); )
-      dropped = sumOver(shards, (shard) => this.#tombstones.dropOlderDeletes(shard, now));
+    // After a large `clear`, dropping the deletes of all shards at once would block the process.
+    const drop = (shard: OpenShard): number =>
+      fits() ? 0 : this.#tombstones.dropOlderDeletes(shard, now);
+    for (let dropped = 1; dropped > 0 && !fits(); ) {
+      const largestFirst = shards
+        .filter(deletedBytes)
+        .sort((a, b) => deletedBytes(b) - deletedBytes(a));
+      dropped = sumOver(largestFirst, drop);
+    }
   }
+}
+
+function deletedBytes({ copy }: OpenShard): number {
+  return copy.records.bytesOf("deleted");
 }
 
 function withSlack(maxBytes: number): number {

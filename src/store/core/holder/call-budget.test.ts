@@ -1,6 +1,19 @@
 import { expect, test } from "vitest";
 import { CallBudget } from "./call-budget.js";
 
+test("a scan waits until the backup has a large clear, but not for a small one", () => {
+  const callBudget = new CallBudget({ onGrown: () => {} }, (call) => call());
+  const job = { channel: {}, call: { operation: { name: "clear", key: "" } } };
+  callBudget.add(job);
+  const mayScanBeside = (recordCount: number): boolean => {
+    callBudget.setPending(job, recordCount, true);
+    const mayScan = callBudget.tryScan(1);
+    callBudget.setPending(job, recordCount, false);
+    return mayScan;
+  };
+  expect([20_000, 10].map(mayScanBeside)).toEqual([false, true]);
+});
+
 test.each([
   [false, 128],
   [true, 32],

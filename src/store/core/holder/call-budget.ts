@@ -13,6 +13,8 @@ import type { Job } from "./job-queue.js";
 const MAX_BYTES = 128 * 1_024 * 1_024;
 /** Beyond that, each link may still have this much waiting. Callers keep within a much smaller window. */
 const LINK_BYTES = 32 * 1_024 * 1_024;
+/** Once scans have visited this many records, the event loop turns before the next one. */
+const SCANNED_RECORDS = 5_000;
 
 /** The size of the calls at one holder. */
 export class CallBudget {
@@ -23,9 +25,14 @@ export class CallBudget {
   /** The calls that have run, and wait for a backup. */
   #pendingBytes = 0;
   #hasWaitingWrite = false;
+  #scannedRecords = 0;
+  /** The tombstones of the clears that wait for a backup, which may read them all in one turn. */
+  #pendingDeletes = 0;
+  readonly #resumeAfterInput: (call: () => void) => void;
 
-  constructor(guard: MemoryGuard) {
+  constructor(guard: MemoryGuard, resumeAfterInput: (call: () => void) => void) {
     this.#guard = guard;
+    this.#resumeAfterInput = resumeAfterInput;
   }
 
   get bytes(): number {
@@ -51,10 +58,22 @@ export class CallBudget {
     return true;
   }
 
-  setPending({ call, channel }: Job, isPending: boolean): void {
-    const bytes = (isPending ? 1 : -1) * sizeOf(call.operation);
+  /** Counts a scan of a shard, if it may run now. */
+  tryScan(recordCount: number): boolean {
+    if (Math.max(this.#scannedRecords, this.#pendingDeletes) >= SCANNED_RECORDS) return false;
+    this.#scannedRecords += recordCount;
+    if (this.#scannedRecords >= SCANNED_RECORDS) this.#resumeScans();
+    return true;
+  }
+
+  setPending({ call, channel }: Job, recordCount: number, isPending: boolean): void {
+    const sign = isPending ? 1 : -1;
+    const bytes = sign * sizeOf(call.operation);
     this.#pendingBytes += bytes;
     this.#count(channel, -bytes);
+    if (call.operation.name !== "clear") return;
+    if (this.#pendingDeletes >= SCANNED_RECORDS) this.#resumeScans();
+    this.#pendingDeletes += sign * recordCount;
   }
 
   add({ call, channel }: Job): void {
@@ -69,6 +88,12 @@ export class CallBudget {
 
   get #maxPendingBytes(): number {
     return this.#guard.isHeapShort ? HARMLESS_BYTES : MAX_BYTES;
+  }
+
+  #resumeScans(): void {
+    this.#resumeAfterInput(() => {
+      this.#scannedRecords = 0;
+    });
   }
 
   #count(channel: Channel, bytes: number): void {

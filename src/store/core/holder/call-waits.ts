@@ -51,7 +51,8 @@ export class CallWaits {
     if (isWrite && !this.#hasRoomForReceipt(job)) return "receipts";
     if (!isWrite && this.#needsLease(job, now)) return "lease";
     const hasReaders = isScan ? this.#hasShardReaders(isWrite, now) : this.#hasKeyReaders(job, now);
-    return hasReaders ? "readers" : undefined;
+    if (hasReaders) return "readers";
+    return isScan && !this.#parts.callBudget.tryScan(this.#copy.records.size) ? "queue" : undefined;
   }
 
   /** A caller's oldest call releases its earlier receipts, and a repeat has its own already. */

@@ -68,7 +68,13 @@ export class Holder implements Waiter {
     this.succession = new Succession(context, (shard) => this.#resumed.add(shard));
     this.eviction = new Eviction(context, this.readers);
     this.budget = new MemoryBudget(context, this.#open, this.eviction);
-    this.callBudget = new CallBudget(context.guard);
+    this.callBudget = new CallBudget(context.guard, (call) =>
+      context.afterInput(() => {
+        call();
+        this.resumeAll();
+        context.wake();
+      }),
+    );
     this.#jobsParts = {
       context,
       callBudget: this.callBudget,

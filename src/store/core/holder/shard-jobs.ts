@@ -185,7 +185,7 @@ export class ShardJobs implements ShardView, AckListener {
     assert(this.backups.length === 0, "a shard has no backup during a rollback");
     this.#waiting.resume(withReadIds(Array.from(this.#pending, ({ job }) => job)));
     for (const { job, isRepeat, records, receipt, readReceipt } of this.#pending) {
-      this.#parts.callBudget.setPending(job, false);
+      this.#parts.callBudget.setPending(job, records.length, false);
       if (isRepeat) continue;
       for (const each of [receipt, readReceipt]) if (each) this.#copy.receipts.delete(each);
       this.#budget.release(records);
@@ -219,7 +219,7 @@ export class ShardJobs implements ShardView, AckListener {
     for (let first = this.#pending.first; first !== undefined; first = this.#pending.first) {
       if (first.receipt !== undefined && !isAcknowledged(first)) return;
       this.#pending.shift();
-      this.#parts.callBudget.setPending(first.job, false);
+      this.#parts.callBudget.setPending(first.job, first.records.length, false);
       this.#commit(first, now);
     }
   }
@@ -350,7 +350,7 @@ export class ShardJobs implements ShardView, AckListener {
       this.#overlay.set(key, { last: pending, record: this.#overlay.get(key)?.record });
     for (const record of pending.records) this.#overlay.set(record.key, { last: pending, record });
     this.#pending.push(pending);
-    this.#parts.callBudget.setPending(pending.job, true);
+    this.#parts.callBudget.setPending(pending.job, pending.records.length, true);
     this.#replicate(pending, isShort ? pending.records.map(withoutValue) : pending.records);
   }
 

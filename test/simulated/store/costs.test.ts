@@ -1,0 +1,88 @@
+// What a store costs when it is old, idle or large.
+
+import { afterEach, expect, test, vi } from "vitest";
+import { MeshCore } from "../../../src/mesh/core/mesh-core.js";
+import { cluster, range, SHARDS } from "./cluster.js";
+
+const KEYS = 16_000;
+const coreOf = ({ peer }, name = "s") => peer.runtime.features.stores.members.get(name).core;
+
+afterEach(() => vi.restoreAllMocks());
+
+/** One holder with three large shards. */
+async function largeStore(options = {}) {
+  const { sim, run } = await cluster(1);
+  const store = sim.peer(0).peer.runtime.features.stores.open("large", options, 3);
+  await run(Promise.all(range(KEYS).map((key) => store.set(`${key}`, 1))));
+  const core = coreOf(sim.peer(0), "large");
+  const tables = Array.from(core.copies.all.values(), ({ copy }) => copy.records);
+  return { sim, run, store, core, tables };
+}
+
+/** Notes each number of emptied shards that a step of the mesh leaves behind. */
+function watchEmptied(tables) {
+  const counts = new Set([0]);
+  const { nextTimeoutMs } = MeshCore.prototype;
+  vi.spyOn(MeshCore.prototype, "nextTimeoutMs").mockImplementation(function () {
+    counts.add(tables.filter(({ valueCount }) => valueCount === 0).length);
+    return nextTimeoutMs.call(this);
+  });
+  return counts;
+}
+
+test.each([{}, { dataDir: "disk" }])(
+  "receipts end after a minute, however often their shards move, with %o",
+  async (peerOptions) => {
+    const { sim, store, run, open } = await cluster(3, { peerOptions });
+    await run(Promise.all(range(50).map((key) => store.set(`${key}`, 1))));
+    const haveReceipts = [];
+    for (const count of range(5)) {
+      const node = sim.peer(count % 3);
+      sim.leave(node);
+      await sim.runForAsync(5_000);
+      sim.restart(node, { seeds: sim.running.map(({ address }) => address) });
+      open(node);
+      await sim.runForAsync(13_000);
+      haveReceipts.push(sim.running.some((each) => coreOf(each).usage.receiptBytes > 0));
+    }
+    expect(haveReceipts).toEqual([true, true, true, false, false]);
+  },
+);
+
+test("idle stores share the four wake-ups a second that notice a stall", async () => {
+  const { sim } = await cluster(3);
+  for (const name of ["second", "third"]) {
+    await sim.runForAsync(130);
+    for (const { peer } of sim.peers) peer.runtime.features.stores.open(name, {}, SHARDS);
+  }
+  await sim.runForAsync(70_000);
+  const onTimeout = vi.spyOn(MeshCore.prototype, "onTimeout");
+  await sim.runForAsync(20_000);
+  expect(onTimeout.mock.calls.length / 20 / sim.peers.length).toBeCloseTo(4, 0);
+});
+
+test("a clear takes one large shard at a time, and later writes stay behind it", async () => {
+  const { run, store, core, tables } = await largeStore();
+  const emptied = watchEmptied(tables);
+  await run(store.clear());
+  expect([...emptied]).toEqual([0, 1, 2, 3]);
+  await run(Promise.all([store.clear(), ...range(20).map((key) => store.set(`${key}`, 2))]));
+  expect(core.holder.keyCount).toBe(20);
+});
+
+test("values expire in one large shard at a time", async () => {
+  const { sim, tables } = await largeStore({ ttlMs: 5_000 });
+  const emptied = watchEmptied(tables);
+  await sim.runForAsync(8_000);
+  expect([...emptied]).toEqual([0, 1, 2, 3]);
+});
+
+test("a write to a store full of deletes drops those of one shard", async () => {
+  const { run, store, tables } = await largeStore({ maxBytes: 5_000_000 });
+  await run(store.clear());
+  const sizes = tables.map(({ size }) => size);
+  const hasShrunk = ({ size }, index) => size < sizes[index];
+  for (let key = 0; !tables.some(hasShrunk); key += 1)
+    await run(store.set(`new ${key}`, "v".repeat(50_000)));
+  expect(tables.filter(hasShrunk)).toHaveLength(1);
+});
