@@ -1,11 +1,13 @@
 // A store with three holders and one caller, beside Redis and release 0.3.0. Values have 200 bytes. Needs redis-server.
-//   --only rates,builds,journal,memory,stalls
-//   --with a8614dc1   the other revision of `builds`, or a folder with a build; by default release 0.4.0
+//   --only rates,builds,journal,memory,stalls,scans,idle
+//   --with a8614dc1   the other revision of `builds` and `idle`, or a folder with a build; by default release 0.4.0
 
 import { parseArgs } from "node:util";
+import { idleFigures } from "./store/idle.js";
 import { journalFigures } from "./store/journal.js";
 import { memoryFigures } from "./store/memory.js";
 import { buildFigures, rateFigures } from "./store/rates.js";
+import { scanFigures } from "./store/scans.js";
 import { stallFigures } from "./store/stalls.js";
 import { type Parts, printParts } from "./support/report.js";
 
@@ -18,6 +20,13 @@ const PARTS: Parts = {
   }),
   memory: async () => ({ "500,000 entries of mixed sizes": await memoryFigures() }),
   stalls: async () => ({ "three holders": await stallFigures() }),
+  scans: async () => ({
+    "longest stall among a million keys, one holder": await scanFigures(1, false),
+    "two holders with journals": await scanFigures(2, true),
+  }),
+  idle: async () => ({
+    [`three idle processes, beside ${flags.with}`]: await idleFigures(flags.with),
+  }),
 };
 
 const { values: flags } = parseArgs({

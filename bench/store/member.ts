@@ -75,6 +75,18 @@ serve({
       await inLanes(1_024, () => next < keys && (CALLS[kind]?.(keyOf(next++), 0) ?? false));
     }
   },
+  async fillUntil(keys: number, expiresAtMs: number) {
+    const set = (key: string) =>
+      journaled.set(key, VALUE, { ttlMs: Math.max(1, Math.ceil(expiresAtMs - Date.now())) });
+    let next = 0;
+    await inLanes(1_024, () => next < keys && set(keyOf(next++)));
+  },
+  async listKeys() {
+    let count = 0;
+    for await (const _ of journaled.keys()) count += 1;
+    return count;
+  },
+  clear: (prefix: string) => journaled.clear({ prefix }),
   async rate(kind: string, inFlight: number, keys: number, forMs: number) {
     const startMs = performance.now();
     let calls = 0;
@@ -120,9 +132,18 @@ serve({
   redisBytes: async () => Number(/used_memory_rss:(\d+)/.exec(await redis.info("memory"))?.[1]),
   countedBytes: () => peer.storeStats()[0]?.own?.bytes,
   journaledBytes: () => peer.storeStats()[1]?.own?.bytes,
+  journaledKeys: () => peer.storeStats()[1]?.own?.keys,
   residentBytes() {
     globalThis.gc?.();
     return process.memoryUsage.rss();
+  },
+  /** Since the last call. The monitor records a stall only after it, and misses the first turn after a reset. */
+  async longestStallMs() {
+    await sleep(10);
+    const longestMs = delays.max / 1e6;
+    delays.reset();
+    await sleep(10);
+    return longestMs;
   },
   lateMs() {
     const lateMs = delays.percentile(99) / 1e6;
