@@ -108,7 +108,7 @@ export const LINK_PATIENCE_MS = 1_000;
 export const OVERLAY_LINKS_PER_SECOND = 1;
 /** Probes of a quality check, and the time from one to the next. */
 export const QUALITY_CHECK_PROBES = 10;
-export const QUALITY_CHECK_STEP_MS = 300;
+export const QUALITY_CHECK_STEP_MS = 350;
 /** A member fails a quality check with this many late answers. */
 export const QUALITY_CHECK_LATE = 5;
 /** How long a member is exempt from our own quality checks after one ends. */

@@ -8,7 +8,7 @@ import { QualityChecks } from "./quality-checks.js";
 const BOB = addressOf(2);
 const START_MS = 1_000;
 const PROBES = 10;
-const STEP_MS = 300;
+const STEP_MS = 350;
 const LATE = 5;
 const REST_MS = 30_000;
 const RELAPSE_MS = 60_000;
@@ -69,7 +69,7 @@ function hold(late: number, begin = START_MS): number {
   return begin + (PROBES - 1) * STEP_MS + 1;
 }
 
-test("a quality check is ten probes, 300 ms apart", () => {
+test("a quality check is ten probes, 350 ms apart", () => {
   qualityChecks.beginOwn(BOB, START_MS);
   expect(qualityChecks.nextAtMs()).toBe(START_MS);
   qualityChecks.onTimeout(START_MS);
