@@ -185,3 +185,19 @@ test("the request of a named successor waits for its claim, while the shard stay
   expect(claims.offer(0, { address: "third", id: 1 }, 0)).toBe("refused");
   expect([claims.offer(0, NEXT, 0), claims.isOpen(0)]).toEqual(["pending", true]);
 });
+
+test("a giver whose claim still shows as open is no rival, but its next process is", () => {
+  const { claims, other, confirm, close } = claimant();
+  const claim = { state: "open", origin: { atMs: 50, isMajority: false } };
+  other("giver", 0, claim);
+  confirm();
+  claims.onFetched(0, STATE, 0);
+  claims.onOpened(0, 0);
+  other("giver", 1e6, claim);
+  confirm();
+  expect([claims.isPaused(0), close.mock.calls]).toEqual([false, []]);
+  other("giver", 1e6);
+  other("giver", 1e6, claim);
+  confirm();
+  expect(close.mock.calls).toEqual([[0, "conflict"]]);
+});

@@ -162,6 +162,7 @@ export class ShardClaims {
     const slot = this.#slots.of(shard);
     if (slot.stage !== "fetching") return this.#conflicts.onFetched(slot, state);
     this.#endFetch(slot);
+    slot.giver = slot.source;
     this.#pace.learn(now - (slot.fetchedAtMs ?? now), MAX_MOVING_BYTES / (state?.length ?? 0));
     this.#openWith(slot, state, now);
   }
@@ -252,6 +253,8 @@ export class ShardClaims {
 
   #reconcile(shard: number, now: number): void {
     const slot = this.#slots.all.get(shard);
+    // The giver's next process may use the same id.
+    if (slot?.giver && this.#slots.claimOf(shard, slot.giver) === undefined) slot.giver = undefined;
     if (slot === undefined) {
       if (this.#isTarget(shard)) this.#slots.claim(shard, now);
     } else if (slot.stage === "wanted") this.#reconcileWanted(slot, now);

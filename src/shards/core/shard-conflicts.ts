@@ -120,10 +120,13 @@ export class ShardConflicts {
   }
 
   /** The other members that seem to hold the shard too. */
-  #rivalsOf({ shard }: Slot): readonly ClaimRef[] {
+  #rivalsOf({ shard, giver, origin }: Slot): readonly ClaimRef[] {
+    const isGiver = (address: string, claim: Claim): boolean =>
+      address === giver?.address && claim.id === giver.id && claim.origin?.atMs === origin?.atMs;
     return this.#slots
       .othersOf(shard)
       .filter(([address, claim]) => isHeld(claim) && this.#slots.candidate.hasSameCount(address))
+      .filter(([address, claim]) => !isGiver(address, claim))
       .map(([address, { id }]) => ({ address, id }));
   }
 

@@ -35,6 +35,8 @@ export interface Slot {
   reason?: CloseReason;
   /** The holder that we fetch from, or that vanished while we did. */
   source?: (ClaimRef & { cancel(): void }) | undefined;
+  /** The claim that handed the shard to us, while it is listed. It never opens again, even if it still shows as open. */
+  giver?: ClaimRef | undefined;
   /** The claim that was sent the last piece. It may have opened the shard, so no other gets the parcel. */
   taker?: ClaimRef;
   retries: number;
