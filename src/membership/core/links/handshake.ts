@@ -50,6 +50,7 @@ export class Handshake implements Module {
     }
     const isFirst = !link.isReady;
     if (!this.#isOfOneCluster(link, hello, now)) return;
+    link.isForJoining = link.isMerging || hello.isMerging;
     links.setReady(link, address, generation);
     control.closeBefore(address, generation);
     control.backoff.reset(address);

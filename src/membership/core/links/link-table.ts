@@ -34,6 +34,8 @@ export interface LinkState {
   readonly openedAtMs: number;
   /** For an outbound link, whether it merges two clusters. */
   isMerging: boolean;
+  /** One end may be joining through it. Known once the link is ready. */
+  isForJoining: boolean;
   /** A feature has asked for it, at either end. */
   isForMessages: boolean;
   /** When it was last used for real work. */
@@ -237,6 +239,7 @@ export class LinkTable {
       capabilities: undefined,
       openedAtMs: now,
       isMerging: false,
+      isForJoining: false,
       isForMessages: false,
       usedAtMs: now,
       heardAtMs: now,

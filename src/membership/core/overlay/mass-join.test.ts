@@ -86,3 +86,16 @@ test("one join per second never counts as a mass join in a cluster of a hundred"
     expect(massJoin.pauseMs(now)).toBe(RUMOR_FLUSH_MS);
   }
 });
+
+test.each([
+  [20, false, []],
+  [20, true, [ALICE]],
+  [99, false, [ALICE]],
+])(
+  "among %i, rumors take a feature's link only if a newcomer may need it (seed: %s)",
+  (count, isForJoining, receivers) => {
+    const { massJoin, link } = told(count);
+    Object.assign(link, { isForMessages: true, isForJoining });
+    expect(massJoin.extraReceivers([], 0)).toEqual(receivers);
+  },
+);

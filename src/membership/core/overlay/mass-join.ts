@@ -13,6 +13,7 @@ import {
 import { RateLimit } from "../../../base/core/rate-limit.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { mostBytesOf } from "../replication/frame-batches.js";
+import { MAX_DIRECT_MEMBERS } from "../table/member-capabilities.js";
 import type { MemberRecord } from "../table/member-record.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
@@ -136,7 +137,17 @@ export class MassJoin implements Module {
     for (const record of records) bytes += mostBytesOf(record);
     return links
       .readyAddresses()
-      .filter((address) => !table.neighbours().has(address) && this.#budget.take(now, bytes));
+      .filter((address) => !table.neighbours().has(address) && !this.#isOnlyForMessages(address))
+      .filter(() => this.#budget.take(now, bytes));
+  }
+
+  /** Features link all pairs of a small cluster. In a large one, a busy seed's newcomers may join through any link. */
+  #isOnlyForMessages(address: string): boolean {
+    const { table, links } = this.#context;
+    const link = links.readyTo(address);
+    return (
+      table.liveCount <= MAX_DIRECT_MEMBERS && link?.isForMessages === true && !link.isForJoining
+    );
   }
 
   #stretched(durationMs: number): number {

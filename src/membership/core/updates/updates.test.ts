@@ -38,6 +38,16 @@ test("a reported leave takes effect as soon as the member's link ends", () => {
   expect(parts.table.get(BOB)?.record.status).toBe("left");
 });
 
+test("a reported leave waits briefly for the member's own word before it is passed on", () => {
+  const parts = loneParts();
+  const [alice, bob] = [linkedMember(parts, ALICE), linkedMember(parts, BOB)];
+  const leave = rumorOf(forged(BOB, { status: "left" }));
+  parts.dispatcher.onFrame(alice, leave, 0);
+  expect(parts.rumors.flushAtMs).toBeGreaterThan(1);
+  parts.dispatcher.onFrame(bob, leave, 1);
+  expect(parts.rumors.flushAtMs).toBe(1);
+});
+
 test("in the largest full mesh, a name from a third party is held back, and its member is asked once", () => {
   const parts = loneParts();
   const alice = linkedMember(parts, ALICE);

@@ -26,6 +26,8 @@ import { ReporterTrust } from "./reporter-trust.js";
 
 /** The longest path of a rumor among thousands of members. */
 const OVERLAY_HOPS = 6;
+/** A report of a leave is passed on after this time, because the member's own word usually replaces it by then. */
+const OWN_WORD_MS = 10;
 
 /** The dependencies of {@link Updates}. */
 export interface UpdatesContext
@@ -377,7 +379,8 @@ export class Updates implements Module {
     // Its latest ack may be many turns old.
     if (isWeak) this.#context.prober.probe(record.address, now);
     const known = table.get(record.address)?.record ?? record;
-    if (passOn) rumors.add(wholeRecord(mergeRecords(known, record)), from, true, now);
+    const atMs = record.status === "left" ? now + OWN_WORD_MS : now;
+    if (passOn) rumors.add(wholeRecord(mergeRecords(known, record)), from, true, atMs);
     return true;
   }
 
