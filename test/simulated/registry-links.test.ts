@@ -4,30 +4,49 @@ import { Simulator } from "gossip/simulator";
 import { expect, test } from "vitest";
 import { CAPABILITIES } from "../../src/base/core/capabilities.js";
 
+const framesOf = (sim) =>
+  sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
+
 test("a change takes one frame for each of 20 members, and still reaches one that is cut off at once", async () => {
   const sim = new Simulator({ seed: 1, peers: 20 });
   const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
-  const frames = () =>
-    sim.peers.reduce((sum, { peer }) => sum + peer.stats().framesOut.messages, 0);
   const write = async (key) => {
-    const before = frames();
+    const before = framesOf(sim);
     registries[0].set("t", key, Uint8Array.of(1));
     await sim.runForAsync(50);
     const readers = registries.filter(({ core }) => core.ownersOf("t", key).size > 0).length;
-    return { readers, frames: frames() - before };
+    return { readers, frames: framesOf(sim) - before };
   };
   await write("first");
   await sim.runForAsync(15_000);
   expect(await write("direct")).toEqual({ readers: 20, frames: 19 });
-  const before = frames();
+  const before = framesOf(sim);
   await sim.runForAsync(5_000);
-  // Announcements repair a loss, and go only to neighbours.
-  expect(frames() - before).toBeLessThanOrEqual(20 * 8);
+  // Announcements repair a loss, and go only to neighbours and two followers.
+  expect(framesOf(sim) - before).toBeLessThanOrEqual(20 * 10);
 
   sim.partition([sim.peer(0)], [sim.peer(7)]);
   await write("lost on the link");
   await sim.runForAsync(15_000);
   expect(await write("relayed")).toMatchObject({ readers: 20 });
+});
+
+test("frequent changes are announced to few members, and still soon reach those that are cut off", async () => {
+  const sim = new Simulator({ seed: 1, peers: 16, start: "converged" });
+  const registries = sim.peers.map(({ peer }) => peer.runtime.features.registry);
+  const write = (key) => {
+    registries[0].set("t", key, Uint8Array.of(1));
+    return sim.runForAsync(250);
+  };
+  await write("first");
+  await sim.runForAsync(15_000);
+  await write("announced to all neighbours");
+  const before = framesOf(sim);
+  await write("announced to followers");
+  expect(framesOf(sim) - before).toBeLessThanOrEqual(15 * 3);
+  sim.partition([sim.peer(0)], sim.peers.slice(3));
+  await write("lost");
+  expect(registries.filter(({ core }) => core.ownersOf("t", "lost").size === 0)).toEqual([]);
 });
 
 test("a confirmation that was lost with its link is repeated soon over the next one", async () => {

@@ -39,8 +39,7 @@ interface HeardRequest {
   readonly linkId: number;
   /** The links that have brought it. Undefined once it has been passed on, or if it need not be. */
   heardOn: Set<number> | undefined;
-  /** The overlay may be broken, so a retry also takes the spare links, unless all members are linked. */
-  readonly takesSpares: boolean;
+  readonly isRetry: boolean;
   isAcknowledged: boolean;
   acks: Head[];
 }
@@ -145,8 +144,7 @@ export class Confirmations {
       return;
     const heardOn = frame.isRelayed ? new Set([linkId]) : undefined;
     const isRetry = last?.head.seq === frame.head.seq;
-    const takesSpares = isRetry && context.direct.addresses === undefined;
-    const request = { frame, linkId, heardOn, takesSpares, isAcknowledged: false, acks: [] };
+    const request = { frame, linkId, heardOn, isRetry, isAcknowledged: false, acks: [] };
     setLatest(this.#heard, owner, request, context.maxMembers);
     this.#open.add(owner);
     this.#isDue = true;
@@ -286,13 +284,18 @@ export class Confirmations {
   }
 
   #passOn(asker: string, now: number): void {
-    const { context, links } = this.#parts;
+    const { context, links, hasReached } = this.#parts;
     const request = this.#heard.get(asker);
     if (request?.heardOn === undefined) return;
+    // Nobody can acknowledge without the asker's changes, so the request shares a frame with their announcement.
+    if (!request.isRetry && !hasReached(request.frame.head)) return;
+    // The overlay may be broken, so a retry also takes the spare links, unless all members are linked.
+    const takesSpares = request.isRetry && context.direct.addresses === undefined;
     for (const link of links.used.values()) {
-      const { linkId, address } = link;
-      if (!request.takesSpares && links.isSpare(link, now)) continue;
-      if (!request.heardOn.has(linkId) && address !== asker) context.send(linkId, request.frame);
+      if (request.heardOn.has(link.linkId) || link.address === asker) continue;
+      if (!takesSpares && links.isSpare(link, now)) continue;
+      links.announceOn(link);
+      context.send(link.linkId, request.frame);
     }
     request.heardOn = undefined;
   }

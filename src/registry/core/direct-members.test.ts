@@ -17,11 +17,32 @@ test.each([
   const membersOf = (length, member) =>
     new Map(Array.from({ length }, (_, index) => [`member-${index}`, member]));
   let members = membersOf(12, { capabilities: OWN_CAPABILITIES });
-  const membership = { liveMembers: () => members };
+  const membership = { liveMembers: () => members, generation: () => 1 };
   const direct = new DirectMembers({ membership, links, limits: DEFAULT_LIMITS });
   direct.onMembersChanged(0);
   expect(wanted).toEqual([...members.keys()]);
   members = membersOf(count, { capabilities });
   direct.onMembersChanged(0);
   expect(wanted).toEqual([...members.keys()].slice(0, keptCount));
+});
+
+test("a member leaves the dial to younger ones for a while", () => {
+  const wanted: string[] = [];
+  const members = new Map(
+    Array.from({ length: 12 }, (_, generation) => [
+      `${generation}`,
+      { generation, capabilities: OWN_CAPABILITIES },
+    ]),
+  );
+  const direct = new DirectMembers({
+    membership: { liveMembers: () => members, generation: () => 2 },
+    links: { want: (address) => wanted.push(address) },
+    limits: DEFAULT_LIMITS,
+  });
+  direct.onMembersChanged(0);
+  expect(wanted).toEqual(["0", "1", "2"]);
+  members.delete("11");
+  direct.onMembersChanged(1);
+  direct.onTimeout(direct.nextAtMs);
+  expect([wanted, direct.nextAtMs]).toEqual([[...members.keys()], Infinity]);
 });

@@ -2,11 +2,12 @@
 
 import type { RejectionReason } from "../../base/core/rejection.js";
 import type { CapableMembers } from "../../mesh/core/capable-members.js";
+import type { Membership } from "../../mesh/core/member-lookup.js";
 import type { DirectMembers } from "./direct-members.js";
 import type { RegistryFrame } from "./registry-frames.js";
 
 /** The member list and the links, as the registry uses them. */
-export interface RegistryContext {
+export interface RegistryContext extends Pick<Membership, "statusOf"> {
   readonly address: string;
   readonly blocked: ReadonlySet<string>;
   readonly maxMembers: number;

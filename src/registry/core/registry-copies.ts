@@ -106,7 +106,7 @@ export class RegistryCopies {
     if (copy === undefined) return;
     copies.delete(owner);
     this.#byteLength -= copy.byteLength;
-    links.announce(owner, false, now);
+    links.withdraw(owner, now);
     onChanged(owner, copy.changesTo([]), now);
   }
 
@@ -180,11 +180,11 @@ export class RegistryCopies {
   }
 
   /** Whether some member may hear of these changes only from us. */
-  #needsRelay(source: RegistryLink, { head, isRelayed = false }: ChangesFrame): boolean {
+  #needsRelay(source: RegistryLink, { head, from, isRelayed = false }: ChangesFrame): boolean {
     const { context, links } = this.#parts;
-    // In a small cluster, the owner's own frames are then on their way.
+    // In a small cluster, a first copy also comes with each link to its owner. A later change was lost on that link.
     if (source.address !== head.owner)
-      return context.direct.addresses === undefined || !links.reaches([head.owner]);
+      return from > 0 || context.direct.addresses === undefined || !links.reaches([head.owner]);
     // An older release does not say it, so our own links have to tell.
     return source.takesBundles ? isRelayed : !links.reachesAll;
   }

@@ -19,6 +19,10 @@ import {
 
 /** Announcements that only repair a loss wait for this many of the pauses between batches. */
 const LAZY_PAUSES = 10;
+/** The least time between two rounds of announcements on all links. Most receivers have those changes already. */
+const FULL_ROUND_MS = 3_000;
+/** The withdrawal of an owner that has left only frees memory, so it waits for another announcement, or for this many. */
+const MAX_WITHDRAWN = 32;
 
 /** Our fetch of one owner's entries. */
 export interface Fetch {
@@ -65,6 +69,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   #linked: Set<string> | undefined;
   #urgentAtMs = Number.POSITIVE_INFINITY;
   #lazyAtMs = Number.POSITIVE_INFINITY;
+  #fullRoundAtMs = Number.POSITIVE_INFINITY;
+  #lastFullRoundAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     context: RegistryContext,
@@ -120,17 +126,22 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   announce(owner: string, isUrgent: boolean, now: number): void {
-    // In a small cluster, only a change that needs relaying is worth a frame on every link.
-    const isForAll =
-      !this.#copies.has(owner) || (isUrgent && this.#context.direct.addresses !== undefined);
+    const { followers } = this.#context.direct;
     for (const link of this.used.values()) {
-      if (!isForAll && link.wasDirect && this.isSpare(link, now)) link.isBehind = true;
+      const isOptional = link.wasDirect && !followers.includes(link.address);
+      if (isOptional && this.isSpare(link, now)) link.isBehind = true;
       else link.unannounced.add(owner);
     }
-    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + LAZY_PAUSES * this.#batching.pauseMs(now));
+    this.#schedule(FULL_ROUND_MS, now);
     if (!isUrgent) return;
     this.#urgent.add(owner);
     this.#urgentAtMs = Math.min(this.#urgentAtMs, now);
+  }
+
+  /** Announces that we have dropped a copy. A failed owner may return, and nobody should then ask us for it. */
+  withdraw(owner: string, now: number): void {
+    for (const link of this.used.values()) link.unannounced.add(owner);
+    this.#schedule(this.#context.statusOf(owner) === "left" ? FULL_ROUND_MS : 0, now);
   }
 
   /** The first page goes at once, so that a small change never waits behind a snapshot. */
@@ -147,23 +158,25 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   }
 
   get announceAtMs(): number {
-    return Math.min(this.#urgentAtMs, this.#lazyAtMs);
+    return Math.min(this.#urgentAtMs, this.#lazyAtMs, this.#fullRoundAtMs);
   }
 
   sendAnnouncements(now: number): void {
     if (now < this.announceAtMs) return;
-    const urgent = Array.from(this.#urgent, (owner) => this.#headOf(owner));
-    const isAllDue = now >= this.#lazyAtMs;
+    for (const link of this.used.values()) if (this.#isDue(link, now)) this.announceOn(link);
     this.#urgent.clear();
     this.#urgentAtMs = Number.POSITIVE_INFINITY;
-    if (isAllDue) this.#lazyAtMs = Number.POSITIVE_INFINITY;
-    for (const link of this.used.values()) {
-      const isNeeded = !this.isSpare(link, now) && !urgent.every((head) => link.hasOffered(head));
-      if (!isAllDue && !isNeeded) continue;
-      const heads = Array.from(link.unannounced, (owner) => this.#headOf(owner));
-      link.unannounced.clear();
-      this.#sendHeads(link, heads);
-    }
+    if (now >= this.#lazyAtMs) this.#lazyAtMs = Number.POSITIVE_INFINITY;
+    if (now < this.#fullRoundAtMs) return;
+    this.#fullRoundAtMs = Number.POSITIVE_INFINITY;
+    this.#lastFullRoundAtMs = now;
+  }
+
+  /** Sends the announcements that wait for one link. */
+  announceOn(link: RegistryLink): void {
+    const heads = Array.from(link.unannounced, (owner) => this.#headOf(owner));
+    link.unannounced.clear();
+    this.#sendHeads(link, heads);
   }
 
   update(now: number): void {
@@ -183,6 +196,32 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
     return true;
   }
 
+  #schedule(roundGapMs: number, now: number): void {
+    this.#lazyAtMs = Math.min(this.#lazyAtMs, now + LAZY_PAUSES * this.#batching.pauseMs(now));
+    const roundAtMs = Math.max(this.#lazyAtMs, this.#lastFullRoundAtMs + roundGapMs);
+    this.#fullRoundAtMs = Math.min(this.#fullRoundAtMs, roundAtMs);
+  }
+
+  #isDue(link: RegistryLink, now: number): boolean {
+    const { direct, statusOf } = this.#context;
+    if (now >= this.#fullRoundAtMs) {
+      const owners = [...link.unannounced];
+      return owners.length >= MAX_WITHDRAWN || owners.some((owner) => statusOf(owner) !== "left");
+    }
+    const isFollower = direct.followers.includes(link.address);
+    if (now >= this.#lazyAtMs && (isFollower || direct.addresses === undefined))
+      return this.#mayLack(link, link.unannounced);
+    return this.#mayLack(link, this.#urgent) && (isFollower || !this.isSpare(link, now));
+  }
+
+  #mayLack(link: RegistryLink, owners: Iterable<string>): boolean {
+    for (const owner of owners) {
+      const copy = this.#copies.get(owner);
+      if (copy !== undefined && !link.hasOffered(copy.head)) return true;
+    }
+    return false;
+  }
+
   #open(ready: ReadyLink, now: number): RegistryLink {
     const link = new RegistryLink(ready);
     this.#linked = undefined;
@@ -194,6 +233,8 @@ export class RegistryLinks extends ReplicaLinks<RegistryLink> {
   #sendAllHeads(link: RegistryLink): void {
     const heads = [...this.#copies.values()].flatMap(({ head }) => (head.seq > 0 ? head : []));
     link.isBehind = false;
+    // Withdrawals go first, because the other end bounds our offers.
+    this.announceOn(link);
     this.#sendHeads(link, heads);
   }
 

@@ -83,6 +83,16 @@ it("a snapshot of many pages is applied atomically, while its owner keeps writin
   expect(stateOf(net, 2)).toEqual(stateOf(net, 0));
 });
 
+it("a relay passes a confirmation on only with the changes that it is about", () => {
+  const net = new MessagesNet(4, "line");
+  registryOf(net, 0).set("t", "k", ONE, net.now);
+  registryOf(net, 0).confirm(() => {}, net.now);
+  net.run(50);
+  const types = registryFrames(net).map(({ type }) => type);
+  const before = types.slice(0, types.lastIndexOf("registry-confirm"));
+  expect(before.filter((type) => type === "registry-changes")).toHaveLength(2);
+});
+
 it("a lost last change is detected on a new link", () => {
   const net = new MessagesNet(2, "mesh");
   registryOf(net, 0).set("t", "k", ONE, net.now);

@@ -204,12 +204,14 @@ export class Registry extends RegistryIndex implements Service<RegistryFrame> {
       this.#links.nextAtMs(),
       this.#copies.nextAtMs(),
       this.#recent.nextAtMs,
+      this.#context.direct.nextAtMs,
     );
   }
 
   onTimeout(now: number): void {
     if (!this.#isActive) return;
     this.#followMembers(now);
+    this.#context.direct.onTimeout(now);
     this.#links.onTimeout();
     if (now >= this.#recent.nextAtMs) this.#context.updateAll();
     this.#recent.onTimeout(now);
