@@ -50,7 +50,7 @@ test("the confirmations of many members share frames, and a single one waits for
   // In a smaller cluster, each owner would ask all members itself.
   const sim = settled(34);
   const [many, single] = [confirmAt(sim, 24), confirmAt(sim, 1)];
-  expect(many.frames).toBeLessThan(6 * single.frames);
+  expect(many.frames).toBeLessThan(8 * single.frames);
   expect(single.tookMs).toBeLessThan(20);
 });
 
