@@ -1,8 +1,10 @@
 // `gossip/express-session`: sessions of express-session and @fastify/session in a store. It imports neither.
 
 import { EventEmitter } from "node:events";
+import { optionText } from "../base/wrong-input.js";
 import type { Store } from "../store/store.js";
 import type { StoreEntry } from "../store/store-types.js";
+import { checkOption } from "./common/option-checks.js";
 import type { PeerOrPromise } from "./common/starting-peer.js";
 import { type SessionClasses, sessionClasses } from "./sessions/session-classes.js";
 import {
@@ -30,6 +32,12 @@ const EXPIRY_LAG_MS = 3_000;
 export type HostObject = any;
 /** A callback of Node's style. Without one, each method's promise has the result. */
 export type SessionCallback<Result = void> = (error: HostObject, result?: Result) => void;
+
+/** Options of {@link sessionStore}. */
+export interface SessionStoreOptions extends StoreAdapterOptions {
+  /** Skips a routine touch that would add less than this time, so a session may end that much earlier. Default: 0. */
+  readonly touchAfterMs?: number | undefined;
+}
 
 /** What {@link sessionStore} returns. */
 export class SessionStore extends EventEmitter {
@@ -241,9 +249,16 @@ export class SessionStore extends EventEmitter {
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
-export function sessionStore(peer: PeerOrPromise, options: StoreAdapterOptions = {}): SessionStore {
-  const store = openStore(peer, DEFAULT_STORES.sessions, options);
-  const touches = new SessionTouches(peer, store, reporter(peer, options));
+export function sessionStore(peer: PeerOrPromise, options: SessionStoreOptions = {}): SessionStore {
+  const { touchAfterMs = 0, ...storeOptions } = options;
+  const isDuration = typeof touchAfterMs === "number" && touchAfterMs >= 0;
+  checkOption(
+    "touchAfterMs",
+    isDuration,
+    `0 or more milliseconds, not ${optionText(touchAfterMs)}`,
+  );
+  const store = openStore(peer, DEFAULT_STORES.sessions, storeOptions);
+  const touches = new SessionTouches(peer, store, reporter(peer, options), touchAfterMs);
   const { ttlMs = DEFAULT_STORES.sessions.ttlMs } = options;
   return new SessionStore(store, touches, ttlMs ?? Infinity);
 }

@@ -1,9 +1,12 @@
 // The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
 
 import { kept } from "../../base/callbacks.js";
+import { allowanceOf, type Hits } from "../../base/core/hit-tally.js";
 import { warnOnce } from "../../base/logger.js";
+import { optionText } from "../../base/wrong-input.js";
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
+import { checkOption } from "../common/option-checks.js";
 import {
   onceResolved,
   type PeerOrPromise,
@@ -13,17 +16,17 @@ import {
 import { openStore, type StoreAdapterOptions } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
 import { fittingKey, hashOf } from "../stores/store-keys.js";
+import { LocalCounts } from "./local-counts.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
   /** Limiters with the same prefix share their counters. Without one, a limiter's keys depend on its rule and on the peer's other limiters. */
   readonly prefix?: string | undefined;
-}
-
-/** The hits in a window, and the milliseconds until it ends. */
-export interface Hits {
-  readonly current: number;
-  readonly ttl: number;
+  /**
+   * The share of the limit, from 0 to 1, by which a decision may be wrong either way. Most hits then need no write to
+   * the store. Default: 0, which counts exactly.
+   */
+  readonly tolerance?: number | undefined;
 }
 
 /** The limiters of one peer that have the same store and prefix. */
@@ -40,17 +43,28 @@ const COLLISION_WARNING =
   "and a process with other limiters counts separately: give each limiter's store a prefix";
 
 const groupsByPeer = new WeakMap<Peer, Map<string, Group>>();
+const localCountsByPeer = new WeakMap<Peer, Map<string, LocalCounts>>();
 
 /** Counters with a fixed window. */
 export class Counters {
   readonly store: Store;
   readonly #peer: Promise<Peer>;
   readonly #hasPrefix: boolean;
+  readonly #tolerance: number;
+  /** Only with a tolerance, once the peer has started. */
+  #local: { readonly peer: Peer; readonly counts: LocalCounts } | undefined;
 
-  constructor(peer: PeerOrPromise, { prefix, ...options }: RateLimitOptions) {
+  constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
+    const isShare = typeof tolerance === "number" && tolerance >= 0 && tolerance <= 1;
+    checkOption("tolerance", isShare, `a number from 0 to 1, not ${optionText(tolerance)}`);
     this.store = openStore(peer, DEFAULT_STORES.rateLimits, options);
     this.#peer = started(peer);
     this.#hasPrefix = prefix !== undefined;
+    this.#tolerance = tolerance;
+    const onStarted = (running: Peer): void => {
+      this.#local = { peer: running, counts: localCountsOf(running, this.store.name) };
+    };
+    if (tolerance > 0) void kept(this.#peer.then(onStarted));
   }
 
   /**
@@ -85,7 +99,20 @@ export class Counters {
   }
 
   async read(key: string): Promise<Hits> {
-    return hitsOf(await this.store.entry(fittingKey(key)));
+    const hits = hitsOf(await this.store.entry(fittingKey(key)));
+    return this.#local?.counts.withUnsent(fittingKey(key), hits) ?? hits;
+  }
+
+  /** Adds a hit, within the tolerance. Without a limit, the store counts it. */
+  hit(key: string, windowMs: number, limit = 0, isBlocking = false): Promise<Hits> {
+    if (this.#local === undefined || !(windowMs > 0)) return this.add(key, windowMs);
+    const { peer, counts } = this.#local;
+    const { join, shutdown, isStopping, members } = peer.runtime;
+    // Before the join the number of members is unknown, and at the end local hits would be lost.
+    const isSteady = join.hasJoined() && !shutdown.aborted && !isStopping;
+    const allowance = isSteady ? allowanceOf(limit, this.#tolerance, members.live().size) : 0;
+    const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };
+    return counts.hit(this.store, fittingKey(key), rule) ?? this.add(key, windowMs);
   }
 
   async add(key: string, windowMs: number, by = 1): Promise<Hits> {
@@ -95,6 +122,8 @@ export class Counters {
 
   /** A counter must not stay below zero if its window has ended meanwhile, or other refunds came first. */
   async refund(key: string): Promise<Hits> {
+    const local = this.#local?.counts.refund(fittingKey(key));
+    if (local !== undefined) return local;
     const hits = await this.read(key);
     if (hits.current <= 0) return hits;
     const left = await this.add(key, 1, -1);
@@ -104,6 +133,24 @@ export class Counters {
   async endWindowIn(key: string, durationMs: number): Promise<void> {
     await this.store.touch(fittingKey(key), lifetimeOf(durationMs));
   }
+
+  async reset(key: string): Promise<void> {
+    this.#local?.counts.forget(fittingKey(key));
+    await this.store.delete(fittingKey(key));
+  }
+
+  resetAll(prefix: string): Promise<void> {
+    this.#local?.counts.forgetAll(prefix);
+    return this.store.clear({ prefix });
+  }
+}
+
+/** All limiters of a peer share them, so that each key has one allowance. */
+function localCountsOf(peer: Peer, storeName: string): LocalCounts {
+  const byStore = localCountsByPeer.get(peer) ?? new Map<string, LocalCounts>();
+  const counts = byStore.get(storeName) ?? new LocalCounts(peer.environment);
+  localCountsByPeer.set(peer, byStore.set(storeName, counts));
+  return counts;
 }
 
 /** A short name for a limiter's settings. A function counts with its source, which is the same in every process. */

@@ -1,10 +1,10 @@
 // The store of express-rate-limit and express-slow-down.
 
 import { kept } from "../../base/callbacks.js";
+import type { Hits } from "../../base/core/hit-tally.js";
 import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
 import { reporter } from "../stores/adapter-store.js";
-import { fittingKey } from "../stores/store-keys.js";
-import { Counters, type Hits, type RateLimitOptions, ruleOf } from "./counters.js";
+import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The options that decide what a limiter counts. */
 const RULE = [
@@ -14,6 +14,9 @@ const RULE = [
   "skipSuccessfulRequests",
   "requestWasSuccessful",
 ];
+
+/** With these options, another process may lower a count at any time. */
+const REFUNDS = ["skipFailedRequests", "skipSuccessfulRequests"];
 
 /** The hits of a client, as express-rate-limit takes them. */
 export interface ExpressHits {
@@ -55,6 +58,7 @@ export function expressRateLimitStore(
   const onFailure = (error: unknown): void =>
     report("a rate limiter did not take hits back", error);
   let windowMs = 60_000;
+  let limit: number | undefined;
   let withSuffix: WithValue<string> = (call) => call("");
   const withKey = <Result>(
     key: string,
@@ -69,14 +73,15 @@ export function expressRateLimitStore(
     totalHits: current,
     resetTime: new Date(Date.now() + ttl),
   });
-  const add = (stored: string): Promise<Hits> => counters.add(stored, windowMs);
-  const reset = async (stored: string): Promise<void> =>
-    void (await counters.store.delete(fittingKey(stored)));
-  const resetAll = (prefix: string): Promise<void> => counters.store.clear({ prefix });
+  const add = (stored: string): Promise<Hits> => counters.hit(stored, windowMs, limit);
+  const reset = (stored: string): Promise<void> => counters.reset(stored);
+  const resetAll = (prefix: string): Promise<void> => counters.resetAll(prefix);
   const store: ExpressRateLimitStore = {
     prefix: options.prefix ?? "",
     init(limiter) {
       ({ windowMs } = limiter);
+      const hasRefunds = REFUNDS.some((name) => Reflect.get(limiter, name));
+      limit = hasRefunds || typeof limiter.limit === "function" ? undefined : Number(limiter.limit);
       store.prefix = options.prefix ?? ruleOf([windowMs, limiter.limit]);
       if (options.prefix !== undefined) return;
       // express-slow-down sets the limit to 0, and hides its own options from the store.

@@ -1,8 +1,9 @@
 // The store of @fastify/rate-limit.
 
+import type { Hits } from "../../base/core/hit-tally.js";
 import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
 import { callBack } from "../stores/store-keys.js";
-import { Counters, type Hits, type RateLimitOptions } from "./counters.js";
+import { Counters, type RateLimitOptions } from "./counters.js";
 
 /** The options that decide what a limiter counts, and for how long. */
 const RULE = [
@@ -33,6 +34,8 @@ export interface FastifyRateLimitStore {
 }
 
 interface FastifySettings {
+  readonly max?: unknown;
+  readonly ban?: number;
   readonly timeWindow?: number;
   readonly continueExceeding?: boolean;
   readonly exponentialBackoff?: boolean;
@@ -54,10 +57,12 @@ export function fastifyRateLimitStore(
   return class RouteStore implements FastifyRateLimitStore {
     readonly #settings: FastifySettings;
     readonly #prefix: string;
+    readonly #isExact: boolean;
     readonly #withSuffix: WithValue<string>;
 
     constructor(settings: FastifySettings = {}, routePrefix?: string) {
       this.#settings = settings;
+      this.#isExact = needsExactCounts(settings);
       this.#prefix = routePrefix ?? `fastify:${options.prefix ?? ""}`;
       const isShared = routePrefix === undefined && options.prefix !== undefined;
       const rule = isShared ? [] : RULE.map((name) => Reflect.get(settings, name));
@@ -91,7 +96,7 @@ export function fastifyRateLimitStore(
 
     async #add(key: string, windowMs: number, max: number): Promise<Hits> {
       const { continueExceeding, exponentialBackoff } = this.#settings;
-      const hits = await counters.add(key, windowMs);
+      const hits = await counters.hit(key, windowMs, this.#isExact ? undefined : max);
       const { current } = hits;
       if (current <= max || !(continueExceeding || exponentialBackoff)) return hits;
       const factor = continueExceeding ? 1 : 2 ** (current - max - 1);
@@ -100,4 +105,11 @@ export function fastifyRateLimitStore(
       return { current, ttl };
     }
   };
+}
+
+/** A function may give each hit another rule, and a penalty depends on every refused hit. */
+function needsExactCounts(settings: FastifySettings): boolean {
+  const { max, timeWindow, ban = -1, continueExceeding, exponentialBackoff } = settings;
+  const hasPenalty = ban >= 0 || Boolean(continueExceeding || exponentialBackoff);
+  return hasPenalty || typeof max === "function" || typeof timeWindow === "function";
 }

@@ -3,8 +3,10 @@
 
 import { checkOption } from "../common/option-checks.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
+import { openStore } from "../stores/adapter-store.js";
+import { DEFAULT_STORES } from "../stores/default-stores.js";
 import { fittingKey } from "../stores/store-keys.js";
-import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
+import { type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
 export interface FlexibleLibrary<Settings, Limiter> {
@@ -43,7 +45,7 @@ interface Counter {
 export function flexibleRateLimiter<Settings, Limiter>(
   peer: PeerOrPromise,
   library: FlexibleLibrary<Settings, Limiter>,
-  options: RateLimitOptions = {},
+  options: Omit<RateLimitOptions, "tolerance"> = {},
 ): new (
   settings: Omit<Settings, "storeClient">,
 ) => Limiter {
@@ -51,7 +53,8 @@ export function flexibleRateLimiter<Settings, Limiter>(
     (each) => typeof each === "function",
   );
   checkOption("the second argument", isLibrary, "the exports of rate-limiter-flexible");
-  const { store } = new Counters(peer, options);
+  const { prefix, ...storeOptions } = options;
+  const store = openStore(peer, DEFAULT_STORES.rateLimits, storeOptions);
   const Base: StoreLimiter = Object.getPrototypeOf(library.RateLimiterRedis);
 
   class RateLimiterGossip extends Base {
@@ -60,7 +63,7 @@ export function flexibleRateLimiter<Settings, Limiter>(
     constructor(settings: { readonly keyPrefix?: string } = {}) {
       super(settings);
       const rule = ruleOf([this.points, this.duration, this.blockDuration]);
-      this.#prefix = `flexible:${options.prefix ?? (settings.keyPrefix === undefined ? rule : "")}:`;
+      this.#prefix = `flexible:${prefix ?? (settings.keyPrefix === undefined ? rule : "")}:`;
     }
 
     async _upsert(

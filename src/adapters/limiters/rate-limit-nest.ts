@@ -46,7 +46,7 @@ export function nestThrottlerStorage(
       };
       const running = await counters.read(blockKey);
       if (running.current > 0) return refusal(running.ttl);
-      const hits = await counters.add(hitsKey, ttl);
+      const hits = await counters.hit(hitsKey, ttl, Number(limit), blockDuration > 0);
       const isOverLimit = hits.current > limit;
       if (!isOverLimit) {
         const timeToExpire = secondsOf(hits.ttl);

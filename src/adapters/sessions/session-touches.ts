@@ -42,24 +42,27 @@ export interface SessionRead {
 export class SessionTouches {
   readonly #store: Store;
   readonly #report: Report;
+  readonly #touchAfterMs: number;
   readonly #batch = new Map<string, Touch>();
   #peer: Peer | undefined;
   #cancelTimer = (): void => {};
 
-  constructor(peer: PeerOrPromise, store: Store, report: Report) {
+  constructor(peer: PeerOrPromise, store: Store, report: Report, touchAfterMs: number) {
     this.#store = store;
     this.#report = report;
+    this.#touchAfterMs = touchAfterMs;
     const onStarted = (running: Peer): void => {
       this.#peer = running;
     };
     started(peer).then(onStarted, () => {});
   }
 
-  /** Returns false if the touch cannot wait. */
+  /** Returns false if the touch cannot wait. It skips one that adds too little. */
   defer(read: SessionRead, ttlMs: number): boolean {
     if (this.#peer === undefined || !canWait(read, ttlMs)) return false;
     const { runtime, environment } = this.#peer;
     if (runtime.shutdown.aborted || runtime.isStopping) return false;
+    if (this.#touchAfterMs > 0 && addedMsOf(read, ttlMs) < this.#touchAfterMs) return true;
     if (this.#batch.size >= MAX_BATCH) this.#send();
     if (this.#batch.size === 0) {
       this.#cancelTimer();
@@ -114,6 +117,10 @@ export class SessionTouches {
 function isSameLifetime(a: StoreEntry<unknown>, b: Lifetime): boolean {
   const driftMs = Math.abs((a.expiresAt ?? 0) - (b.expiresAt ?? 0));
   return driftMs <= SAVE_DRIFT_MS && !areMaxAgesApart(maxAgeOf(a.value), b.maxAgeMs);
+}
+
+function addedMsOf({ entry }: SessionRead, ttlMs: number): number {
+  return entry.expiresAt === undefined ? 0 : Date.now() + ttlMs - entry.expiresAt;
 }
 
 /** A crash loses the touch, which must leave the session at least half of its lifetime. */

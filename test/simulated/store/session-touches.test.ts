@@ -10,7 +10,12 @@ const MINUTE_MS = 60_000;
 const dataOf = (maxAge: number | null) => ({ cookie: new session.Cookie({ maxAge }) });
 
 /** Two replicas, and a session that was saved a while ago. */
-async function replicas({ maxAge = 2 * MINUTE_MS, idleMs = 20_000, ids = ["id"] } = {}) {
+async function replicas({
+  maxAge = 2 * MINUTE_MS,
+  idleMs = 20_000,
+  ids = ["id"],
+  touchAfterMs = 0,
+} = {}) {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const { peer } = sim.peer(0);
   const clock = vi
@@ -22,7 +27,7 @@ async function replicas({ maxAge = 2 * MINUTE_MS, idleMs = 20_000, ids = ["id"] 
   for (const each of sim.peers)
     each.peer.runtime.features.stores.open("sessions", { ttlMs: 2 * MINUTE_MS }, 4);
   const [here, there] = sim.peers.map((each) =>
-    sessionStore(each.peer, { onError, ttlMs: 2 * MINUTE_MS }),
+    sessionStore(each.peer, { onError, touchAfterMs, ttlMs: 2 * MINUTE_MS }),
   );
   const run = (promise) => settle(sim, promise);
   await run(Promise.all([here.store.ready(), there.store.ready()]));
@@ -106,6 +111,28 @@ test.each([
   const save = (data, count) => here.set("id", Object.assign(data, { count }));
   await run(Promise.all([save(held, 1), save(next(held), 2)]));
   expect(await run(here.get("id"))).toMatchObject({ count: 2 });
+});
+
+test.each([
+  ["skips a touch that adds less", 30_000, 20_000, 100],
+  ["sends a touch that adds more", 30_000, 40_000, 120],
+  ["skips no touch after half of the lifetime", Infinity, 70_000, 120],
+])("touchAfterMs %s", async (_, touchAfterMs, idleMs, seconds) => {
+  const { load, secondsLeft } = await replicas({ touchAfterMs, idleMs });
+  end(await load());
+  expect(await secondsLeft()).toBe(seconds);
+});
+
+test.each([10, 110])("touchAfterMs skips no change of maxAge to %i s", async (seconds) => {
+  const { load, secondsLeft } = await replicas({ touchAfterMs: MINUTE_MS });
+  const loaded = await load();
+  loaded.cookie.maxAge = 1_000 * seconds;
+  end(loaded);
+  expect(await secondsLeft()).toBe(seconds);
+});
+
+test.each([-1, Number.NaN, "5", null])("a touchAfterMs of %o is refused", (touchAfterMs) => {
+  expect(() => sessionStore(new Promise(() => {}), { touchAfterMs })).toThrow("0 or more");
 });
 
 test("a save alone extends no session, and overtakes no logout", async () => {

@@ -1,0 +1,22 @@
+import { expect, onTestFinished, test } from "vitest";
+import { fork } from "../support/child.js";
+
+test("three processes keep a flood within the tolerance of its limit", async () => {
+  const servers = [0, 1, 2].map(() => fork(new URL("limited-server.ts", import.meta.url)));
+  onTestFinished(() => Promise.all(servers.map((server) => server.stop())));
+  const seeds = [];
+  for (const server of servers) seeds.push(await server.call("start", seeds));
+  const ports = await Promise.all(servers.map((server) => server.call("listen", 3, 600, 0.05)));
+  const counts = { 200: 0, 429: 0 };
+  const flood = async (_, lane) => {
+    for (let index = 0; index < 50; index += 1) {
+      const response = await fetch(`http://127.0.0.1:${ports[(lane + index) % 3]}`);
+      await response.text();
+      counts[response.status] += 1;
+    }
+  };
+  await Promise.all(Array.from({ length: 30 }, flood));
+  expect(counts[200]).toBeGreaterThanOrEqual(600);
+  expect(counts[200]).toBeLessThanOrEqual(630);
+  expect(counts[429]).toBe(1_500 - counts[200]);
+});
