@@ -1,11 +1,13 @@
 // An Express page with a rate limit, a session and three cached values, on Gossip and on Redis. Needs redis-server.
 // Users ask three replicas at random. For CPU time and lone pages, all contenders serve the same pages at the same
 // time. At saturation they take turns. Ratios are over the first contender.
-//   --contender redis,gossip   also memory (which shares nothing), revisions, and folders with a build;
+//   --contender redis,gossip,gossip:relaxed
+//                              ":relaxed" sets tolerance and touchAfterMs; Redis counts exactly and always touches
+//                              also memory (which shares nothing), revisions, and folders with a build;
 //                              gossip,gossip shows how well two equal builds agree
 //   --mix plain,wide,hard      plain: 300 users and 200 items; wide: the same with 10,000 users
 //                              hard: 50,000 users, 100,000 items by Zipf's law, and a write in every tenth page
-//   --only cpu,lone,rate
+//   --only cpu,lone,rate,flood   flood: one client that is over its limit
 //   --round-trip-ms 0          between the replicas and to Redis, such as 0.5. It takes a core: use it with --only lone
 //   --warm-up 25000            pages; a quarter of that before a further mix
 //   --pages 15000              for the CPU time; a tenth of that for lone pages
@@ -17,7 +19,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { median } from "../src/verification/experiments/statistics.js";
 import { askAll, saturate } from "./pages/load.js";
-import { MIXES, type Mix, requestsOf } from "./pages/mixes.js";
+import { FLOOD, MIXES, type Mix, requestsOf } from "./pages/mixes.js";
 import { Network } from "./pages/network.js";
 import { startTeam, type Team } from "./pages/team.js";
 import { cpuMsOf } from "./peers/process-figures.js";
@@ -30,9 +32,9 @@ const LONE_SHARE = 0.1;
 
 const { values: flags } = parseArgs({
   options: {
-    contender: { type: "string", default: "redis,gossip" },
+    contender: { type: "string", default: "redis,gossip,gossip:relaxed" },
     mix: { type: "string", default: "plain,wide,hard" },
-    only: { type: "string", default: "cpu,lone,rate" },
+    only: { type: "string", default: "cpu,lone,rate,flood" },
     "round-trip-ms": { type: "string", default: "0" },
     "warm-up": { type: "string", default: "25000" },
     pages: { type: "string", default: "15000" },
@@ -73,12 +75,23 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   rate: {
     title: `pages a second, ${flags["in-flight"]} in flight`,
-    measure: (next) =>
-      inTurns(teams, Number(flags.rounds), (team) =>
-        saturate(team, next, Number(flags["in-flight"]), 1_000 * Number(flags.seconds)),
-      ),
+    measure: ratesOf,
+  },
+  flood: {
+    title: `refused requests a second, ${flags["in-flight"]} in flight`,
+    async measure() {
+      // This uses up the limit, even if each replica counts alone.
+      await askAll(teams, () => FLOOD.request, clients, 5 * FLOOD.limit);
+      return await ratesOf(() => FLOOD.request);
+    },
   },
 };
+
+function ratesOf(next: () => string): Promise<number[][]> {
+  return inTurns(teams, Number(flags.rounds), (team) =>
+    saturate(team, next, Number(flags["in-flight"]), 1_000 * Number(flags.seconds)),
+  );
+}
 
 function usedMsOf({ processes }: Team): number {
   return cpuMsOf(processes.map(({ pid }) => pid));
@@ -91,7 +104,7 @@ async function fill({ name, replicas }: Team, mix: Mix): Promise<void> {
 
 async function rowOf(name: string, next: () => string): Promise<string[]> {
   const row = ROWS[name];
-  if (row === undefined) throw new Error(`there is no part ${name}: give cpu, lone or rate`);
+  if (row === undefined) throw new Error(`there is no part ${name}: give cpu, lone, rate or flood`);
   const figures = await row.measure(next);
   const cells = figures.map((rounds) => {
     const text = median(rounds).toLocaleString("en", { maximumSignificantDigits: 3 });

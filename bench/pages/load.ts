@@ -78,7 +78,7 @@ function open(port: number): Client {
     text += buffer.toString("latin1", 0, length);
     // express-session holds the last byte back until its store has answered.
     if (!text.endsWith("</html>\n")) return true;
-    if (text.startsWith("HTTP/1.1 200")) waiting?.resolve();
+    if (text.startsWith("HTTP/1.1 200") || text.startsWith("HTTP/1.1 429")) waiting?.resolve();
     else waiting?.reject(new Error(`a page failed:\n${text}`));
     text = "";
     return true;

@@ -3,6 +3,7 @@
 import { createHash, createHmac } from "node:crypto";
 
 export const SECRET = "bench";
+export const FLOOD = { limit: 200, request: "GET /flood HTTP/1.1\r\nHost: bench\r\n\r\n" };
 
 export interface Mix {
   readonly users: number;

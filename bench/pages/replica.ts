@@ -9,7 +9,7 @@ import express from "express";
 import { rateLimit } from "express-rate-limit";
 import session from "express-session";
 import { serve } from "../../test/support/child.js";
-import { type Mix, SECRET, sessionIdOf } from "./mixes.js";
+import { FLOOD, type Mix, SECRET, sessionIdOf } from "./mixes.js";
 import { CONTENDERS, type Place, type Stores } from "./stores.js";
 
 const LIFETIME_MS = 3_600_000;
@@ -23,8 +23,19 @@ function writeItem(id: string): Promise<boolean> {
   return stores.cache.set(`item:${id}`, { id, price: Math.random(), text: TEXT }, LIFETIME_MS);
 }
 
-function application({ sessions, counters, cache }: Stores): express.Express {
+function application({ sessions, counters, floodCounters, cache }: Stores): express.Express {
   const app = express();
+  const message = "<html></html>\n";
+  let admitted = 0;
+  app.get(
+    "/flood",
+    rateLimit({ store: floodCounters, limit: FLOOD.limit, windowMs: LIFETIME_MS, message }),
+    (_request, response) => {
+      admitted += 1;
+      if (admitted > FLOOD.limit) throw new Error("the flood has passed its limit");
+      response.send(message);
+    },
+  );
   app.use(
     session({ store: sessions, secret: SECRET, cookie, resave: false, saveUninitialized: false }),
     rateLimit({ store: counters, limit: 1e9, keyGenerator: (request) => request.session.user }),

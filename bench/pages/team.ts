@@ -18,7 +18,8 @@ export interface Team {
 
 export async function startTeam(name: string, network: Network): Promise<Team> {
   const kind = name === "redis" || name === "memory" ? name : "gossip";
-  const checkout = kind === "gossip" ? await checkoutOf(name) : "";
+  const build = name.replace(/:relaxed$/, "");
+  const checkout = kind === "gossip" ? await checkoutOf(build) : "";
   const broker = await startBroker(name);
   const file = new URL("replica.ts", import.meta.url);
   const replicas = Array.from({ length: REPLICAS }, () => fork(file));
@@ -27,7 +28,7 @@ export async function startTeam(name: string, network: Network): Promise<Team> {
   for (const replica of replicas) {
     const address = `127.0.0.1:${await freePort()}`;
     const advertiseAddress = await network.wayTo(address);
-    const place: Place = { checkout, seed, address, advertiseAddress };
+    const place: Place = { checkout, isRelaxed: build !== name, seed, address, advertiseAddress };
     ports.push(await replica.call("start", kind, place));
     seed ??= advertiseAddress;
   }
