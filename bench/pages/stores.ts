@@ -49,7 +49,7 @@ export const CONTENDERS: Readonly<Record<string, (place: Place) => Promise<Store
       sessions: sessionStore(peer, options?.sessions),
       counters: expressRateLimitStore(peer, options?.pages),
       floodCounters: expressRateLimitStore(peer, options?.flood),
-      cache: new Keyv({ store: keyvStore(peer) }),
+      cache: new Keyv({ store: keyvStore(peer), throwOnErrors: true }),
       peer,
     };
   },
@@ -66,7 +66,10 @@ export const CONTENDERS: Readonly<Record<string, (place: Place) => Promise<Store
       sessions: new RedisSessions({ client }),
       counters: counters(),
       floodCounters: counters(),
-      cache: new Keyv({ store: new KeyvRedis(client) }),
+      cache: new Keyv({
+        store: new KeyvRedis(client, { throwOnErrors: true }),
+        throwOnErrors: true,
+      }),
     };
   },
   async memory() {
