@@ -3,7 +3,6 @@
 
 import type { GossipError } from "../base/core/errors.js";
 import { thrownText } from "../base/core/thrown.js";
-import { nextTickMs } from "../base/core/ticks.js";
 import { pause } from "../base/timeouts.js";
 import { Waits } from "../base/waits.js";
 import type { FeatureContext } from "../mesh/feature.js";
@@ -24,6 +23,7 @@ import type { FailedMembers } from "./failed-members.js";
 import { fetchParcel, type PieceRequest, pieceOf } from "./hand-over.js";
 import { OpenShards, type ShardLifecycle } from "./open-shards.js";
 import { groupText, ShardFaults } from "./shard-faults.js";
+import { StallWatch } from "./stall-watch.js";
 
 const FETCH_RETRY_MS = 100;
 /** What a waiting request leaves for the open and for its own run. */
@@ -85,7 +85,7 @@ export class ShardHost<State = unknown> {
   #isRetired = false;
   #checkedAtMs: number | undefined;
   /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
-  #steppedAt = { now: 0, wallMs: 0 };
+  readonly #stalls: StallWatch;
   #ending: Promise<void> | undefined;
 
   constructor(context: HostContext, hosted: HostedGroup<State>) {
@@ -94,6 +94,11 @@ export class ShardHost<State = unknown> {
     const registry = context.registry.core;
     this.isInternal = hosted.isInternal === true;
     this.#context = context;
+    this.#stalls = new StallWatch(
+      context.environment,
+      context.mesh.context.membership,
+      context.stallMs,
+    );
     this.#group = group;
     this.#opensAlone = hosted.opensAlone;
     this.#staysClosed = hosted.staysClosed;
@@ -226,7 +231,7 @@ export class ShardHost<State = unknown> {
   }
 
   update(now: number): void {
-    if (this.#isStepDue || now >= this.nextAtMs) this.#step(now);
+    if (this.#isStepDue || this.#stalls.needsStep || now >= this.nextAtMs) this.#step(now);
   }
 
   /** Answers the next holder's request for a piece of state; undefined refuses it. */
@@ -335,15 +340,13 @@ export class ShardHost<State = unknown> {
   #step(now: number): void {
     this.#isStepDue = false;
     if (this.#stopped.signal.aborted) return;
-    const { environment, stallMs } = this.#context;
     this.#noteStall(now);
-    this.#steppedAt = { now, wallMs: environment.wallClockMs() };
+    this.#stalls.onStep(now);
     if (this.#placement?.excluded.has(this.#context.address)) this.#aside.begin(now, QUIET_MS);
     const isBroken = now < this.#aside.untilMs;
     this.#claims.update({ ...this.#standing(), isBroken }, now);
     if (this.#stopped.signal.aborted) return;
-    const tickMs = Math.ceil(stallMs / 2);
-    const tickAtMs = this.#claims.size > 0 ? nextTickMs(now, tickMs) : Infinity;
+    const tickAtMs = this.#claims.size > 0 ? this.#stalls.nextAtMs : Infinity;
     this.nextAtMs = Math.min(
       tickAtMs,
       this.#claims.nextAtMs(),
@@ -362,12 +365,7 @@ export class ShardHost<State = unknown> {
   }
 
   #noteStall(now: number): boolean {
-    const { environment, stallMs } = this.#context;
-    const gapMs = Math.max(
-      now - this.#steppedAt.now,
-      environment.wallClockMs() - this.#steppedAt.wallMs,
-    );
-    if (gapMs < 1.5 * stallMs) return false;
+    if (!this.#stalls.hasStalled(now)) return false;
     if (this.#claims.size > 0) this.#stalledAtMs = now;
     this.#claims.onStall();
     return true;

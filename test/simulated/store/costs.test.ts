@@ -49,8 +49,11 @@ test.each([{}, { dataDir: "disk" }])(
   },
 );
 
-test("idle stores share the four wake-ups a second that notice a stall", async () => {
-  const { sim } = await cluster(3);
+test.each([
+  [1, 1],
+  [3, 4],
+])("the idle stores of %i members share %i wake-ups a second at each", async (members, wakeUps) => {
+  const { sim } = await cluster(members);
   for (const name of ["second", "third"]) {
     await sim.runForAsync(130);
     for (const { peer } of sim.peers) peer.runtime.features.stores.open(name, {}, SHARDS);
@@ -58,7 +61,7 @@ test("idle stores share the four wake-ups a second that notice a stall", async (
   await sim.runForAsync(70_000);
   const onTimeout = vi.spyOn(MeshCore.prototype, "onTimeout");
   await sim.runForAsync(20_000);
-  expect(onTimeout.mock.calls.length / 20 / sim.peers.length).toBeCloseTo(4, 0);
+  expect(onTimeout.mock.calls.length / 20 / sim.peers.length).toBeCloseTo(wakeUps, 0);
 });
 
 test("a clear takes one large shard at a time, and later writes stay behind it", async () => {
