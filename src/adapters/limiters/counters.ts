@@ -1,7 +1,6 @@
 // The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
 
 import { kept } from "../../base/callbacks.js";
-import { allowanceOf, type Hits } from "../../base/core/hit-tally.js";
 import { warnOnce } from "../../base/logger.js";
 import { optionText } from "../../base/wrong-input.js";
 import type { Peer } from "../../peer/peer.js";
@@ -16,6 +15,7 @@ import {
 import { openStore, type StoreAdapterOptions } from "../stores/adapter-store.js";
 import { DEFAULT_STORES } from "../stores/default-stores.js";
 import { fittingKey, hashOf } from "../stores/store-keys.js";
+import { allowanceOf, type Hits } from "./core/hit-tally.js";
 import { LocalCounts } from "./local-counts.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { seededRandom } from "../../../test/support/seeded-random.js";
-import { allowanceOf } from "../../base/core/hit-tally.js";
+import { allowanceOf } from "./core/hit-tally.js";
 import { LocalCounts } from "./local-counts.js";
 
 const WINDOW_MS = 10_000;

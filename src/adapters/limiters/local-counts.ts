@@ -1,8 +1,8 @@
 // The tallies of one peer for one store, and their calls. A key has one call at a time, which its further hits wait for.
 
 import type { Clock } from "../../base/clock.js";
-import { type HitRule, type Hits, HitTally } from "../../base/core/hit-tally.js";
 import type { Store } from "../../store/store.js";
+import { type HitRule, type Hits, HitTally } from "./core/hit-tally.js";
 
 const MAX_TALLIES = 50_000;
 /** Each new client checks this number of tallies for their end, so the table needs no timer. */

@@ -1,9 +1,9 @@
 // The store of express-rate-limit and express-slow-down.
 
 import { kept } from "../../base/callbacks.js";
-import type { Hits } from "../../base/core/hit-tally.js";
 import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
 import { reporter } from "../stores/adapter-store.js";
+import type { Hits } from "./core/hit-tally.js";
 import { Counters, type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The options that decide what a limiter counts. */

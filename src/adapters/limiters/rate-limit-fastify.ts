@@ -1,8 +1,8 @@
 // The store of @fastify/rate-limit.
 
-import type { Hits } from "../../base/core/hit-tally.js";
 import type { PeerOrPromise, WithValue } from "../common/starting-peer.js";
 import { callBack } from "../stores/store-keys.js";
+import type { Hits } from "./core/hit-tally.js";
 import { Counters, type RateLimitOptions } from "./counters.js";
 
 /** The options that decide what a limiter counts, and for how long. */
