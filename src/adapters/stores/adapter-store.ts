@@ -22,7 +22,7 @@ const REPORT_PERIOD_MS = 60_000;
 
 const USE_NAME = "give name, which selects a store with keys of its own";
 const USE_PEER = "remove it, because the peer replaces the Redis client";
-/** The options of the hosts' Redis stores, with their counterparts. */
+/** The options of the hosts' Redis stores and of connect-mongo, with their counterparts. */
 const REDIS_OPTIONS = new Map([
   ["prefix", USE_NAME],
   ["keyPrefix", USE_NAME],
@@ -30,6 +30,7 @@ const REDIS_OPTIONS = new Map([
   ["namespace", `pass it to Keyv, or ${USE_NAME}`],
   ["nameSpace", "give prefix"],
   ["ttl", "give ttlMs, in milliseconds"],
+  ["touchAfter", "give touchAfterMs, in milliseconds"],
   ["disableTTL", "give ttlMs: Infinity"],
   ["connectionTimeout", "give timeoutMs"],
   ["client", USE_PEER],

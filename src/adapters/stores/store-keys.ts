@@ -11,7 +11,9 @@ export function fittingKey(given: string): string {
   // A code unit takes at most three bytes.
   const isShort = 3 * key.length <= MAX_KEY_BYTES || Buffer.byteLength(key) <= MAX_KEY_BYTES;
   if (key !== "" && isShort && key.isWellFormed()) return key;
-  return `${key.slice(0, 300).toWellFormed()}#${hashOf(key)}`;
+  // The copy is well formed, and unlike a slice it does not keep the whole key in memory.
+  const start = Buffer.from(key.slice(0, 300)).toString();
+  return `${start}#${hashOf(key)}`;
 }
 
 export function hashOf(text: string): string {

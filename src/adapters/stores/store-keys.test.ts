@@ -1,0 +1,21 @@
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { expect, test } from "vitest";
+import { fittingKey, hashOf } from "./store-keys.js";
+
+test("a long key is cut to well-formed text, also within a surrogate pair", () => {
+  const key = `\ufeff${"😀".repeat(1_000)}`;
+  expect(fittingKey(key)).toBe(`\ufeff${"😀".repeat(149)}\ufffd#${hashOf(key)}`);
+});
+
+test("a shortened key does not keep the long one in memory", () => {
+  setFlagsFromString("--expose-gc");
+  const heapBytes = () => {
+    runInNewContext("gc()");
+    return process.memoryUsage().heapUsed;
+  };
+  const length = 100_000;
+  const before = heapBytes();
+  const keys = Array.from({ length: 200 }, (_, index) => fittingKey(`${index}`.padEnd(length)));
+  expect((heapBytes() - before) / keys.length).toBeLessThan(length / 2);
+});
