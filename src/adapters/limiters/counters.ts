@@ -17,6 +17,7 @@ import { DEFAULT_STORES } from "../stores/default-stores.js";
 import { fittingKey, hashOf } from "../stores/store-keys.js";
 import { allowanceOf, type Hits } from "./core/hit-tally.js";
 import { LocalCounts } from "./local-counts.js";
+import { RecentBlocks } from "./recent-blocks.js";
 
 /** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
@@ -53,6 +54,7 @@ export class Counters {
   readonly #tolerance: number;
   /** Only with a tolerance, once the peer has started. */
   #local: { readonly peer: Peer; readonly counts: LocalCounts } | undefined;
+  #blocks: RecentBlocks | undefined;
 
   constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
     const isShare = typeof tolerance === "number" && tolerance >= 0 && tolerance <= 1;
@@ -63,6 +65,7 @@ export class Counters {
     this.#tolerance = tolerance;
     const onStarted = (running: Peer): void => {
       this.#local = { peer: running, counts: localCountsOf(running, this.store.name) };
+      this.#blocks = new RecentBlocks(running.environment, (key) => this.read(key));
     };
     if (tolerance > 0) void kept(this.#peer.then(onStarted));
   }
@@ -101,6 +104,11 @@ export class Counters {
   async read(key: string): Promise<Hits> {
     const hits = hitsOf(await this.store.entry(fittingKey(key)));
     return this.#local?.counts.withUnsent(fittingKey(key), hits) ?? hits;
+  }
+
+  /** With a tolerance, it may return a block that was removed a moment ago. */
+  readBlock(key: string): Promise<Hits> {
+    return this.#blocks?.read(key) ?? this.read(key);
   }
 
   /** Adds a hit, within the tolerance. Without a limit, the store counts it. */

@@ -44,7 +44,7 @@ export function nestThrottlerStorage(
           timeToBlockExpire: seconds,
         };
       };
-      const running = await counters.read(blockKey);
+      const running = await counters.readBlock(blockKey);
       if (running.current > 0) return refusal(running.ttl);
       const hits = await counters.hit(hitsKey, ttl, Number(limit), blockDuration > 0);
       const isOverLimit = hits.current > limit;

@@ -68,8 +68,10 @@ test.each([
   expect(writes).toEqual([]);
   expect(await admitted(here, 50)).toBe(LIMIT);
   const before = writes.length;
+  const reads = vi.spyOn(Store.prototype, "entry").mock.calls;
   for (let round = 0; round < 5; round += 1) expect(await admitted(here, 100)).toBe(0);
   expect(writes.length - before).toBeLessThanOrEqual(2);
+  expect(reads.length).toBeLessThan(10);
   await run(store.clear());
   await sim.runForAsync(900);
   expect(await admitted(here, 50)).toBe(LIMIT);

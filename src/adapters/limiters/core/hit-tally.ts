@@ -4,7 +4,7 @@
 // allowance. No hit is sent twice, and only a recent answer of the store refuses a client.
 
 /** A reset or a refund at another process takes effect within this time. */
-const REFUSAL_MS = 500;
+export const REFUSAL_MS = 500;
 
 /** The hits in a window, and the milliseconds until it ends. */
 export interface Hits {
