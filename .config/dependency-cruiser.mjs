@@ -82,8 +82,8 @@ export default {
       name: "cores-are-pure",
       comment: "A core imports only other cores: no driver, no package and no Node module.",
       severity: "error",
-      from: { path: "^src/[^/]+/core/", pathNot: tests },
-      to: { pathNot: "^src/[^/]+/core/" },
+      from: { path: "^src/.+/core/", pathNot: tests },
+      to: { pathNot: "^src/.+/core/" },
     },
     {
       name: "legacy-has-one-user",

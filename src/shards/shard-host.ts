@@ -84,7 +84,6 @@ export class ShardHost<State = unknown> {
   #isStepDue = false;
   #isRetired = false;
   #checkedAtMs: number | undefined;
-  /** Both clocks at the last step: the monotonic one stands still while the machine sleeps. */
   readonly #stalls: StallWatch;
   #ending: Promise<void> | undefined;
 
