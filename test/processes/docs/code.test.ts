@@ -121,6 +121,12 @@ test.each(["npm ci && npm run demo", "npm ci && npm test"])("CI runs the README'
   for (const path of ["README.md", ".ci/run"]) expect(read(path).split("\n")).toContain(line);
 });
 
+test("the README's move off Redis gives the lines of the Express guide's program", () => {
+  const lines = blocksOf("README.md", "diff")[0].match(/(?<=^[+ ]).+/gm);
+  const guide = blocksOf("docs/guides/express.md", "js")[0].split("\n");
+  expect(guide.filter((line) => lines.includes(line))).toEqual(lines);
+});
+
 test.each(["README.md", "docs/start/tutorial.md"])(
   "%s installs the tarball that npm packs",
   (document) => {
