@@ -1,7 +1,8 @@
 // Writes the declarations that the public entry points lead to, and no others. It checks no types: `check:static` does.
 
-import { basename, dirname, relative, resolve } from "node:path";
+import { basename, relative, resolve } from "node:path";
 import ts from "typescript";
+import { reachedDeclarations } from "./build/declarations.js";
 import { type BuiltFile, INSTALLED, isDeclaration, MANIFEST, writeDist } from "./build/dist.js";
 
 const entries = Object.values(MANIFEST.exports).flatMap(
@@ -21,16 +22,12 @@ const program = ts.createProgram(entries, {
 });
 
 const files: BuiltFile[] = [];
-// The set grows while it is iterated.
-const sources = new Set(entries.map((path) => resolve(path)));
-for (const source of sources) {
-  const file = declarationOf(source);
-  files.push(file);
-  for (const { fileName } of ts.preProcessFile(file.contents).importedFiles) {
-    if (fileName.startsWith(".")) {
-      sources.add(resolve(dirname(source), fileName.replace(/\.js$/, ".ts")));
-    } else if (!hasTypesWhereInstalled(fileName)) {
-      const where = relative(".", source);
+const sources = entries.map((path) => resolve(path));
+for (const [source, contents] of reachedDeclarations(sources, declarationsOf)) {
+  const where = relative(".", source);
+  files.push({ path: where.replace(/^src(.*)ts$/, "dist$1d.ts"), contents });
+  for (const { fileName } of ts.preProcessFile(contents).importedFiles) {
+    if (!fileName.startsWith(".") && !hasTypesWhereInstalled(fileName)) {
       throw new Error(
         `The types of ${where} are public, and name ${fileName}, whose types are not.`,
       );
@@ -45,11 +42,11 @@ for (const { types } of Object.values(MANIFEST.exports)) {
 }
 writeDist(files, isDeclaration);
 
-function declarationOf(source: string): { path: string; contents: string } {
-  const written: { path: string; contents: string }[] = [];
+function declarationsOf(source: string): string {
+  const written: string[] = [];
   const file = program.getSourceFile(source);
   if (file === undefined) throw new Error(`${source} is missing.`);
-  const { diagnostics } = program.emit(file, (path, contents) => written.push({ path, contents }));
+  const { diagnostics } = program.emit(file, (_, contents) => written.push(contents));
   if (written[0] !== undefined) return written[0];
   throw new Error(ts.formatDiagnostics(diagnostics, ts.createCompilerHost(options)));
 }
