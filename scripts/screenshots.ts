@@ -1,7 +1,8 @@
 // `npx tsx scripts/screenshots.ts`, after a build: redraws docs/images. The overview shows real peers with a sick
-// application, the stores real peers under load, and the other pictures a made-up cluster.
+// application, the stores real peers under load, and the other pictures a made-up cluster. Needs pngquant.
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -91,7 +92,12 @@ async function take(browser: Browser, url: string, picture: Picture): Promise<vo
   await page.goto(`${url}#/${view}`);
   await page.locator(ready).first().waitFor();
   await picture.stage?.(page);
-  await page.screenshot({ path: `${FOLDER}/${name}.png`, animations: "disabled" });
+  const input = await page.screenshot({ animations: "disabled" });
+  // The pictures ship in the package, and a palette cuts them to a third.
+  writeFileSync(
+    `${FOLDER}/${name}.png`,
+    execFileSync("pngquant", ["--nofs", "--strip", "128", "-"], { input }),
+  );
   await page.close();
   console.log(`${FOLDER}/${name}.png`);
 }
