@@ -19,7 +19,7 @@ import { inTurns } from "./support/turns.js";
 
 const TOLERANCE = 1.15;
 /** With only a few, the medians of two equal builds differ by more than the tolerance. */
-const SAMPLES = { updates: 20, crashes: 10 };
+const SAMPLES = { updates: 20, crashes: 10, vanishes: 0 };
 
 type Run = Findings & { readonly importMs: number[]; readonly messageUs: number };
 

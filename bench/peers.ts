@@ -5,7 +5,8 @@
 //   --contender NAME   only this contender; can be repeated
 //   --stops 1          how often some members are paused; 0 saves 20 s a cluster
 //
-// Byte counts need root, for network namespaces.
+// A crash closes the member's port. A host that vanishes sends nothing more, and its packets are dropped.
+// Byte counts and vanished hosts need root, iproute2 and nftables.
 
 import { parseArgs } from "node:util";
 import { type Progress, startProgress } from "../src/agent/cli/output/progress.js";
@@ -33,7 +34,8 @@ async function main(): Promise<void> {
   buildHosts(contenders);
   console.log(versions(contenders).join(", "));
   const hasNamespaces = canMakeNamespaces();
-  if (!hasNamespaces) console.log("Without the bytes at rest: only root can make the namespaces.");
+  if (!hasNamespaces)
+    console.log("Without bytes and vanished hosts: only root can make namespaces.");
   const results = await runAll(plan(contenders, flags), hasNamespaces);
   const report: Report = { results, bareMb: bareNodeMb(), contenders };
   for (const table of [...sizeTables(report), goalTable(report)]) {

@@ -13,7 +13,8 @@ export interface Figure {
 export const FIGURES = {
   join: { title: "all joined through one seed, s", read: ({ joinS }) => [joinS] },
   update: { title: "an update seen by all, s", read: ({ updateS }) => updateS },
-  crash: { title: "a crash seen by all, s", read: ({ crashS }) => crashS },
+  crash: { title: "a crash (closed port) seen by all, s", read: ({ crashS }) => crashS },
+  vanish: { title: "a vanished host seen by all, s", read: ({ vanishS }) => vanishS },
   leave: { title: "a leave seen by all, s", read: ({ leaveS }) => leaveS },
   cpu: { title: "CPU of a peer at rest, ms a second", read: ({ cpuMsPerS }) => known(cpuMsPerS) },
   bytes: { title: "bytes of a peer at rest, a second", read: ({ bytesPerS }) => known(bytesPerS) },

@@ -1,5 +1,5 @@
 // What is measured of one contender at one size: a cluster joins, rests, hears of an update, of
-// crashes and of members that leave, and lives with some that are stopped now and then.
+// crashes and of members that leave or vanish, and lives with some that are stopped now and then.
 
 import { setTimeout } from "node:timers/promises";
 import { loopbackBytes, Namespace } from "../support/namespace.js";
@@ -13,7 +13,7 @@ const TIMEOUT_MS = 60_000;
 /** Until what a join leaves behind is done with: our links to the seed close ten seconds after their last use. */
 const SETTLE_MS = 12_000;
 const REST_MS = 10_000;
-const SAMPLES = { updates: 3, crashes: 3 };
+const SAMPLES = { updates: 3, crashes: 3, vanishes: 3 };
 /** Between updates, so that each is alone; no multiple of anybody's interval. */
 const UPDATE_PAUSE_MS = 730;
 const LEAVES = 2;
@@ -28,6 +28,7 @@ export interface Findings {
   readonly joinS: number | undefined;
   readonly updateS: readonly (number | undefined)[];
   readonly crashS: readonly (number | undefined)[];
+  readonly vanishS: readonly (number | undefined)[];
   readonly leaveS: readonly (number | undefined)[];
   /** Of a peer at rest. */
   readonly cpuMsPerS: number | undefined;
@@ -45,7 +46,7 @@ export interface Extent {
   readonly peers: number;
   /** How often 5 % of the peers are stopped for 5 s of 20. */
   readonly stops: number;
-  /** How many updates and crashes are timed. */
+  /** How many updates, crashes and vanished hosts are timed. */
   readonly samples?: typeof SAMPLES;
   /** Only this after the join; by default all. */
   readonly only?: "nothing" | "rest" | "crash" | undefined;
@@ -55,6 +56,7 @@ const NOTHING: Findings = {
   joinS: undefined,
   updateS: [undefined],
   crashS: [undefined],
+  vanishS: [],
   leaveS: [undefined],
   cpuMsPerS: undefined,
   bytesPerS: undefined,
@@ -110,8 +112,9 @@ async function work(
   for (const other of others.slice(samples.crashes)) {
     if (!isLate(leaveS)) leaveS.push(await cluster.leave(other));
   }
+  const vanishS = await cluster.vanishSome(samples.vanishes);
   const removals = stops > 0 ? await cluster.stopSome(stops) : {};
-  return { ...NOTHING, joinS, ...rest, updateS, crashS, leaveS, ...removals };
+  return { ...NOTHING, joinS, ...rest, updateS, crashS, vanishS, leaveS, ...removals };
 }
 
 /** Where one was not in time, those after it are left out: each would take as long. */
@@ -219,6 +222,29 @@ class Cluster {
       host.ask({ type: "leave", member }).catch(() => {});
       await seen;
     });
+  }
+
+  /** Adds members whose hosts then fall silent, one at a time. Packets can only be dropped in a namespace. */
+  async vanishSome(count: number): Promise<(number | undefined)[]> {
+    const place = this.#place;
+    if (place === undefined || count === 0) return [];
+    const others = await this.addOthers(count);
+    if (others === undefined) return [undefined];
+    await setTimeout(SETTLE_MS);
+    const took: (number | undefined)[] = [];
+    for (const { member, host } of others) {
+      this.#listed -= 1;
+      const seconds = await this.#timed(async () => {
+        const seen = this.#main.ask({ type: "await-gone", member });
+        for (const pid of host.pids) process.kill(pid, "SIGSTOP");
+        place.cutOff(host.pids);
+        await seen;
+      });
+      took.push(seconds);
+      // Otherwise each would vanish at the same point between two probes.
+      await setTimeout(Math.random() * NEXT_CRASH_MS);
+    }
+    return took;
   }
 
   /** Adds members that are stopped, all at once, and counts who is removed meanwhile. */

@@ -31,8 +31,29 @@ export class Namespace {
     ip("-n", this.name, "link", "set", "lo", "up");
   }
 
+  /** Drops all packets of these processes' present sockets, so that not even the kernel answers for them. */
+  cutOff(pids: readonly number[]): void {
+    const rules = this.#run(["ss", "--tcp", "--udp", "--all", "--numeric", "--processes"])
+      .split("\n")
+      .filter((line) => pids.some((pid) => line.includes(`pid=${pid},`)))
+      .flatMap((line) => {
+        // A socket that listens has no remote port.
+        const [own, remote = "1-65535"] = line.match(/(?<=:)\d+(?= )/g) ?? [];
+        return [`th sport ${own} th dport ${remote}`, `th sport ${remote} th dport ${own}`];
+      })
+      .map((ports) => `meta l4proto { tcp, udp } ${ports} drop;`);
+    if (rules.length === 0) throw new Error(`ss shows no socket of process ${pids.join(", ")}.`);
+    const chain = `type filter hook input priority 0; ${rules.join(" ")}`;
+    this.#run(["nft", `table inet bench { chain input { ${chain} }; }`]);
+  }
+
   remove(): void {
     this.#undo();
+  }
+
+  #run(command: readonly string[]): string {
+    const argv = ["netns", "exec", this.name, ...command];
+    return execFileSync("ip", argv, { encoding: "utf8", maxBuffer: Number.POSITIVE_INFINITY });
   }
 }
 
