@@ -1,18 +1,19 @@
-// A store with three holders and one caller, beside Redis and release 0.3.0. Values have 200 bytes. Needs redis-server.
-//   --only rates,builds,journal,memory,stalls,scans,idle
+// A store with three holders and one caller, beside Redis. Values have 200 bytes. Needs redis-server.
+//   --only rates,cached,builds,journal,memory,stalls,scans,idle
 //   --with a8614dc1   the other revision of `builds` and `idle`, or a folder with a build; by default release 0.4.0
 
 import { parseArgs } from "node:util";
 import { idleFigures } from "./store/idle.js";
 import { journalFigures } from "./store/journal.js";
 import { memoryFigures } from "./store/memory.js";
-import { buildFigures, rateFigures } from "./store/rates.js";
+import { buildFigures, cachedFigures, rateFigures } from "./store/rates.js";
 import { scanFigures } from "./store/scans.js";
 import { stallFigures } from "./store/stalls.js";
 import { type Parts, printParts } from "./support/report.js";
 
 const PARTS: Parts = {
   rates: async () => ({ "100,000 keys, 64 calls in flight": await rateFigures() }),
+  cached: async () => ({ "1,000 keys, 64 calls in flight": await cachedFigures() }),
   builds: async () => ({ [`beside ${flags.with}`]: await buildFigures(flags.with) }),
   journal: async () => ({
     "a journal of 50,000 entries": await journalFigures(50_000),

@@ -4,6 +4,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Peer, PeerOptions, Store } from "gossip";
 import { Redis } from "ioredis";
+import { createClient } from "redis";
 import { serve } from "../../test/support/child.js";
 
 const library: typeof import("gossip") = await import(process.argv[2] ?? "gossip");
@@ -15,6 +16,11 @@ let store: Store;
 let journaled: Store;
 let redis: Redis;
 let durableRedis: Redis;
+let cachingRedis: ReturnType<typeof cachingClient>;
+
+function cachingClient(address: string) {
+  return createClient({ url: `redis://${address}`, RESP: 3, clientSideCache: {} });
+}
 
 /** Eleven bytes. */
 const keyOf = (index: number): string => `key${10_000_000 + index}`;
@@ -22,16 +28,21 @@ const keyOf = (index: number): string => `key${10_000_000 + index}`;
 /** From 20 to 2,000 bytes, with as many below 200 as above. */
 const mixedValue = (): string => "v".repeat(20 * 100 ** Math.random());
 
+/** A store parses the value at each get, also from its cache. A missing key throws. */
+const parse = (text: string | null): unknown => JSON.parse(text ?? "");
+
 const CALLS: Record<string, (key: string, turn: number) => Promise<unknown>> = {
   get: (key) => store.get(key),
   set: (key) => store.set(key, VALUE),
   mixedSet: (key) => store.set(key, mixedValue()),
   mixedRedisSet: (key) => redis.set(key, mixedValue()),
   journalSet: (key) => journaled.set(key, VALUE),
-  durableRedisSet: (key) => Promise.all([durableRedis.set(key, VALUE), durableRedis.wait(1, 0)]),
+  durableRedisSet: (key) =>
+    Promise.all([durableRedis.set(key, JSON.stringify(VALUE)), durableRedis.wait(1, 0)]),
   request: (key, turn) => peer.request(holders[turn % holders.length] ?? "", "get", key),
-  redisGet: (key) => redis.get(key),
-  redisSet: (key) => Promise.all([redis.set(key, VALUE), redis.wait(1, 0)]),
+  redisGet: (key) => redis.get(key).then(parse),
+  cachedRedisGet: (key) => cachingRedis.get(key).then(parse),
+  redisSet: (key) => Promise.all([redis.set(key, JSON.stringify(VALUE)), redis.wait(1, 0)]),
 };
 let holders: readonly string[] = [];
 let turn = 0;
@@ -69,6 +80,11 @@ serve({
     durableRedis = new Redis(`redis://${durableAddress}`);
     redis = new Redis(`redis://${address}`);
   },
+  async connectWithCache(address: string) {
+    cachingRedis = cachingClient(address);
+    await cachingRedis.connect();
+  },
+  redisHitRate: () => cachingRedis.clientSideCache?.stats().hitRate(),
   async fill(keys: number, kinds: string[]) {
     for (const kind of kinds) {
       let next = 0;

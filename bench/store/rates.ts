@@ -1,4 +1,4 @@
-// The speed of single calls, beside Redis and release 0.3.0.
+// The speed of single calls, beside Redis or another build.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -8,11 +8,12 @@ import { startBroker } from "../messages/brokers.js";
 import { checkoutOf } from "../support/builds.js";
 import type { Figures } from "../support/report.js";
 import { inTurns, pairedRatio } from "../support/turns.js";
-import { newDataDir, olderRelease, startCluster } from "./cluster.js";
+import { newDataDir, startCluster, startMember } from "./cluster.js";
 
 const ROUNDS = { warmUp: 3, measured: 7, ms: 600 };
 const SHORT_ROUNDS = { warmUp: 6, measured: 16, ms: 200 };
 const KEYS = 100_000;
+const CACHED_KEYS = 1_000;
 
 type Workload = readonly [caller: Child, kind: string, inFlight: number, keys: number];
 
@@ -51,18 +52,13 @@ async function startRedis(
 export async function rateFigures(): Promise<Figures> {
   await using redis = await startRedis("no");
   await using durableRedis = await startRedis("yes");
-  await using older = await startCluster(undefined, await olderRelease());
   await using cluster = await startCluster(() => ({ dataDir: newDataDir() }));
   const { caller } = cluster;
   await caller.call("connect", redis.address, durableRedis.address);
   await caller.call("fill", KEYS, ["set", "journalSet", "durableRedisSet", "redisSet"]);
-  await older.caller.call("fill", KEYS, ["set", "set"]);
   const rate = await rates({
-    repeatedGet: [caller, "get", 64, 1_000],
     redisGet: [caller, "redisGet", 64, KEYS],
     get: [caller, "get", 64, KEYS],
-    olderGet: [older.caller, "get", 64, KEYS],
-    olderSet: [older.caller, "set", 64, KEYS],
     set: [caller, "set", 64, KEYS],
     journalSet: [caller, "journalSet", 64, KEYS],
     redisSet: [caller, "redisSet", 64, KEYS],
@@ -72,19 +68,37 @@ export async function rateFigures(): Promise<Figures> {
     loneSet: [caller, "set", 1, KEYS],
   });
   return {
-    "repeated gets of 1,000 keys a second": rate.repeatedGet,
-    "repeated gets, over Redis's GET": rate.repeatedGet / rate.redisGet,
     "gets a second": rate.get,
     "gets, over Redis's GET": rate.get / rate.redisGet,
-    "gets, over release 0.3.0": rate.get / rate.olderGet,
     "sets a second": rate.set,
     "sets, over SET with WAIT 1": rate.set / rate.redisSet,
-    "sets, over release 0.3.0": rate.set / rate.olderSet,
     "sets with a journal, over those without": rate.journalSet / rate.set,
     "sets with a journal, over SET with WAIT 1 and appendfsync everysec":
       rate.journalSet / rate.durableRedisSet,
     "time of a lone get, over a plain request": rate.request / rate.loneGet,
     "time of a lone set, over a plain request": rate.request / rate.loneSet,
+  };
+}
+
+/** Repeated gets, beside the client-side cache of node-redis. */
+export async function cachedFigures(): Promise<Figures> {
+  await using redis = await startRedis("no");
+  await using cluster = await startCluster();
+  const { caller } = cluster;
+  await caller.call("connect", redis.address, redis.address);
+  // Its cached gets never yield to the event loop, which would stall a peer in the same process.
+  await using client = startMember();
+  await client.call("connectWithCache", redis.address);
+  await caller.call("fill", CACHED_KEYS, ["set", "redisSet"]);
+  const rate = await rates({
+    get: [caller, "get", 64, CACHED_KEYS],
+    redisGet: [client, "cachedRedisGet", 64, CACHED_KEYS],
+  });
+  return {
+    "repeated gets a second": rate.get,
+    "the same for node-redis with its cache": rate.redisGet,
+    "repeated gets, over node-redis": rate.get / rate.redisGet,
+    "share of node-redis's gets that hit its cache": await client.call<number>("redisHitRate"),
   };
 }
 
