@@ -1,16 +1,15 @@
-// What a deploy costs a store, beside another revision. The part `cpu` needs redis-server.
-//   --only surge,no-surge,switch,in-place,registry   simulated; `switch` is blue/green
-//          cpu,blue-green,kill                       real processes
+// What a deploy costs a store, beside another revision.
+//   --only surge,no-surge,in-place,registry   simulated
+//          blue-green,kill                    real processes
 //   --members 3,6   --seed 1   of the simulated deploys
 //   --megabytes 150            of the real stores
-//   --rounds 3                 of `cpu` and `kill`
+//   --rounds 3                 of `kill`
 //   --with a8614dc1            the other revision; by default release 0.4.0
 //   --alone                    leaves it out
 
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildRevision, ROOT } from "../scripts/revision.js";
-import { cpuFigures } from "./deploys/cpu.js";
 import { blueGreenFigures, killFigures } from "./deploys/real.js";
 import { deployFigures, registryFigures, type Strategy } from "./deploys/simulated.js";
 import { type Figures, medians, type Parts, printParts } from "./support/report.js";
@@ -55,10 +54,8 @@ async function simulated(strategy: Strategy): Promise<Record<string, Figures>> {
 const PARTS: Parts = {
   surge: () => simulated("surge"),
   "no-surge": () => simulated("no-surge"),
-  switch: () => simulated("switch"),
   "in-place": () => simulated("in-place"),
   registry: () => ofEachBuild("40 empty stores", (dist) => registryFigures(dist, seed)),
-  cpu: () => ofEachBuild("a full copy", (dist) => cpuFigures(dist, bytes), Number(flags.rounds)),
   "blue-green": () => ofEachBuild("blue/green", (dist) => blueGreenFigures(dist, bytes)),
   kill: () => ofEachBuild("kill -9", (dist) => killFigures(dist, bytes), Number(flags.rounds)),
 };

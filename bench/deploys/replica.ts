@@ -61,8 +61,4 @@ serve({
     return Promise.all(calls.splice(0));
   },
   lateMs: () => delays.percentile(99) / 1e6,
-  cpuMicroseconds() {
-    const { user, system } = process.cpuUsage();
-    return user + system;
-  },
 });

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 
-export const SESSION_BYTES = 300;
+const SESSION_BYTES = 300;
 export const LIFETIME_MS = 86_400_000;
 const LANES = 512;
 
@@ -10,7 +10,7 @@ export function keyOf(index: number): string {
   return `session:${10_000_000 + index}`;
 }
 
-/** With its quotes it has {@link SESSION_BYTES}. Most of it compresses well, which makes Redis's sync cheaper. */
+/** With its quotes it has {@link SESSION_BYTES}. */
 export function sessionOf(index: number): string {
   const token = createHash("md5").update(keyOf(index)).digest("hex");
   return token.padEnd(SESSION_BYTES - 2, "v");

@@ -15,7 +15,7 @@ const REST_MS = 300_000;
 const CALL_EVERY_MS = 50;
 const EMPTY_STORES = 40;
 
-export type Strategy = "surge" | "no-surge" | "switch" | "in-place";
+export type Strategy = "surge" | "no-surge" | "in-place";
 
 async function simulatorOf(dist: string, options: SimulatorOptions): Promise<Simulator> {
   const library: typeof import("gossip/simulator") = await import(join(dist, "simulator/index.js"));
@@ -68,28 +68,24 @@ class Fleet {
     const next = strategy === "in-place" ? old : this.#sim.peers.slice(old.length);
     this.#isDeploying = true;
     this.#call(0);
-    if (strategy === "switch") await this.#replace(old, next, true);
-    else
-      for (const [index, member] of old.entries())
-        await this.#replace([member], [next[index]], strategy === "surge");
+    for (const [index, member] of old.entries())
+      await this.#replace(member, next[index], strategy === "surge");
     this.#isDeploying = false;
   }
 
-  async #replace(old: SimPeer[], next: SimPeer[], startsFirst: boolean): Promise<void> {
+  async #replace(old: SimPeer, next: SimPeer, startsFirst: boolean): Promise<void> {
     const sim = this.#sim;
     const endMs = sim.nowMs + STEP_MS;
-    await (startsFirst ? this.start(next) : this.#leave(old));
+    await (startsFirst ? this.start([next]) : this.#leave(old));
     await sim.runForAsync(GAP_MS);
-    await (startsFirst ? this.#leave(old) : this.start(next));
+    await (startsFirst ? this.#leave(old) : this.start([next]));
     await sim.runForAsync(Math.max(0, endMs - sim.nowMs));
   }
 
-  async #leave(members: readonly SimPeer[]): Promise<void> {
-    for (const member of members) {
-      this.#serving.delete(member);
-      this.#sim.leave(member);
-    }
-    while (members.some(({ isRunning }) => isRunning)) await this.#sim.runForAsync(20);
+  async #leave(member: SimPeer): Promise<void> {
+    this.#serving.delete(member);
+    this.#sim.leave(member);
+    while (member.isRunning) await this.#sim.runForAsync(20);
   }
 
   #call(turn: number): void {
