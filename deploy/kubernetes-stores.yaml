@@ -88,7 +88,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: agent
-          image: gossip:0.5.0
+          image: gossip:0.6.0
           args: ["agent", "--config", "/etc/gossip/gossip.yaml"]
           env:
             - name: GOSSIP_ADVERTISE
