@@ -57,7 +57,7 @@ test.each([
 ])("the waits stretch as they should for %s, and shrink again", (_, delaysMs, factor) => {
   const { members, pongAfter } = search();
   const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
-  expect([members.factorAt(now), members.factorAt(now + 14_000)]).toEqual([factor, 1]);
+  expect([members.factorAt(now), members.factorAt(now + 3_000)]).toEqual([factor, 1]);
 });
 
 test("repeated stalls of this process stretch the waits, and a single pause does not", () => {

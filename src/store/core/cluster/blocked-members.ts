@@ -17,8 +17,8 @@ import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 /** The key is the silent member's address, and the value is `doubt` or `witness`. */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
-/** It takes two signs to stretch the waits. The factor then falls by one in each `decayMs`. */
-const OVERLOAD = { signs: 2, decayMs: 2_000, maxFactor: 8 };
+/** An overload lasts while there have been two signs of it within this time. */
+const OVERLOAD = { signs: 2, withinMs: 3_000, maxFactor: 8 };
 
 /** What the search needs from its peer. */
 export interface BlockedMembersContext {
@@ -46,8 +46,8 @@ export class BlockedMembers implements Patience {
   nextAtMs = Infinity;
   readonly #context: BlockedMembersContext;
   readonly #watches = new Map<string, Watch>();
-  /** The strongest signs of an overload, strongest first. Each late member is one, and so is each own stall. */
-  #signs: { readonly source: string | number; readonly endAtMs: number }[] = [];
+  /** The signs of an overload: late members by address, and stalls of this process by time. */
+  readonly #signs = new Map<string | number, { factor: number; endAtMs: number }>();
 
   constructor(context: BlockedMembersContext) {
     this.#context = context;
@@ -64,8 +64,10 @@ export class BlockedMembers implements Patience {
 
   /** Without this stretch, holders that are all equally slow replace each other, and each move makes them slower. */
   factorAt(now: number): number {
-    const endAtMs = this.#signs[OVERLOAD.signs - 1]?.endAtMs ?? now;
-    return Math.max(1, Math.ceil((endAtMs - now) / OVERLOAD.decayMs));
+    if (this.#signs.size < OVERLOAD.signs) return 1;
+    for (const [source, { endAtMs }] of this.#signs) if (now >= endAtMs) this.#signs.delete(source);
+    const factors = Array.from(this.#signs.values(), ({ factor }) => factor);
+    return factors.sort((a, b) => b - a)[OVERLOAD.signs - 1] ?? 1;
   }
 
   onTick(dueAtMs: number, now: number): void {
@@ -144,12 +146,7 @@ export class BlockedMembers implements Patience {
   /** A sign is as strong as the factor that would have made its delay too short for a ping. */
   #noteDelay(source: string | number, ticks: number, now: number): void {
     const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);
-    if (factor <= 1) return;
-    const sign = { source, endAtMs: now + factor * OVERLOAD.decayMs };
-    this.#signs = [...this.#signs, sign]
-      .sort((a, b) => b.endAtMs - a.endAtMs)
-      .filter((each, index, all) => each.source !== all[index - 1]?.source)
-      .slice(0, OVERLOAD.signs);
+    if (factor > 1) this.#signs.set(source, { factor, endAtMs: now + OVERLOAD.withinMs });
   }
 
   #tickMsAt(now: number): number {
