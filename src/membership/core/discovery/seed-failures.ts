@@ -7,7 +7,8 @@ const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
 const UNANSWERED =
   /^(\S+ )?(connect E[A-Z]+|did not answer|said nothing|too many dials|neither DNS|(no|the) name server)\b/;
 /** A peer with keys or TLS drops a plain connection without a word, and so does a web server. */
-const DROPPED = /^\S+: (the connection was closed|(read|write) (ECONNRESET|EPIPE)|Protocol error)$/;
+const DROPPED =
+  /^\S+: (the connection was closed|(read|write) (ECONNRESET|EPIPE)|(INTERNAL: )?Protocol error)$/;
 
 /** Whether the transport's budget has prevented the dial, which then says nothing about the address. */
 export function isSkipped(reason: string): boolean {
