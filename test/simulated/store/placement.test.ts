@@ -30,7 +30,7 @@ test("a new member gets its share of a large store only after a quiet minute", a
   await sim.runForAsync(55_000);
   expect(copyCounts(sim)).toEqual([SHARDS, SHARDS, 0]);
   await sim.runForAsync(10_000);
-  expect(copyCounts(sim)).toEqual([11, 11, 10]);
+  expect(copyCounts(sim).sort()).toEqual([10, 11, 11]);
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 

@@ -36,7 +36,7 @@ describe("a check by HTTP", () => {
 
   test("fails where the server wants to speak another protocol", async () => {
     const server = createServer(() => {}).listen(0, "127.0.0.1");
-    server.on("connection", (socket) => {
+    server.on("request", ({ socket }) => {
       socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n");
     });
     await once(server, "listening");
