@@ -129,7 +129,7 @@ describe("golden hashes", () => {
         "60a3a71c82c1021b after 3939 steps, suspicion: seed 2",
         "a94f0d0a6fbb372e after 10687 steps, suspicion: seed 3",
         "f214546c672d3ab9 after 133750 steps, suspicion: seed 17",
-        "6b1aea0b5508bbe7 after 35385 steps, suspicion: seed 119",
+        "518a89bb8e376f75 after 35474 steps, suspicion: seed 119",
         "4004897b9424bf05 after 13310 steps, suspicion: seed 4000000000",
         "013af74ed3ca6f54 after 8067 steps, immediate: seed 1",
         "feb574733ce1a23d after 3973 steps, immediate: seed 2",
