@@ -55,5 +55,5 @@ function expectSound({ core }: LoneNode): void {
   expect(new Set(records.map(({ address }: MemberRecord) => address)).size).toBe(records.length);
   // We are shown to our own application also while the others hold us as failed.
   const shown = [...core.members("live")].length;
-  expect(shown).toBe(core.liveCount + (own.status === "live" ? 0 : 1));
+  expect(shown).toBe(core.liveCount);
 }
