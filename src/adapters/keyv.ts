@@ -43,7 +43,13 @@ export class KeyvStore extends EventEmitter {
 
   /** A value, or undefined. */
   async get(key: string): Promise<KeyvData> {
-    return await this.store.get(this.#keyOf(key));
+    try {
+      return await this.store.get(this.#keyOf(key));
+    } catch (error) {
+      // Keyv turns the error into a miss, and emits no event.
+      this.#report(`a read of the store ${this.store.name} failed`, error);
+      throw error;
+    }
   }
 
   /** Writes a value. Without a lifetime in milliseconds it gets the store's. In a store that evicts, a failed write deletes the key. */

@@ -239,12 +239,12 @@ test("Nest does not count a request that it refuses without a block", async () =
   expect(await hit(2)).toMatchObject({ isBlocked: false, totalHits: 2 });
 });
 
-test("a failed delete in the cache is reported", async () => {
+test.each(["get", "has", "delete"])("a failed %s in the cache is reported", async (method) => {
   const peer = await startPeer();
   const onError = vi.fn();
   const cache = keyvStore(peer, { onError });
   await peer.stop();
-  await expect(cache.delete("page")).rejects.toMatchObject({ code: "STOPPED" });
+  await expect(cache[method]("page")).rejects.toMatchObject({ code: "STOPPED" });
   await expect.poll(() => onError).toHaveBeenCalledOnce();
 });
 
