@@ -39,6 +39,13 @@ interface Group {
   firstSuffix?: string;
 }
 
+/** What a limiter with a tolerance keeps in its own process. */
+interface LocalState {
+  readonly peer: Peer;
+  readonly counts: LocalCounts;
+  readonly blocks: RecentBlocks;
+}
+
 const COLLISION_WARNING =
   "rate limiters without a prefix collide, so their keys depend on the limiters of this process, " +
   "and a process with other limiters counts separately: give each limiter's store a prefix";
@@ -53,8 +60,7 @@ export class Counters {
   readonly #hasPrefix: boolean;
   readonly #tolerance: number;
   /** Only with a tolerance, once the peer has started. */
-  #local: { readonly peer: Peer; readonly counts: LocalCounts } | undefined;
-  #blocks: RecentBlocks | undefined;
+  #local: LocalState | undefined;
 
   constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
     const isShare = typeof tolerance === "number" && tolerance >= 0 && tolerance <= 1;
@@ -64,8 +70,11 @@ export class Counters {
     this.#hasPrefix = prefix !== undefined;
     this.#tolerance = tolerance;
     const onStarted = (running: Peer): void => {
-      this.#local = { peer: running, counts: localCountsOf(running, this.store.name) };
-      this.#blocks = new RecentBlocks(running.environment, (key) => this.read(key));
+      this.#local = {
+        peer: running,
+        counts: localCountsOf(running, this.store.name),
+        blocks: new RecentBlocks(running.environment, (key) => this.read(key)),
+      };
     };
     if (tolerance > 0) void kept(this.#peer.then(onStarted));
   }
@@ -102,13 +111,14 @@ export class Counters {
   }
 
   async read(key: string): Promise<Hits> {
-    const hits = hitsOf(await this.store.entry(fittingKey(key)));
-    return this.#local?.counts.withUnsent(fittingKey(key), hits) ?? hits;
+    const stored = fittingKey(key);
+    const hits = hitsOf(await this.store.entry(stored));
+    return this.#local?.counts.withUnsent(stored, hits) ?? hits;
   }
 
   /** With a tolerance, it may return a block that was removed a moment ago. */
   readBlock(key: string): Promise<Hits> {
-    return this.#blocks?.read(key) ?? this.read(key);
+    return this.#local?.blocks.read(key) ?? this.read(key);
   }
 
   /** Adds a hit, within the tolerance. Without a limit, the store counts it. */
