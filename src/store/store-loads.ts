@@ -31,7 +31,7 @@ interface Waiter extends Load {
   readonly id: number;
   readonly givesUpAtMs: number;
   /** Its turn may come within another call, but its loader and its traces need its own async context. */
-  ask(waiter: Waiter, calls: KeyCalls): Promise<boolean>;
+  ask(): Promise<boolean>;
   resolve(text: string): void;
   reject(error: unknown): void;
 }
@@ -66,7 +66,6 @@ export class StoreLoads {
     const { key } = load.operation;
     const waitMs = AWAITED_LOADS * load.timeoutMs + this.#store.rules.timeoutMs;
     const givesUpAtMs = this.#environment.now() + waitMs;
-    const ask = keepContext(this.#ask.bind(this));
     return new Promise((resolve, reject) => {
       const calls = this.#calls.get(key) ?? {
         key,
@@ -77,7 +76,9 @@ export class StoreLoads {
       };
       this.#calls.set(key, calls);
       this.#lastId += 1;
-      calls.waiters.push({ ...load, id: this.#lastId, givesUpAtMs, ask, resolve, reject });
+      const ask = keepContext(() => this.#ask(waiter, calls));
+      const waiter: Waiter = { ...load, id: this.#lastId, givesUpAtMs, ask, resolve, reject };
+      calls.waiters.push(waiter);
       void this.#serve(calls);
     });
   }
@@ -93,7 +94,7 @@ export class StoreLoads {
     let servedAtMs = this.#environment.now();
     let askers = takeAskers(calls, 1);
     while (askers.length > 0) {
-      const isServed = await Promise.all(askers.map((waiter) => waiter.ask(waiter, calls)));
+      const isServed = await Promise.all(askers.map((waiter) => waiter.ask()));
       const refused = askers.filter((_, index) => !isServed[index]);
       for (const waiter of refused.toReversed()) calls.waiters.unshift(waiter);
       if (refused.length < askers.length) servedAtMs = this.#environment.now();
