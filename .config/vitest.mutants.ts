@@ -4,7 +4,7 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     // With its own option `testFiles`, Stryker mutates constants too late, and they all survive.
-    include: [process.env["TESTS"] ?? "src/*/core/**/*.test.ts"],
+    include: [process.env["TESTS"] ?? "src/**/core/**/*.test.ts"],
     exclude: ["**/*.slow.test.ts"],
     setupFiles: "./test/support/setup.ts",
     isolate: false,

@@ -1,0 +1,59 @@
+import { expect, test } from "vitest";
+import { allowanceOf, HitTally, REFUSAL_MS } from "./hit-tally.js";
+
+const RULE = { limit: 100, windowMs: 10_000, allowance: 5, isBlocking: false };
+
+/** The store has just answered with this count. */
+function answered(current: number, tally = new HitTally()) {
+  tally.startCall(0);
+  tally.onAnswer({ current, ttl: RULE.windowMs }, 0);
+  return tally;
+}
+
+test.each([59, -100, Infinity, Number.NaN])(
+  "three members count a limit of %d exactly",
+  (limit) => {
+    expect(allowanceOf(limit, 0.05, 3)).toBe(0);
+  },
+);
+
+test("only the store begins to refuse a client", () => {
+  const tally = answered(99);
+  expect(tally.count(RULE, 1)).toEqual({ current: 100, ttl: 9_999 });
+  expect(tally.count(RULE, 1)).toBeUndefined();
+});
+
+test("a recent answer refuses a client, unless that would start a block", () => {
+  const tally = answered(100);
+  expect(tally.count({ ...RULE, isBlocking: true }, 0)).toBeUndefined();
+  expect(tally.count(RULE, REFUSAL_MS - 1).current).toBe(101);
+  expect(tally.count(RULE, REFUSAL_MS)).toBeUndefined();
+});
+
+test("a failed call does not renew a refusal", () => {
+  const tally = answered(100);
+  tally.startCall(REFUSAL_MS);
+  tally.onFailure(REFUSAL_MS);
+  expect(tally.count(RULE, REFUSAL_MS)).toBeUndefined();
+});
+
+test.each([
+  ["an admitted", 50],
+  ["a refused", 100],
+])("the refund of %s local hit stays local, and the next goes to the store", (_, stored) => {
+  const tally = answered(stored);
+  tally.count(RULE, 0);
+  expect(tally.refund(0)).toBe(true);
+  expect(tally.estimate(0).current).toBe(stored);
+  expect(tally.refund(0)).toBe(false);
+  expect(tally.estimate(0).current).toBe(stored - 1);
+  expect(tally.startCall(0)).toBe(0);
+});
+
+test("refused hits are never sent, and count here until a reset", () => {
+  const tally = answered(100);
+  tally.count(RULE, 0);
+  expect(tally.startCall(0)).toBe(0);
+  expect(answered(100, tally).estimate(0).current).toBe(101);
+  expect(answered(1, tally).estimate(0).current).toBe(1);
+});
