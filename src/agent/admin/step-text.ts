@@ -27,11 +27,11 @@ export function stepText(step: HistoryStep): StepText {
       return { text: `we declared it failed: ${step.reason}` };
     case "out-of-reach":
       return { text: "we cannot reach it, nor any other member: the fault may be ours" };
-    case "changed":
-      return {
-        text: `${step.by} reported that it is ${step.status}, at incarnation ${step.incarnation}`,
-        other: step.by,
-      };
+    case "changed": {
+      const report = `${step.by} reported that it is ${step.status}, at incarnation ${step.incarnation}`;
+      const text = step.reason === undefined ? report : `${report}; ${step.reason}`;
+      return { text, other: step.by };
+    }
     case "rejected":
       return {
         text: `a record from ${step.by} was rejected: ${step.reason}`,

@@ -403,3 +403,30 @@ describe("the cache", () => {
     }
   });
 });
+
+describe("the verdict of a failed member", () => {
+  const by = "10.0.0.2:7946";
+  const FAILED = { status: 3, declaredBy: by };
+
+  test.each([
+    [1, "port-closed"],
+    [2, "silent"],
+    [3, "rarely-answers"],
+  ])("has the code %i for %s in both directions", (failureCause, cause) => {
+    const bytes = rumors({ ...FAILED, failureCause });
+    const { frame } = decode(bytes);
+    expect(frame.records[0].verdict).toEqual({ cause, by });
+    expect(new Uint8Array(new NativeCodec(DEFAULT_LIMITS).encode(frame))).toEqual(bytes);
+  });
+
+  test.each([
+    ["an unknown code", { ...FAILED, failureCause: 99 }, { cause: "unknown", by }],
+    ["no verdict", { status: 3 }, undefined],
+    ["text in place of an address", { ...FAILED, declaredBy: "call\nthis number" }, undefined],
+    ["a verdict on a live member", { declaredBy: by, failureCause: 1 }, undefined],
+  ])("keeps a record with %s", (_, record, verdict) => {
+    const { frame, rejections } = decode(rumors(record));
+    expect(frame.records.map((each) => each.verdict)).toEqual([verdict]);
+    expect(rejections).toEqual([]);
+  });
+});

@@ -7,10 +7,12 @@ import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
 import { isTooLong } from "../../base/protobuf/utf8.js";
 import {
   agreedMetadata,
+  type FailureCause,
   type MemberRecord,
   NO_METADATA,
   type RecordStatus,
   type SentRecord,
+  type Verdict,
 } from "../core/table/member-record.js";
 import { sharedExpiry } from "../core/table/wall-clock.js";
 import { writeDeleted, writeEntry } from "./metadata-entry.js";
@@ -27,6 +29,11 @@ const NAME = 0x32;
 const METADATA = 0x3a;
 const EXPIRES_AT = 0x40;
 const SINCE_VERSION = 0x48;
+const FAILURE_CAUSE = 0x50;
+const DECLARED_BY = 0x5a;
+
+/** By wire number. */
+const CAUSES: readonly FailureCause[] = ["unknown", "port-closed", "silent", "rarely-answers"];
 
 const STATUS_NUMBERS: Readonly<Record<RecordStatus, number>> = {
   live: 1,
@@ -68,6 +75,9 @@ function writeFields(
   for (const key of deletedKeys) writeDeleted(writer, METADATA, key);
   writer.number(EXPIRES_AT, record.expiresAt);
   writer.number(SINCE_VERSION, sinceVersion);
+  if (record.status !== "failed" || record.verdict === undefined) return;
+  writer.number(FAILURE_CAUSE, CAUSES.indexOf(record.verdict.cause));
+  writer.text(DECLARED_BY, record.verdict.by);
 }
 
 /** A decoded MemberRecord, before validation. */
@@ -80,6 +90,8 @@ interface ReadRecord {
   name: string;
   expiresAt: number;
   sinceVersion: number;
+  failureCause: number;
+  declaredBy: string;
   readonly metadata: MetadataReader;
 }
 
@@ -102,15 +114,30 @@ export function readRecord(
     name: "",
     expiresAt: 0,
     sinceVersion: 0,
+    failureCause: 0,
+    declaredBy: "",
     metadata: new MetadataReader(limits),
   };
   while (reader.position < end) readField(reader, read);
   reader.expectEnd(end);
   const status = STATUSES[read.status];
   const reason = rejectionOf(read, limits);
-  if (reason === undefined && status !== undefined) return recordOf(read, status);
-  rejections.add(reason ?? "status-unknown", read.address);
-  return undefined;
+  if (reason !== undefined || status === undefined) {
+    rejections.add(reason ?? "status-unknown", read.address);
+    return undefined;
+  }
+  const record = recordOf(read, status);
+  const verdict = status === "failed" ? verdictOf(read, limits) : undefined;
+  return verdict === undefined ? record : { ...record, verdict };
+}
+
+/** A malformed verdict is dropped and its record kept, because releases that skip these fields keep the record too. */
+function verdictOf(
+  { failureCause, declaredBy }: ReadRecord,
+  limits: NativeLimits,
+): Verdict | undefined {
+  if (addressRejection(declaredBy, limits) !== undefined) return undefined;
+  return { cause: CAUSES[failureCause] ?? "unknown", by: declaredBy };
 }
 
 /** Copies field by field: an object spread takes several times as long, and a join reads many records. */
@@ -162,6 +189,12 @@ function readField(reader: ByteReader, read: ReadRecord): void {
       break;
     case SINCE_VERSION:
       read.sinceVersion = reader.number();
+      break;
+    case FAILURE_CAUSE:
+      read.failureCause = reader.number();
+      break;
+    case DECLARED_BY:
+      read.declaredBy = reader.text(reader.size());
       break;
     default:
       reader.skip(tag);

@@ -26,7 +26,12 @@ import type { LocalHealth } from "./local-health.js";
 import type { Prober } from "./prober.js";
 import { QualityChecks } from "./quality-checks.js";
 import { type Asker, ReachabilityChecks } from "./reachability-checks.js";
-import { type Confirmation, Suspicion, type SuspicionContext } from "./suspicion.js";
+import {
+  type Confirmation,
+  type Declaration,
+  Suspicion,
+  type SuspicionContext,
+} from "./suspicion.js";
 
 /** Maximum number of concurrent suspects for a peer without recent acks. */
 const FEW_SUSPECTS = 8;
@@ -131,7 +136,9 @@ export class Detector implements Module {
       mayBeDeaf: (...votes) => this.#mayBeDeaf(...votes),
       ask: (...asked) => this.#ask(...asked),
       declareFailed: (address, now) => {
-        if (!table.isDeclaredFailed) this.#declareFailed(address, QUALITY_CHECK_REASON, true, now);
+        if (table.isDeclaredFailed) return;
+        const reason = QUALITY_CHECK_REASON;
+        this.#declareFailed(address, { cause: "rarely-answers", reason, isAgreed: true }, now);
       },
     });
     this.#suspicionContext = {
@@ -380,14 +387,15 @@ export class Detector implements Module {
   }
 
   /** A declaration that most watchers have not agreed on waits as a failure report. */
-  #declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void {
+  #declareFailed(address: string, { cause, reason, isAgreed }: Declaration, now: number): void {
     const { table, wallClock, rumorSender, history, counters, outbox } = this.#context;
     counters.failuresDeclared += 1;
     history.add(address, { type: "declared-failed", reason }, now);
     this.#end(address);
     const entry = table.live(address);
     if (entry === undefined) return;
-    const record = deadRecord(entry.record, "failed", wallClock.expiry(now, entry.isUnproven));
+    const expiresAt = wallClock.expiry(now, entry.isUnproven);
+    const record = deadRecord(entry.record, "failed", expiresAt, { cause, by: table.own.address });
     if (!isAgreed) return outbox.report({ type: "report-failure", record, reason });
     rumorSender.announce(record, now, reason);
     table.forgetExcess();
@@ -436,15 +444,5 @@ export class Detector implements Module {
     const link = this.#context.links.get(linkId);
     if (link !== undefined)
       this.#context.control.send(link, { type: "indirect-result", seq, result, late });
-  }
-}
-
-/** Notes when something happened to a member, and drops the entries older than `forMs`. */
-function remember(times: Map<string, number>, address: string, forMs: number, now: number): void {
-  times.delete(address);
-  times.set(address, now);
-  for (const [other, atMs] of times) {
-    if (now - atMs < forMs) return;
-    times.delete(other);
   }
 }

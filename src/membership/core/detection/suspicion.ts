@@ -12,7 +12,7 @@ import {
 import type { Congestion } from "../links/congestion.js";
 import type { IndirectResult } from "../links/frames.js";
 import type { History, ProbeResult } from "../table/history.js";
-import type { MemberRecord } from "../table/member-record.js";
+import type { FailureCause, MemberRecord } from "../table/member-record.js";
 import type { Isolation, IsolationContext } from "./isolation.js";
 import type { ReachabilityChecks } from "./reachability-checks.js";
 import { confirmationsNeeded, suspicionMs } from "./suspicion-timeout.js";
@@ -22,6 +22,15 @@ const UNPROVEN_PAUSE = 4;
 
 /** A result that confirms a suspicion. */
 export type Confirmation = Exclude<ProbeResult, "reachable">;
+
+/** The decision that a member has failed. */
+export interface Declaration {
+  readonly cause: FailureCause;
+  /** The cause in words, with the details that only this peer knows. */
+  readonly reason: string;
+  /** Whether most other watchers confirmed it. */
+  readonly isAgreed: boolean;
+}
 
 /** An unanswered indirect probe. */
 interface Question {
@@ -47,8 +56,8 @@ export interface SuspicionContext extends Pick<IsolationContext, "table" | "timi
   clear(address: string, reason: string, now: number): void;
   /** A watcher reaches the member that we cannot reach. */
   onReachedBy(watcher: string, address: string, now: number): void;
-  /** Ends the suspicion with a declaration. `isAgreed` says that most other watchers confirmed it. */
-  declareFailed(address: string, reason: string, isAgreed: boolean, now: number): void;
+  /** Ends the suspicion with a declaration. */
+  declareFailed(address: string, declaration: Declaration, now: number): void;
   /** Ends the suspicion without a declaration, because this peer is the one that is cut off. */
   setOutOfReach(address: string, now: number): void;
 }
@@ -231,7 +240,8 @@ export class Suspicion {
     const refusals = [...this.#confirmations.values()].filter((one) => one === "refused").length;
     const isClosed = isRefused && refusals >= needed && watchers.size > 0;
     if (isClosed && !this.#context.table.isDeclaredFailed && this.#isAckedByNone(watchers, now)) {
-      return declareFailed(address, "its port is closed", true, now);
+      const reason = "its port is closed";
+      return declareFailed(address, { cause: "port-closed", reason, isAgreed: true }, now);
     }
     const isConfirmed = this.#confirmations.size >= needed;
     // Only time in which others ack us counts: a peer that was cut off must catch up first. Until most watchers
@@ -255,7 +265,8 @@ export class Suspicion {
       if (this.#questions.size > 0) return;
     }
     const isAgreed = (watchers.size === 0 || isConfirmed) && !this.#mayBeDeaf(watchers);
-    declareFailed(address, this.#reason(watchers.size), isAgreed, now);
+    const cause = isRefused ? "port-closed" : "silent";
+    declareFailed(address, { cause, reason: this.#reason(watchers.size), isAgreed }, now);
   }
 
   /** A closed port is an answer, which a deaf peer would not get. */

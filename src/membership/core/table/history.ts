@@ -77,6 +77,8 @@ export interface RecordChanged {
   readonly incarnation: number;
   /** The address of the peer that sent the record. */
   readonly by: string;
+  /** With the status failed: who declared that, and why. */
+  readonly reason?: string;
 }
 
 /** We rejected an update about the member. The history keeps only the first of repeated rejections. */

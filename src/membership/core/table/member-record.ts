@@ -15,6 +15,16 @@ export interface MetadataEntry {
   readonly version: number;
 }
 
+/** What the watchers of a failed member found. `unknown` stands for a code of a later release. */
+export type FailureCause = "port-closed" | "silent" | "rarely-answers" | "unknown";
+
+/** Why a member was declared failed, and by whom. */
+export interface Verdict {
+  readonly cause: FailureCause;
+  /** The address of the member that declared the failure. */
+  readonly by: string;
+}
+
 /** A record of the native protocol. */
 export interface MemberRecord {
   /** The advertised address: the identity. */
@@ -33,6 +43,11 @@ export interface MemberRecord {
   readonly metadata: ReadonlyMap<string, MetadataEntry>;
   /** When a dead member is forgotten, in minutes since 2024; 0 while it is live. */
   readonly expiresAt: number;
+  /**
+   * Explains the status `failed` to operators. Releases up to 0.6.0 drop it, so it is no part of the record's hash or
+   * order, and no rule of the protocol may depend on it.
+   */
+  readonly verdict?: Verdict | undefined;
 }
 
 /** The metadata of a tombstone. */
@@ -43,8 +58,9 @@ export function deadRecord(
   record: MemberRecord,
   status: Exclude<RecordStatus, "live">,
   expiresAt: number,
+  verdict?: Verdict,
 ): MemberRecord {
-  return { ...record, status, expiresAt, metadata: NO_METADATA };
+  return { ...record, status, expiresAt, metadata: NO_METADATA, verdict };
 }
 
 /** The metadata that peers must agree on, which is none for a dead member. */

@@ -17,6 +17,7 @@ import { compareContent } from "../table/info-order.js";
 import type { MemberRecord, SentRecord } from "../table/member-record.js";
 import { compareLife, mergeRecords, sameMemberRecord } from "../table/merge.js";
 import { completedRecord, wholeRecord } from "../table/own-member.js";
+import { removalReason } from "../table/removal-reason.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 import { ChangeRates } from "./change-rates.js";
 import { DisputedInfo } from "./disputed-info.js";
@@ -222,7 +223,7 @@ export class Updates implements Module {
     if (listed !== undefined && (from !== record.address || record.status === "failed")) {
       if (record.status === "failed" && this.#isCutOff(from)) return false;
       if (claimKind !== "passed" || this.#isDoubtful(record, listed, from, now)) {
-        return this.#reportFailure(record, source, `${from} says so`, now);
+        return this.#reportFailure(record, source, removalReason(record, from), now);
       }
       // A reporter is not to blame for a member that we suspect too.
       if (this.#context.detector.isTrusted(record.address))
@@ -246,7 +247,7 @@ export class Updates implements Module {
     const isNew = table.isNew(record.address);
     const before = table.get(record.address)?.record;
     const isUnheard = isNew && record.incarnation === 0 && before === undefined;
-    const merged = table.merge(record, `${from} says so`);
+    const merged = table.merge(record, removalReason(record, from));
     if (merged === undefined) {
       this.#onDuplicate(record, from);
       return false;
@@ -399,11 +400,13 @@ export class Updates implements Module {
     }
   }
 
-  #note({ address, status, incarnation }: MemberRecord, by: string, now: number): void {
+  #note(record: MemberRecord, by: string, now: number): void {
+    const { address, status, incarnation } = record;
     const { table, counters, history } = this.#context;
     counters.rumorsNew += 1;
     table.forgetExcess();
     if (status === "live" && incarnation === 0) return;
-    history.add(address, { type: "changed", status, incarnation, by }, now);
+    const why = status === "failed" && { reason: removalReason(record, by) };
+    history.add(address, { type: "changed", status, incarnation, by, ...why }, now);
   }
 }

@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { deadRecord } from "./member-record.js";
+import { mergeRecords, sameMemberRecord } from "./merge.js";
+import { firstRecord } from "./own-member.js";
+import { hashOf } from "./record-hash.js";
+import { removalReason } from "./removal-reason.js";
+
+const LIVE = firstRecord("a:1", { name: "a" }, 1);
+const BARE = deadRecord(LIVE, "failed", 9);
+const EXPLAINED = deadRecord(LIVE, "failed", 9, { cause: "silent", by: "b:1" });
+
+test("names the member that decided, or else the sender and that the cause is missing", () => {
+  expect(removalReason(EXPLAINED, "c:1")).toBe("b:1 says so: it does not answer");
+  expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
+});
+
+test("a record equals its copy that an older release relayed without the verdict", () => {
+  expect(sameMemberRecord(BARE, EXPLAINED)).toBe(true);
+  expect(hashOf(BARE)).toEqual(hashOf(EXPLAINED));
+});
+
+test("the verdict survives a merge with newer info", () => {
+  expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).verdict).toEqual(EXPLAINED.verdict);
+});
