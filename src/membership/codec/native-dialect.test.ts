@@ -404,7 +404,7 @@ describe("the cache", () => {
   });
 });
 
-describe("the verdict of a failed member", () => {
+describe("the failure note of a failed member", () => {
   const by = "10.0.0.2:7946";
   const FAILED = { status: 3, declaredBy: by };
 
@@ -415,18 +415,18 @@ describe("the verdict of a failed member", () => {
   ])("has the code %i for %s in both directions", (failureCause, cause) => {
     const bytes = rumors({ ...FAILED, failureCause });
     const { frame } = decode(bytes);
-    expect(frame.records[0].verdict).toEqual({ cause, by });
+    expect(frame.records[0].failureNote).toEqual({ cause, by });
     expect(new Uint8Array(new NativeCodec(DEFAULT_LIMITS).encode(frame))).toEqual(bytes);
   });
 
   test.each([
     ["an unknown code", { ...FAILED, failureCause: 99 }, { cause: "unknown", by }],
-    ["no verdict", { status: 3 }, undefined],
+    ["no failure note", { status: 3 }, undefined],
     ["text in place of an address", { ...FAILED, declaredBy: "call\nthis number" }, undefined],
-    ["a verdict on a live member", { declaredBy: by, failureCause: 1 }, undefined],
-  ])("keeps a record with %s", (_, record, verdict) => {
+    ["a failure note on a live member", { declaredBy: by, failureCause: 1 }, undefined],
+  ])("keeps a record with %s", (_, record, failureNote) => {
     const { frame, rejections } = decode(rumors(record));
-    expect(frame.records.map((each) => each.verdict)).toEqual([verdict]);
+    expect(frame.records.map((each) => each.failureNote)).toEqual([failureNote]);
     expect(rejections).toEqual([]);
   });
 });

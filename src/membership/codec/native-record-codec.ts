@@ -12,7 +12,7 @@ import {
   NO_METADATA,
   type RecordStatus,
   type SentRecord,
-  type Verdict,
+  type FailureNote,
 } from "../core/table/member-record.js";
 import { sharedExpiry } from "../core/table/wall-clock.js";
 import { writeDeleted, writeEntry } from "./metadata-entry.js";
@@ -75,9 +75,9 @@ function writeFields(
   for (const key of deletedKeys) writeDeleted(writer, METADATA, key);
   writer.number(EXPIRES_AT, record.expiresAt);
   writer.number(SINCE_VERSION, sinceVersion);
-  if (record.status !== "failed" || record.verdict === undefined) return;
-  writer.number(FAILURE_CAUSE, CAUSES.indexOf(record.verdict.cause));
-  writer.text(DECLARED_BY, record.verdict.by);
+  if (record.status !== "failed" || record.failureNote === undefined) return;
+  writer.number(FAILURE_CAUSE, CAUSES.indexOf(record.failureNote.cause));
+  writer.text(DECLARED_BY, record.failureNote.by);
 }
 
 /** A decoded MemberRecord, before validation. */
@@ -127,15 +127,15 @@ export function readRecord(
     return undefined;
   }
   const record = recordOf(read, status);
-  const verdict = status === "failed" ? verdictOf(read, limits) : undefined;
-  return verdict === undefined ? record : { ...record, verdict };
+  const failureNote = status === "failed" ? failureNoteOf(read, limits) : undefined;
+  return failureNote === undefined ? record : { ...record, failureNote };
 }
 
-/** A malformed verdict is dropped and its record kept, because releases that skip these fields keep the record too. */
-function verdictOf(
+/** A malformed failure note is dropped and its record kept, because releases that skip these fields keep the record too. */
+function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
   limits: NativeLimits,
-): Verdict | undefined {
+): FailureNote | undefined {
   if (addressRejection(declaredBy, limits) !== undefined) return undefined;
   return { cause: CAUSES[failureCause] ?? "unknown", by: declaredBy };
 }

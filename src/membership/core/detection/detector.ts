@@ -26,6 +26,7 @@ import type { LocalHealth } from "./local-health.js";
 import type { Prober } from "./prober.js";
 import { QualityChecks } from "./quality-checks.js";
 import { type Asker, ReachabilityChecks } from "./reachability-checks.js";
+import { remember } from "./recent-times.js";
 import {
   type Confirmation,
   type Declaration,

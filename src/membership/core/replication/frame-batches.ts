@@ -37,9 +37,9 @@ export function* frameBatches(
   yield { begin, end: records.length };
 }
 
-/** Upper bounds on the overhead of a record, of its verdict, and of each metadata key. */
+/** Upper bounds on the overhead of a record, of its failure note, and of each metadata key. */
 const RECORD_BYTES = 64;
-const VERDICT_BYTES = 8;
+const NOTE_BYTES = 8;
 const KEY_BYTES = 16;
 /** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
 const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
@@ -52,7 +52,7 @@ export function mostBytesOf(
 ): number {
   const { address, name, metadata, deletedKeys = [] } = record;
   let bytes = RECORD_BYTES + address.length + MOST_UNIT_BYTES * name.length;
-  if (record.verdict !== undefined) bytes += VERDICT_BYTES + record.verdict.by.length;
+  if (record.failureNote !== undefined) bytes += NOTE_BYTES + record.failureNote.by.length;
   for (const [key, { value }] of metadata) {
     const valueBytes = typeof value === "string" ? MOST_UNIT_BYTES * value.length : value.length;
     bytes += KEY_BYTES + MOST_UNIT_BYTES * key.length + valueBytes;

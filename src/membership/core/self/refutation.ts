@@ -105,8 +105,8 @@ export class Refutation implements Module {
       return;
     }
     // We hold the declaration like all others until we refute it, so that our fingerprints are equal.
-    const { incarnation, status, expiresAt, verdict } = claim;
-    table.merge({ ...own, incarnation, status, expiresAt, verdict });
+    const { incarnation, status, expiresAt, failureNote } = claim;
+    table.merge({ ...own, incarnation, status, expiresAt, failureNote });
     if (!this.#rejoinBackoff.isOn) this.#beginRejoinBackoff(claim, now);
     if (claimKind !== "reported") this.#noteHeld(claim, from, now);
   }
@@ -292,7 +292,7 @@ export class Refutation implements Module {
     const next = incarnation > MAX_COUNTER ? { generation: own.generation + 1 } : { incarnation };
     const risen: MemberRecord = { ...own, incarnation: 0, ...next };
     this.#noteRefuted(risen, now);
-    rumorSender.announce({ ...risen, status: "live", expiresAt: 0, verdict: undefined }, now);
+    rumorSender.announce({ ...risen, status: "live", expiresAt: 0, failureNote: undefined }, now);
   }
 
   #noteRefuted({ address, incarnation }: MemberRecord, now: number): void {

@@ -19,7 +19,7 @@ export interface MetadataEntry {
 export type FailureCause = "port-closed" | "silent" | "rarely-answers" | "unknown";
 
 /** Why a member was declared failed, and by whom. */
-export interface Verdict {
+export interface FailureNote {
   readonly cause: FailureCause;
   /** The address of the member that declared the failure. */
   readonly by: string;
@@ -47,7 +47,7 @@ export interface MemberRecord {
    * Explains the status `failed` to operators. Releases up to 0.6.0 drop it, so it is no part of the record's hash or
    * order, and no rule of the protocol may depend on it.
    */
-  readonly verdict?: Verdict | undefined;
+  readonly failureNote?: FailureNote | undefined;
 }
 
 /** The metadata of a tombstone. */
@@ -58,9 +58,9 @@ export function deadRecord(
   record: MemberRecord,
   status: Exclude<RecordStatus, "live">,
   expiresAt: number,
-  verdict?: Verdict,
+  failureNote?: FailureNote,
 ): MemberRecord {
-  return { ...record, status, expiresAt, metadata: NO_METADATA, verdict };
+  return { ...record, status, expiresAt, metadata: NO_METADATA, failureNote };
 }
 
 /** The metadata that peers must agree on, which is none for a dead member. */

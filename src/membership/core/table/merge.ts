@@ -26,7 +26,7 @@ export function mergeRecords(a: MemberRecord, b: MemberRecord): MemberRecord {
   const [newerLife, newerInfo] = life > 0 ? [a, b] : [b, a];
   const { status, expiresAt } = newerLife;
   if (status === "live") return { ...newerInfo, status, expiresAt };
-  return deadRecord(newerInfo, status, expiresAt, newerLife.verdict);
+  return deadRecord(newerInfo, status, expiresAt, newerLife.failureNote);
 }
 
 /** The counters that order all of a member's statements about itself. */

@@ -14,11 +14,11 @@ test("names the member that decided, or else the sender and that the cause is mi
   expect(removalReason(BARE, "c:1")).toBe("c:1 says so, but an older release left out the cause");
 });
 
-test("a record equals its copy that an older release relayed without the verdict", () => {
+test("a record equals its copy that an older release relayed without the failure note", () => {
   expect(sameMemberRecord(BARE, EXPLAINED)).toBe(true);
   expect(hashOf(BARE)).toEqual(hashOf(EXPLAINED));
 });
 
-test("the verdict survives a merge with newer info", () => {
-  expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).verdict).toEqual(EXPLAINED.verdict);
+test("the failure note survives a merge with newer info", () => {
+  expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).failureNote).toEqual(EXPLAINED.failureNote);
 });

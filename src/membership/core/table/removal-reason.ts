@@ -10,9 +10,9 @@ const CAUSE_TEXTS: Readonly<Record<FailureCause, string>> = {
 };
 
 /** Names the member that declared the failure, and the cause. Falls back to `from`, which sent the record. */
-export function removalReason({ status, verdict }: MemberRecord, from: string): string {
+export function removalReason({ status, failureNote }: MemberRecord, from: string): string {
   if (status === "forgotten") return `${from} says so: an operator asked to forget it`;
   if (status !== "failed") return `${from} says so`;
-  if (verdict === undefined) return `${from} says so, but an older release left out the cause`;
-  return `${verdict.by} says so: ${CAUSE_TEXTS[verdict.cause]}`;
+  if (failureNote === undefined) return `${from} says so, but an older release left out the cause`;
+  return `${failureNote.by} says so: ${CAUSE_TEXTS[failureNote.cause]}`;
 }
