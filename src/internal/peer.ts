@@ -114,6 +114,7 @@ export type { QuestionReply } from "../requests/requests.js";
 export { BLOCKED_REASON } from "../routing/core/working-members.js";
 export { stoppedShards } from "../shards/shard-stats.js";
 export { MAX_VALUE_BYTES } from "../store/core/model/store-frames.js";
+export { ITEM_BYTES } from "../store/core/model/store-record.js";
 export type { Subscription, TopicEvent, TopicSubscription } from "../topics/subscription.js";
 export type { Topic } from "../topics/topic.js";
 export type { RetainedMessage } from "../topics/topic-stats.js";

@@ -30,7 +30,8 @@ test("opens on the doctor's findings, and shows stopped work and lost state", as
 });
 
 test("Stores shows fullness, holders and rates, and no key or value", async () => {
-  const { peer, admin } = await startAgent();
+  const [peer] = await startCluster(1);
+  const admin = await serve(peer, { hasStoreAccess: true });
   peer.store("cache");
   const store = peer.store("sessions", { maxBytes: 100_000 });
   await store.set("secret", "secret".repeat(14_000));
@@ -41,8 +42,61 @@ test("Stores shows fullness, holders and rates, and no key or value", async () =
     await store.get("secret");
     expect(await page.locator(".latest").first().textContent()).toMatch(/^Reads[\d.]*[1-9]/);
   });
+  await page.getByText("--browse-stores").waitFor();
   expect(await page.content()).not.toContain("secret");
   await expectUsable(page);
+});
+
+test("Stores browses a store with the token: usage, keys page by page, and values as text", async () => {
+  const [peer] = await startCluster(1);
+  const token = "a-token-of-sixteen-letters";
+  const admin = await serve(peer, { hasStoreAccess: true, hasStoreBrowsing: true, token });
+  const store = peer.store("shop");
+  const userKey = (user: number) => `user:${1_000 + user}:cart`;
+  // More keys than one call fetches.
+  await Promise.all(Array.from({ length: 1_010 }, (_, user) => store.set(userKey(user), ["tea"])));
+  await store.set("page/<b>home</b>\u202e", { html: "<i>hi</i>" }, { ttlMs: 7_200_000 });
+  await store.set(`image/${"long-name-".repeat(12)}.png`, new Uint8Array(50_000).fill(137));
+  await store.increment("4fT9xQ2");
+  const page = await openPage(`${admin.url}/#/stores`);
+  const keys = page.getByRole("region", { name: "Keys", exact: true });
+  const shownValue = async (name: string) => {
+    await keys.getByRole("button", { name }).click();
+    await page
+      .getByRole("dialog")
+      .getByText(/expire/i)
+      .waitFor();
+    const text = await page.getByRole("dialog").textContent();
+    await page.keyboard.press("Escape");
+    return text;
+  };
+
+  await page.getByRole("link", { name: "Browse its keys" }).click();
+  await page.getByLabel("Token of the agent").fill(token);
+  await page.keyboard.press("Enter");
+  await rowIn(page, "Usage by prefix", /user:.*1,010.*123\.2 kB/).waitFor();
+  await rowIn(page, "Largest entries", /image.*50\.2 kB/).waitFor();
+  await expectUsable(page);
+  expect(await shownValue("page/<b>home</b>\\u202e")).toMatch(/Expires in [12] h.*"<i>hi<\/i>"/s);
+  expect(await shownValue("image/")).toMatch(/Never expires.*89 89.*only the beginning/s);
+  await store.delete("4fT9xQ2");
+  expect(await shownValue("4fT9xQ2")).toContain("was deleted");
+  await page.setViewportSize(PHONE.viewport);
+  await expectUsable(page);
+
+  await page.getByRole("button", { name: "user:", exact: true }).click();
+  await rowIn(page, "Usage by prefix", /Other prefixes.*1,000/).waitFor();
+  await keys.getByText("1 to 20 of 1,010").waitFor();
+  // Fifty real clicks would take seconds.
+  await keys.getByRole("button", { name: "Next" }).evaluate(async (next: HTMLElement) => {
+    for (let turn = 0; turn < 50; turn += 1) await next.click();
+  });
+  await keys.getByText("1,001 to 1,010 of 1,010").waitFor();
+  expect(await keys.getByRole("listitem").first().textContent()).toBe(userKey(1_000));
+  await page.getByLabel("Prefix", { exact: true }).fill("nobody");
+  await page.keyboard.press("Enter");
+  await keys.getByText("No key has this prefix.").waitFor();
+  expect(page.url()).toMatch(/#\/stores\?store=shop$/);
 });
 
 test("State shows maps and presence as text", async () => {

@@ -78,7 +78,7 @@ export interface AdminServiceParts {
 /** The methods of `gossip.admin.v1.AdminService`. */
 export function adminMethods(parts: AdminServiceParts): AdminMethods {
   const { peer, delay, history, slots } = parts;
-  const { limits, isReadOnly } = parts.options;
+  const { limits, isReadOnly, hasStoreAccess, hasStoreBrowsing } = parts.options;
   const keySpread = new KeySpread();
   const diagnosis = new Diagnosis(peer);
 
@@ -140,6 +140,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
         counts: countsOf(peer.details()),
         address: peer.address,
         readOnly: isReadOnly,
+        storeBrowsing: hasStoreBrowsing && hasStoreAccess && !isReadOnly,
         seeds: peer.seeds().map(seedMessage),
       };
     },

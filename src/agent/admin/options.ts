@@ -44,6 +44,8 @@ export interface AdminOptions {
   readonly isReadOnly?: boolean | undefined;
   /** Whether callers that may act can read and write the keys of stores. Default false. */
   readonly hasStoreAccess?: boolean | undefined;
+  /** Whether the dashboard shows the keys and values of stores to users who may act. It needs `hasStoreAccess`. Default false. */
+  readonly hasStoreBrowsing?: boolean | undefined;
   /**
    * The directory of the dashboard's files, for bundled applications. Default: this package's.
    * Every file in it is served to every reader.
@@ -63,6 +65,7 @@ export interface ResolvedAdminOptions {
   readonly tls: TlsOptions | undefined;
   readonly isReadOnly: boolean;
   readonly hasStoreAccess: boolean;
+  readonly hasStoreBrowsing: boolean;
   readonly dashboardDir: string | undefined;
   readonly limits: AdminLimits;
   readonly logger: Logger;
@@ -105,6 +108,7 @@ const SCHEMA = v.strictObject({
   ),
   isReadOnly: v.optional(v.boolean("must be true or false")),
   hasStoreAccess: v.optional(v.boolean("must be true or false")),
+  hasStoreBrowsing: v.optional(v.boolean("must be true or false")),
   dashboardDir: v.optional(v.pipe(v.string("must be a path"), v.nonEmpty("must be a path"))),
   limits: v.optional(v.strictObject(limitEntries)),
   logger: v.optional(v.custom<Logger>((value) => typeof value === "object", "must be a logger")),
@@ -127,6 +131,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
     tls: options.tls,
     isReadOnly: options.isReadOnly ?? false,
     hasStoreAccess: options.hasStoreAccess ?? false,
+    hasStoreBrowsing: options.hasStoreBrowsing ?? false,
     dashboardDir: options.dashboardDir,
     limits: { ...DEFAULT_ADMIN_LIMITS, ...Object.fromEntries(limits) },
     logger: options.logger ?? SILENT_LOGGER,

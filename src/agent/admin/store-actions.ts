@@ -6,6 +6,7 @@ import { mostLike, ONCE_SUPPLIED, type Peer } from "gossip/internal/peer.js";
 import type { AdminMethods } from "./admin-methods.js";
 import { timestampOf } from "./messages.js";
 import type { ResolvedAdminOptions } from "./options.js";
+import { keyPage, measureUsage } from "./store-contents.js";
 import { exportStore, importLines, keyPages } from "./store-transfer.js";
 import { sentValue, timeoutMsOf, valueMessage } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
@@ -60,6 +61,15 @@ export function storeMethods(peer: Peer, slots: WatcherSlots, options: ResolvedA
       const pages = keyPages(peer, await storeOf(store), prefix, signal);
       for await (const page of slots.hold(signal, pages))
         yield { keys: page.map((key) => ({ key })) };
+    },
+
+    async getStoreKeyPage(request, { signal }) {
+      const store = await storeOf(request.store);
+      return await slots.during(() => keyPage(peer, store, request, signal));
+    },
+
+    async *measureStoreUsage(request, { signal }) {
+      yield* slots.hold(signal, measureUsage(peer, await storeOf(request.store), request, signal));
     },
 
     async *exportStore({ store, prefix }, { signal }) {

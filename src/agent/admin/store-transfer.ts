@@ -29,11 +29,12 @@ export async function* keyPages(
   store: Store,
   prefix: string,
   signal: AbortSignal,
+  pageKeys = PAGE_KEYS,
 ): AsyncGenerator<string[]> {
   const checkLosses = await watchLosses(peer, store.name, signal);
   let page: string[] = [];
   for await (const key of store.keys({ prefix })) {
-    if (page.push(key) < PAGE_KEYS) continue;
+    if (page.push(key) < pageKeys) continue;
     yield page;
     page = [];
     // This member's own shards answer without I/O, which would starve its other callers.
@@ -66,12 +67,15 @@ export async function* exportStore(
       const text = lines.join("");
       for (let at = 0; at < text.length; at += PIECE_BYTES)
         yield { text: text.slice(at, at + PIECE_BYTES), keys };
-      // Large values are read a few at a time, to bound the memory.
-      const fitting = Math.ceil((PIECE_BYTES * lines.length) / text.length);
-      readsAtOnce = Math.min(2 * readsAtOnce, fitting, PAGE_KEYS);
+      readsAtOnce = nextReadsAtOnce(readsAtOnce, text.length / lines.length, PAGE_KEYS);
     }
   }
   yield { text: endLine(keys), keys };
+}
+
+/** The size of the next batch of reads. Large values are read a few at a time, to bound the memory. */
+export function nextReadsAtOnce(readsAtOnce: number, meanBytes: number, most: number): number {
+  return Math.min(2 * readsAtOnce, Math.ceil(PIECE_BYTES / meanBytes), most);
 }
 
 export async function importLines(

@@ -24,6 +24,7 @@ test("in development an agent takes a free port on loopback, opens the stores, a
       listen: "127.0.0.1:0",
       admin: "127.0.0.1:7980",
       adminStores: true,
+      browseStores: true,
       ownsKeys: "never",
     },
     projectDir: expect.stringContaining("node_modules"),

@@ -51,6 +51,26 @@ test("an export of version 1 is imported, exported as it was, and printed withou
   expect(await store.get("bytes")).toBeUndefined();
 });
 
+test("usage prints prefixes and the largest entries as harmless text", async () => {
+  const { store, run } = await startHolder();
+  await store.set("=a\u001b[2J\n\u202e:1", "x".repeat(100));
+  await store.set("4fT9", 1);
+  const [table, csv] = await Promise.all([run(["usage"]), run(["usage", "--format", "csv"])]);
+  expect(table.stdout.split("\n")).toEqual([
+    "KEYS  BYTES  SHARE  PREFIX",
+    "1     213    66.8%  =a\\u001b[2J\\u000a\\u202e:",
+    "1     106    33.2%  (no prefix)",
+    "",
+    "BYTES  LARGEST-ENTRY",
+    "213    =a\\u001b[2J\\u000a\\u202e:1",
+    "106    4fT9",
+    "",
+    "2 keys, 319 bytes without backups",
+    "",
+  ]);
+  expect(csv.stdout).toContain(`prefix,"'=a\\u001b[2J\n\\u202e:",1,213,false`);
+});
+
 test("export names what is missing, and prints nothing", async () => {
   const peer = await startPeer();
   for (const [missing, options] of [

@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
+import { measureUsage } from "../../../src/agent/admin/store-contents.js";
 import { EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { eventually } from "../../support/eventually.js";
 import { freePorts } from "../../support/hosts.js";
@@ -24,6 +25,15 @@ async function startHolders(count: number, options = {}) {
   return { agent, holders, store: stores[0], client };
 }
 
+async function lastUsage(answers) {
+  let last = { keys: Number.NaN };
+  for await (const { usage } of answers) last = usage;
+  return last;
+}
+
+const usageOf = (client, request = {}) =>
+  lastUsage(client.measureStoreUsage({ store: "carts", ...request }));
+
 /** More than the connection buffers, so that an export waits for its reader. */
 async function fill(store): Promise<void> {
   for (let key = 0; key < 64; key += 1) await store.set(`${key}`, randomBytes(16_384));
@@ -38,9 +48,15 @@ test.each([
   const peer = await startPeer();
   peer.store("cart");
   const client = clientOf(await serve(peer, options));
-  for (const call of ["getStoreEntry", "setStoreEntry", "deleteStoreEntry", "importStore"])
+  for (const call of [
+    "getStoreEntry",
+    "setStoreEntry",
+    "deleteStoreEntry",
+    "importStore",
+    "getStoreKeyPage",
+  ])
     await expect(client[call](KEY)).rejects.toThrow(missing);
-  for (const call of ["listStoreKeys", "exportStore"])
+  for (const call of ["listStoreKeys", "exportStore", "measureStoreUsage"])
     await expect(first(client[call](KEY))).rejects.toThrow(missing);
   expect(peer.storeStats().map(({ name }) => name)).toEqual(["cart"]);
 });
@@ -87,6 +103,62 @@ test.each([
     }
   };
   await expect(read()).rejects.toMatchObject({ code: Code.DataLoss });
+});
+
+test("usage counts the bytes that the holders count, for every kind of value", async () => {
+  const { holders, store, client } = await startHolders(1);
+  expect(await usageOf(client)).toMatchObject({ keys: 0, groups: [], largest: [] });
+  await store.set("user:é", { name: "Zoë 😀", tags: [null, 1e21] });
+  await store.set("blob/1", randomBytes(70_000));
+  await store.increment("user:visits", 12);
+  await Promise.all(Array.from({ length: 1_500 }, (_, index) => store.set(`id${index}`, "")));
+  const { recordBytes } = holders[0].runtime.usable.stores.members.get("carts").core.usage;
+  expect(await usageOf(client, { limit: 1 })).toMatchObject({
+    keys: 1_503,
+    bytes: recordBytes,
+    groups: [{ kind: "no-prefix" }, { prefix: "blob/", keys: 1 }, { kind: "other", keys: 2 }],
+    largest: [{ key: "blob/1", bytes: 70_107 }],
+  });
+  expect((await usageOf(client, { prefix: "user:" })).keys).toBe(2);
+});
+
+test.each([
+  ["skips keys that are deleted after the scan has listed them", "clear"],
+  ["counts every key once although a holder stops", "stop one"],
+  ["fails if the store loses keys", "stop two"],
+])("usage reports its progress, and %s", async (_, fault) => {
+  const { agent, holders, store } = await startHolders(3, { onError: () => {} });
+  await Promise.all(Array.from({ length: 200 }, (_, index) => store.set(`${index}`, 1)));
+  await eventually(() => expect(agent.storeStats()[0].shardsWithoutBackup).toBe(0));
+  // Without a connection in between, the scan waits at its first report.
+  const visited = agent.runtime.usable.stores.visit("carts");
+  const scan = measureUsage(agent, visited, { prefix: "", limit: 0 }, new AbortController().signal);
+  expect((await scan.next()).value).toEqual({ keys: 1 });
+  if (fault === "clear") await store.clear();
+  else await Promise.all(holders.slice(fault === "stop one" ? 2 : 1).map((peer) => peer.stop()));
+  const result = lastUsage(scan);
+  if (fault === "stop two") await expect(result).rejects.toMatchObject({ code: "STATE_LOST" });
+  else expect((await result).keys).toBe(fault === "clear" ? 1 : 200);
+});
+
+test("pages of keys are sorted, and together list each key with the prefix once", async () => {
+  const { store, client } = await startHolders(1);
+  const keys = Array.from({ length: 50 }, (_, index) => `a:${index}`).sort();
+  await Promise.all([...keys, "b"].map((key) => store.set(key, 1)));
+  const page = (after) => client.getStoreKeyPage({ ...KEY, prefix: "a:", after, limit: 20 });
+  expect(await page("")).toMatchObject({ keys: keys.slice(0, 20), remaining: 30 });
+  expect(await page(keys[19])).toMatchObject({ keys: keys.slice(20, 40), remaining: 10 });
+  expect(await page(keys[39])).toMatchObject({ keys: keys.slice(40), remaining: 0 });
+});
+
+test.each([
+  [false, { hasStoreAccess: true }],
+  [false, { hasStoreBrowsing: true }],
+  [false, { hasStoreAccess: true, hasStoreBrowsing: true, isReadOnly: true }],
+  [true, { hasStoreAccess: true, hasStoreBrowsing: true }],
+])("browsing in the dashboard is %s with %o", async (storeBrowsing, options) => {
+  const client = clientOf(await serve(await startPeer(), options));
+  expect(await client.getHealth({})).toMatchObject({ storeBrowsing });
 });
 
 test("a reader that gives up an export is no error of the agent", async () => {

@@ -259,6 +259,7 @@ async function adminOptionsOf(settings: FullSettings): Promise<AdminOptions> {
     allowedHosts: adminAllowedHosts,
     isReadOnly: readOnly,
     hasStoreAccess: settings.adminStores,
+    hasStoreBrowsing: settings.browseStores,
     tls: tlsOf(settings),
     token: adminTokenFile === undefined ? undefined : await readToken(adminTokenFile),
   };

@@ -77,6 +77,10 @@ const SETTINGS = {
     description:
       "let those who may act through the admin service read and write the keys of stores",
   }),
+  browseStores: toggle({
+    flag: "--browse-stores",
+    description: "let the dashboard show the keys and values of stores; needs --admin-stores",
+  }),
   readOnly: toggle({
     flag: "--read-only",
     description: "refuse all actions through the admin service",
@@ -153,6 +157,7 @@ export const DEFAULT_SETTINGS = {
   admin: DEFAULT_ADMIN_ADDRESS,
   adminAllowedHosts: [],
   adminStores: false,
+  browseStores: false,
   readOnly: false,
   forgetInfo: false,
   checkInterval: 10_000,

@@ -15,7 +15,12 @@ const PLACING_KEYS: readonly SettingKey[] = [
   "dataDir",
 ];
 
-const DEV_DEFAULTS: AgentSettings = { listen: "127.0.0.1:0", adminStores: true, ownsKeys: "never" };
+const DEV_DEFAULTS: AgentSettings = {
+  listen: "127.0.0.1:0",
+  adminStores: true,
+  browseStores: true,
+  ownsKeys: "never",
+};
 
 /** Adds the defaults of development to the settings of an agent without a config file, if they apply. */
 export function withDevDefaults(given: GivenSettings, variables: Variables): GivenSettings {

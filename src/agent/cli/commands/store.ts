@@ -1,9 +1,10 @@
-// `gossip store get|set|delete|keys|export|import`.
+// `gossip store get|set|delete|keys|usage|export|import`.
 
 import { once } from "node:events";
 import { durationFromMs } from "@bufbuild/protobuf/wkt";
 import { Command } from "commander";
 import { printable } from "gossip/internal/peer.js";
+import { DEFAULT_USAGE_ROWS } from "../../admin/usage-tally.js";
 import { ask, type ClientFlags, clientCommand, download } from "../common/admin-client.js";
 import { parseLifetime } from "../common/arguments.js";
 import { requiredValue, takingValue, type ValueFlags, warnIfBytes } from "../common/given-value.js";
@@ -12,6 +13,7 @@ import { printAnswer, streamPrinter } from "../output/answer-output.js";
 import { startProgress } from "../output/progress.js";
 import { textOf } from "./state.js";
 import { importStore } from "./store-import.js";
+import { parseTop, showUsage } from "./store-usage.js";
 
 interface StoreFlags extends ClientFlags, ValueFlags {
   readonly ttl?: number;
@@ -41,6 +43,15 @@ export function storeCommand(): Command {
     subcommand("keys", "list a store's keys, in no order", "rate-limits")
       .option(...PREFIX)
       .action(listKeys),
+    subcommand("usage", "show the keys and bytes of each prefix, and the largest entries", "cache")
+      .option(...PREFIX)
+      .option(
+        "--top <count>",
+        "how many prefixes and entries to list",
+        parseTop,
+        DEFAULT_USAGE_ROWS,
+      )
+      .action(showUsage),
     subcommand(
       "export",
       "write a store to standard output, as lines of JSON",
@@ -59,6 +70,7 @@ export function storeCommand(): Command {
   return teach(command, {
     examples: [
       ["gossip store delete sessions 4fT9", "ends one session"],
+      ["gossip store usage cache", "what fills a store"],
       ["gossip store export sessions > sessions.jsonl", "a backup"],
     ],
     text: "The agent needs --admin-stores, but need not hold the store. Even reading counts as an action.",

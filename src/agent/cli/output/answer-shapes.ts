@@ -1,7 +1,11 @@
 // What each command prints of an agent's answer: the message, and the part of it that is a list.
 
 import type { DescMessage } from "@bufbuild/protobuf";
-import { AdminService, StoreKeySchema } from "../../gen/gossip/admin/v1/admin_pb.js";
+import {
+  AdminService,
+  StoreKeySchema,
+  StoreUsageSchema,
+} from "../../gen/gossip/admin/v1/admin_pb.js";
 
 const { method } = AdminService;
 
@@ -34,6 +38,7 @@ export const ANSWER_SHAPES = {
   "store set": { schema: method.setStoreEntry.output },
   "store delete": { schema: method.deleteStoreEntry.output },
   "store keys": { schema: StoreKeySchema },
+  "store usage": { schema: StoreUsageSchema, rows: "groups" },
   "store import": { schema: method.importStore.output },
   explain: { schema: method.explain.output },
   rtt: { schema: method.listLinks.output, rows: "links" },

@@ -115,3 +115,15 @@ export const CARD_ROWS = 1_024;
 
 /** The owner of a key, and those next in line. */
 export const OWNERS_SHOWN = 3;
+
+/** A store's value is cut after this many characters. */
+export const VALUE_CHARACTERS = 20_000;
+
+/** The keys on one page of a store's list. */
+export const PAGE_KEYS = 20;
+
+/** The prefixes, and the largest entries, that a store's usage lists. */
+export const USAGE_ROWS = 10;
+
+/** Measuring reads every value, so the page measures a store with more keys only on request. */
+export const KEYS_MEASURED_UNASKED = 10_000;

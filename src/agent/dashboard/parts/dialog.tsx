@@ -51,7 +51,7 @@ export function Dialog(props: DialogProps) {
 }
 
 /** Shown once the agent has rejected an action for lack of a token. */
-function TokenField() {
+export function TokenField() {
   return (
     <label class="field">
       <span>Token of the agent</span>

@@ -1,4 +1,4 @@
-// The stores, and for one of them its holders and its figures over time. It shows no keys or values.
+// The stores, and for one of them its holders, its contents and its figures over time.
 
 import type { StoreShare, StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { STORE_CHARTS } from "../model/charts.js";
@@ -13,6 +13,7 @@ import { MemberLink } from "../parts/member-link.js";
 import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";
 import { View } from "../parts/view.js";
+import { StoreBrowser } from "./store-browser.js";
 import { StoreCard } from "./store-card.js";
 
 const RESERVE = "A holder is full below its size limit: the rest is for a failed member's copies.";
@@ -29,6 +30,7 @@ export function StoresView({ chosen }: { readonly chosen: string | undefined }) 
     >
       <StoreCard {...polled} shown={store?.name} />
       {store && <Holders store={store} />}
+      {store && <StoreBrowser store={store} isChosen={store.name === chosen} />}
       {store && <History name={store.name} />}
     </View>
   );

@@ -1,0 +1,74 @@
+// One value of a store, with its lifetime.
+
+import { timestampMs } from "@bufbuild/protobuf/wkt";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { useCallback, useEffect, useRef } from "preact/hooks";
+import type { GetStoreEntryResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
+import { admin, reasonOf } from "../model/admin-client.js";
+import { nowMs } from "../model/clock.js";
+import { dateTime, duration } from "../model/format.js";
+import { shownValue, visible } from "../model/stored-text.js";
+import { useCall } from "../parts/use-call.js";
+import { Empty } from "../parts/view.js";
+
+/** The latest time that a `Date` can hold. A lifetime may end later. */
+const MAX_DATE_MS = 8.64e15;
+
+interface EntryDialogProps {
+  readonly store: string;
+  readonly entryKey: string;
+  onClose(): void;
+}
+
+/** A dialog that is open while it is mounted. */
+export function EntryDialog({ store, entryKey: key, onClose }: EntryDialogProps) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const read = (signal: AbortSignal) => admin.getStoreEntry({ store, key }, { signal });
+  const { answer, error } = useCall(useCallback(read, [store, key]));
+  useEffect(() => {
+    dialog.current?.showModal();
+  }, []);
+  return (
+    <dialog ref={dialog} class="dialog entry-dialog" aria-label="Value" onClose={onClose}>
+      <form method="dialog">
+        <h2>{visible(key)}</h2>
+        {answer === undefined ? <Empty>{placeholderFor(error)}</Empty> : <Entry entry={answer} />}
+        <div class="dialog-foot">
+          <button type="submit" class="button">
+            Close
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
+
+function placeholderFor(error: unknown): string {
+  if (error === undefined) return "Waiting for the agent …";
+  const isAbsent = ConnectError.from(error).code === Code.NotFound;
+  return isAbsent ? "This key has expired, or was deleted or evicted." : reasonOf(error);
+}
+
+function Entry({ entry: { value, expiresAt } }: { readonly entry: GetStoreEntryResponse }) {
+  const { format, text, isCut } = shownValue(value);
+  return (
+    <div class="dialog-body">
+      <p>{expiresAt === undefined ? "Never expires." : <Expiry atMs={timestampMs(expiresAt)} />}</p>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      <pre tabIndex={0}>{text}</pre>
+      <p class="muted small">
+        Format: {format}.
+        {isCut && " This is only the beginning: gossip store get prints the whole value."}
+      </p>
+    </div>
+  );
+}
+
+/** A component of its own, so that the clock's tick does not format the value again. */
+function Expiry({ atMs }: { readonly atMs: number }) {
+  const leftMs = atMs - nowMs.value;
+  const date = atMs > MAX_DATE_MS ? "" : ` (${dateTime(atMs)})`;
+  return (
+    <>{leftMs > 0 ? `Expires in ${duration(leftMs)}${date}.` : `Its lifetime has ended${date}.`}</>
+  );
+}
