@@ -24,7 +24,10 @@ export interface FeatureHost
     Pick<AnyRequestsContext, "members" | "waitFor">,
     Pick<PeerTopicsContext, "hasFormerMembers" | "hasFixedPort">,
     Pick<GroupsContext, "stallMs" | "standing">,
-    Pick<StoresContext, "storeFolder" | "metadataOf" | "hasMinMembersWithout" | "isServiceEnding"> {
+    Pick<
+      StoresContext,
+      "storeFolder" | "metadataOf" | "hasMinMembersWithout" | "isServiceEnding" | "isDev"
+    > {
   readonly mapFile: MapFile | undefined;
   readonly memoryLimitBytes: number | undefined;
   readonly values: ValuesContext;

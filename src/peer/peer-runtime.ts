@@ -266,7 +266,7 @@ export class PeerRuntime {
 
   #featureHost(address: string): FeatureHost {
     const { options, environment, mapFile } = this.setup;
-    const { mesh, join, callbacks, readiness } = this;
+    const { mesh, join, callbacks, members, readiness } = this;
     return {
       mesh,
       join,
@@ -276,8 +276,8 @@ export class PeerRuntime {
       mapFile,
       storeFolder: this.setup.storeFolder,
       memoryLimitBytes: options.memoryLimitBytes,
-      metadataOf: (member, key) =>
-        this.members.live().get(member)?.info.metadata?.[key]?.toString(),
+      metadataOf: (member, key) => members.live().get(member)?.info.metadata?.[key]?.toString(),
+      isDev: options.isDev,
       limits: options.limits,
       logger: options.logger,
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
@@ -285,7 +285,7 @@ export class PeerRuntime {
       values: this.#values,
       hasFormerMembers: this.#hasFormerMembers,
       hasFixedPort: this.#hasFixedPort,
-      members: (where) => this.members.live(where),
+      members: (where) => members.live(where),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
       hasMinMembersWithout: (addresses) => this.ownership.hasMinMembersWithout(addresses),

@@ -3,7 +3,7 @@
 
 import { GossipError } from "../base/core/errors.js";
 import { SILENT_LOGGER } from "../base/logger.js";
-import { isWorker } from "../routing/core/owner-candidates.js";
+import { areOthersObservers, isWorker } from "../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../routing/core/working-members.js";
 import { dialectOf } from "./core/compat/dialect.js";
 import type { Copy } from "./core/copy/copy.js";
@@ -48,7 +48,7 @@ export function dependsOnLeave(
  */
 export function reportLastCopies(
   store: StoreState,
-  context: Pick<StoresContext, "members" | "address" | "logger" | "isServiceEnding">,
+  context: Pick<StoresContext, "members" | "address" | "logger" | "isServiceEnding" | "isDev">,
   { hasLeft, areSaved }: { hasLeft: boolean; areSaved: boolean },
 ): void {
   const { members, address: own, logger } = context;
@@ -60,6 +60,8 @@ export function reportLastCopies(
     ({ address, reason }) => address !== own && reason !== SHUTDOWN_REASON,
   );
   if (areSaved) {
+    // In development each save restarts this process, and no other application misses its keys meanwhile.
+    if (context.isDev && areOthersObservers(members(), own)) return;
     const warning = `${subject}: this member has left with the last copies of ${lost.length} shards. Their keys are absent until a member starts with its dataDir`;
     // A member with a journal would have taken the copies, unless it leaves too.
     if (staying.some(({ address }) => !directory.journals.has(address))) logger.warn({}, warning);

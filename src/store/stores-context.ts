@@ -24,6 +24,7 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly storeFolder: StoreFolder | undefined;
   /** Others cannot declare this peer failed after a shorter stall. */
   readonly stallMs: number;
+  readonly isDev: boolean;
   standing(): Standing;
   /** Whether the peer ends in a graceful shutdown or in production. Tests and scripts expect to lose their keys. */
   isServiceEnding(): boolean;

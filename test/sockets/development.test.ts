@@ -39,6 +39,21 @@ test("a restart keeps the data, out of git's sight, and skips both waits", async
   expect(readFileSync(`${options.dataDir}/.gitignore`, "utf8")).toBe("*\n");
 });
 
+test.each([
+  ["an observer gives no notice and no warning", "never", 0, 0],
+  ["an ordinary agent gives notice, and warns of the last copies", "auto", 1_000, 1],
+])("a shutdown beside %s", async (_, ownsKeys, noticeMs, warnings) => {
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const server = await startPeer({ ...optionsIn(newProject()), logger });
+  await server.store("sessions").set("ada", 1);
+  const other = await startPeer({ seeds: [server.address], ownsKeys });
+  await eventually(() => expect(server.members().has(other.address)).toBe(true));
+  const pause = vi.spyOn(timers, "pause");
+  await shutDown(server);
+  expect(pause.mock.calls[0]).toEqual([noticeMs]);
+  expect(logger.warn.mock.calls).toHaveLength(warnings);
+});
+
 test("processes that start together join, and another project stays apart", async () => {
   const options = optionsIn(newProject());
   const peers = await Promise.all([options, options, optionsIn(newProject())].map(startPeer));

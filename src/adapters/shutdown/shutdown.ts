@@ -5,6 +5,7 @@ import { Callbacks } from "../../base/callbacks.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
 import { monotonicMs, nextTurn, pause } from "../../base/platform-timers.js";
 import type { Peer } from "../../peer/peer.js";
+import { areOthersObservers } from "../../routing/core/owner-candidates.js";
 import { SHUTDOWN_REASON } from "../../routing/core/working-members.js";
 import { checkDuration, checkOption } from "../common/option-checks.js";
 import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.js";
@@ -98,7 +99,9 @@ export class Shutdown {
 
   /** `requests` stands in for the servers of an application that has given none. */
   async run(requests?: RunningRequests): Promise<void> {
-    const isHurried = this.peer?.runtime.setup.options.isDev && this.peer.members().size <= 1;
+    const isHurried =
+      this.peer?.runtime.setup.options.isDev &&
+      areOthersObservers(this.peer.members(), this.peer.address);
     const { noticeMs = isHurried ? 0 : 1_000, timeoutMs, onShutdown } = this.#options;
     if (this.peer === undefined) void this.#starting?.then(() => this.#announce());
     else this.#announce();

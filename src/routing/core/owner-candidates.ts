@@ -40,6 +40,13 @@ export function isWorker(member: Member): boolean {
   return member.ownsKeys === undefined && isTakingWork(member) && weightOf(member) > 0;
 }
 
+/** Whether every member except `own` is an observer that never owns keys, such as the development agent. */
+export function areOthersObservers(members: ReadonlyMap<string, Member>, own: string): boolean {
+  return [...members.values()].every(
+    ({ address, ownsKeys }) => address === own || ownsKeys === "never",
+  );
+}
+
 function candidateOf(member: Member): OwnerCandidate {
   return { address: member.address, id: member.ownerId, weight: weightOf(member) };
 }
