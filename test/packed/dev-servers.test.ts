@@ -15,7 +15,7 @@ const COMMON = "vite@8.4.6 node-cron@4.6.0 @types/node@20.19.43";
 const HONO_PACKAGES =
   "hono@4.13.28 @hono/node-server@1.19.20 @hono/vite-dev-server@0.26.1 hono-rate-limiter@0.5.4";
 const KIT_PACKAGES =
-  "@sveltejs/kit@2.70.4 @sveltejs/adapter-node@5.5.8 @sveltejs/vite-plugin-svelte@7.4.0 svelte@5.63.0";
+  "@sveltejs/kit@2.70.4 @sveltejs/adapter-node@5.5.8 @sveltejs/vite-plugin-svelte@7.4.0 svelte@5.63.0 svelte-check@4.8.2 typescript@6.0.3";
 const VITE = "node_modules/vite/bin/vite.js";
 
 const HONO = projectOf("hono", {
@@ -37,6 +37,10 @@ const KIT = projectOf("sveltekit", {
   "vite.config.js": `
     import { sveltekit } from "@sveltejs/kit/vite";
     export default { plugins: [sveltekit()] };`,
+  "tsconfig.json": JSON.stringify({
+    extends: "./.svelte-kit/tsconfig.json",
+    compilerOptions: { allowJs: true, checkJs: true, strict: true, skipLibCheck: true },
+  }),
   "src/app.html":
     "<html><head>%sveltekit.head%</head><body><div>%sveltekit.body%</div></body></html>",
   "src/routes/members/+server.js":
@@ -44,7 +48,7 @@ const KIT = projectOf("sveltekit", {
   "src/routes/slow/+server.js": `
     export async function GET({ locals }) {
       ${SLOW_REQUEST}
-      await locals.sessions.set("slow", {});
+      await locals.sessions.set("slow", { visits: 1 });
       return new Response("finished");
     }`,
 });
@@ -91,9 +95,15 @@ test("the rate limit store fits hono-rate-limiter under exactOptionalPropertyTyp
   expect(await node(HONO, tsc, ...flags.split(" "), "typed.ts")).toBe("");
 });
 
+test("the SvelteKit program passes svelte-check with the settings of a new project", async () => {
+  await node(KIT, "node_modules/@sveltejs/kit/svelte-kit.js", "sync");
+  const check = await startNode(["node_modules/svelte-check/bin/svelte-check"], { cwd: KIT }).ended;
+  expect(check.code, check.stdout + check.stderr).toBe(0);
+});
+
 test("SvelteKit keeps its peer and sessions through five saves, and ends at Ctrl-C", async () => {
   const files = ["src/hooks.server.js", "src/routes/+server.js"];
-  const server = await checkSaves({ folder: KIT, argv: viteAt, files });
+  const { server } = await checkSaves({ folder: KIT, argv: viteAt, files });
   server.kill("SIGINT");
   expect(await server.ended).toMatchObject({ signal: "SIGINT" });
 });

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { type Child, startNode } from "../support/child.js";
+import { startNode } from "../support/child.js";
 import { freePorts } from "../support/hosts.js";
 import { blocksOf } from "../support/markdown.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
@@ -67,8 +67,8 @@ interface DevServer {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** Five saves leave one member, the same session, the latest code, and a job that runs once. Returns the server. */
-export async function checkSaves({ folder, argv, files, env }: DevServer): Promise<Child> {
+/** Five saves leave one member, the same session, the latest code, and a job that runs once. Returns the server and its URL. */
+export async function checkSaves({ folder, argv, files, env }: DevServer) {
   const sources = files.map((file) => [
     join(folder, file),
     readFileSync(join(folder, file), "utf8"),
@@ -111,7 +111,7 @@ export async function checkSaves({ folder, argv, files, env }: DevServer): Promi
   expect(latest).toEqual([...new Set(runsOf(SAVES))].slice(-latest.length));
   expect(await (await fetch(`${url}/members`)).text()).toBe("1");
   expect(server.stderr).not.toMatch(/Gossip|MaxListeners/);
-  return server;
+  return { server, url };
 }
 
 function editionOf(source: string, edition: number): string {
