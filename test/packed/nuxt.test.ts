@@ -18,6 +18,20 @@ const NOT_CI = { CI: undefined, GITHUB_ACTIONS: undefined, GITLAB_CI: undefined 
 const FOLDER = projectOf("nuxt", {
   // Telemetry and the update check of the DevTools would use the network.
   ".nuxtrc": "telemetry=false\ndevtools.enabled=false\nnitro.prerender.routes[]=/about.txt\n",
+  "app/app.vue": `
+    <script setup>
+      const { data: greeting } = await useFetch("/");
+      const { data: isCounted } = await useFetch("/counted");
+    </script>
+    <template><p>{{ greeting }}, counted: {{ isCounted }}</p></template>`,
+  // The development server's Unix socket has no address, so the rate limit would count nothing.
+  "server/middleware/address.js": `
+    import { Socket } from "node:net";
+    export default defineEventHandler((event) => {
+      if (import.meta.dev && event.node.req.socket instanceof Socket) event.context.clientAddress = "127.0.0.1";
+    });`,
+  "server/routes/counted.js":
+    'export default defineEventHandler((event) => getResponseHeader(event, "ratelimit-remaining") ? "yes" : "no");',
   "server/routes/about.txt.js": 'export default defineEventHandler(() => "prerendered");',
   "server/routes/members.js":
     "export default defineEventHandler(() => String(services.peer.members().size));",
@@ -34,13 +48,19 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
 
-test("Nuxt keeps its sessions through five saves, with one member and one job", async () => {
-  await checkSaves({
+test("Nuxt keeps its sessions through five saves, with one member and one job, and shares them with useFetch", async () => {
+  const { url } = await checkSaves({
     folder: FOLDER,
     argv: (port) => [NUXT, "dev", "--host=127.0.0.1", `--port=${port}`, "--no-fork"],
     files: ["server/plugins/gossip.js", "server/routes/index.js"],
     env: NOT_CI,
   });
+
+  const first = await fetch(`${url}/page`, { headers: { cookie: "session=expired" } });
+  expect(await first.text()).toContain("visit 1, counted: no");
+  const [cookie] = first.headers.get("set-cookie").split(";");
+  const second = await fetch(`${url}/page`, { headers: { cookie } });
+  expect(await second.text()).toContain("visit 2, counted: no");
 });
 
 test("Nuxt prerenders without a peer, finishes a running request at SIGTERM, and hands its keys over", async () => {
