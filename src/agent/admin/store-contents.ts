@@ -2,7 +2,7 @@
 
 import { isUint8Array } from "node:util/types";
 import type { Store } from "gossip";
-import { ITEM_BYTES, monotonicMs, type Peer } from "gossip/internal/peer.js";
+import { ITEM_BYTES, kept, monotonicMs, type Peer } from "gossip/internal/peer.js";
 import type {
   GetStoreKeyPageRequest,
   MeasureStoreUsageRequest,
@@ -13,7 +13,9 @@ import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./us
 
 const MAX_PAGE_KEYS = 1_000;
 /** More than in an export, because each value is dropped as soon as it is measured. */
-const MAX_READS_AT_ONCE = 1_024;
+const MAX_BATCH_KEYS = 1_024;
+/** Batches overlap, so that the agent tallies while the holders read and scan. */
+const BATCHES_AT_ONCE = 4;
 const PROGRESS_PERIOD_MS = 200;
 /** A stored value begins with a byte that names its encoding. */
 const ENCODING_BYTES = 1;
@@ -35,17 +37,23 @@ export async function* measureUsage(
     tally.add(key, bytes);
     return bytes;
   };
-  let readsAtOnce = 1;
+  const batches: Promise<number[]>[] = [];
+  let batchKeys = 1;
   let progressAtMs = 0;
-  for await (const page of keyPages(peer, store, prefix, signal, MAX_READS_AT_ONCE)) {
+  for await (const page of keyPages(peer, store, prefix, signal, MAX_BATCH_KEYS)) {
+    const isLastPage = page.length < MAX_BATCH_KEYS;
     while (page.length > 0) {
-      const sizes = await Promise.all(page.splice(0, readsAtOnce).map(measure));
+      batches.push(kept(Promise.all(page.splice(0, batchKeys).map(measure))));
+      const sizes = batches.length < BATCHES_AT_ONCE ? undefined : await batches.shift();
+      if (sizes === undefined) continue;
       const meanBytes = sizes.reduce((sum, bytes) => sum + bytes) / sizes.length;
-      readsAtOnce = nextReadsAtOnce(readsAtOnce, meanBytes, MAX_READS_AT_ONCE);
+      batchKeys = nextReadsAtOnce(batchKeys, meanBytes, MAX_BATCH_KEYS);
       if (monotonicMs() < progressAtMs) continue;
       yield { keys: tally.keys };
       progressAtMs = monotonicMs() + PROGRESS_PERIOD_MS;
     }
+    // The scan's check for lost keys has to follow the last read.
+    if (isLastPage) await Promise.all(batches);
   }
   yield { keys: tally.keys, usage: tally.result() };
 }

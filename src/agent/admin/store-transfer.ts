@@ -23,7 +23,7 @@ import { watchLosses } from "./store-losses.js";
 const PAGE_KEYS = 256;
 const PIECE_BYTES = 1_048_576;
 
-/** Gives at least one page. After the last, it fails if the store has lost keys meanwhile. */
+/** Only the last page is short, and may be empty. After it, the scan fails if the store has lost keys meanwhile. */
 export async function* keyPages(
   peer: Peer,
   store: Store,
