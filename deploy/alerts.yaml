@@ -19,6 +19,26 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} failed and have not come back"
           action: See `gossip members`; start them again, or take them off the lists with `gossip forget`.
+      # The first part is what other members see, under the instance that has the crashing member's address. The second
+      # is what Prometheus sees, for when no other member survives. The third names a member that is not scraped.
+      - alert: GossipCrashLoop
+        expr: >-
+          max without (member) (
+            last_over_time(gossip_peer_info[15m])
+            * on (namespace, cluster, member) group_left ()
+            max by (namespace, cluster, member) (gossip_crash_loop_crashes > 0)
+          )
+          or (changes(gossip_start_time_seconds[30m]) >= 4 and changes(gossip_start_time_seconds[15m]) > 0)
+          or label_replace(
+            max by (job, namespace, cluster, member) (gossip_crash_loop_crashes > 0)
+            unless on (namespace, cluster, member) last_over_time(gossip_peer_info[15m]),
+            "instance", "$1", "member", "(.*)"
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is in a crash loop: its process has ended {{ $value }} times in a row"
+          action: See its log and its exit code for why it ends. `gossip doctor` names the member.
       - alert: GossipMembersNotServing
         expr: max by (job, namespace, cluster) (gossip_members_unavailable{state="not-serving"}) > 0
         for: 5m
@@ -52,17 +72,23 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is declared failed again and again, and lives"
-          action: Look for a one-way link, loss, or a process that stands still; see `gossip explain` elsewhere.
+          action: Its log says if its event loop was blocked. Otherwise look for a one-way link or loss with `gossip doctor`.
+      # A member that crashes or is blocked makes the probes of the others late, and has an alert of its own.
       - alert: GossipProbesLate
         expr: >-
           sum without (outcome) (rate(gossip_probe_outcomes_total{outcome="late"}[5m]))
           / sum without (outcome) (rate(gossip_probe_outcomes_total[5m])) > 0.05
+          unless on (job, namespace, cluster) (
+            increase(gossip_event_loop_blocked_seconds_total[5m]) > 2 or gossip_crash_loop_crashes > 0
+          )
         for: 10m
         labels:
           severity: warning
         annotations:
           summary: "More than one in twenty probes of {{ $labels.instance }} is not answered in time"
-          action: Check the network; where round trips are long, use the profile wan.
+          action: >-
+            Run `gossip doctor`, which names a member that is blocked or cut off. If it finds none, look for packet
+            loss; where round trips are long, use the profile wan.
       - alert: GossipUnhealthy
         expr: gossip_health_score >= 4
         for: 5m
@@ -70,7 +96,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} distrusts its own timers"
-          action: Its machine is overloaded or its network drops much; give it more CPU.
+          action: Its event loop is blocked, its machine is overloaded, or its network loses packets; see `gossip doctor`.
+      - alert: GossipEventLoopBlocked
+        expr: increase(gossip_event_loop_blocked_seconds_total[5m]) > 2
+        labels:
+          severity: warning
+        annotations:
+          summary: "The event loop of {{ $labels.instance }} was blocked for {{ humanizeDuration $value }} of the last 5 minutes"
+          action: Move long work off its event loop, or give it more CPU. Its log has the time of each block.
       - alert: GossipEventLoopLate
         expr: gossip_event_loop_delay_seconds > 0.1
         for: 5m
@@ -151,14 +184,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is short of memory, so its stores evict keys or refuse writes"
-          action: Raise the limit of its heap or its container, lower maxBytes, or add holders.
+          action: Raise the limit of its heap or its container, or lower maxBytes. From the third on, each further holder also helps.
       - alert: GossipStoreFull
         expr: increase(gossip_store_refused_writes_total[15m]) > 0
         labels:
           severity: warning
         annotations:
           summary: "The store {{ $labels.store }} refuses writes at {{ $labels.instance }}"
-          action: Raise maxBytes, add holders, or give keys a lifetime.
+          action: Raise maxBytes, or give keys a lifetime. More holders add capacity only from the fourth on.
       - alert: GossipStoreCallsFail
         expr: sum by (job, namespace, cluster, store, reason) (increase(gossip_store_failed_calls_total[5m])) > 0
         labels:

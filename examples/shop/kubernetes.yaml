@@ -54,6 +54,9 @@ spec:
     metadata:
       labels:
         app: shop
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "3000"
     spec:
       # Time for the preStop hook, for the running requests, and for handing the copies over.
       terminationGracePeriodSeconds: 60

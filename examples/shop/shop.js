@@ -10,6 +10,7 @@ import { optionsFromEnv, Peer } from "gossip";
 import { sessionStore } from "gossip/express-session";
 import { shutDownOnSignal } from "gossip/http";
 import { keyvStore } from "gossip/keyv";
+import { peerMetrics } from "gossip/metrics";
 import { expressRateLimitStore } from "gossip/rate-limit";
 import { createAdapter } from "gossip/socket.io";
 import Keyv from "keyv";
@@ -26,6 +27,13 @@ const io = new Server(server, { adapter: createAdapter(peer) });
 const prices = new Keyv({ store: keyvStore(peer, { hold }), ttl: 60_000 });
 // With a data directory, a replica that restarts early waits for the others, so that it undoes no logout.
 const sessions = sessionStore(peer, { hold, recoveryMs: 120_000 });
+
+// This route comes before the rate limit and the sessions, so that it answers while a store does not.
+// The metrics name members and stores: do not let your load balancer forward /metrics.
+const metrics = peerMetrics(peer);
+app.get("/metrics", async (_request, response) => {
+  response.type(metrics.contentType).send(await metrics.metrics());
+});
 
 app.use(rateLimit({ store: expressRateLimitStore(peer, { hold }), limit: Number(RATE_LIMIT) }));
 app.use(

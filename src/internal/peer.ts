@@ -51,6 +51,7 @@ export type { StandardSchema } from "../base/values/standard-schema.js";
 export { checkKey } from "../base/values/state-values.js";
 export { VERSION } from "../gen/version.js";
 export type { LinkDetail } from "../membership/core/links/link-details.js";
+export { crashLoopText } from "../membership/core/table/crash-history.js";
 export type { HistoryStep } from "../membership/core/table/history.js";
 export type { MemberDetail } from "../membership/core/table/member.js";
 export { MANY_KEYS } from "../membership/core/table/member-record.js";
@@ -59,6 +60,11 @@ export { ONCE_SUPPLIED } from "../mesh/core/confirmation.js";
 export type { ExplainedStep } from "../peer/engine/explained-step.js";
 export { flatFigures } from "../peer/engine/flat-stats.js";
 export type { PeerStats } from "../peer/engine/stats.js";
+export {
+  type EventLoopWatch,
+  NOTABLE_BLOCKS_MS,
+  RECENT_BLOCKS_MS,
+} from "../peer/event-loop-watch.js";
 export type { PeerEvent } from "../peer/members/event-queue.js";
 export type { SeedAttempt } from "../peer/members/seeds.js";
 export { AcceptErrors } from "../peer/network/accept-errors.js";
@@ -77,6 +83,7 @@ export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
 export type { SelfReport } from "../peer/self-report.js";
+export { dialPartners, roomRemedy } from "../peer/self-report.js";
 export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
 export { isDev } from "../peer/settings/options-from-env.js";
 export {

@@ -12,6 +12,7 @@ import {
   samplesBy,
   sumsBy,
 } from "./metric.js";
+import { OTHER_NAMES } from "./name-labels.js";
 import { readCallDurations, STORE_DEFINITIONS } from "./store-definitions.js";
 
 /** All but the histograms. */
@@ -114,6 +115,36 @@ export const METRIC_DEFINITIONS: readonly MetricDefinition[] = [
     (peer) => peer.details().filter(({ health }) => health === "degraded").length,
   ),
   counter("stalls", "Stalls of the process or its machine", "stalls"),
+  gauge(
+    "event_loop_delay_seconds",
+    "Event loop delay: 99th percentile of the last minute",
+    (peer) => peer.eventLoopDelayMs() / 1_000,
+  ),
+  metric(
+    "counter",
+    "event_loop_blocked_seconds_total",
+    "Time for which the event loop did not run, in blocks of 200 ms or more",
+    [],
+    (peer) => [[{}, peer.blockedMs() / 1_000]],
+  ),
+  metric("gauge", "peer_info", "1, with this peer's address as a label", ["member"], (peer) => [
+    [{ member: peer.address }, 1],
+  ]),
+  gauge(
+    "start_time_seconds",
+    "When this peer started, in seconds since 1970",
+    (peer) => peer.startedAtMs / 1_000,
+  ),
+  metric(
+    "gauge",
+    "crash_loop_crashes",
+    "Crashes in a row of each other member that is in a crash loop",
+    ["member"],
+    (peer) => [
+      [{ member: OTHER_NAMES }, 0],
+      ...peer.crashLoops().map(({ address, crashes }): Sample => [{ member: address }, crashes]),
+    ],
+  ),
   counter("rumors_received", "Received rumors", "rumorsReceived"),
   counter("rumors_new", "Received rumors that were new", "rumorsNew"),
   counter("rumors_sent", "Rumors that were passed on, one for each link", "rumorsSent"),
@@ -232,14 +263,6 @@ export const HISTOGRAM_DEFINITIONS: readonly {
     read: readCallDurations,
   },
 ];
-
-/** The caller of `peerMetrics` measures this one. */
-export const EVENT_LOOP_DELAY: Omit<MetricDefinition, "read"> = {
-  name: "gossip_event_loop_delay_seconds",
-  type: "gauge",
-  help: "Event loop delay: 99th percentile of the last minute",
-  labels: [],
-};
 
 type CounterKey = {
   [K in keyof PeerStats]: PeerStats[K] extends number ? K : never;

@@ -1,6 +1,8 @@
 // What a metric is.
 
+import type { CrashLoop } from "../membership/core/table/crash-history.js";
 import type { Peer } from "../peer/peer.js";
+import type { MeasuredStore } from "./holders-fullness.js";
 import { OTHER_NAMES } from "./name-labels.js";
 
 /** A value with what tells it from the others of its metric. */
@@ -10,10 +12,16 @@ export type Sample<Value = number> = readonly [
 ];
 
 /** What metrics are read from. */
-export type MeasuredPeer = Pick<
-  Peer,
-  "details" | "health" | "stats" | "topicStats" | "storeStats" | "shardStats"
->;
+export interface MeasuredPeer
+  extends Pick<Peer, "address" | "details" | "health" | "stats" | "topicStats" | "shardStats"> {
+  storeStats(): readonly MeasuredStore[];
+  crashLoops(): readonly CrashLoop[];
+  /** When the peer started, in milliseconds since 1970. */
+  readonly startedAtMs: number;
+  /** The sum of all blocks of the event loop. */
+  blockedMs(): number;
+  eventLoopDelayMs(): number;
+}
 
 /** A metric whose values are read when it is asked for. */
 export interface MetricDefinition {
@@ -21,6 +29,8 @@ export interface MetricDefinition {
   readonly type: "counter" | "gauge";
   readonly help: string;
   readonly labels: readonly string[];
+  /** Whether the holders of stores are asked before it is read. */
+  readonly needsHolders?: boolean;
   read(peer: MeasuredPeer): readonly Sample[];
 }
 

@@ -6,8 +6,9 @@ import { knownOptions } from "../base/call-options.js";
 import type { HistogramFigures } from "../base/core/histogram.js";
 import { queueMicrotask } from "../base/platform-timers.js";
 import type { Peer } from "../peer/peer.js";
-import { EVENT_LOOP_DELAY, HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "./definitions.js";
+import { HISTOGRAM_DEFINITIONS, METRIC_DEFINITIONS } from "./definitions.js";
 import { withDeprecatedMetrics } from "./deprecated.js";
+import { HoldersFullness } from "./holders-fullness.js";
 import type { MeasuredPeer, MetricDefinition, Sample } from "./metric.js";
 import { NameLabels } from "./name-labels.js";
 
@@ -15,7 +16,7 @@ const MS_PER_SECOND = 1_000;
 
 /** Optional measurements from outside the peer. */
 export interface MetricSources {
-  /** How late the process gets to what it has to do, in milliseconds. */
+  /** Replaces the peer's own measurement of the event loop's delay, in milliseconds. */
   readonly eventLoopDelayMs?: (() => number) | undefined;
 }
 
@@ -25,36 +26,36 @@ export interface MetricSources {
  */
 export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   const registry = new Registry();
-  const measured = measuredOnce(peer);
+  const known = knownOptions("peerMetrics", sources, ["eventLoopDelayMs"], peer.logger);
+  const holders = new HoldersFullness(peer);
+  const measured = measuredOnce(peer, holders, known);
   for (const definition of withDeprecatedMetrics(METRIC_DEFINITIONS)) {
-    register(registry, definition, measured);
+    register(registry, definition, measured, holders);
   }
   for (const { name, help, read } of HISTOGRAM_DEFINITIONS) {
     registry.registerMetric(new ReadHistogram(name, help, () => read(measured)));
-  }
-  const { eventLoopDelayMs } = knownOptions(
-    "peerMetrics",
-    sources,
-    ["eventLoopDelayMs"],
-    peer.logger,
-  );
-  if (eventLoopDelayMs !== undefined) {
-    const read = () => [[{}, eventLoopDelayMs() / MS_PER_SECOND]] as const;
-    register(registry, { ...EVENT_LOOP_DELAY, read }, measured);
   }
   return registry;
 }
 
 /** A scrape reads all metrics one after the other, at once: the figures are counted up for the first of them. */
-function measuredOnce(peer: Peer): MeasuredPeer {
+function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
+  const { engine, eventLoop } = peer.runtime;
+  const own = peer.detail(peer.address);
   const [topics, stores, groups] = [new NameLabels(), new NameLabels(), new NameLabels()];
   return {
+    address: peer.address,
+    // The legacy protocol has no start times.
+    startedAtMs: own?.startedAtMs ?? own?.knownSinceMs ?? 0,
+    crashLoops: () => engine.crashLoops(),
+    blockedMs: () => eventLoop.blockedMs,
+    eventLoopDelayMs: sources.eventLoopDelayMs ?? (() => eventLoop.p99Ms),
     details: () => peer.details(),
     health: () => peer.health(),
     stats: oncePerScrape(() => peer.stats()),
     topicStats: oncePerScrape(() => topics.apply(peer.topicStats())),
     shardStats: () => groups.apply(peer.shardStats()),
-    storeStats: oncePerScrape(() => stores.apply(peer.storeStats())),
+    storeStats: oncePerScrape(() => stores.apply(holders.stores())),
   };
 }
 
@@ -70,13 +71,19 @@ function oncePerScrape<T>(read: () => T): () => T {
   };
 }
 
-function register(registry: Registry, definition: MetricDefinition, peer: MeasuredPeer): void {
-  const { name, help, labels, type, read } = definition;
+function register(
+  registry: Registry,
+  definition: MetricDefinition,
+  peer: MeasuredPeer,
+  holders: HoldersFullness,
+): void {
+  const { name, help, labels, type, needsHolders, read } = definition;
   const options = { name, help, labelNames: [...labels], registers: [registry] };
   if (type === "gauge") {
     new Gauge({
       ...options,
-      collect() {
+      async collect() {
+        if (needsHolders) await holders.refresh();
         // A topic that the peer has forgotten must not keep its last value.
         if (labels.length > 0) this.reset();
         for (const [of, value] of read(peer)) this.set(of, value);

@@ -3,6 +3,7 @@
 import { addedUp, Histogram, type HistogramFigures } from "../base/core/histogram.js";
 import type { StoreStats } from "../store/peer-stores.js";
 import type { StoreShare } from "../store/store-share.js";
+import type { Fullness, MeasuredStore } from "./holders-fullness.js";
 import { type MeasuredPeer, type MetricDefinition, metric, type Sample, sumsBy } from "./metric.js";
 import { OTHER_NAMES } from "./name-labels.js";
 
@@ -25,7 +26,11 @@ export const STORE_DEFINITIONS: readonly MetricDefinition[] = [
   ),
   byShare("keys", "Keys of the shards that this peer holds", "keys"),
   byShare("bytes", "Size of this peer's copies, backups included", "bytes"),
-  highestShare("fill_ratio", "This peer's fullness: at 1 it refuses writes or evicts", "fullness"),
+  ofHolder(
+    "fill_ratio",
+    "This peer's fullness, or the fullest holder's if this peer is no holder: at 1 it refuses writes or evicts",
+    "fullness",
+  ),
   highestShare(
     "short_of_memory",
     "1 while this peer evicts or refuses for lack of memory",
@@ -44,9 +49,9 @@ export const STORE_DEFINITIONS: readonly MetricDefinition[] = [
   byShare("moved_shards_total", "Shards that this peer took over", "movedShards"),
   byShare("moved_bytes_total", "Size of the copies that this peer sent to others", "movedBytes"),
   byShare("writes_total", "Writes and deletes by this peer", "writes"),
-  highestShare(
+  ofHolder(
     "evicting",
-    "1 if this peer evicts keys when it is full, instead of refusing writes",
+    "1 if the store evicts keys when it is full, instead of refusing writes",
     "isEvicting",
   ),
   byShare("evictions_total", "Keys that this peer evicted", "evictions"),
@@ -78,6 +83,16 @@ function highestShare(name: string, help: string, key: keyof StoreShare): Metric
   return metric("gauge", `store_${name}`, help, ["store"], (peer) =>
     sumsBy("store", peer.storeStats(), ({ own }) => Number(own?.[key] ?? 0), Math.max),
   );
+}
+
+/** A peer that is no holder reports its fullest holder, so that a scrape of any one member shows a full store. */
+function ofHolder(name: string, help: string, key: keyof Fullness): MetricDefinition {
+  const read = ({ own, fullestHolder }: MeasuredStore): number =>
+    Number((fullestHolder ?? own)?.[key] ?? 0);
+  const definition = metric("gauge", `store_${name}`, help, ["store"], (peer) =>
+    sumsBy("store", peer.storeStats(), read, Math.max),
+  );
+  return { ...definition, needsHolders: true };
 }
 
 /** Stores that share a label give several samples, which the counter adds up. */

@@ -18,6 +18,7 @@ import { BLOCKED_REASON } from "../routing/core/working-members.js";
 import { Ownership } from "../routing/ownership.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
+import { EventLoopWatch } from "./event-loop-watch.js";
 import type { FeatureHost, Features } from "./features.js";
 import { newFeatures } from "./features.js";
 import { joinFactsOf } from "./join-facts.js";
@@ -29,7 +30,7 @@ import { MemberList } from "./members/member-list.js";
 import { Seeds } from "./members/seeds.js";
 import { UpdateAcks } from "./members/update-acks.js";
 import { whyNotJoined } from "./network/peer-health.js";
-import type { PeerSetup } from "./network/peer-setup.js";
+import { hasFixedPort, hasFormerMembers, type PeerSetup } from "./network/peer-setup.js";
 import { advertisedAddress } from "./options/advertised-address.js";
 import { checkInfo } from "./options/info-validation.js";
 import { Readiness } from "./readiness.js";
@@ -48,6 +49,7 @@ export class PeerRuntime {
   readonly join: Join;
   readonly features: Features;
   readonly events: EventReaders;
+  readonly eventLoop: EventLoopWatch;
   readonly callReports: CallReports;
   readonly linkRequests: LinkInquiryWaiters;
   readonly members: MemberList;
@@ -88,6 +90,7 @@ export class PeerRuntime {
     this.#values = new ValuesContext(options);
     this.callbacks = setup.callbacks ?? new Callbacks();
     this.events = new EventReaders(limits.maxQueuedEvents, environment.wallClockMs);
+    this.eventLoop = new EventLoopWatch(environment, options.logger, address);
     this.join = this.#newJoin();
     this.readiness = this.#newReadiness(address);
     this.callReports = new CallReports({
@@ -98,7 +101,7 @@ export class PeerRuntime {
     });
     [this.engine, this.mesh] = this.#newEngine(address);
     this.mesh.add(this.join);
-    const hasMemory = this.#hasFormerMembers || setup.mapFile?.hasMaps === true;
+    const hasMemory = hasFormerMembers(this.setup) || setup.mapFile?.hasMaps === true;
     this.seeds = new Seeds(this.engine, limits.maxSeeds, environment, { hasMemory, isDev });
     this.#goingAlone = new GoingAlone({
       options,
@@ -233,16 +236,6 @@ export class PeerRuntime {
     return this.#stopping;
   }
 
-  get #hasFormerMembers(): boolean {
-    return (this.setup.beginning?.formerMembers.length ?? 0) > 0;
-  }
-
-  /** Whether members may remember this address. In development, the new process finds the others itself. */
-  get #hasFixedPort(): boolean {
-    const { address, isDev } = this.setup.options;
-    return !isDev && !address.endsWith(":0");
-  }
-
   #watchWait(): void {
     this.#startWarning.watch();
     this.#goingAlone.look();
@@ -250,11 +243,11 @@ export class PeerRuntime {
 
   #newJoin(): Join {
     const { environment } = this.setup;
-    const byPort = this.#hasFixedPort ? "fixed-port" : undefined;
+    const byPort = hasFixedPort(this.setup) ? "fixed-port" : undefined;
     const join = new Join(
       { later: (call) => this.mesh.context.later(call), run: (call) => this.mesh.run(call) },
       joinFactsOf(this, () => this.#hasSeeds),
-      this.#hasFormerMembers ? "saved-members" : byPort,
+      hasFormerMembers(this.setup) ? "saved-members" : byPort,
       environment.now(),
     );
     join.observe(() => {
@@ -283,8 +276,8 @@ export class PeerRuntime {
       leaveTimeoutMs: options.timing.leaveTimeoutMs,
       stallMs: options.probeTimeoutMs,
       values: this.#values,
-      hasFormerMembers: this.#hasFormerMembers,
-      hasFixedPort: this.#hasFixedPort,
+      hasFormerMembers: hasFormerMembers(this.setup),
+      hasFixedPort: hasFixedPort(this.setup),
       members: (where) => members.live(where),
       waitFor: (isReached, wait) => this.watchers.waitFor(isReached, wait),
       refusalOf: (claim) => this.ownership.refusalOf(address, claim),
@@ -349,6 +342,7 @@ export class PeerRuntime {
         this.readiness.checkWake();
       },
       onMemberEvent: (event) => this.#onMemberEvent(event),
+      onStalled: (durationMs) => this.eventLoop.onLate(durationMs),
       onSeedOutcome: (outcome) => this.seeds.onOutcome(outcome),
       onLeaveEnded: () => this.#onLeaveEnded(),
       onLinkInquiryEnded: (end) => this.linkRequests.onEnded(end),
@@ -443,6 +437,7 @@ export class PeerRuntime {
     this.seeds.stop();
     this.#goingAlone.stop();
     this.#startWarning.stop();
+    this.eventLoop.stop();
     this.setup.workerPorts?.release();
     this.linkRequests.stop();
     await network.close();

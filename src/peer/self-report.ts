@@ -5,6 +5,7 @@ import { onAbort } from "../base/abort-listeners.js";
 import { parseAddress, parseListenAddress } from "../base/core/address.js";
 import { monotonicMs, pause } from "../base/platform-timers.js";
 import { VERSION } from "../gen/version.js";
+import type { CrashLoop } from "../membership/core/table/crash-history.js";
 import { DIAGNOSIS_QUESTION } from "../requests/core/message.js";
 import type { Requests } from "../requests/requests.js";
 import { AddressFilter } from "../transport/connections/address-filter.js";
@@ -13,6 +14,7 @@ import { sourcesOf } from "../transport/dns/custom-lookup.js";
 import { NameResolver } from "../transport/dns/name-resolver.js";
 import type { EngineApi } from "./engine/engine.js";
 import type { PeerStats } from "./engine/stats.js";
+import type { Blocks, EventLoopWatch } from "./event-loop-watch.js";
 import type { Features } from "./features.js";
 import type { MemberList } from "./members/member-list.js";
 import type { Seeds } from "./members/seeds.js";
@@ -37,6 +39,10 @@ export interface SelfReport {
   readonly answeredAt: number;
   /** The longest block of its event loop while it watched. */
   readonly blockedMs: number;
+  /** The blocks of its event loop in the last minutes. */
+  readonly recentBlocks?: Blocks | undefined;
+  /** The other members that it sees crash again and again. */
+  readonly crashLoops?: readonly Pick<CrashLoop, "address" | "crashes" | "spanMs">[] | undefined;
   /** The members whose port it could not open. */
   readonly unreachable: readonly string[];
   /** A public IP address at which it accepts plain text. */
@@ -55,6 +61,7 @@ export interface SelfReport {
 interface Reporter {
   readonly setup: PeerSetup;
   readonly engine: EngineApi;
+  readonly eventLoop: EventLoopWatch;
   readonly members: MemberList;
   readonly seeds: Seeds;
   readonly features: Features;
@@ -89,6 +96,8 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
     .map(({ message, at }) => ({ message: message.slice(0, MAX_TEXT_LENGTH), at }));
   return {
     losses,
+    recentBlocks: peer.eventLoop.recentBlocks,
+    crashLoops: peer.engine.crashLoops().map(({ name: _name, ...loop }) => loop),
     keyIds,
     sourceFaults,
     version: VERSION,
@@ -107,11 +116,17 @@ function workWarnings({ features: { maps, shards, stores } }: Reporter): string[
     const percent = Math.floor((100 * bytes) / limits.maxMapBytes);
     if (percent >= 80) all.push(`the map "${name}" is ${percent}% full: raise limits.maxMapBytes`);
   }
-  for (const { name, core } of stores.members.values()) {
+  for (const { name, core, directory } of stores.members.values()) {
     const problem = `the store "${name}" has refused writes for lack of room`;
-    if (core.holder?.budget.refusals) all.push(`${problem}: raise maxBytes, or add holders`);
+    if (core.holder?.budget.refusals) all.push(`${problem}: ${roomRemedy(directory.holders.size)}`);
   }
   return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));
+}
+
+/** How to make room in a store. Up to three holders give it the capacity of one, and a fourth adds little. */
+export function roomRemedy(holders: number): string {
+  const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
+  return holders > 3 ? `${remedy}, or add holders` : remedy;
 }
 
 async function longestBlockMs(signal: AbortSignal): Promise<number> {
@@ -122,6 +137,15 @@ async function longestBlockMs(signal: AbortSignal): Promise<number> {
     longestMs = Math.max(longestMs, monotonicMs() - lastMs - TICK_MS);
   }
   return Math.round(longestMs);
+}
+
+/** The members that a member dials for its report. They also dial it. */
+export function dialPartners(address: string, sorted: readonly string[]): string[] {
+  const own = sorted.indexOf(address);
+  return sorted.filter((_, index) => {
+    const distance = Math.abs(index - own);
+    return distance > 0 && Math.min(distance, sorted.length - distance) <= DIALLED_PER_SIDE;
+  });
 }
 
 async function unreachableMembers(
@@ -139,12 +163,7 @@ async function unreachableMembers(
       );
       return () => probe.cancel();
     });
-  const all = [...members.live().keys()].sort();
-  const own = all.indexOf(engine.address);
-  const near = all.filter((_, index) => {
-    const distance = Math.abs(index - own);
-    return distance > 0 && Math.min(distance, all.length - distance) <= DIALLED_PER_SIDE;
-  });
+  const near = dialPartners(engine.address, [...members.live().keys()].sort());
   const results = near.map(async (address, index) => {
     await untilAborted<void>(signal, undefined, (resolve) =>
       setup.environment.setTimer(resolve, index * DIAL_SPACING_MS),

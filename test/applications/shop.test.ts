@@ -67,6 +67,9 @@ test("no customer of the shop loses a session or an item", { timeout: 240_000 },
   };
   expect((await ask("GET", "/prices/tea")).body).toEqual(price);
 
+  const metrics = await fetch(`http://127.0.0.1:${shops[0].port}/metrics`);
+  expect(await metrics.text()).toContain('gossip_store_fill_ratio{store="sessions"}');
+
   let isShopping = true;
   const shopping = Promise.all(
     staying.map(async (customer) => {

@@ -1,5 +1,5 @@
 # promtool test rules test/files/alert-tests.yaml
-# The job "sick" raises every alert, and the other jobs raise none.
+# In the first test, the job "sick" raises the alerts, and the other jobs raise none.
 rule_files: [../../deploy/alerts.yaml]
 tests:
   - interval: 1m
@@ -103,3 +103,57 @@ tests:
           - { labels: '{alertname="GossipStateLost",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipMapNearlyFull",job="sick"}', value: 1 }
           - { labels: '{alertname="GossipMapFileFails",job="sick"}', value: 1 }
+  - name: a crash loop raises one alert, which names the instance
+    interval: 1m
+    input_series:
+      # Scraped, and seen by two other members.
+      - { series: 'gossip_peer_info{job="both",instance="a",member="a:1"}', values: 1x5 stale }
+      - { series: 'gossip_start_time_seconds{job="both",instance="a"}', values: 0+60x5 stale }
+      - { series: 'gossip_crash_loop_crashes{job="both",instance="b",member="a:1"}', values: 6x15 }
+      - { series: 'gossip_crash_loop_crashes{job="both",instance="c",member="a:1"}', values: 3x15 }
+      # Too short-lived for a scrape.
+      - { series: 'gossip_crash_loop_crashes{job="seen",instance="b",member="d:1"}', values: 3x15 }
+      # No other member survives.
+      - { series: 'gossip_start_time_seconds{job="alone",instance="e"}', values: 0 1 _ 2 _ 3 _ _ 4x7 }
+    promql_expr_test:
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="GossipCrashLoop",job="both",instance="a"}', value: 1 }
+          - { labels: '{alertname="GossipCrashLoop",job="seen",instance="d:1"}', value: 1 }
+          - { labels: '{alertname="GossipCrashLoop",job="alone",instance="e"}', value: 1 }
+  - name: a blocked event loop names its instance, and silences the alert about late probes
+    interval: 1m
+    input_series:
+      - { series: 'gossip_event_loop_blocked_seconds_total{job="j",instance="often"}', values: 0+9x20 }
+      - { series: 'gossip_event_loop_blocked_seconds_total{job="k",instance="once"}', values: 0x16 6x3 }
+      - { series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="late"}', values: 0+6x20 }
+      - { series: 'gossip_probe_outcomes_total{job="j",instance="b",outcome="timely"}', values: 0+54x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - { labels: '{alertname="GossipEventLoopBlocked",instance="often"}', value: 1 }
+          - { labels: '{alertname="GossipEventLoopBlocked",instance="once"}', value: 1 }
+  - name: a rolling deploy, its rollback, a scale-up and a scale-down raise no alert
+    interval: 1m
+    input_series:
+      # Deployed in place and rolled back. Each start blocks the event loop for a moment.
+      - { series: 'gossip_start_time_seconds{instance="a"}', values: 0x4 stale 300x4 stale 660x8 }
+      - { series: 'gossip_peer_info{instance="a",member="a:1"}', values: 1x4 stale 1x4 stale 1x8 }
+      - { series: 'gossip_crash_loop_crashes{instance="a",member="_other"}', values: 0x20 }
+      - {
+          series: 'gossip_event_loop_blocked_seconds_total{instance="a"}',
+          values: 0.8x4 stale 0.6x4 stale 0.9x8,
+        }
+      # Scaled down, or replaced under another address.
+      - { series: 'gossip_start_time_seconds{instance="old"}', values: 0x6 stale }
+      - { series: 'gossip_peer_info{instance="old",member="old:1"}', values: 1x6 stale }
+      # Scaled up, after a slow start.
+      - { series: 'gossip_start_time_seconds{instance="new"}', values: _x6 360x14 }
+      - { series: 'gossip_peer_info{instance="new",member="new:1"}', values: _x6 1x14 }
+      - { series: 'gossip_event_loop_blocked_seconds_total{instance="new"}', values: _x6 3x14 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[20m])
+        eval_time: 20m
+        exp_samples: []

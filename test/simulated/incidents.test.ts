@@ -1,6 +1,8 @@
 // What members tell the engineer on call about a removal, a blocked event loop and a crash loop.
 
 import { expect, test } from "vitest";
+import { peerMetrics } from "../../src/metrics/index.js";
+import { Simulator } from "../../src/simulator/index.js";
 import { cluster } from "./support/cluster.js";
 
 test.each([
@@ -26,3 +28,69 @@ test.each([
     expect(peer.explain(sick.address).map((step) => step.reason)).toContain(reason);
   }
 });
+
+/** Three members, and the warnings of the first. */
+function logged() {
+  const lines = [];
+  const logger = { debug() {}, info() {}, warn: (_, line) => lines.push(line), error() {} };
+  const sim = new Simulator({
+    seed: 1,
+    peers: 3,
+    optionsOf: (index) => (index === 0 ? { logger } : undefined),
+  });
+  sim.runFor(10_000);
+  return { sim, lines };
+}
+
+function block(sim, durationMs) {
+  sim.pause(sim.peer(0));
+  sim.runFor(durationMs);
+  sim.resume(sim.peer(0));
+}
+
+async function sample(registry, name) {
+  const { values } = await registry.getSingleMetric(name).get();
+  return Math.max(...values.map(({ value }) => value));
+}
+
+test("a member logs a long block once, even if nobody reads its metrics", () => {
+  const { sim, lines } = logged();
+  block(sim, 6_000);
+  sim.runFor(5_000);
+  expect(lines.filter((line) => line.includes("did not run"))).toEqual([
+    expect.stringMatching(/^this process did not run for at least [56]\.\d s: its event loop/),
+  ]);
+});
+
+test("many short blocks add up in the metrics and the log", async () => {
+  const { sim, lines } = logged();
+  const registry = peerMetrics(sim.peer(0).peer);
+  expect(await sample(registry, "gossip_event_loop_delay_seconds")).toBe(0);
+  for (let count = 0; count < 10; count += 1) {
+    block(sim, 300);
+    sim.runFor(700);
+  }
+  const seconds = await sample(registry, "gossip_event_loop_blocked_seconds_total");
+  expect(seconds).toBeGreaterThanOrEqual(2.5);
+  expect(seconds).toBeLessThanOrEqual(3.01);
+  expect(await sample(registry, "gossip_event_loop_delay_seconds")).toBeGreaterThan(0.2);
+  expect(lines).toEqual([expect.stringMatching(/at least 2\.\d s, in [78] blocks/)]);
+});
+
+test.each([0, 10_000])(
+  "three crashes are a loop, with %i ms between crash and restart",
+  async (downMs) => {
+    const { sim, lines } = logged();
+    const registry = peerMetrics(sim.peer(0).peer);
+    const counts = [];
+    for (let count = 0; count < 4; count += 1) {
+      sim.crash(sim.peer(2));
+      sim.runFor(downMs);
+      sim.restart(sim.peer(2));
+      sim.runFor(10_000);
+      counts.push(await sample(registry, "gossip_crash_loop_crashes"));
+    }
+    expect(counts).toEqual([0, 0, 3, 4]);
+    expect(lines.join("\n")).toContain(`${sim.peer(2).address} is in a crash loop, with 3 crashes`);
+  },
+);

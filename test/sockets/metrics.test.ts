@@ -3,7 +3,7 @@
 
 import { readFileSync } from "node:fs";
 import { peerMetrics } from "gossip/metrics";
-import type { Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { processMetrics } from "../../src/metrics/process-metrics.js";
@@ -127,6 +127,29 @@ describe("a scrape", () => {
     expect(text).toMatch(/^process_cpu_seconds_total [\d.e-]+$/m);
   });
 
+  test("can be merged with prom-client's default metrics", async () => {
+    const defaults = new Registry();
+    collectDefaultMetrics({ register: defaults });
+    const text = await Registry.merge([peerMetrics(await startPeer()), defaults]).metrics();
+    expect(text).toMatch(/^gossip_start_time_seconds .*^process_start_time_seconds /ms);
+  });
+
+  test("finds the event loop's delay that the application measures, if it passes one", async () => {
+    const registry = peerMetrics(await startPeer(), { eventLoopDelayMs: () => 250 });
+    expect(await sampleOf(registry, "gossip_event_loop_delay_seconds")).toBe(0.25);
+  });
+
+  test("finds a block of the application's thread when the peer runs in a worker", async () => {
+    const registry = peerMetrics(await startPeer({ detector: "worker" }), {
+      eventLoopDelayMs: () => 0,
+    });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_300);
+    await eventually(async () => {
+      const seconds = await sampleOf(registry, "gossip_event_loop_blocked_seconds_total");
+      expect(seconds).toBeGreaterThan(0.2);
+    });
+  });
+
   test("finds names after the conventions of Prometheus", async () => {
     for (const { name, type, help, values } of await allMetrics()) {
       expect(name).toMatch(/^gossip_[a-z]+(_[a-z]+)*$/);
@@ -175,7 +198,7 @@ describe("deploy/", () => {
 
 async function allMetrics(): Promise<Metric[]> {
   const peer = await startPeer();
-  const registry = peerMetrics(peer, { eventLoopDelayMs: () => 0 });
+  const registry = peerMetrics(peer);
   return (await registry.getMetricsAsJSON()) as unknown as Metric[];
 }
 

@@ -28,7 +28,7 @@ export interface ServersSetup
 
 /** Creates the servers. `shutdownSignal` releases their resources. */
 export function newServers(setup: ServersSetup): HttpServers {
-  const { peer, delay, options, logger, callers, calls, shutdownSignal } = setup;
+  const { peer, options, logger, callers, calls, shutdownSignal } = setup;
   const { limits, token, allowedHosts } = options;
   const members = new MemberFeed(peer, setup.events.epoch, limits);
   setup.events.onEvent = (event) => {
@@ -45,7 +45,7 @@ export function newServers(setup: ServersSetup): HttpServers {
   const responders = [
     new RpcHandler({ methods, callers, guard, peer, slots, limits, shutdownSignal, logger }),
     plainApi(plainRoutes(methods), shutdownSignal, logger),
-    metricsEndpoint(peer, delay),
+    metricsEndpoint(peer),
     new DashboardFiles(options.dashboardDir),
   ];
   return new HttpServers(

@@ -25,7 +25,6 @@ import { deprecatedFigures } from "./deprecated.js";
 import { Diagnosis } from "./diagnosis.js";
 import { watchEvents } from "./event-feed.js";
 import type { EventLog } from "./event-log.js";
-import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { FigureHistory } from "./figure-history.js";
 import { KeySpread } from "./key-spread.js";
 import { MAX_LIST_BYTES, MAX_OWNER_INFO_BYTES } from "./limits.js";
@@ -65,7 +64,6 @@ export interface AdminServiceParts {
   readonly members: MemberFeed;
   readonly reach: ReachFeed;
   readonly events: EventLog;
-  readonly delay: EventLoopDelay;
   readonly history: FigureHistory;
   readonly slots: WatcherSlots;
   readonly handlers: RemoteHandlers;
@@ -77,7 +75,7 @@ export interface AdminServiceParts {
 
 /** The methods of `gossip.admin.v1.AdminService`. */
 export function adminMethods(parts: AdminServiceParts): AdminMethods {
-  const { peer, delay, history, slots } = parts;
+  const { peer, history, slots } = parts;
   const { limits, isReadOnly, hasStoreAccess, hasStoreBrowsing } = parts.options;
   const keySpread = new KeySpread();
   const diagnosis = new Diagnosis(peer);
@@ -120,7 +118,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
       const figures = {
         ...flatFigures(stats),
         ...deprecatedFigures(stats),
-        ...processFigures(delay),
+        ...processFigures(peer.runtime.eventLoop),
       };
       return { figures };
     },
@@ -132,7 +130,7 @@ export function adminMethods(parts: AdminServiceParts): AdminMethods {
         reason,
         warnings: [...warnings],
         score,
-        eventLoopDelay: durationOf(delay.p99Ms),
+        eventLoopDelay: durationOf(peer.runtime.eventLoop.p99Ms),
         // Computed on each call: the clock may have been wrong at startup.
         startedAt: timestampOf(Date.now() - process.uptime() * 1_000),
         version: VERSION,

@@ -16,7 +16,6 @@ import {
 import type { newServers } from "./admin-servers.js";
 import { CertifiedCallers } from "./certified-callers.js";
 import { EventLog } from "./event-log.js";
-import { EventLoopDelay } from "./event-loop-delay.js";
 import { FigureHistory } from "./figure-history.js";
 import { keptFigures } from "./kept-figures.js";
 import { OpenCalls } from "./open-calls.js";
@@ -60,9 +59,8 @@ export class Admin implements AsyncDisposable {
     const tls =
       options.tls === undefined ? undefined : await PeerTls.open(options.tls, logger, "admin: tls");
     const events = new EventLog(peer, limits.maxLoggedEvents, logger);
-    const delay = new EventLoopDelay();
     const history = new FigureHistory((isLookedAt) =>
-      keptFigures(peer.stats(), isLookedAt ? delay : undefined),
+      keptFigures(peer.stats(), isLookedAt ? peer.runtime.eventLoop : undefined),
     );
     history.start();
     const shutdown = new AbortController();
@@ -73,7 +71,7 @@ export class Admin implements AsyncDisposable {
       onLeft = resolve;
     });
     const [callers, calls] = [new CertifiedCallers(), new OpenCalls(limits)];
-    const parts = { peer, events, delay, history, options, logger, onLeft, callers, calls };
+    const parts = { peer, events, history, options, logger, onLeft, callers, calls };
     const servers = () => makeServers({ ...parts, shutdownSignal: shutdown.signal });
     const port = new PortMux(
       servers,
@@ -85,7 +83,6 @@ export class Admin implements AsyncDisposable {
     );
     const end = async (): Promise<void> => {
       history.stop();
-      delay.stop();
       tls?.close();
       shutdown.abort();
       await events.close();

@@ -25,6 +25,13 @@ const REPORT = v.object({
   askedAt: NUMBER,
   answeredAt: NUMBER,
   blockedMs: NUMBER,
+  recentBlocks: v.optional(v.object({ count: NUMBER, totalMs: NUMBER, longestMs: NUMBER })),
+  crashLoops: v.optional(
+    v.pipe(
+      v.array(v.object({ address: TEXT, crashes: NUMBER, spanMs: NUMBER })),
+      v.maxLength(1_000),
+    ),
+  ),
   unreachable: TEXTS,
   exposedAt: v.optional(TEXT),
   certificateExpiresAt: v.optional(NUMBER),
@@ -52,29 +59,54 @@ export class Diagnosis {
   }
 
   async #examineAll(): Promise<DiagnoseResponse> {
-    const live = this.#peer.details().filter(({ status }) => status === "live");
+    const live = this.#liveMembers();
     const before = workFindings(this.#peer);
-    const waiting = live.slice(0, MAX_EXAMINED).values();
     const examined = new Map<string, Examination>();
-    const work = async (): Promise<void> => {
-      for (const member of waiting) examined.set(member.address, await this.#examine(member));
-    };
     const [{ stores }] = await Promise.all([
       listStores(this.#peer),
-      ...Array.from({ length: MAX_AT_ONCE }, work),
+      this.#examineEach(live.slice(0, MAX_EXAMINED), examined),
     ]);
+    // A blocked member is often removed during the examination, and back at its end. Only its own report has the cause.
+    const incarnations = new Map(live.map(({ address, incarnation }) => [address, incarnation]));
+    const returned = this.#liveMembers().filter(
+      ({ address, incarnation }) =>
+        incarnation > (incarnations.get(address) ?? 0) && examined.get(address)?.type !== "reported",
+    );
+    await this.#examineEach(returned.slice(0, MAX_AT_ONCE), examined);
     const notJoined = this.#peer.health().reason;
-    const findings = findingsOf(this.#peer.details(), examined, notJoined);
+    const findings = findingsOf(this.#peer.details(), examined, notJoined, {
+      holders: new Set(stores.flatMap(({ holders }) => holders)),
+      failureReasonOf: (address) => this.#failureReasonOf(address),
+    });
     for (const [subject, finding] of workFindings(this.#peer))
       if (before.has(subject)) findings.push(finding);
     findings.push(...roomFindings(this.#peer, stores));
     findings.sort((a, b) => a.severity.localeCompare(b.severity));
     return create(DiagnoseResponseSchema, {
       findings,
-      members: live.length,
+      members: new Set([...incarnations.keys(), ...examined.keys()]).size,
       examined: examined.size,
       memoryLimits: memoryLimitsOf(stores),
     });
+  }
+
+  #liveMembers(): MemberDetail[] {
+    return this.#peer.details().filter(({ status }) => status === "live");
+  }
+
+  async #examineEach(members: MemberDetail[], examined: Map<string, Examination>): Promise<void> {
+    const waiting = members.values();
+    const work = async (): Promise<void> => {
+      for (const member of waiting) examined.set(member.address, await this.#examine(member));
+    };
+    await Promise.all(Array.from({ length: MAX_AT_ONCE }, work));
+  }
+
+  #failureReasonOf(address: string): string | undefined {
+    const decision = this.#peer
+      .explain(address)
+      .findLast((step) => step.type === "declared-failed" || step.type === "changed");
+    return decision?.reason;
   }
 
   async #examine({ address, dialect }: MemberDetail): Promise<Examination> {

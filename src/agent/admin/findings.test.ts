@@ -5,12 +5,21 @@ import { memberDetail } from "../../../test/support/member-detail.js";
 import { findingsOf } from "./findings.js";
 
 const DAY_MS = 86_400_000;
+const LOOP = { address: "a:1", crashes: 3, spanMs: 60_000 };
 const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warnings: [] };
 
 /** Of three members, `a:1` has the fault, and `b:1` may have its other half. */
-function found({ member = {}, examination = {}, report = {}, other = {}, notJoined }) {
+function found({
+  member = {},
+  examination = {},
+  report = {},
+  other = {},
+  third = {},
+  notJoined,
+  holders = [],
+}) {
   const addresses = ["a:1", "b:1", "c:1"];
-  const examined = [report, other, {}].map((part) => {
+  const examined = [report, other, third].map((part) => {
     const whole = { ...HEALTHY, askedAt: 0, answeredAt: 0, ...part };
     return { type: "reported", report: whole, sentAt: 0, receivedAt: 0 };
   });
@@ -18,7 +27,8 @@ function found({ member = {}, examination = {}, report = {}, other = {}, notJoin
   const members = addresses.map((address) => memberDetail({ address, isSelf: false }));
   members[0] = { ...members[0], ...member };
   const byAddress = new Map(addresses.map((address, index) => [address, examined[index]]));
-  return findingsOf(members, byAddress, notJoined).map(
+  const agent = { holders: new Set(holders), failureReasonOf: () => undefined };
+  return findingsOf(members, byAddress, notJoined, agent).map(
     ({ address, severity, check }) => `${address} ${severity} ${check}`,
   );
 }
@@ -38,6 +48,15 @@ test.each([
   ["warning clock", { report: clockAt(1_000) }],
   ["critical clock", { report: clockAt(-60_000) }],
   ["warning event-loop", { report: { blockedMs: 500 } }],
+  [
+    "warning event-loop",
+    { report: { recentBlocks: { count: 8, totalMs: 2_000, longestMs: 300 } } },
+  ],
+  ["critical crash-loop", { other: { crashLoops: [LOOP] } }],
+  [
+    "critical crash-loop",
+    { member: { status: "failed" }, other: { crashLoops: [LOOP] }, third: { crashLoops: [LOOP] } },
+  ],
   ["warning certificate", { report: { certificateExpiresAt: 6 * DAY_MS } }],
   ["critical certificate", { report: { certificateExpiresAt: DAY_MS - 1 } }],
   ["warning limit", { report: { queues: { members: { length: 8, limit: 10 } } } }],
@@ -54,7 +73,29 @@ test.each([
 test.each([
   ["a slow answer", { report: clockAt(9_000), examination: { receivedAt: 9_000 } }],
   ["a full list of dead members", { report: { queues: { deadMembers: { length: 1, limit: 1 } } } }],
+  ["one short block", { report: { recentBlocks: { count: 1, totalMs: 900, longestMs: 900 } } }],
   ["a member that left", { member: { status: "left" } }],
 ])("reports nothing for %s", (_, state) => {
   expect(found(state)).toEqual([]);
+});
+
+/** `c:1` is an agent, and nobody can dial the other two. */
+const UNDIALABLE = {
+  report: { unreachable: ["b:1"], warnings: ["a:1 cannot reach b:1, though c:1 can: check"] },
+  other: { unreachable: ["a:1"] },
+  third: { unreachable: ["a:1", "b:1"] },
+};
+
+test("a caller that nobody can dial is one warning", () => {
+  const findings = found({ ...UNDIALABLE, holders: ["c:1"] });
+  expect(findings).toEqual(["a:1 warning one-way", "b:1 warning one-way"]);
+});
+
+test("holders that cannot dial each other are critical", () => {
+  expect(found({ ...UNDIALABLE, holders: ["a:1", "b:1"] })).toContain("a:1 critical cut");
+});
+
+test("a member that can neither dial nor be dialled is critical", () => {
+  const [report, other] = [{ unreachable: ["b:1", "c:1"] }, { unreachable: ["a:1"] }];
+  expect(found({ report, other, third: other })).toEqual(["a:1 critical cut", "a:1 critical cut"]);
 });

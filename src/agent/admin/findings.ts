@@ -1,7 +1,15 @@
 // Turns the members' self-reports into findings, each with its member and its remedy.
 
 import type { Timestamp } from "@bufbuild/protobuf/wkt";
-import { BLOCKED_REASON, type MemberDetail, type SelfReport } from "gossip/internal/peer.js";
+import {
+  BLOCKED_REASON,
+  crashLoopText,
+  dialPartners,
+  type MemberDetail,
+  NOTABLE_BLOCKS_MS,
+  RECENT_BLOCKS_MS,
+  type SelfReport,
+} from "gossip/internal/peer.js";
 import { timestampOf } from "./messages.js";
 
 const SKEW_MS = 1_000;
@@ -27,6 +35,7 @@ export type Examination =
   | { readonly type: "silent"; readonly reason: string };
 
 type Reported = Extract<Examination, { type: "reported" }>;
+type CrashLoop = NonNullable<SelfReport["crashLoops"]>[number];
 type Severity = "warning" | "critical";
 type Problem = readonly [
   check: string,
@@ -34,6 +43,13 @@ type Problem = readonly [
   problem: string,
   remedy: string,
   at?: number,
+];
+
+const OUTBOUND_ONLY: Problem = [
+  "one-way",
+  "warning",
+  "no member can connect to it, so it works only over the links that it opens",
+  "none for a caller on a platform such as Cloud Run; otherwise open its port, and check the address that it advertises",
 ];
 
 /** One fault. */
@@ -47,11 +63,19 @@ export interface Finding {
   readonly at?: Timestamp;
 }
 
+/** What the agent's own peer knows. */
+interface AgentView {
+  /** The members that hold a store. */
+  readonly holders: ReadonlySet<string>;
+  failureReasonOf(address: string): string | undefined;
+}
+
 /** The findings about members. `notJoined` is why the agent's own peer is in no cluster. */
 export function findingsOf(
   members: readonly MemberDetail[],
   examined: ReadonlyMap<string, Examination>,
   notJoined?: string,
+  { holders, failureReasonOf }: AgentView = { holders: new Set(), failureReasonOf: () => undefined },
 ): Finding[] {
   const reports = new Map<string, Reported>();
   for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
@@ -61,18 +85,27 @@ export function findingsOf(
   const clock = medianClock([...reports.values()]);
   const version = commonest(Array.from(reports.values(), ({ report }) => report.version));
   const keys = commonest(Array.from(reports.values(), ({ report }) => keysText(report)));
+  const loops = longestCrashLoops(reports);
+  const outboundOnly = outboundOnlyMembers(reports, [...live.keys()].sort(), holders);
+  const dialable = new Map([...live].filter(([address]) => !outboundOnly.has(address)));
   return members.flatMap((member) => {
     const { address, info, isSelf } = member;
     const examination = live.has(address) ? examined.get(address) : undefined;
-    const problems = [...listedProblems(member)];
+    const problems = [
+      ...crashProblems(member, loops.get(address), failureReasonOf),
+      ...healthProblems(member),
+    ];
+    if (outboundOnly.has(address)) problems.push(OUTBOUND_ONLY);
     if (isSelf && notJoined !== undefined) {
       problems.push(["joined", "critical", notJoined, "see gossip members for each seed's answer"]);
     }
     if (examination?.type === "reported") {
       problems.push(
-        ...reachProblems(address, reports, live),
+        ...reachProblems(address, reports, dialable),
         ...clockProblems(examination, clock),
+        ...blockProblems(examination.report),
         ...ownProblems(examination.report),
+        ...warningProblems(examination.report, outboundOnly),
         ...settingProblems(examination.report, keys),
       );
     }
@@ -84,10 +117,31 @@ export function findingsOf(
   });
 }
 
-function* listedProblems({ address, status, health, reason }: MemberDetail): Generator<Problem> {
-  if (status === "failed") {
-    yield ["failed", "warning", "it has failed", `start it again, or run gossip forget ${address}`];
+/** By address. A member that has run for longer has seen more of a loop. */
+function longestCrashLoops(reports: ReadonlyMap<string, Reported>): Map<string, CrashLoop> {
+  const loops = [...reports.values()].flatMap(({ report }) => report.crashLoops ?? []);
+  return new Map(loops.sort((a, b) => a.crashes - b.crashes).map((loop) => [loop.address, loop]));
+}
+
+function* crashProblems(
+  { address, status }: MemberDetail,
+  loop: CrashLoop | undefined,
+  failureReasonOf: AgentView["failureReasonOf"],
+): Generator<Problem> {
+  if (loop !== undefined) {
+    const remedy =
+      "see its log and its exit code for why it ends; this finding ends 15 minutes after the last crash";
+    yield ["crash-loop", "critical", `it ${crashLoopText(loop)}`, remedy];
+  } else if (status === "failed") {
+    const reason = failureReasonOf(address);
+    const problem = reason === undefined ? "it has failed" : `it has failed (${reason})`;
+    const restart = `start it again, or run gossip forget ${address}`;
+    const ifSilent = "; if it still runs, see its log for a blocked event loop, and check its network";
+    yield ["failed", "warning", problem, reason?.includes("answer") ? restart + ifSilent : restart];
   }
+}
+
+function* healthProblems({ status, health, reason }: MemberDetail): Generator<Problem> {
   if (status !== "live" || health === "serving") return;
   if (reason === BLOCKED_REASON)
     yield ["event-loop", "critical", reason, "move long work off the event loop"];
@@ -110,14 +164,34 @@ function* answerProblems(examination: Examination, usual: string | undefined): G
   }
 }
 
+/**
+ * The members that nobody can dial, but that dial others, as on Cloud Run. They do not need to reach each other. Holders
+ * of a store do, so they are left out.
+ */
+function outboundOnlyMembers(
+  reports: ReadonlyMap<string, Reported>,
+  sorted: readonly string[],
+  holders: ReadonlySet<string>,
+): Set<string> {
+  const fails = (from: string, to: string) => reports.get(from)?.report.unreachable.includes(to);
+  const isUndialable = (address: string): boolean => {
+    const results = dialPartners(address, sorted).map((from) => fails(from, address));
+    return results.includes(true) && !results.includes(false);
+  };
+  const undialable = new Set([...reports.keys()].filter(isUndialable));
+  const dialable = sorted.filter((address) => !undialable.has(address));
+  const dialsOut = (address: string): boolean => dialable.some((to) => !fails(address, to));
+  return new Set([...undialable].filter((address) => !holders.has(address) && dialsOut(address)));
+}
+
 /** A pair that is cut both ways is reported once, at its smaller address. */
 function* reachProblems(
   address: string,
   reports: ReadonlyMap<string, Reported>,
-  live: ReadonlyMap<string, MemberDetail>,
+  dialable: ReadonlyMap<string, MemberDetail>,
 ): Generator<Problem> {
   for (const other of reports.get(address)?.report.unreachable ?? []) {
-    const name = live.get(other)?.info.name;
+    const name = dialable.get(other)?.info.name;
     if (name === undefined) continue;
     const who = name === "" ? other : `${other} (${name})`;
     const isMutual = reports.get(other)?.report.unreachable.includes(address);
@@ -125,7 +199,7 @@ function* reachProblems(
     if (isMutual !== true) {
       const back = isMutual === false ? ", which can connect to it" : "";
       yield ["one-way", "warning", `it cannot connect to ${who}${back}`, remedy];
-    } else if (address < other) {
+    } else if (address < other || !dialable.has(address)) {
       yield ["cut", "critical", `it and ${who} cannot connect to each other`, remedy];
     }
   }
@@ -164,9 +238,14 @@ function* clockProblems(reported: Reported, median: ClockReading | undefined): G
   ];
 }
 
-function* ownProblems(report: SelfReport): Generator<Problem> {
-  const { blockedMs, certificateExpiresAt = Infinity, answeredAt, queues, exposedAt } = report;
-  if (blockedMs >= BLOCKED_MS) {
+/** A block rarely falls into the examination, so the earlier ones count too. */
+function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Problem> {
+  const { count = 0, totalMs = 0, longestMs = 0 } = recentBlocks ?? {};
+  if (totalMs >= NOTABLE_BLOCKS_MS) {
+    const blocks = count > 1 ? `, in ${count} blocks of up to ${longestMs} ms` : "";
+    const problem = `its event loop was blocked for ${totalMs} ms of the last ${RECENT_BLOCKS_MS / 60_000} minutes${blocks}`;
+    yield ["event-loop", "warning", problem, BLOCKED_REMEDY];
+  } else if (blockedMs >= BLOCKED_MS) {
     yield [
       "event-loop",
       "warning",
@@ -174,6 +253,10 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
       BLOCKED_REMEDY,
     ];
   }
+}
+
+function* ownProblems(report: SelfReport): Generator<Problem> {
+  const { certificateExpiresAt = Infinity, answeredAt, queues, exposedAt } = report;
   const leftMs = certificateExpiresAt - answeredAt;
   if (leftMs < EXPIRY_MS) {
     const problem = `its certificate ${leftMs > 0 ? "expires" : "expired"} at ${new Date(certificateExpiresAt).toISOString()}`;
@@ -204,7 +287,16 @@ function* ownProblems(report: SelfReport): Generator<Problem> {
     const remedy = "restore what the application cannot rebuild; this finding ends after an hour";
     yield ["lost-state", "warning", message, remedy, at];
   }
+}
+
+function* warningProblems(
+  report: SelfReport,
+  outboundOnly: ReadonlySet<string>,
+): Generator<Problem> {
   for (const warning of report.warnings) {
+    // That member has a finding of its own.
+    const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
+    if (outboundOnly.has(unreachable)) continue;
     // A peer's warning is its problem and its remedy, separated by the last colon.
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
     yield ["warning", "warning", problem, remedy];

@@ -1,10 +1,9 @@
 // The figures that are kept for the charts.
 
-import type { PeerStats } from "gossip/internal/peer.js";
-import type { EventLoopDelay } from "./event-loop-delay.js";
+import type { EventLoopWatch, PeerStats } from "gossip/internal/peer.js";
 import { cpuSeconds } from "./process-figures.js";
 
-type Delay = Pick<EventLoopDelay, "p99Ms">;
+type Delay = Pick<EventLoopWatch, "p99Ms">;
 
 /** Keyed by their names in `GetStats`. */
 const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {

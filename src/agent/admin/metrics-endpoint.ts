@@ -3,7 +3,6 @@
 import { peerMetrics, processMetrics } from "gossip/internal/metrics.js";
 import { monotonicMs, type Peer } from "gossip/internal/peer.js";
 import { Registry } from "prom-client";
-import type { EventLoopDelay } from "./event-loop-delay.js";
 import type { Responder } from "./http-handler.js";
 import type { AdminResponse } from "./http-messages.js";
 import { sendBody } from "./responses.js";
@@ -14,9 +13,8 @@ const PATH = "/metrics";
 const KEPT_MS = 1_000;
 
 /** Reads all metrics, at most once a second. */
-export function metricsEndpoint(peer: Peer, delay: EventLoopDelay): Responder {
-  const ofPeer = peerMetrics(peer, { eventLoopDelayMs: () => delay.p99Ms });
-  const registry = Registry.merge([ofPeer, processMetrics()]);
+export function metricsEndpoint(peer: Peer): Responder {
+  const registry = Registry.merge([peerMetrics(peer), processMetrics()]);
   let text: Promise<string> | undefined;
   let readAtMs = Number.NEGATIVE_INFINITY;
   const answer = async (response: AdminResponse): Promise<void> => {

@@ -1,9 +1,9 @@
 // Resource figures of the whole process, not only of the peer.
 
-import type { EventLoopDelay } from "./event-loop-delay.js";
+import type { EventLoopWatch } from "gossip/internal/peer.js";
 
 /** CPU time since startup, resident memory and event loop delay. */
-export function processFigures(delay: EventLoopDelay): Record<string, number> {
+export function processFigures(delay: EventLoopWatch): Record<string, number> {
   return {
     "process.cpuSeconds": cpuSeconds(),
     "process.residentBytes": process.memoryUsage.rss(),

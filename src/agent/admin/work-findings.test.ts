@@ -9,3 +9,16 @@ test("a holder that is short of memory is one finding, even if all its stores ev
   const findings = roomFindings({ detail: () => undefined }, [store, store]);
   expect([...findings]).toMatchObject([{ check: "memory", address: "b:1" }]);
 });
+
+test.each([
+  [1, { memory: false, store: false }],
+  [3, { memory: true, store: false }],
+  [5, { memory: true, store: true }],
+])("with %i holders, more holders are advised only where they make room", (count, expected) => {
+  const holders = Array.from({ length: count }, (_, index) => `a:${index + 1}`);
+  const shares = [{ address: "a:1", fullness: 1, shortOfMemory: true }];
+  const store = create(StoreSummarySchema, { fullness: 1, holders, shares });
+  const findings = [...roomFindings({ detail: () => undefined }, [store])];
+  const advice = findings.map(({ check, remedy }) => [check, remedy.includes("add holders")]);
+  expect(Object.fromEntries(advice)).toEqual(expected);
+});

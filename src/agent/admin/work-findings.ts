@@ -1,6 +1,6 @@
 // Finds the application's work that has stopped, as the registry shows it, and stores that are running out of room.
 
-import { type Peer, stoppedShards } from "gossip/internal/peer.js";
+import { type Peer, roomRemedy, stoppedShards } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../gen/gossip/admin/v1/admin_pb.js";
 import { type Finding, NEARLY_FULL } from "./findings.js";
 
@@ -55,15 +55,16 @@ export function* roomFindings(
     const limit = memoryLimit ? `; its limit is ${memoryLimit}` : "";
     const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
     const remedy =
-      "raise its memory limit (heap, container or memoryLimitBytes), lower maxBytes, or add holders";
-    yield warning("memory", address, problem, remedy);
+      "raise its memory limit (heap, container or memoryLimitBytes), or lower maxBytes";
+    // A second holder takes the backups, and so nothing away from the first.
+    const canSpread = stores.some(({ holders }) => holders.length > 1 && holders.includes(address));
+    yield warning("memory", address, problem, canSpread ? `${remedy}, or add holders` : remedy);
   }
-  for (const { name, fullness = 0, evicting, shares } of stores) {
+  for (const { name, fullness = 0, evicting, shares, holders } of stores) {
     const fullest = shares.find((share) => share.fullness === fullness);
     if (fullest === undefined || evicting || fullness < NEARLY_FULL) continue;
     const problem = `store "${name}": it is ${Math.floor(100 * fullness)}% full, and refuses writes at 100%`;
-    const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
-    yield warning("store", fullest.address, problem, remedy);
+    yield warning("store", fullest.address, problem, roomRemedy(holders.length));
   }
 }
 

@@ -8,11 +8,11 @@ import { isTooLong } from "../../base/protobuf/utf8.js";
 import {
   agreedMetadata,
   type FailureCause,
+  type FailureNote,
   type MemberRecord,
   NO_METADATA,
   type RecordStatus,
   type SentRecord,
-  type FailureNote,
 } from "../core/table/member-record.js";
 import { sharedExpiry } from "../core/table/wall-clock.js";
 import { writeDeleted, writeEntry } from "./metadata-entry.js";
@@ -131,7 +131,7 @@ export function readRecord(
   return failureNote === undefined ? record : { ...record, failureNote };
 }
 
-/** A malformed failure note is dropped and its record kept, because releases that skip these fields keep the record too. */
+/** A malformed note is dropped and its record kept, because releases that skip these fields keep the record too. */
 function failureNoteOf(
   { failureCause, declaredBy }: ReadRecord,
   limits: NativeLimits,

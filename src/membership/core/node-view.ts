@@ -6,6 +6,7 @@ import type { NodeCounters } from "../../base/core/node-counters.js";
 import type { ExchangeOutcomes } from "./detection/pending-probes.js";
 import type { KeptMember } from "./discovery/snapshot.js";
 import { type LinkDetail, linkDetails } from "./links/link-details.js";
+import type { CrashLoop } from "./table/crash-history.js";
 import type { TimedStep } from "./table/history.js";
 import { keptOf } from "./table/kept-members.js";
 import type { Member, MemberDetail } from "./table/member.js";
@@ -60,6 +61,11 @@ export class NodeView {
   /** The addresses of a member's watchers. */
   watchersOf(address: string): readonly string[] {
     return this.#parts.views.watchersOf(address);
+  }
+
+  /** The members that keep crashing. */
+  crashLoops(now: number): CrashLoop[] {
+    return this.#parts.crashHistory.loops(now);
   }
 
   /** The round-trip times of answered probes. */

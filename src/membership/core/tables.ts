@@ -12,6 +12,7 @@ import { LinkTable } from "./links/link-table.js";
 import { type Identity, type ModuleContext, Outbox } from "./links/module.js";
 import type { NodeOptions } from "./node-options.js";
 import { RumorQueue } from "./replication/rumor-queue.js";
+import { CrashHistory } from "./table/crash-history.js";
 import { History } from "./table/history.js";
 import { MemberCapabilities, withCapabilities } from "./table/member-capabilities.js";
 import { MemberEvents } from "./table/member-events.js";
@@ -54,6 +55,7 @@ export function newTables(options: NodeOptions, now: number) {
     wallClock: new WallClock(wallMs, systemMs, options.timing.deadRetentionMs, now),
     peerStatistics: new PeerStatistics(now),
     former: new FormerMembers(formerMembers, limits, now),
+    crashHistory: new CrashHistory(),
   };
   const memberEvents = new MemberEvents((event) => outbox.emit({ type: "event", event }));
   const info = withCapabilities(options.info, limits);
@@ -68,6 +70,8 @@ export function newTables(options: NodeOptions, now: number) {
       if (change.address === address) return;
       capabilities.onChange(change);
       memberEvents.onChange(change);
+      const loop = notes.crashHistory.onChange(change, notes.wallClock.wallMs(input.now), input.now);
+      if (loop !== undefined) outbox.emit({ type: "crash-loop", loop });
       outbox.report({ type: "member-changed", change });
     },
   });

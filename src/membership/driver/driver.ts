@@ -37,6 +37,8 @@ export interface EngineListener {
   onSeedOutcome(outcome: SeedOutcome): void;
   onLeaveEnded(): void;
   onLinkInquiryEnded(end: LinkInquiryEnded): void;
+  /** The application's thread did not run for at least this duration. */
+  onStalled?(durationMs: number): void;
   /** The result of a legacy dial to a seed's address; `failure` is undefined if a peer answered. */
   onTried?(address: string, failure: string | undefined): void;
 }

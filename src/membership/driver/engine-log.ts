@@ -6,6 +6,7 @@ import type { Rejection } from "../../base/core/rejection.js";
 import { type KindLogger, SILENT_LOGGER } from "../../base/logger.js";
 import { hostOf } from "../../base/repeated-log-lines.js";
 import type { SeedOutcome } from "../core/discovery/seed-schedule.js";
+import { type CrashLoop, crashLoopText } from "../core/table/crash-history.js";
 import type { Member, MemberEvent } from "../core/table/member.js";
 
 /** The rate limit on lines about rejected input. Input that is not logged is still counted. */
@@ -95,6 +96,13 @@ export class EngineLog {
       const message = `seed ${seed} did not answer: ${reason}`;
       this.#logger.warn(fields, message, `seed ${seed}`);
     }
+  }
+
+  crashLoop(loop: CrashLoop): void {
+    const { address, name, crashes } = loop;
+    const fields = { address: this.#address, member: { address, info: { name } }, crashes };
+    const message = `${address} ${crashLoopText(loop)}: see its log for why it ends`;
+    this.#logger.warn(fields, message, "crash-loop");
   }
 
   left(fields: object): void {

@@ -151,6 +151,12 @@ export class NativeDriver extends Driver<NodeInput, NodeEffect> {
       case "messages":
         this.messages.onData(effect.linkId, effect.data);
         break;
+      case "crash-loop":
+        this.log.crashLoop(effect.loop);
+        break;
+      case "stalled":
+        this.listener.onStalled?.(effect.durationMs);
+        break;
       case "links-told":
       case "links-untold":
         this.listener.onLinkInquiryEnded(effect);

@@ -14,6 +14,7 @@ import {
 } from "../../membership/core/discovery/snapshot.js";
 import type { LinkDetail } from "../../membership/core/links/link-details.js";
 import type { Node } from "../../membership/core/node.js";
+import type { CrashLoop } from "../../membership/core/table/crash-history.js";
 import type { TimedStep } from "../../membership/core/table/history.js";
 import type { Member, MemberDetail } from "../../membership/core/table/member.js";
 import { ClockOffset } from "../../membership/driver/clock-offset.js";
@@ -47,6 +48,7 @@ export const OPERATIONS = {
   members: { kind: "read" },
   details: { kind: "read" },
   linkDetails: { kind: "read" },
+  crashLoops: { kind: "read" },
   stats: { kind: "read" },
   snapshot: { kind: "read" },
   detail: { kind: "read", isPerMember: true, fallback: undefined },
@@ -162,6 +164,11 @@ export abstract class Engine {
 
   linkDetails(): readonly LinkDetail[] {
     return this.native?.links(this.now) ?? [];
+  }
+
+  /** The members that keep crashing. */
+  crashLoops(): readonly CrashLoop[] {
+    return this.native?.crashLoops(this.now) ?? [];
   }
 
   /** Asks a member for its links. The listener receives the result under `id`. */

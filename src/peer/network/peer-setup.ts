@@ -101,3 +101,12 @@ export function startHosted<Started>(
   if (engine === undefined) throw new Error("the peer has not built its engine");
   return { peer, engine, handler: engine.onCall, links: engine.links };
 }
+
+export function hasFormerMembers({ beginning }: PeerSetup): boolean {
+  return (beginning?.formerMembers.length ?? 0) > 0;
+}
+
+/** Whether members may remember this address. In development, the new process finds the others itself. */
+export function hasFixedPort({ options: { address, isDev } }: PeerSetup): boolean {
+  return !isDev && !address.endsWith(":0");
+}

@@ -16,7 +16,7 @@ export interface WorkerSetup {
 
 /** The notices that the worker sends. */
 export interface WorkerNotices
-  extends Omit<EngineListener, "onTried" | "onCoreChanged">,
+  extends Omit<EngineListener, "onTried" | "onStalled" | "onCoreChanged">,
     Omit<MessageSide, "onDrained" | "drain" | "drainData"> {
   onCoreChanged(neighbours: ReadonlySet<string>): void;
   log(level: keyof Logger, fields: object, message: string, kind: string | undefined): void;

@@ -7,7 +7,13 @@ import { Worker, type WorkerOptions } from "node:worker_threads";
 import { GossipError } from "../../base/core/errors.js";
 import { thrownText } from "../../base/core/thrown.js";
 import { SILENT_LOGGER } from "../../base/logger.js";
-import { clearInterval, queueMicrotask, setInterval } from "../../base/platform-timers.js";
+import {
+  clearInterval,
+  monotonicMs,
+  queueMicrotask,
+  setInterval,
+} from "../../base/platform-timers.js";
+import type { EngineListener } from "../../membership/driver/driver.js";
 import type { Environment } from "../../transport/host/environment.js";
 import type { EngineApi } from "../engine/engine.js";
 import type { EngineOrder, NewMesh } from "../engine/engine-setup.js";
@@ -39,6 +45,8 @@ export class WorkerNetwork implements PeerNetwork {
   readonly #heartbeat: NodeJS.Timeout;
   #health: (() => PeerHealth) | undefined;
   #engine: WorkerEngine | undefined;
+  #listener: EngineListener | undefined;
+  #heartbeatAtMs = monotonicMs();
   #isHealthDue = false;
   #final: NetworkFigures | undefined;
 
@@ -71,7 +79,7 @@ export class WorkerNetwork implements PeerNetwork {
     };
     // Turbopack takes the argument of `new Worker` for an import, and fails to resolve it.
     this.#worker = Reflect.construct(Worker, [workerFile(), workerOptions]);
-    this.#heartbeat = setInterval(() => Atomics.add(heartbeats, 0, 1), HEARTBEAT_MS);
+    this.#heartbeat = setInterval(() => this.#beat(heartbeats), HEARTBEAT_MS);
     // If the worker dies, pending waits end and later calls throw STOPPED.
     this.#worker.once("exit", () => {
       clearInterval(this.#heartbeat);
@@ -138,6 +146,7 @@ export class WorkerNetwork implements PeerNetwork {
       this.#local.barrier.each(engine.notices(() => this.#sendHealthSoon())),
     );
     this.#engine = engine;
+    this.#listener = order.listener;
     return engine.api;
   }
 
@@ -157,6 +166,15 @@ export class WorkerNetwork implements PeerNetwork {
     } finally {
       await this.#end();
     }
+  }
+
+  /** The core runs in the worker and does not notice a block of this thread, but a late heartbeat shows it. */
+  #beat(heartbeats: Int32Array): void {
+    Atomics.add(heartbeats, 0, 1);
+    const now = monotonicMs();
+    const lateMs = now - this.#heartbeatAtMs - HEARTBEAT_MS;
+    this.#heartbeatAtMs = now;
+    if (lateMs > 0) this.#listener?.onStalled?.(lateMs);
   }
 
   async #end(): Promise<void> {

@@ -19,8 +19,8 @@ export interface MemberRecord extends CurrentRecord {
 
 /** @deprecated Use {@link TableChange}. */
 export interface RosterChange extends TableChange {
-  readonly before: Required<MemberRecord> | undefined;
-  readonly after: Required<MemberRecord> | undefined;
+  readonly before: (MemberRecord & { readonly verdict: RecordStatus }) | undefined;
+  readonly after: (MemberRecord & { readonly verdict: RecordStatus }) | undefined;
 }
 
 /** A change of one member's record, for checkers. A record that is not live is undefined. */

@@ -57,4 +57,11 @@ test("a nearly full store shows in the table, the metrics and the doctor; a full
   expect(metrics).toContain('gossip_store_fill_ratio{store="sessions"} 0.8');
   expect(metrics).toContain('gossip_store_evicting{store="cache"} 1');
   expect(metrics).toContain('gossip_store_writes_total{store="cache"} 84');
+  const ofAgent = peerMetrics(agent);
+  await eventually(async () => {
+    const text = await ofAgent.metrics();
+    expect(text).toContain('gossip_store_fill_ratio{store="sessions"} 0.8');
+    expect(text).toContain('gossip_store_evicting{store="sessions"} 0');
+    expect(text).toContain('gossip_store_evicting{store="cache"} 1');
+  });
 });

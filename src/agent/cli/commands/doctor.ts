@@ -31,9 +31,9 @@ export function doctorCommand(): Command {
       ["gossip doctor", "takes about three seconds"],
       ["gossip doctor --format jsonl", "a line of JSON for each finding"],
     ],
-    text: `It finds one-way and cut pairs, clock skew, blocked event loops, mixed versions, certificates near
-expiry, limits nearly reached, plain text on a public address, members that failed or do not serve, and
-shards, singletons, stores and maps that have stopped, are full or have lost state.`,
+    text: `It finds one-way and cut pairs, clock skew, crash loops, blocked event loops, mixed versions,
+certificates near expiry, limits nearly reached, plain text on a public address, members that failed or do
+not serve, and shards, singletons, stores and maps that have stopped, are full or have lost state.`,
     failure: `the worst finding is a warning; ${EXIT_CRITICAL} if it is critical`,
   });
 }

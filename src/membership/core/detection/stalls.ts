@@ -39,6 +39,7 @@ export class Stalls implements Module {
     const { counters, health, outbox } = this.#context;
     counters.stalls += 1;
     health.onOwnFault();
+    outbox.emit({ type: "stalled", durationMs });
     outbox.report({ type: "stalled", durationMs });
   }
 }

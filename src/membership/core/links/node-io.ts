@@ -3,6 +3,7 @@
 import type { Rejection } from "../../../base/core/rejection.js";
 import type { SeedLookup, SeedResolved } from "../discovery/seed-dials.js";
 import type { SeedOutcome } from "../discovery/seed-schedule.js";
+import type { CrashLoop } from "../table/crash-history.js";
 import type { MemberEvent } from "../table/member.js";
 import type { Frame } from "./frames.js";
 import type { LinkDetail } from "./link-details.js";
@@ -101,6 +102,10 @@ type NodeNotice =
   /** A piece of a member's application message stream arrived on a ready link. */
   | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
   | { readonly type: "event"; readonly event: MemberEvent }
+  /** A member in a crash loop has crashed again. */
+  | { readonly type: "crash-loop"; readonly loop: CrashLoop }
+  /** This process did not run for at least this duration. */
+  | { readonly type: "stalled"; readonly durationMs: number }
   | { readonly type: "rejected"; readonly rejection: Rejection }
   | { readonly type: "leave-ended"; readonly told: number; readonly untold: number }
   | LinkInquiryEnded

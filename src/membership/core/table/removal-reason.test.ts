@@ -20,5 +20,7 @@ test("a record equals its copy that an older release relayed without the failure
 });
 
 test("the failure note survives a merge with newer info", () => {
-  expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).failureNote).toEqual(EXPLAINED.failureNote);
+  expect(mergeRecords({ ...LIVE, version: 7 }, EXPLAINED).failureNote).toEqual(
+    EXPLAINED.failureNote,
+  );
 });

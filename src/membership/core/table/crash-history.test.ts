@@ -1,0 +1,58 @@
+import { expect, test } from "vitest";
+import { CrashHistory } from "./crash-history.js";
+import { firstRecord } from "./own-member.js";
+
+const MINUTE_MS = 60_000;
+
+/** Each step is a minute, an address and a status, or "start" for a new process. Returns the loops at the end. */
+function loopsAfter(steps, endMinute = steps.at(-1)[0]) {
+  const [history, records] = [new CrashHistory(), new Map()];
+  for (const [minute, address, status] of steps) {
+    const [now, before] = [minute * MINUTE_MS, records.get(address)];
+    const after =
+      status === "start" ? firstRecord(address, { name: address }, now) : { ...before, status };
+    records.set(address, after);
+    history.onChange({ address, before, after }, now, now);
+  }
+  return history
+    .loops(endMinute * MINUTE_MS)
+    .map(({ address, crashes }) => `${address} ${crashes}`);
+}
+
+/** Three processes, each of which runs for a minute and then goes through `statuses`. */
+function lives(addressOf, statuses, periodMinutes = 2) {
+  return [0, 1, 2].flatMap((index) => [
+    [index * periodMinutes, addressOf(index), "start"],
+    ...statuses.map((status) => [index * periodMinutes + 1, addressOf(index), status]),
+  ]);
+}
+
+const same = () => "a:1";
+const fresh = (index) => `a:${index + 1}`;
+
+test.each([
+  ["at one address", lives(same, ["failed"]), "a:1 3"],
+  ["with a new address and name each time", lives(fresh, ["failed"]), "a:3 3"],
+  ["with long pauses", lives(same, ["failed"], 14), "a:1 3"],
+  ["that restarts before anybody notices", [...lives(same, []), [6, "a:1", "start"]], "a:1 3"],
+])("finds a crash loop %s", (_, steps, loop) => {
+  expect(loopsAfter(steps)).toEqual([loop]);
+});
+
+test.each([
+  ["deploys", lives(same, ["left"])],
+  ["leaves that arrive late", lives(fresh, ["failed", "left"])],
+  ["members that were only blocked", lives(fresh, ["failed", "live"])],
+  ["crashes that are far apart", lives(same, ["failed"], 16)],
+  [
+    "replicas that are killed one by one",
+    [...lives(fresh, []), ...[0, 1, 2].map((index) => [9 + index, fresh(index), "failed"])],
+  ],
+])("finds no crash loop in %s", (_, steps) => {
+  expect(loopsAfter(steps)).toEqual([]);
+});
+
+test("a loop ends 15 minutes after its last crash", () => {
+  expect(loopsAfter(lives(same, ["failed"]), 19)).toHaveLength(1);
+  expect(loopsAfter(lives(same, ["failed"]), 20)).toEqual([]);
+});

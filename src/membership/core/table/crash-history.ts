@@ -1,0 +1,106 @@
+// Recognizes crash loops: a member crashes, the process that replaces it crashes too, and so on. The replacement may
+// have another address and another name, so a loop is a chain of crashes, and not a count for each address.
+
+import type { MemberRecord } from "./member-record.js";
+import type { TableChange } from "./membership-table.js";
+
+/** A chain of this many crashes is a loop. */
+const LOOP_CRASHES = 3;
+/** A chain ends after this long without a crash. Kubernetes waits up to 5 minutes between restarts. */
+const CHAIN_GAP_MS = 15 * 60_000;
+/** A replacement may start before we have noticed the crash. */
+const DETECTION_MS = 5_000;
+const MAX_CRASHES = 128;
+
+/** A member that keeps crashing. */
+export interface CrashLoop {
+  /** The address of the process that crashed last. */
+  readonly address: string;
+  /** The name of that process. */
+  readonly name: string;
+  /** The number of crashes in a row. */
+  readonly crashes: number;
+  /** The time from the first of them to the last. */
+  readonly spanMs: number;
+}
+
+interface Crash extends CrashLoop {
+  readonly generation: number;
+  readonly atMs: number;
+  /** The crash of the process that replaced this one. */
+  next?: Crash | undefined;
+}
+
+/** The recent crashes of other members. A process has crashed if it failed or was replaced, without having left. */
+export class CrashHistory {
+  /** The oldest first. */
+  #crashes: Crash[] = [];
+
+  /** Returns the loop that this change begins or continues. `wallMs` is the time of day, in the unit of generations. */
+  onChange({ before, after }: TableChange, wallMs: number, now: number): CrashLoop | undefined {
+    if (before === undefined || after === undefined) return undefined;
+    const isSameProcess = after.generation === before.generation;
+    if (before.status === "failed" && isSameProcess) {
+      // It was only blocked or cut off, or its leave has arrived late.
+      if (after.status === "live" || after.status === "left") this.#retract(before);
+    }
+    const hasCrashed = before.status === "live" && (!isSameProcess || after.status === "failed");
+    if (!hasCrashed) return undefined;
+    const crash = this.#add(before, now - (wallMs - before.generation), now);
+    return crash.crashes >= LOOP_CRASHES ? loopOf(crash) : undefined;
+  }
+
+  /** The loops that have not ended. */
+  loops(now: number): CrashLoop[] {
+    return this.#chainEnds(now)
+      .filter(({ crashes }) => crashes >= LOOP_CRASHES)
+      .map(loopOf);
+  }
+
+  #add(record: MemberRecord, startedAtMs: number, now: number): Crash {
+    const { address, name, generation } = record;
+    const previous = this.#predecessorOf(record, startedAtMs, now);
+    const crashes = (previous?.crashes ?? 0) + 1;
+    const spanMs = previous === undefined ? 0 : previous.spanMs + now - previous.atMs;
+    const crash = { address, name, generation, crashes, spanMs, atMs: now };
+    if (previous !== undefined) previous.next = crash;
+    this.#crashes.push(crash);
+    if (this.#crashes.length > MAX_CRASHES) this.#crashes.shift();
+    return crash;
+  }
+
+  /** A process replaces only one that crashed before it started. So replicas that are killed together form no chain. */
+  #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
+    const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);
+    const replaced = older.filter(({ atMs }) => atMs < startedAtMs + DETECTION_MS);
+    return (
+      older.findLast(({ address }) => address === record.address) ??
+      replaced.findLast(({ name }) => name === record.name) ??
+      replaced.at(-1)
+    );
+  }
+
+  #chainEnds(now: number): Crash[] {
+    return this.#crashes.filter(
+      ({ next, atMs }) => next === undefined && now - atMs < CHAIN_GAP_MS,
+    );
+  }
+
+  #retract({ address, generation }: MemberRecord): void {
+    const isMistake = (crash?: Crash): boolean =>
+      crash?.address === address && crash.generation === generation;
+    this.#crashes = this.#crashes.filter((crash) => !isMistake(crash));
+    for (const crash of this.#crashes) if (isMistake(crash.next)) crash.next = undefined;
+  }
+}
+
+function loopOf({ address, name, crashes, spanMs }: Crash): CrashLoop {
+  return { address, name, crashes, spanMs };
+}
+
+/** The words that the log and the doctor share. */
+export function crashLoopText({ crashes, spanMs }: Pick<CrashLoop, "crashes" | "spanMs">): string {
+  const seconds = Math.ceil(spanMs / 1_000);
+  const span = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} minutes`;
+  return `is in a crash loop, with ${crashes} crashes in ${span}`;
+}

@@ -1,0 +1,130 @@
+// Measures for how long the application's thread does not run, for the log, the metrics and the doctor.
+// An idle peer must not wake up more often for this, so it learns of blocks from timers that run anyway. Those come
+// about once a second, and so miss the beginning of a block. While the delay is read, a faster timer runs too.
+
+import type { Clock } from "../base/clock.js";
+import type { KindLogger } from "../base/logger.js";
+
+/** Each sample wakes the process: at 10 ms, sampling was most of an idle agent's cost. */
+const SAMPLE_MS = 50;
+/** The previous window and the current one together cover a minute. */
+const WINDOW_MS = 30_000;
+/** Sampling stops after this long without a read, which is longer than a scrape interval. */
+const UNREAD_MS = 300_000;
+/** A shorter delay is no block. */
+const MIN_BLOCK_MS = 200;
+/** A block of this length is logged at once. */
+const LONG_BLOCK_MS = 1_000;
+/** Shorter blocks are logged, and the doctor reports blocks, once they add up to this. The alert has the same value. */
+export const NOTABLE_BLOCKS_MS = 2_000;
+/** How long a block counts as recent. */
+export const RECENT_BLOCKS_MS = 600_000;
+
+/** A summary of several blocks. */
+export interface Blocks {
+  readonly count: number;
+  readonly totalMs: number;
+  readonly longestMs: number;
+}
+
+interface Block {
+  readonly endMs: number;
+  readonly durationMs: number;
+}
+
+/** The blocks and the delay of one peer's event loop. */
+export class EventLoopWatch {
+  /** The sum of all blocks since the start. */
+  blockedMs = 0;
+  readonly #clock: Clock;
+  readonly #logger: KindLogger;
+  readonly #address: string;
+  #blocks: Block[] = [];
+  #loggedUntilMs = Number.NEGATIVE_INFINITY;
+  #isStopped = false;
+  #cancelSample: (() => void) | undefined;
+  #sampleDueAtMs = Number.POSITIVE_INFINITY;
+  #readAtMs = 0;
+  #window = { startMs: 0, delaysMs: [] as number[], previousP99Ms: 0 };
+
+  constructor(clock: Clock, logger: KindLogger, address: string) {
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#address = address;
+  }
+
+  /** The 99th percentile of the delay in the last 30 to 60 seconds. It is measured from the first read, which gives 0. */
+  get p99Ms(): number {
+    this.#readAtMs = this.#clock.now();
+    if (this.#cancelSample === undefined && !this.#isStopped) {
+      this.#window = { startMs: this.#readAtMs, delaysMs: [], previousP99Ms: 0 };
+      this.#scheduleSample();
+    }
+    return Math.max(this.#window.previousP99Ms, p99Of(this.#window.delaysMs));
+  }
+
+  get recentBlocks(): Blocks {
+    return this.#blocksAfter(this.#clock.now() - RECENT_BLOCKS_MS);
+  }
+
+  /** A timer has run `lateMs` after its time. Several timers may report the same block. */
+  onLate(lateMs: number): void {
+    const now = this.#clock.now();
+    const dueAtMs = Math.min(now - lateMs, this.#sampleDueAtMs);
+    const durationMs = now - Math.max(dueAtMs, this.#blocks.at(-1)?.endMs ?? dueAtMs);
+    if (durationMs < MIN_BLOCK_MS || this.#isStopped) return;
+    this.blockedMs += durationMs;
+    this.#blocks = this.#blocks.filter(({ endMs }) => now - endMs < RECENT_BLOCKS_MS);
+    this.#blocks.push({ endMs: now, durationMs });
+    this.#log(durationMs, now);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelSample?.();
+  }
+
+  #log(latestMs: number, now: number): void {
+    const isLong = latestMs >= LONG_BLOCK_MS;
+    const { count, totalMs } = isLong
+      ? { count: 1, totalMs: Math.round(latestMs) }
+      : this.#blocksAfter(this.#loggedUntilMs);
+    if (!isLong && totalMs < NOTABLE_BLOCKS_MS) return;
+    this.#loggedUntilMs = now;
+    const duration = `at least ${(totalMs / 1_000).toFixed(1)} s${isLong ? "" : `, in ${count} blocks`}`;
+    const message = `this process did not run for ${duration}: its event loop was blocked, or it was paused or short of CPU`;
+    const fields = { address: this.#address, blockedMs: totalMs, blocks: count };
+    this.#logger.warn(fields, message, "event-loop-blocked");
+  }
+
+  #blocksAfter(sinceMs: number): Blocks {
+    const all = this.#blocks.filter(({ endMs }) => endMs > sinceMs).map((each) => each.durationMs);
+    return {
+      count: all.length,
+      totalMs: Math.round(all.reduce((sum, each) => sum + each, 0)),
+      longestMs: Math.round(Math.max(0, ...all)),
+    };
+  }
+
+  #scheduleSample(): void {
+    this.#sampleDueAtMs = this.#clock.now() + SAMPLE_MS;
+    this.#cancelSample = this.#clock.setTimer(() => this.#sample(), SAMPLE_MS);
+  }
+
+  #sample(): void {
+    const now = this.#clock.now();
+    const delayMs = Math.max(0, now - this.#sampleDueAtMs);
+    const { startMs, delaysMs } = this.#window;
+    delaysMs.push(delayMs);
+    if (now - startMs >= WINDOW_MS)
+      this.#window = { startMs: now, delaysMs: [], previousP99Ms: p99Of(delaysMs) };
+    this.#cancelSample = undefined;
+    this.#sampleDueAtMs = Number.POSITIVE_INFINITY;
+    if (now - this.#readAtMs < UNREAD_MS) this.#scheduleSample();
+    this.onLate(delayMs);
+  }
+}
+
+function p99Of(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.ceil(0.99 * values.length) - 1] ?? 0;
+}
