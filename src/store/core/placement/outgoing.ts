@@ -57,5 +57,5 @@ export function exposureOf(situation: Situation): Exposure {
 }
 
 function isIncoming({ status, isOutgoing }: Site): boolean {
-  return status === "working" && !isOutgoing;
+  return (status === "working" || status === "starting") && !isOutgoing;
 }

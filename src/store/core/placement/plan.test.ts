@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { forkRandom } from "../../../simulator/world/random.js";
+import { exposureOf, NO_EXPOSURE } from "./outgoing.js";
 import { planOf } from "./plan.js";
 
 const range = (length) => Array.from({ length }, (_, index) => index);
@@ -240,4 +241,11 @@ test("at rest, equal members have about equal shares", () => {
     const loads = loadsOf(restOf(situation, random), situation.sites);
     expect(Math.max(...loads)).toBeLessThanOrEqual(1.1 * (Math.min(...loads) + 1));
   }
+});
+
+test("a shard with a copy at a new replica that is still starting is not exposed", () => {
+  const sites = sitesOf([OUTGOING, NEW, { ...NEW, status: "starting", mayHold: false }]);
+  const shards = [shardAt(sites[0], sites[2])];
+  const situation = { sites, shards, balances: "nothing", areHoldersFixed: false };
+  expect(exposureOf(situation)).toEqual(NO_EXPOSURE);
 });
