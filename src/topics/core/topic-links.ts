@@ -2,7 +2,7 @@
 
 import { RateLimit } from "../../base/core/rate-limit.js";
 import type { HeldLog, Publisher } from "./log-table.js";
-import { HASHES_PER_SECOND } from "./topic-timing.js";
+import { HASHES_PER_SECOND, PUSH_TOKENS_BURST, PUSH_TOKENS_PER_SECOND } from "./topic-timing.js";
 
 /** A link's place in the tree of one publisher. */
 export interface Branch {
@@ -44,6 +44,7 @@ export class TopicLink {
   readonly toAnnounce = new Set<HeldLog>();
   /** Logs whose heads it has yet to hear in the first exchange, the next one last. */
   toList: HeldLog[] = [];
+  readonly pushTokens: RateLimit;
   nextPushAtMs = 0;
   announceAtMs = Number.POSITIVE_INFINITY;
   /** When it last delivered messages that we requested. */
@@ -58,6 +59,7 @@ export class TopicLink {
     this.address = address;
     this.sinceMs = sinceMs;
     this.takesBatches = takesBatches;
+    this.pushTokens = new RateLimit(PUSH_TOKENS_PER_SECOND, sinceMs, PUSH_TOKENS_BURST);
   }
 
   branchOf({ publisher }: HeldLog): Branch {

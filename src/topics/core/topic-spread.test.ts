@@ -46,6 +46,42 @@ test("a publisher pushes even a large message to all its neighbours at once", ()
   expect(linksWith("topic-messages", lone.core.effects(lone.now))).toEqual([1, 2]);
 });
 
+const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
+
+/** The number of frames on link 2 after each of a series of messages that are `pauseMs` apart. */
+function framesAfterEach(count, pauseMs, addMessage): number[] {
+  const lone = linked();
+  return Array.from({ length: count }, (_, index) => {
+    const effects = [...lone.wait(pauseMs), ...addMessage(lone, index + 1)];
+    return linksWith("topic-messages", effects).filter((linkId) => linkId === 2).length;
+  });
+}
+
+function publishSmall(lone) {
+  lone.publish("t", SMALL, DEFAULT_RETENTION);
+  return lone.core.effects(lone.now);
+}
+
+function relaySmall(lone, first) {
+  return lone.hear({ type: "topic-messages", runs: [runOf({ first })] });
+}
+
+test.each([
+  ["a publisher", 1, publishSmall],
+  ["a relay", 3, relaySmall],
+])("%s sends each message at once if one comes every %i ms", (_, pauseMs, addMessage) => {
+  expect(framesAfterEach(400, pauseMs, addMessage)).toEqual(Array(400).fill(1));
+});
+
+test.each([
+  ["a publisher", 0.1, publishSmall],
+  ["a relay", 0.6, relaySmall],
+])("%s batches messages if one comes every %d ms", (_, pauseMs, addMessage) => {
+  const steady = framesAfterEach(600, pauseMs, addMessage).slice(-300);
+  expect(steady.filter(Boolean).length).toBeGreaterThan(0);
+  expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
+});
+
 test("the age of a log is taken from a head only if its first message is lost", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();

@@ -11,7 +11,7 @@ import { type LogProgress, TopicLink } from "./topic-links.js";
 import { baseOf, bytesOf, lastIn, runOf } from "./topic-runs.js";
 import {
   PUSH_BYTES,
-  PUSH_PERIOD_MS,
+  RELAY_PUSH_TOKENS,
   ROOM_PERIOD_MS,
   RUN_BYTES,
   SETTLED_MS,
@@ -177,6 +177,7 @@ export class TopicSpread {
     let runs: TopicRun[] = [];
     let room = RUN_BYTES;
     let budget = hasRoom(link.id) ? PUSH_BYTES : 0;
+    let tokens = 0;
     for (const held of link.toPush) {
       if (budget <= 0) break;
       // One log after the other: a publisher's next generation must not overtake the rest of this one.
@@ -187,6 +188,8 @@ export class TopicSpread {
           break;
         }
         runs.push(run);
+        if (held.isOwn) tokens = 1;
+        else tokens ||= RELAY_PUSH_TOKENS;
         room -= bytesOf(run);
         if (room > 0 && lastIn(run) >= held.log.head) continue;
         send(link.id, { type: "topic-messages", runs });
@@ -196,7 +199,10 @@ export class TopicSpread {
       this.#yieldTurn(link, held);
     }
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
-    link.nextPushAtMs = now + (link.toPush.size > 0 ? ROOM_PERIOD_MS : PUSH_PERIOD_MS);
+    // Requested and large pushes do not wait for a token. They must not leave a debt for later messages.
+    link.pushTokens.take(now, tokens);
+    const isFull = link.toPush.size > 0;
+    link.nextPushAtMs = isFull ? now + ROOM_PERIOD_MS : link.pushTokens.nextAtMs(now);
   }
 
   /** Puts an unfinished log behind the others, so that one busy topic does not starve them. */

@@ -1,7 +1,16 @@
 // The durations and amounts by which topics spread, are confirmed and expire.
 
-/** The pause between two pushes over one link: small messages that come in between travel together. */
-export const PUSH_PERIOD_MS = 5;
+/**
+ * A link's token bucket for pushes. While it has tokens, a message is sent at once. When it is empty, the link is busy,
+ * and the messages that arrive until the next token share a frame.
+ */
+export const PUSH_TOKENS_PER_SECOND = 2_000;
+export const PUSH_TOKENS_BURST = 200;
+/**
+ * The tokens for a push of relayed messages alone; a push with our own messages takes one. Every member of a large
+ * cluster relays, so relays cause most frames, and begin to batch at a lower rate.
+ */
+export const RELAY_PUSH_TOKENS = 6;
 /** The bytes of messages in one frame, unless a single batch has more. */
 export const RUN_BYTES = 64_000;
 /** The bytes that go over a link before it is asked whether it takes more. */
