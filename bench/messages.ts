@@ -2,7 +2,8 @@
 // `http2` is a bare echo over node:http2. Needs nats-server and redis-server, which it starts on loopback.
 // The systems take short turns, and each figure is a median of the rounds.
 // `gossip-pubsub` is our client with the shape of ioredis. `SYSTEM@BUILD` is ours in another revision, or in a folder.
-//   --only topics|requests   --systems gossip,gossip-unretained,gossip-pubsub,nats,redis,http2   --processes 3,8
+//   --only topics|latency|requests
+//   --systems gossip,gossip-unretained,gossip-pubsub,nats,redis,http2   --processes 3,8
 //   --values bytes,json   --rounds 8   --messages 100000   --requests 1000 (both in each round)
 //   --profile FOLDER (writes CPU profiles of our processes)
 
@@ -31,6 +32,9 @@ const SYSTEMS = flags.systems.split(",");
 const MESSAGES = Number(flags.messages);
 const REQUESTS = Number(flags.requests);
 const ROUNDS = Number(flags.rounds);
+/** The pauses between two messages of a steady publisher. */
+const PAUSES_MS = [20, 3, 1];
+const STEADY_TURN_MS = 500;
 const ONE_REQUEST = "time of one request, µs";
 
 /** By row and system: the figure of each round. */
@@ -90,6 +94,46 @@ async function measureTopics(values: string, count: number): Promise<void> {
   for (const team of teams) await team.stop();
 }
 
+/** The median latency of messages at a steady rate, and the CPU time that all clients spend on one. */
+async function deliverSteadily({ first, others }: Team, count: number, pauseMs: number) {
+  const cpuUs = async (): Promise<number> => {
+    const times = await Promise.all([first, ...others].map((each) => each.call<number>("cpuUs")));
+    return times.reduce((sum, time) => sum + time);
+  };
+  const cpuBeforeUs = await cpuUs();
+  const sentMs = await first.call<number[]>("publishSteadily", count, pauseMs);
+  const latenciesUs: number[] = [];
+  for (const subscriber of others) {
+    await subscriber.call("receive", count);
+    const arrivalsMs = await subscriber.call<number[]>("takeArrivals");
+    latenciesUs.push(...arrivalsMs.map((atMs, index) => 1_000 * (atMs - sentMs[index])));
+  }
+  return { latencyUs: median(latenciesUs) ?? 0, cpuUs: ((await cpuUs()) - cpuBeforeUs) / count };
+}
+
+async function measureLatency(): Promise<void> {
+  const teams: Team[] = [];
+  for (const system of SYSTEMS.filter((each) => each !== "http2")) {
+    const team = await startTeam(system, "bytes", 3);
+    for (const subscriber of team.others) {
+      await subscriber.call("subscribe");
+      await subscriber.call("takeArrivals");
+    }
+    await deliverSteadily(team, 5_000, 1);
+    teams.push(team);
+  }
+  for (const pauseMs of PAUSES_MS) {
+    const count = Math.ceil(STEADY_TURN_MS / pauseMs);
+    await inTurns(teams, ROUNDS, async (team) => {
+      const { latencyUs, cpuUs } = await deliverSteadily(team, count, pauseMs);
+      record(`median latency, one message every ${pauseMs} ms, µs`, team.system, latencyUs);
+      if (pauseMs === 1)
+        record("CPU time of such a message, without brokers, µs", team.system, cpuUs);
+    });
+  }
+  for (const team of teams) await team.stop();
+}
+
 async function measurePausedMember(system: string): Promise<void> {
   const { first, others, stop } = await startTeam(system, "bytes", 3);
   const subscribe = (channel: string) => first.call<number>("subscribe", channel);
@@ -123,13 +167,15 @@ async function measureRequests(): Promise<void> {
   for (const team of teams) await team.stop();
 }
 
-if (flags.only !== "requests") {
+const isWanted = (part: string): boolean => flags.only === undefined || flags.only === part;
+if (isWanted("topics")) {
   for (const count of flags.processes.split(","))
     for (const values of flags.values.split(",")) await measureTopics(values, Number(count));
   if (SYSTEMS.includes("gossip-pubsub"))
     await inTurns(["gossip-pubsub"], ROUNDS, measurePausedMember);
 }
-if (flags.only !== "topics") await measureRequests();
+if (isWanted("latency")) await measureLatency();
+if (isWanted("requests")) await measureRequests();
 
 const base = SYSTEMS.includes("nats") ? "nats" : SYSTEMS[0];
 printTable(

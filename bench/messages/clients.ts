@@ -31,7 +31,9 @@ export interface Client {
   readonly address: string;
   waitFor?(members: number): Promise<unknown>;
   subscribe?(onMessage: (value: unknown) => void, channel?: string): Promise<unknown>;
+  /** Publishes a burst as fast as the system allows. */
   publish?(count: number): Promise<void>;
+  publishOne?(): unknown;
   handle?(): unknown;
   request?(address: string, payload: Buffer): Promise<unknown>;
 }
@@ -73,6 +75,7 @@ async function gossipClient(
     publish: async (count) => {
       for (let sent = 0; sent < count; sent += 1) await topic.send(IS_JSON ? PRICE : PAYLOAD);
     },
+    publishOne: () => topic.publish(IS_JSON ? PRICE : PAYLOAD),
     handle: () => peer.handle(REQUEST, {}, (payload) => payload),
     request: (address, payload) => peer.request(address, REQUEST, payload),
   };
@@ -93,6 +96,7 @@ async function channelClient(seed: string | undefined): Promise<Client> {
     publish: async (count) => {
       for (let sent = 0; sent < count; sent += 1) await client.publish(TOPIC, encoded());
     },
+    publishOne: () => client.publish(TOPIC, encoded()),
   };
 }
 
@@ -113,6 +117,7 @@ async function natsClient(address: string): Promise<Client> {
         if (sent % BATCH === 0) await nats.flush();
       }
     },
+    publishOne: () => nats.publish(TOPIC, encoded()),
     handle: () => {
       nats.subscribe(REQUEST, { callback: (_, message) => void message.respond(message.data) });
       return nats.flush();
@@ -140,6 +145,7 @@ async function redisClient(address: string): Promise<Client> {
         await batch.exec();
       }
     },
+    publishOne: () => redis.publish(TOPIC, encoded()),
   };
 }
 

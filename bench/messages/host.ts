@@ -1,5 +1,6 @@
 // One process of the messages benchmark.
 
+import { setTimeout } from "node:timers/promises";
 import { median } from "../../src/verification/experiments/statistics.js";
 import { serve } from "../../test/support/child.js";
 import { CLIENTS, type Client, PAYLOAD } from "./clients.js";
@@ -8,6 +9,8 @@ let client: Client;
 let received = 0;
 let expected = 0;
 let onReceived = (_atMs: number): void => {};
+/** Undefined during bursts, which should not pay for the clock. */
+let arrivalsMs: number[] | undefined;
 
 /** The monotonic clock is the same in all processes of a machine. */
 function nowMs(): number {
@@ -30,6 +33,7 @@ serve({
     const startMs = nowMs();
     await client.subscribe?.((value) => {
       if (value !== undefined) received += 1;
+      arrivalsMs?.push(nowMs());
       if (received === expected) onReceived(nowMs());
     }, channel);
     return nowMs() - startMs;
@@ -47,6 +51,25 @@ serve({
     const startMs = nowMs();
     await client.publish?.(count);
     return startMs;
+  },
+  /** Resolves with the time at which each message was published. */
+  async publishSteadily(count: number, pauseMs: number) {
+    const sentMs: number[] = [];
+    while (sentMs.length < count) {
+      sentMs.push(nowMs());
+      client.publishOne?.();
+      await setTimeout(pauseMs);
+    }
+    return sentMs;
+  },
+  /** Returns the arrival times since the last call. The first call starts the recording. */
+  takeArrivals() {
+    arrivalsMs ??= [];
+    return arrivalsMs.splice(0);
+  },
+  cpuUs() {
+    const { user, system } = process.cpuUsage();
+    return user + system;
   },
   async handle() {
     await client.handle?.();
