@@ -9,6 +9,7 @@ test("text from other peers cannot control the terminal or reverse the text dire
   expect(printable("a\u001b[31m\r\n\u009bb\u202ec")).toBe(
     "a\\u001b[31m\\u000d\\u000a\\u009bb\\u202ec",
   );
+  expect(printable("a\u061cb")).toBe("a\\u061cb");
   expect(printable("Zoë 東京 🐢")).toBe("Zoë 東京 🐢");
 });
 

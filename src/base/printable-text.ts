@@ -1,7 +1,7 @@
 // Makes text from other peers safe for a log or a terminal.
 
-/** Control characters, line separators, and marks that turn the direction of what follows. */
-const UNPRINTABLE = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
+/** Control characters, line separators, and the marks that change the direction of text. */
+const UNPRINTABLE = /[\p{Cc}\u2028\u2029\p{Bidi_Control}]/gu;
 
 /** Escapes every character that could control a terminal or start a new line. */
 export function printable(text: string): string {
