@@ -2,15 +2,23 @@
 // becomes one line that says what to do.
 
 import type { SecureContextOptions } from "node:tls";
-import { type CallOptions, type Client, createClient, type Interceptor } from "@connectrpc/connect";
+import {
+  type CallOptions,
+  type Client,
+  ConnectError,
+  createClient,
+  type Interceptor,
+} from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { Command, Option } from "commander";
+import { printable } from "gossip/internal/peer.js";
 import { DEFAULT_ADMIN_ADDRESS } from "../../admin/options.js";
 import { AdminService } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { type OutputFlags, withOutputFlags } from "../output/answer-output.js";
-import { adminFailure } from "./admin-failure.js";
+import { AdminRefusal, adminFailure } from "./admin-failure.js";
 import { readToken } from "./admin-token.js";
 import { parseAdminAddress, parseDuration } from "./arguments.js";
+import type { CommandFailed } from "./command-failed.js";
 import { directConnection } from "./direct-connection.js";
 import { readText } from "./file-text.js";
 import { usage } from "./usage.js";
@@ -78,7 +86,20 @@ export async function ask<T>(
   try {
     return await call(await clientFor(flags), { timeoutMs: flags.timeout });
   } catch (error) {
-    throw adminFailure(error, flags);
+    throw await failureOf(error, flags);
+  }
+}
+
+/** An agent of an earlier release answers a method that it lacks with 404, as any other HTTP server would. */
+async function failureOf(error: unknown, flags: ConnectionFlags): Promise<CommandFailed> {
+  if (ConnectError.from(error).rawMessage !== "HTTP 404") return adminFailure(error, flags);
+  try {
+    const client = await clientFor(flags);
+    const { version } = await client.getHealth({}, { timeoutMs: flags.timeout });
+    const message = `the agent at ${flags.admin} runs version ${printable(version)}, which lacks this command: upgrade it, or name a newer agent with --admin`;
+    return new AdminRefusal(message, error);
+  } catch {
+    return adminFailure(error, flags);
   }
 }
 
@@ -98,7 +119,7 @@ export async function* follow<T>(
   try {
     yield* open(await clientFor(flags), { signal: aborter.signal });
   } catch (error) {
-    throw adminFailure(error, flags);
+    throw await failureOf(error, flags);
   } finally {
     quit?.removeEventListener("abort", abort);
     abort();
