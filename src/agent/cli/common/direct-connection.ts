@@ -29,6 +29,10 @@ export function directConnection({ timeoutMs, signal, tls }: DirectSetup): Creat
     };
     const succeed = (socket: Socket): void => {
       stop();
+      // A request's head and body go out in one write. A server may answer the head alone and close the connection,
+      // and later writes would then fail with EPIPE before the answer is read.
+      socket.cork();
+      setImmediate(() => socket.uncork());
       onCreated(null, socket);
     };
     const names = new NameResolver();
