@@ -82,8 +82,7 @@ export {
 export { KEY_BYTES } from "../peer/security/shared-keys.js";
 export { isTlsOptions, type TlsOptions } from "../peer/security/tls-files.js";
 export { PeerTls } from "../peer/security/tls-reload.js";
-export type { SelfReport } from "../peer/self-report.js";
-export { dialPartners, roomRemedy } from "../peer/self-report.js";
+export { dialPartners, roomRemedy, type SelfReport } from "../peer/self-report.js";
 export { DEPRECATED_SETTINGS } from "../peer/settings/deprecated-settings.js";
 export { isDev } from "../peer/settings/options-from-env.js";
 export {

@@ -38,7 +38,7 @@ export function peerMetrics(peer: Peer, sources: MetricSources = {}): Registry {
   return registry;
 }
 
-/** A scrape reads all metrics one after the other, at once: the figures are counted up for the first of them. */
+/** Many metrics read the same costly figures, so a scrape computes those only once. */
 function measuredOnce(peer: Peer, holders: HoldersFullness, sources: MetricSources): MeasuredPeer {
   const { engine, eventLoop } = peer.runtime;
   const own = peer.detail(peer.address);

@@ -52,6 +52,15 @@ test.each([
   expect(loopsAfter(steps)).toEqual([]);
 });
 
+test("a single crash elsewhere does not take over the loop of a member that restarts in place", () => {
+  const other = [
+    [6, "a:1", "start"],
+    [7, "b:1", "start"],
+    [8, "b:1", "failed"],
+  ];
+  expect(loopsAfter([...lives(same, ["failed"]), ...other])).toEqual(["a:1 3"]);
+});
+
 test("a loop ends 15 minutes after its last crash", () => {
   expect(loopsAfter(lives(same, ["failed"]), 19)).toHaveLength(1);
   expect(loopsAfter(lives(same, ["failed"]), 20)).toEqual([]);

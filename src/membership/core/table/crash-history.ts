@@ -29,6 +29,8 @@ interface Crash extends CrashLoop {
   readonly atMs: number;
   /** The crash of the process that replaced this one. */
   next?: Crash | undefined;
+  /** Whether a new process has started at the same address. A process elsewhere is then not the replacement. */
+  isRestarted?: boolean;
 }
 
 /** The recent crashes of other members. A process has crashed if it failed or was replaced, without having left. */
@@ -45,9 +47,10 @@ export class CrashHistory {
       if (after.status === "live" || after.status === "left") this.#retract(before);
     }
     const hasCrashed = before.status === "live" && (!isSameProcess || after.status === "failed");
-    if (!hasCrashed) return undefined;
-    const crash = this.#add(before, now - (wallMs - before.generation), now);
-    return crash.crashes >= LOOP_CRASHES ? loopOf(crash) : undefined;
+    const startedAtMs = now - (wallMs - before.generation);
+    const crash = hasCrashed ? this.#add(before, startedAtMs, now) : undefined;
+    if (!isSameProcess) this.#noteRestart(after.address);
+    return crash !== undefined && crash.crashes >= LOOP_CRASHES ? loopOf(crash) : undefined;
   }
 
   /** The loops that have not ended. */
@@ -72,12 +75,18 @@ export class CrashHistory {
   /** A process replaces only one that crashed before it started. So replicas that are killed together form no chain. */
   #predecessorOf(record: MemberRecord, startedAtMs: number, now: number): Crash | undefined {
     const older = this.#chainEnds(now).filter(({ generation }) => generation < record.generation);
-    const replaced = older.filter(({ atMs }) => atMs < startedAtMs + DETECTION_MS);
+    const replaced = older.filter(
+      ({ atMs, isRestarted }) => !isRestarted && atMs < startedAtMs + DETECTION_MS,
+    );
     return (
       older.findLast(({ address }) => address === record.address) ??
       replaced.findLast(({ name }) => name === record.name) ??
       replaced.at(-1)
     );
+  }
+
+  #noteRestart(address: string): void {
+    for (const crash of this.#crashes) if (crash.address === address) crash.isRestarted = true;
   }
 
   #chainEnds(now: number): Crash[] {
@@ -98,7 +107,7 @@ function loopOf({ address, name, crashes, spanMs }: Crash): CrashLoop {
   return { address, name, crashes, spanMs };
 }
 
-/** The words that the log and the doctor share. */
+/** Describes a crash loop, for both the log and the doctor. */
 export function crashLoopText({ crashes, spanMs }: Pick<CrashLoop, "crashes" | "spanMs">): string {
   const seconds = Math.ceil(spanMs / 1_000);
   const span = seconds < 120 ? `${seconds} s` : `${Math.round(seconds / 60)} minutes`;
