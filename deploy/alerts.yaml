@@ -19,8 +19,10 @@ groups:
         annotations:
           summary: "{{ $value }} members of {{ $labels.job }} failed and have not come back"
           action: See `gossip members`; start them again, or take them off the lists with `gossip forget`.
-      # The first part is what other members see, under the instance that has the crashing member's address. The second
-      # is what Prometheus sees, for when no other member survives. The third names a member that is not scraped.
+      # The first part takes the crash loops that other members report, and finds the instance of each address.
+      # The second counts the restarts that Prometheus sees, in case no other member survives. A start time that
+      # goes back is no restart: it means that several processes answer at one port.
+      # The third names a crashing member by its address if it is not scraped.
       - alert: GossipCrashLoop
         expr: >-
           max without (member) (
@@ -28,7 +30,10 @@ groups:
             * on (namespace, cluster, member) group_left ()
             max by (namespace, cluster, member) (gossip_crash_loop_crashes > 0)
           )
-          or (changes(gossip_start_time_seconds[30m]) >= 4 and changes(gossip_start_time_seconds[15m]) > 0)
+          or (
+            changes(gossip_start_time_seconds[30m]) >= 4 and changes(gossip_start_time_seconds[15m]) > 0
+            unless resets(gossip_start_time_seconds[30m]) > 0
+          )
           or label_replace(
             max by (job, namespace, cluster, member) (gossip_crash_loop_crashes > 0)
             unless on (namespace, cluster, member) last_over_time(gossip_peer_info[15m]),
@@ -97,8 +102,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} distrusts its own timers"
           action: Its event loop is blocked, its machine is overloaded, or its network loses packets; see `gossip doctor`.
+      # An application may block while it loads, so the five minutes after a restart do not count.
       - alert: GossipEventLoopBlocked
-        expr: increase(gossip_event_loop_blocked_seconds_total[5m]) > 2
+        expr: >-
+          increase(gossip_event_loop_blocked_seconds_total[5m]) > 2
+          unless changes(gossip_start_time_seconds[5m]) > 0
         labels:
           severity: warning
         annotations:
@@ -184,14 +192,14 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is short of memory, so its stores evict keys or refuse writes"
-          action: Raise the limit of its heap or its container, or lower maxBytes. From the third on, each further holder also helps.
+          action: Raise the limit of its heap or its container, or lower maxBytes. If there are two or more holders, another one also helps.
       - alert: GossipStoreFull
         expr: increase(gossip_store_refused_writes_total[15m]) > 0
         labels:
           severity: warning
         annotations:
           summary: "The store {{ $labels.store }} refuses writes at {{ $labels.instance }}"
-          action: Raise maxBytes, or give keys a lifetime. More holders add capacity only from the fourth on.
+          action: Raise maxBytes, or give keys a lifetime. Up to three holders have the capacity of one.
       - alert: GossipStoreCallsFail
         expr: sum by (job, namespace, cluster, store, reason) (increase(gossip_store_failed_calls_total[5m])) > 0
         labels:

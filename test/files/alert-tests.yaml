@@ -146,6 +146,9 @@ tests:
           series: 'gossip_event_loop_blocked_seconds_total{instance="a"}',
           values: 0.8x4 stale 0.6x4 stale 0.9x8,
         }
+      # Deployed in place, with a start that blocks the event loop for seconds.
+      - { series: 'gossip_start_time_seconds{instance="slow"}', values: 0x9 stale 600x9 }
+      - { series: 'gossip_event_loop_blocked_seconds_total{instance="slow"}', values: 3x9 stale 2.5x9 }
       # Scaled down, or replaced under another address.
       - { series: 'gossip_start_time_seconds{instance="old"}', values: 0x6 stale }
       - { series: 'gossip_peer_info{instance="old",member="old:1"}', values: 1x6 stale }
@@ -156,4 +159,12 @@ tests:
     promql_expr_test:
       - expr: count_over_time(ALERTS[20m])
         eval_time: 20m
+        exp_samples: []
+  - name: several processes behind one scraped port are no crash loop
+    interval: 1m
+    input_series:
+      - { series: 'gossip_start_time_seconds{instance="a"}', values: 1 2 1 3 2 1 3 3 2 1 2 3 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[12m])
+        eval_time: 12m
         exp_samples: []
