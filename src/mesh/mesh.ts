@@ -4,6 +4,7 @@
 import { GossipError } from "../base/core/errors.js";
 import type { Limits } from "../base/core/limits.js";
 import { inEmptyContext } from "../base/empty-context.js";
+import { queueMicrotask } from "../base/platform-timers.js";
 import { WakeUpTimer } from "../base/wake-up-timer.js";
 import type { ReadyLink } from "../membership/core/links/link-details.js";
 import type { MessageLinks, MessageSide } from "../membership/driver/message-links.js";
@@ -52,6 +53,7 @@ export class Mesh implements MessageSide {
   #isStepDue = false;
   /** Set from a step of all services until the end of its turn of the event loop. */
   #turn: { readonly endsByMs: number; hasWaitingStep: boolean } | undefined;
+  #hasWokenReader = false;
   #isStopped = false;
 
   constructor(base: MeshBase, environment: Environment, limits: Limits) {
@@ -107,6 +109,14 @@ export class Mesh implements MessageSide {
       this.#drainSoon();
     }
     return call(this.#environment.now());
+  }
+
+  /**
+   * Notes that an incoming frame has resolved a promise of the application. The next step then follows the pending
+   * promise callbacks, so that a subscriber gets its message before this peer relays it.
+   */
+  onReaderWoken(): void {
+    this.#hasWokenReader = true;
   }
 
   // For the peer.
@@ -178,7 +188,9 @@ export class Mesh implements MessageSide {
   /** The frames of one read share a step, so their replies share a frame. */
   drainData(): void {
     if (this.#environment.defer === undefined) this.#settle();
+    else if (this.#hasWokenReader) queueMicrotask(() => this.#drainSoon());
     else this.#drainSoon();
+    this.#hasWokenReader = false;
   }
 
   #settle(): void {

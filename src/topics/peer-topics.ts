@@ -207,7 +207,13 @@ export class PeerTopics implements Feature {
       schema,
       codec,
       ready: (options, reader) => this.#ready(options, reader),
-      open: (onItem) => mesh.run((now) => this.core.subscribe(selector, start, onItem, now)),
+      open: (onItem) => {
+        const wake = (): void => {
+          onItem();
+          mesh.onReaderWoken();
+        };
+        return mesh.run((now) => this.core.subscribe(selector, start, wake, now));
+      },
       onRead: (item) => this.#counters.onRead(item),
       onEnd: (reader) => {
         stopListening();

@@ -139,3 +139,17 @@ test("a handler that a leave waits for can still open a topic and publish", asyn
   const id = await client.request(server.address, "work");
   expect(await take(subscription, 1)).toMatchObject([{ id }]);
 });
+
+test("a subscriber gets a message before its peer relays a spare copy", async () => {
+  const [publisher, ...readers] = await startCluster(3);
+  const subscriptions = readers.map((reader) => reader.topic("news").subscribe());
+  await Promise.all(subscriptions.map((subscription) => subscription.ready()));
+  const sentBytes = (peer) => peer.stats().bytesOut.messages;
+  const sentAtDelivery = subscriptions.map(async (subscription, index) => {
+    await subscription.next();
+    return sentBytes(readers[index]);
+  });
+  publisher.topic("news").publish(new Uint8Array(4_000));
+  expect(Math.max(...(await Promise.all(sentAtDelivery)))).toBeLessThan(4_000);
+  await expect.poll(() => Math.max(...readers.map(sentBytes))).toBeGreaterThan(4_000);
+});

@@ -21,7 +21,7 @@ export class TopicHeads {
   /** Announces a log soon; at once to a neighbour that may get it from nobody else. */
   later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
-    const isUrgent = link.branchOf(held).mode === "untried";
+    const isUrgent = link.branchOf(held).mode === "untried" && link.address !== held.id.origin;
     const isInBurst = now - held.publisher.burstAtMs < ANNOUNCE_PERIOD_MS;
     const periodMs = isInBurst ? BURST_ANNOUNCE_PERIOD_MS : ANNOUNCE_PERIOD_MS;
     link.announceAtMs = isUrgent ? now : Math.min(link.announceAtMs, now + periodMs);

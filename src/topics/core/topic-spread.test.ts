@@ -82,6 +82,14 @@ test.each([
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
 });
 
+test("a message that arrives through a relay is not sent back to its publisher", () => {
+  const effects = linked().hear({ type: "topic-messages", runs: [runOf()] }, 2);
+  expect([linksWith("topic-messages", effects), linksWith("topic-heads", effects)]).toEqual([
+    [],
+    [],
+  ]);
+});
+
 test("the age of a log is taken from a head only if its first message is lost", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();

@@ -217,7 +217,8 @@ export class TopicSpread {
     const progress = link.logs.get(held);
     if (progress === undefined || progress.has >= log.head) return void link.settle(held);
     const isAsked = progress.has < progress.askedTo;
-    const isSpare = !isAsked && spareHead >= log.head;
+    // The publisher has its own messages, even if another relay has brought them here first.
+    const isSpare = !isAsked && spareHead >= log.head && link.address !== held.id.origin;
     // A publisher pushes to all its neighbours: no path to them is shorter, and it may be about to leave.
     if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {
       return void this.#heads.later(link, held, now);
