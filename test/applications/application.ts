@@ -1,9 +1,12 @@
-// The part that all test applications share: a peer at default options, controlled by a `Deployment`.
+// The code that all test applications share. It starts a peer with default options, which a `Deployment` controls.
 
 import { Peer } from "gossip";
 import { serve } from "../support/child.js";
 
-/** `setUp` gets the peer before it has joined, and returns the functions that the test calls. One is `stop`. */
+/**
+ * Runs an application. `setUp` receives the peer before it has joined, and returns the functions that the test can
+ * call, which must include `stop`.
+ */
 export function runApplication(setUp) {
   const functions = {
     async start(seeds, ...args) {

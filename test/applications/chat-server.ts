@@ -8,9 +8,9 @@ const ROOMS = 1_500;
 const schema = v.object({ count: v.number(), text: v.string() });
 
 runApplication(async (peer, share) => {
-  /** By topic: how many messages this server has sent. */
+  /** The number of messages that this server has sent to each topic. */
   const sent = {};
-  /** By publisher and topic: the first and the last count received. */
+  /** The first and the last message number received, for each publisher and topic. */
   const received = {};
   const faults = [];
   let isStopping = false;

@@ -4,9 +4,9 @@ import { Deployment } from "./deployment.js";
 
 test("a chat server with 1,500 rooms delivers every message through a rolling restart and a crash", async () => {
   const deployment = new Deployment(new URL("chat-server.ts", import.meta.url));
-  /** By publisher: what it had sent when it was last asked. */
+  /** The most recently fetched send counts of each publisher. */
   const sent = {};
-  /** By subscriber: `sent` at the moment at which its subscriptions were ready. */
+  /** For each subscriber, a snapshot of `sent` from when its subscriptions became ready. */
   const sentBefore = new Map();
   let crashed = "";
 
@@ -25,7 +25,7 @@ test("a chat server with 1,500 rooms delivers every message through a rolling re
     const due = await countSent();
     await eventually(async () => {
       const { topics, received, faults } = await server.call("inbox");
-      // The crash may cut off what the crashed server had not flushed.
+      // Messages that the crashed server had not flushed may be lost.
       expect(faults.filter(({ from }) => from !== crashed)).toEqual([]);
       const missing = [];
       for (const [from, counts] of Object.entries(due)) {
@@ -56,7 +56,7 @@ test("a chat server with 1,500 rooms delivers every message through a rolling re
   await add();
   for (const server of deployment.processes) {
     await expectAllReceived(server);
-    // Publishers report the messages that were on their way to the crashed server.
+    // Publishers count the messages that were in flight to the crashed server as undelivered.
     const reasons = Object.keys(await server.call("rejections"));
     expect(reasons.filter((reason) => reason !== "undelivered")).toEqual([]);
   }

@@ -1,4 +1,5 @@
-// Sharded counters and one singleton. Each process increments keys of its own, so it knows what every answer must be.
+// A service with sharded counters and one singleton. Each process increments only its own keys, so it knows what every
+// answer must be.
 
 import { deserialize, serialize } from "node:v8";
 import { runApplication } from "./application.js";

@@ -6,7 +6,7 @@ import { fork } from "../support/child.js";
 export class Deployment {
   /** The running processes, oldest first. Each has the `address` of its peer. */
   processes = [];
-  /** What `stop` returned in each process that has left. */
+  /** The return value of `stop` from each process that has left. */
   accounts = [];
   readonly #program;
 
@@ -14,7 +14,7 @@ export class Deployment {
     this.#program = program;
   }
 
-  /** Starts a process with the running ones as its seeds, and resolves once it takes work. */
+  /** Starts a process with the running processes as its seeds, and resolves when the new process is ready. */
   async add(...args) {
     const child = fork(this.#program, [], { env: { TSX_TSCONFIG_PATH: "tsconfig.base.json" } });
     onTestFinished(() => child.stop());
@@ -27,7 +27,7 @@ export class Deployment {
     return child;
   }
 
-  /** Lets a process leave, and resolves with its account. */
+  /** Stops a process gracefully, and resolves with the return value of its `stop` function. */
   async remove(child) {
     await this.expectNoLimitHit(child);
     this.processes = this.processes.filter((other) => other !== child);

@@ -1,4 +1,5 @@
-// The program of the Express guide, at default options and without disks, through the deploys of common platforms.
+// Runs the program of the Express guide, with default options and without disks, through the kinds of deploy that
+// common platforms perform.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -9,7 +10,7 @@ const REPLICAS = 3;
 const USERS = 200;
 const LANES = 4;
 
-/** The guide's program has no logout, and its rate limit is too low for this traffic. */
+/** The guide's program, with a logout route added and the rate limit raised to fit this test's traffic. */
 const PROGRAM = blocksOf("docs/guides/express.md", "js")[0]
   .replace("10_000", "10_000_000")
   .replace(
@@ -42,7 +43,7 @@ test("no deploy logs a user out, or undoes a logout", { timeout: 600_000 }, asyn
   const users = logins.map(({ body, cookie }) => ({ visits: body, cookie }));
   const loggedOut = [];
 
-  /** Each user is out of the queue during a request, so that a user's requests do not overlap. */
+  /** Removes a user from the queue for the duration of a request, so that the user's requests do not overlap. */
   async function visit() {
     const user = users.shift();
     user.visits += 1;

@@ -1,4 +1,4 @@
-// An Express server whose rate limit has a tolerance.
+// An Express server with a cluster-wide rate limit that may be exceeded by a configured tolerance.
 
 import { once } from "node:events";
 import express from "express";

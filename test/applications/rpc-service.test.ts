@@ -19,7 +19,7 @@ async function stopAll(deployment) {
   return deployment.accounts.flat();
 }
 
-test("a gateway gets 5,000 nested requests in flight answered, each run once", async () => {
+test("5,000 concurrent nested requests from a gateway are all answered, and each runs exactly once", async () => {
   const { deployment, gateway } = await deploy();
   const { answered, failed } = await gateway.call("burst", 5_000);
   expect(failed.slice(0, 5)).toEqual([]);
@@ -40,7 +40,7 @@ test("a gateway loses no request in a rolling restart of its workers", async () 
   expect((await stopAll(deployment)).sort()).toEqual(answered.sort());
 }, 60_000);
 
-test("a worker's crash fails only the requests in flight, and runs none twice", async () => {
+test("a worker's crash fails only the requests in flight, and no request runs twice", async () => {
   const { deployment, workers, gateway } = await deploy();
   await gateway.call("open");
   await untilItHasWork(workers[0]);

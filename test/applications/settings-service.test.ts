@@ -8,7 +8,7 @@ import { startPeer } from "../support/peers.js";
 import { runnable } from "../support/runnable.js";
 import { Deployment } from "./deployment.js";
 
-test("no confirmed write is lost while every process is replaced three times, and a crash leaves no ghosts", async () => {
+test("no confirmed map write is lost while every process is replaced three times, and a crashed process's presence entries are removed", async () => {
   const deployment = new Deployment(new URL("settings-service.ts", import.meta.url));
   let started = 0;
   const missing = (keys) => {
@@ -36,7 +36,7 @@ test("no confirmed write is lost while every process is replaced three times, an
   for (const keys of await deployment.callAll("keys")) expect(missing(keys)).toEqual([]);
 }, 180_000);
 
-test("the map file opens whole after kill -9 during a save", async () => {
+test("the map file is complete and consistent after kill -9 during a save", async () => {
   const dataDir = testFolder();
   const child = startNode(
     runnable(`import { Peer } from "gossip";

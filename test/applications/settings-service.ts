@@ -1,4 +1,4 @@
-// A service that changes shared settings without a pause, and lists its connected users.
+// A service that continuously writes to a shared settings map, and lists its connected users in a presence set.
 
 import * as v from "valibot";
 import { runApplication } from "./application.js";
@@ -29,7 +29,7 @@ runApplication(async (peer, name) => {
     async stop() {
       isStopping = true;
       await writing;
-      // Nobody waits for this write: leave() has to hand it over.
+      // This write is deliberately not awaited: leave() must deliver it to the other members.
       settings.set(`${name}-last`, 0);
       await peer.leave();
       return [...confirmed, `${name}-last`];

@@ -1,4 +1,5 @@
-// examples/shop at default options: customers stay logged in through a crash, a pause, a deploy and a full stop.
+// Runs examples/shop with default options. Customers must stay logged in through a crash, a pause, a deploy and a full
+// stop.
 
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -9,11 +10,13 @@ import { freePorts } from "../support/hosts.js";
 
 const CUSTOMERS = 30;
 
-test("no customer of the shop loses a session or an item", { timeout: 240_000 }, async () => {
+test("no customer of the example shop loses a session or a cart item through a crash, a pause, a deploy and a full stop", {
+  timeout: 240_000,
+}, async () => {
   const folder = testFolder();
   const ports = await freePorts(3);
   const shops = [];
-  /** The shops that take requests, as a load balancer knows them. */
+  /** The shop processes that a load balancer would currently send requests to. */
   const serving = new Set();
   onTestFinished(() => Promise.all(shops.map((shop) => shop.stop())));
 

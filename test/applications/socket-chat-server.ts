@@ -1,4 +1,4 @@
-// A socket.io chat server that talks into a room until it is told to shut down.
+// A socket.io chat server that emits messages to a room until it is shut down.
 
 import { once } from "node:events";
 import { createServer } from "node:http";

@@ -3,9 +3,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { Deployment } from "./deployment.js";
 
-test("the clients of a socket.io chat lose no emit through a rolling restart", async () => {
+test("the clients of a socket.io chat receive every emitted event during a rolling restart", async () => {
   const deployment = new Deployment(new URL("socket-chat-server.ts", import.meta.url));
-  /** By server: its count of emits when it was last asked. */
+  /** The most recently fetched emit count of each server. */
   const sent = {};
   const clients = new Map();
 
@@ -28,7 +28,9 @@ test("the clients of a socket.io chat lose no emit through a rolling restart", a
     await new Promise((resolve) => client.once("connect", resolve));
     clients.set(server, { heard, sentBefore: await countSent() });
   };
-  /** Its client has every emit since it connected, once and in order. */
+  /**
+   * Asserts that the server's client has received every event emitted since it connected, exactly once and in order.
+   */
   const expectAllHeard = async (server) => {
     const { heard, sentBefore } = clients.get(server);
     for (const [from, due] of Object.entries(await countSent())) {

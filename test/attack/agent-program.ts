@@ -1,12 +1,15 @@
-// The honest peers as plain JavaScript, on the packages of any checkout. Under tsx they would carry a compiler,
-// and look up each stack trace in source maps, which no real agent does.
+// Bundles the program of the honest peers into plain JavaScript that uses the packages of a given checkout. Under tsx
+// the peers would load a compiler and resolve each stack trace through source maps, which no real agent does.
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-/** Builds `agent.ts` within a checkout, where it finds the packages of that checkout, and gives its path. */
+/**
+ * Bundles `agent.ts` into a folder inside `checkout`, so that it imports that checkout's packages. Returns the path of
+ * the bundle.
+ */
 export async function buildAgent(checkout: string): Promise<string> {
   const outfile = join(checkout, ".cache", "attack", "agent.mjs");
   const hasTwoPackages = existsSync(join(checkout, "packages/gossip"));

@@ -1,5 +1,5 @@
-// Run as a process of its own: honest peers, which tell what they hold and see when they are asked.
-// Arguments: how many, and a seed.
+// A child process that runs honest peers, and reports their resource use and member lists on request. Its arguments are
+// the number of peers and an optional seed address.
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { Peer } from "gossip";

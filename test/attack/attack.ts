@@ -1,16 +1,16 @@
-// What an attack is.
+// The types that all attacks share.
 
 import type { Target } from "./messages.js";
 
-/** An attack that is under way. */
+/** The context of one running attack. */
 export interface Round {
   readonly target: Target;
-  /** True once it is to end. */
+  /** Returns true when the attack's time has run out. */
   isOver(): boolean;
-  /** Waits; no longer than the attack. */
+  /** Sleeps for `durationMs`, or until the attack's time runs out if that is sooner. */
   wait(durationMs: number): Promise<void>;
   readonly random: () => number;
 }
 
-/** Attacks a cluster until the round is over; gives what there is to tell of it. */
+/** Attacks a cluster until the round's time runs out. May return a note for the report. */
 export type Attack = (round: Round) => Promise<string | undefined>;

@@ -1,5 +1,5 @@
-// Run as a process of its own, so that what an attack costs is not taken from those who are attacked: makes
-// the one that it is told to, counts what it sent, and ends.
+// A child process that runs one requested attack, reports how much it sent, and exits. It is a separate process so that
+// the attack's own CPU cost does not slow the peers under attack.
 
 import { subscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
@@ -36,7 +36,7 @@ async function attack({ name, target, durationMs }: AttackOrder): Promise<Attack
     wait: (waitMs) => sleep(Math.max(0, Math.min(waitMs, leftMs()))),
     random: seededRandom(1),
   };
-  // Some wait for an answer that never comes.
+  // Some attacks wait for an answer that never arrives, so stop waiting two seconds after the deadline.
   const patience = sleep(durationMs + 2_000, undefined);
   const note = await Promise.race([ATTACKS[name]?.(round), patience]);
   for (const socket of open) bytes += socket.bytesWritten;
@@ -44,7 +44,7 @@ async function attack({ name, target, durationMs }: AttackOrder): Promise<Attack
 }
 
 process.on("uncaughtException", () => {
-  // Whatever ends a connection under an attacker is as it should be.
+  // Errors are expected here, because the peers close an attacker's connections.
 });
 process.on("message", (order: AttackOrder) => {
   void attack(order).then((cost) => process.send?.(cost, () => process.exit()));

@@ -1,4 +1,5 @@
-// A link as any member opens one, by a process that is none: it answers probes, and says what it likes.
+// A link from an attacker that poses as a member. It opens the link as a real member would and answers probes, but can
+// send arbitrary frames.
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { DEFAULT_LIMITS } from "../../src/base/core/limits.js";
@@ -11,18 +12,18 @@ import { framed } from "../sockets/transport/http2-caller.js";
 
 const YEAR_2024_MS = Date.UTC(2024, 0, 1);
 const DAY_MINUTES = 1_440;
-/** How long the other side may take nothing until the attacker goes on all the same. */
+/** The longest time that `drained` waits for the peer to read. After that, the attacker continues anyway. */
 const TAKEN_MS = 1_000;
-/** A shared codec remembers what it wrote, as that of a peer does. */
+/** All links share one codec, so that it caches what it has encoded, as a real peer's codec does. */
 const CODEC = new NativeCodec(DEFAULT_LIMITS);
 const PREFIX_BYTES = 5;
 
-/** The time of day as generations have it. */
+/** The current time in the unit of generations: milliseconds since the start of 2024. */
 export function generationNow(): number {
   return Date.now() - YEAR_2024_MS;
 }
 
-/** A record as a liar writes it. */
+/** Forges a member record for `address`. The fields of `what` override the defaults. */
 export function lie(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
   const { status = "live", generation = generationNow() } = what;
   return {
@@ -38,18 +39,18 @@ export function lie(address: string, what: Partial<MemberRecord> = {}): MemberRe
   };
 }
 
-/** What a link can do otherwise than an honest one. */
+/** The ways in which a hostile link can differ from an honest link. */
 export interface HostileLinkOptions {
   readonly hello?: Partial<Hello>;
-  /** Whether it reads what comes. Default true. */
+  /** Whether the link reads incoming frames. Default true. */
   readonly reads?: boolean;
-  /** What it answers a watcher's question. Default `answered`. */
+  /** The result that the link reports for every indirect probe. Default `reachable`. */
   readonly result?: "reachable" | "silent" | "refused";
-  /** What it answers to a probe. Default `same`. */
+  /** If set, the link answers each probe with `busy` and these addresses. By default it answers `same`. */
   readonly busyWith?: readonly string[];
 }
 
-/** One link to a peer on loopback. */
+/** An attacker's link to a peer on loopback. */
 export class HostileLink {
   readonly #session: ClientHttp2Session;
   readonly #stream: ClientHttp2Stream;
@@ -78,7 +79,7 @@ export class HostileLink {
     if (!this.isClosed) this.#stream.write(framed(CODEC.encode(frame)));
   }
 
-  /** Tells of records as if most watchers had agreed on them. */
+  /** Sends `records` as confirmed rumors, as if a majority of watchers had agreed on them. */
   tells(records: readonly MemberRecord[]): void {
     for (let at = 0; at < records.length; at += 200) {
       const part = records.slice(at, at + 200).map(wholeRecord);
@@ -86,7 +87,7 @@ export class HostileLink {
     }
   }
 
-  /** Until the other side has taken what was said. */
+  /** Resolves when the stream's write buffer has drained, or after `TAKEN_MS`. */
   drained(): Promise<void> {
     return new Promise((resolve) => {
       if (this.isClosed || !this.#stream.writableNeedDrain) return void setImmediate(resolve);

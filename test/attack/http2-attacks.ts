@@ -1,12 +1,12 @@
-// What may come over a port that anybody can reach, by hand over TCP, since no HTTP/2 library would send
-// it. An attack ends when it has sent all, or when the other side has cut it off.
+// Attacks on HTTP/2 that anyone who can reach the port could make. The frames are written by hand over TCP, because no
+// HTTP/2 library would send them. An attack ends when it has sent everything, or when the peer closes the connection.
 
 import { connect, type Socket } from "node:net";
 import { deflateRawSync, gzipSync } from "node:zlib";
 import { FRAME, frame, PREFACE } from "../sockets/transport/frames.js";
 import { framed } from "../sockets/transport/http2-caller.js";
 
-/** An attack: sends to a port of loopback. */
+/** Runs an attack against a loopback port. */
 type Attack = (port: number, random: () => number) => Promise<void>;
 
 const END_STREAM = 1;
@@ -16,16 +16,16 @@ const CONTINUATION = 9;
 const NO_BYTES = Buffer.alloc(0);
 export const LINK = "/gossip.v1.Gossip/Link";
 export const SHARE_DATA = "/GossipService/ShareData";
-/** How long an attacker waits for the other side to cut it off once it has sent all. */
+/** After sending everything, an attacker waits this long for the peer to close the connection. */
 const LINGER_MS = 300;
-/** The same where it is sure to come, however busy the machine is. */
+/** A longer wait for attacks that the peer is certain to cut off, long enough even on a busy machine. */
 const CUT_OFF_MS = 10_000;
-/** How long the other side may take nothing until the attacker gives up. */
+/** The attacker abandons a write if the peer does not read it within this time. */
 const TAKEN_MS = 1_000;
-/** Frames that are written at once. */
+/** The number of frames in one write. */
 const BATCH = 500;
 
-/** A header field as a literal, without Huffman coding and without a table. */
+/** Encodes a header field as an HPACK literal, without Huffman coding or indexing. */
 function field(name: string, value: string): Buffer {
   return Buffer.concat([Buffer.of(0), text(name), text(value)]);
 }
@@ -80,7 +80,7 @@ function windowUpdate(streamId: number): Buffer {
   return frame({ type: FRAME.windowUpdate, flags: 0, streamId, payload: Buffer.of(0, 0, 0, 1) });
 }
 
-/** A connection that reads, or does not. */
+/** Opens a TCP connection, or resolves with undefined if that fails. If `reads` is false, the socket never reads. */
 export function open(port: number, reads = true): Promise<Socket | undefined> {
   const socket = connect({ host: "127.0.0.1", port });
   if (reads) socket.resume();
@@ -91,7 +91,10 @@ export function open(port: number, reads = true): Promise<Socket | undefined> {
   });
 }
 
-/** Writes, no faster than it is taken; false when the connection is over. */
+/**
+ * Writes `bytes` and waits until they are flushed. Resolves with false if the connection is closed or the write times
+ * out.
+ */
 function write(socket: Socket, bytes: Buffer): Promise<boolean> {
   if (socket.destroyed || !socket.writable) return Promise.resolve(false);
   return new Promise((resolve) => {
@@ -101,14 +104,14 @@ function write(socket: Socket, bytes: Buffer): Promise<boolean> {
       resolve(isOn);
     };
     const onClose = (): void => end(false);
-    // Who takes nothing any more has had enough of it.
+    // A peer that has stopped reading is treated as if it had closed the connection.
     const timer = setTimeout(() => end(false), TAKEN_MS);
     socket.once("close", onClose);
     socket.write(bytes, (error) => end(error === undefined || error === null));
   });
 }
 
-/** Writes so many of what is made, in batches. */
+/** Writes `count` buffers produced by `make`, in batches. Stops at the first write that fails. */
 export async function writeMany(
   socket: Socket,
   count: number,
@@ -121,7 +124,10 @@ export async function writeMany(
   }
 }
 
-/** Speaks HTTP/2 over a connection of its own, waits to be cut off, and goes. */
+/**
+ * Opens a connection, sends the HTTP/2 preface, and runs `say`. Then waits briefly for the peer to close the
+ * connection, and closes it otherwise.
+ */
 export async function speak(
   port: number,
   say: (socket: Socket) => Promise<void>,
@@ -149,7 +155,7 @@ function randomBytes(length: number, random: () => number): Buffer {
   return Buffer.from(Array.from({ length }, () => Math.floor(random() * 256)));
 }
 
-/** A field of a protobuf message that holds bytes. */
+/** Encodes a length-delimited protobuf field. */
 function bytesField(number: number, bytes: Buffer): Buffer {
   const length: number[] = [];
   let rest = bytes.length;
@@ -157,13 +163,13 @@ function bytesField(number: number, bytes: Buffer): Buffer {
   return Buffer.concat([Buffer.of((number << 3) | 2, ...length, rest), bytes]);
 }
 
-/** The first frame of a link. */
+/** Encodes a hello, the first frame of a link. */
 function hello(address: string): Buffer {
   const versions = Buffer.of(4 << 3, 1, 5 << 3, 1);
   return framed(bytesField(1, Buffer.concat([bytesField(2, Buffer.from(address)), versions])));
 }
 
-/** A message as DATA frames, each no longer than what everyone takes. */
+/** Splits a message into DATA frames of at most 16 KiB, the size that every HTTP/2 endpoint must accept. */
 export function inData(streamId: number, message: Buffer): Buffer {
   const parts: Buffer[] = [];
   for (let at = 0; at < message.length; at += 16_384) {
@@ -175,7 +181,7 @@ export function inData(streamId: number, message: Buffer): Buffer {
 const HUGE = 100 * 1_024 * 1_024;
 const ZEROS = Buffer.alloc(16_384);
 
-/** Each attack, by its name. */
+/** The HTTP/2 attacks, by name. */
 export const ATTACKS = {
   "garbage in place of HTTP/2": async (port, random) => {
     for (let each = 0; each < 300; each += 1) {
@@ -245,7 +251,8 @@ export const ATTACKS = {
       await write(socket, begin(1, LINK));
       await writeMany(socket, 200_000, () => data(1, NO_BYTES));
     }),
-  // As many as a stream has room for that waits for its turn: who sends more is cut off for that.
+  // This many frames just fit into the buffer of a stream that is waiting to be read. With more, the peer would close
+  // the connection for overflowing that buffer.
   "13,000 tiny frames on a link": (port) =>
     speak(port, async (socket) => {
       await write(socket, begin(1, LINK));

@@ -12,7 +12,7 @@ const HEAP_GROWTH = 1.1;
 const RESIDENT_GROWTH = 1.5;
 const SETTLE_BOUND_MS = 60_000;
 
-test("an agent keeps its members through malformed HTTP/2, and holds no more memory afterwards", async () => {
+test("an agent keeps its members during attacks with malformed HTTP/2, and does not leak memory", async () => {
   const program = await buildAgent(ROOT);
   const agent = await Agents.start(program, 1);
   onTestFinished(() => agent.kill());
@@ -28,7 +28,8 @@ test("an agent keeps its members through malformed HTTP/2, and holds no more mem
     return seen;
   };
 
-  // Two rounds come first, so that all code is compiled and all lasting state exists.
+  // Two warm-up rounds, so that all code is compiled and all long-lived state is allocated before the baseline is
+  // measured.
   await attack(1);
   await attack(2);
   const before = await eventually(settled, SETTLE_BOUND_MS);

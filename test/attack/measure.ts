@@ -1,5 +1,5 @@
-// One attack on a cluster of its own: an agent that is attacked, friends of it in a second process, and the
-// attacker in a third. What the attack does to the honest is measured from outside.
+// Measures the effect of one attack on a fresh cluster. The attacked agent, the other honest peers and the attacker run
+// in three separate processes, and this process observes them from outside.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Child, fork } from "../support/child.js";
@@ -8,28 +8,31 @@ import type { AgentReport, AgentRequest, AttackCost, AttackOrder, PeerView } fro
 /** How long each part of a measurement takes. */
 export interface Durations {
   readonly attackMs: number;
-  /** From the end of the attack until memory is looked at again. */
+  /** The delay between the end of the attack and the final memory measurement. */
   readonly restMs: number;
 }
 
-/** What one attack cost, and what it did. */
+/** The cost of one attack to the attacker, and its effect on the honest peers. */
 export interface Measured {
   readonly name: string;
   readonly cost: AttackCost;
-  /** False when a process of the honest has ended. */
+  /** False if a process of honest peers has exited. */
   readonly isAlive: boolean;
-  /** Of the attacked agent, above what it had before. */
+  /** The attacked agent's peak resident memory, minus its resident memory before the attack. */
   readonly peakBytes: number;
   readonly laterBytes: number;
   readonly restingBytes: number;
   readonly delayMs: number;
-  /** Of one CPU. */
+  /** The attacked agent's CPU use, as a fraction of one core. */
   readonly cpuShare: number;
-  /** Of the looks at the links of the honest to each other. */
+  /** The fraction of samples in which one honest peer had answered another's latest probe in time. */
   readonly timelyShare: number;
-  /** Of the time, honest members missing from honest lists. */
+  /** The fraction of samples in which an honest peer was missing from another honest peer's member list. */
   readonly missingShare: number;
-  /** From when a newcomer listens until it and the attacked agent list each other. */
+  /**
+   * The time from the start of a new peer until that peer and the attacked agent list each other. Undefined if they
+   * never do.
+   */
   readonly newcomerMs: number | undefined;
 }
 
@@ -38,11 +41,13 @@ type Started = Extract<AgentReport, { type: "started" }>;
 
 const FRIENDS = 4;
 const LOOK_EVERY_MS = 250;
-/** An agent that is blocked tells nothing meanwhile: the look is counted as one in which it saw nobody. */
+/**
+ * The timeout for an agent's report. A blocked agent cannot reply, and the sample then counts all its probes as late.
+ */
 const ANSWERS_WITHIN_MS = 2_000;
 const AGREE_WITHIN_MS = 30_000;
 
-/** A process of honest peers. */
+/** A child process that runs honest peers. */
 export class Agents {
   readonly #child: Child;
   readonly started: Started;
@@ -63,10 +68,12 @@ export class Agents {
     return this.#child.hasEnded;
   }
 
-  /** What they see; undefined when they do not say in time. */
+  /**
+   * Requests a report from the process. Resolves with undefined if the process has exited or does not reply in time.
+   */
   async look(request: AgentRequest = "look"): Promise<Seen | undefined> {
     if (this.hasEnded) return undefined;
-    // A listener rather than `ask`: a late answer must not be kept for the next look.
+    // Uses a listener rather than `ask`, so that a late reply is not mistaken for the reply to the next request.
     let stop = () => {};
     const answer = new Promise<Seen>((resolve) => {
       stop = this.#child.messages.each((seen) => resolve(seen as Seen));
@@ -80,7 +87,10 @@ export class Agents {
   }
 }
 
-/** Attacks the agents of a program. `onRest` is called once its agents only wait: the next attack may begin. */
+/**
+ * Runs the attack `name` against agents started from `program`. Calls `onRest` when the attack has ended and the agents
+ * are idle, so that the next attack can start.
+ */
 export async function measure(
   name: string,
   program: string,
@@ -150,7 +160,7 @@ export async function measure(
   }
 }
 
-/** What the honest saw of each other while they were attacked. */
+/** Accumulates samples of how the honest peers saw each other during the attack. */
 class Watch {
   readonly #honest: readonly string[];
   #pairs = 0;
@@ -206,7 +216,7 @@ function lists(listed: readonly string[], honest: readonly string[]): boolean {
   return honest.every((address) => listed.includes(address));
 }
 
-/** Whether a newcomer and the attacked agent come to list each other. */
+/** Resolves with true if the new peer and the attacked agent list each other before the timeout. */
 async function joins(newcomer: Agents, attacked: Agents, address: string): Promise<boolean> {
   const [own = ""] = newcomer.started.addresses;
   const endsAtMs = performance.now() + AGREE_WITHIN_MS;

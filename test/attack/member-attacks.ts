@@ -1,5 +1,5 @@
-// What a member can do that speaks the protocol perfectly and lies: over links of its own, each made as any
-// member makes one.
+// Attacks by a member that follows the protocol but sends false information. The attacker opens its links as any member
+// would.
 
 import { createServer, type Server } from "node:net";
 import { OWN_CAPABILITIES } from "../../src/base/core/capabilities.js";
@@ -11,7 +11,7 @@ import { generationNow, HostileLink, type HostileLinkOptions, lie } from "./host
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 8_766 * HOUR_MS;
-/** An address of loopback at which nobody listens, nor ever will. */
+/** The attacker's claimed address: a loopback address at which nothing listens. */
 const ME = "127.9.0.1:9";
 
 function link({ target }: Round, options: HostileLinkOptions = {}, address = ME): HostileLink {
@@ -25,7 +25,10 @@ function many(count: number, port: number, from = 0): string[] {
   });
 }
 
-/** A port that accepts, and says nothing or hangs up; it counts who comes. */
+/**
+ * Starts an uninvolved server that counts incoming connections. It closes each one if `hangsUp` is true, and otherwise
+ * stays silent.
+ */
 async function thirdParty(hangsUp: boolean) {
   const seen = { connections: 0 };
   const server: Server = createServer((socket) => {
@@ -39,7 +42,10 @@ async function thirdParty(hangsUp: boolean) {
   return { port, seen };
 }
 
-/** Says it over one link again and again, no faster than it is taken. */
+/**
+ * Creates an attack that calls `say` repeatedly on one link. The attack respects backpressure, and reopens the link if
+ * it closes.
+ */
 function repeats(
   say: (link: HostileLink, round: Round, step: number) => void,
   everyMs = 0,
@@ -62,7 +68,7 @@ function repeats(
 
 const declarations: readonly RecordStatus[] = ["failed", "left", "forgotten"];
 
-/** Each attack, by its name. */
+/** The attacks by a lying member, by name. */
 export const MEMBER_ATTACKS = {
   "false declarations on all, five times a second": repeats((one, { target }, step) => {
     const status = declarations[step % declarations.length] ?? "failed";
@@ -149,7 +155,6 @@ export const MEMBER_ATTACKS = {
       one.says({ type: "probe", seq: 50 * step + seq, fingerprint: { lanes, count: seq } });
     }
   }, 15),
-  // Of our own.
   "hellos with ids of clusters without end": repeats((one, { random }) => {
     const clusterIds = Array.from({ length: 256 }, () => 1 + Math.floor(random() * 2 ** 50));
     const now = generationNow();
@@ -244,12 +249,13 @@ export const MEMBER_ATTACKS = {
   },
   "malformed and oversized messages of features": repeats(
     (one, { random }, step) => {
-      // Fields 4, 5 and 40 of `Message`: the registry, which carries the shards; maps; stores.
+      // Selects field 4, 5 or 40 of `Message`: the registry (which carries the shards), maps, or stores.
       const writer = new ByteWriter();
       const message = writer.open();
       const start = writer.open([0x22, 0x2a, 0x142][step % 3] ?? 0);
       writer.number(0x08, 1 + Math.floor(random() * 5));
-      // Up to 3 MB of empty heads, entries, changes or records, each of which would be an object.
+      // Up to 3 MB of empty heads, entries, changes or records. A decoder without limits would allocate an object for
+      // each.
       const tag = [0x12, 0x1a, 0x22, 0x2a, 0x5a, 0x6a][Math.floor(random() * 6)] ?? 0;
       for (let left = 1.5e6 * random(); left > 0; left -= 1) writer.presentText(tag, "");
       writer.close(start);
@@ -266,7 +272,7 @@ export const MEMBER_ATTACKS = {
   }, 5),
 } as const satisfies Readonly<Record<string, Attack>>;
 
-/** Addresses of one host that are next to a member on each of the rings, before it and after it. */
+/** Finds loopback addresses that are the victim's immediate predecessor and successor on each ring. */
 function neighboursOf(victim: string): string[] {
   const own = ringPositions(victim);
   const candidates = Array.from({ length: 60_000 }, (_, index) => `127.0.0.1:${1_024 + index}`);

@@ -1,48 +1,54 @@
-// What the processes of the attacks tell each other.
+// The IPC messages between the processes of an attack measurement.
 
-/** What an agent is asked: to look, or to collect its garbage before and begin to measure anew. */
+/**
+ * A request to an agent process. `look` requests a report. `settle` first collects garbage and resets the event-loop
+ * delay measurement, and then reports.
+ */
 export type AgentRequest = "look" | "settle";
 
 /** What one honest peer sees. */
 export interface PeerView {
   readonly address: string;
   readonly listed: readonly string[];
-  /** Members that did not answer its latest probe in time. */
+  /** The members that did not answer this peer's latest probe in time. */
   readonly late: readonly string[];
 }
 
-/** What a process of honest peers tells. */
+/** A message from a process of honest peers to its parent. */
 export type AgentReport =
   | { readonly type: "started"; readonly addresses: readonly string[]; readonly admin: string }
   | {
       readonly type: "seen";
       readonly residentBytes: number;
       readonly heapBytes: number;
-      /** The first peer's links, and the callers that it cut off for their rate. */
+      /**
+       * The number of links of the first peer. `tooFast` counts the callers that this peer cut off for exceeding its
+       * rate limit.
+       */
       readonly links: number;
       readonly tooFast: number;
       readonly cpuMs: number;
-      /** The 99th percentile of how late its event loop was. */
+      /** The 99th percentile of the process's event-loop delay. */
       readonly delayMs: number;
       readonly peers: readonly PeerView[];
     };
 
-/** Whom an attack is for. */
+/** The cluster that an attack is aimed at. */
 export interface Target {
   readonly port: number;
   readonly adminPort: number;
-  /** All honest members, the attacked one first. */
+  /** The addresses of all honest members, starting with the attacked member. */
   readonly honest: readonly string[];
 }
 
-/** An attack to make. */
+/** Instructs the attacker process to run one attack. */
 export interface AttackOrder {
   readonly name: string;
   readonly target: Target;
   readonly durationMs: number;
 }
 
-/** What an attack cost its attacker, and what it saw. */
+/** What an attack cost the attacker, with an optional note on what the attacker observed. */
 export interface AttackCost {
   readonly bytes: number;
   readonly connections: number;

@@ -1,5 +1,4 @@
-// What anyone can do who reaches the port of a peer, or of its admin service, before any hello and without
-// a token.
+// Attacks that need only access to a peer's port or admin port, with no hello and no token.
 
 import { connect as connectHttp2 } from "node:http2";
 import { gzipSync } from "node:zlib";
@@ -20,7 +19,7 @@ import {
 
 const MEBIBYTE = 1_024 * 1_024;
 
-/** Does it over and over, on so many connections at once. */
+/** Creates an attack that repeats `act` in `count` concurrent loops. */
 function crowd(count: number, act: (round: Round, index: number) => Promise<void>): Attack {
   return async (round) => {
     const one = async (index: number): Promise<void> => {
@@ -34,7 +33,7 @@ function crowd(count: number, act: (round: Round, index: number) => Promise<void
   };
 }
 
-/** Opens connections, says something on each, and holds them. */
+/** Creates an attack that keeps opening connections, writes `first` to each, and leaves them open. */
 function holds(count: number, of: "port" | "adminPort", first = ""): Attack {
   return async (round) => {
     while (!round.isOver()) {
@@ -48,7 +47,7 @@ function holds(count: number, of: "port" | "adminPort", first = ""): Attack {
   };
 }
 
-/** Streams of HTTP/2 that nobody reads, or that never end. */
+/** Creates an attack that opens `count` HTTP/2 streams and writes `body` to each, but never reads or ends them. */
 function streams(
   of: "port" | "adminPort",
   path: string,
@@ -74,7 +73,7 @@ function streams(
   };
 }
 
-/** The attacks on HTTP/2, again and again. */
+/** The HTTP/2 attacks, each repeated until the round's time runs out. */
 const REPEATED = Object.fromEntries(
   Object.entries(ATTACKS).map(([name, attack]): [string, Attack] => [
     name,
@@ -89,7 +88,7 @@ const bomb = (): Buffer =>
   framed(gzipSync(Buffer.alloc(4 * MEBIBYTE - 64)), { isCompressed: true });
 const ADMIN = "/gossip.admin.v1.AdminService";
 
-/** Each attack, by its name. */
+/** The attacks on open ports, by name. */
 export const PORT_ATTACKS: Readonly<Record<string, Attack>> = {
   ...REPEATED,
   "a message in frames of one byte": crowd(8, ({ target }) =>

@@ -1,6 +1,11 @@
-// `npm run attack`: each attack that we know of on agents of its own, and a table of what it costs its maker
-// and does to the honest. Options: --only TEXT (those with that text in their name), --few (those of the greatest
-// effect), --short (these, for a moment each), --with REVISION (the agents of another commit).
+// `npm run attack` runs each known attack against fresh agents, and prints a table of the attacker's cost and the
+// effect on the honest peers.
+//
+// Options:
+// - `--only TEXT` runs the attacks whose name contains TEXT.
+// - `--few` runs only the most damaging attacks.
+// - `--short` runs the most damaging attacks for a few seconds each.
+// - `--with REVISION` attacks agents built from another commit.
 
 import { parseArgs } from "node:util";
 import { describeMachine } from "../../bench/support/report.js";
@@ -13,7 +18,7 @@ import { isWithinGoals, tableOf } from "./table.js";
 
 const LONG: Durations = { attackMs: 10_000, restMs: 60_000 };
 const SHORT: Durations = { attackMs: 3_000, restMs: 2_000 };
-/** Of those with the greatest effect before they were answered, and of each part of a peer one. */
+/** The attacks that do the most damage to an undefended peer, including at least one for each part of a peer. */
 const FEW: readonly string[] = [
   "false declarations on all, five times a second",
   "a generation that is 47 h ahead",

@@ -1,10 +1,10 @@
-// What the attacks did, as a table, and what it may be at most.
+// Formats the results of the attacks as a table, and defines the most damage that an attack may do.
 
 import { markdownTable } from "../../bench/support/report.js";
 import type { Measured } from "./measure.js";
 
 const MEBIBYTE = 1_024 * 1_024;
-/** Whatever is sent within the default limits: no process ends, and nothing of this is passed. */
+/** With default limits, no attack may crash a process or exceed these two thresholds. */
 const MOST_GROWTH_BYTES = 200 * MEBIBYTE;
 const MOST_MISSING_SHARE = 0.01;
 
@@ -22,14 +22,17 @@ const HEAD = [
   "seen besides",
 ];
 
-/** True when an attack did no more than any may do. */
+/**
+ * Returns true if all processes survived the attack, memory growth and missing members stayed within the thresholds,
+ * and a new peer could join.
+ */
 export function isWithinGoals(each: Measured): boolean {
   const { isAlive, peakBytes, missingShare, newcomerMs } = each;
   const isSmall = peakBytes <= MOST_GROWTH_BYTES && missingShare <= MOST_MISSING_SHARE;
   return isAlive && isSmall && newcomerMs !== undefined;
 }
 
-/** The table, in Markdown. */
+/** Returns the lines of a Markdown table with one row for each attack. */
 export function tableOf(measured: readonly Measured[]): string[] {
   return markdownTable(HEAD, measured.map(rowOf));
 }

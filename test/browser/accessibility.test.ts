@@ -1,11 +1,11 @@
-// Every view in both themes, on a phone, and by keyboard.
+// Checks the dashboard's accessibility: its views in both themes, on a phone, and with the keyboard alone.
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import { addressOf } from "./support/mock-cluster.js";
 import { expectUsable, openMock, PHONE, rowOf } from "./support/open-page.js";
 
-/** Each view, and what stands in it once it has its content. */
+/** Each view's route, with a selector that matches once the view has loaded its content. */
 const VIEWS = [
   ["members", "tr[data-address]"],
   ["members?sort=-name&group=zone&column=status&column=phase&column=meta.zone", "tr[data-group]"],
@@ -16,7 +16,10 @@ const VIEWS = [
   [`member/${encodeURIComponent(addressOf(1))}`, ".history li"],
 ];
 
-/** The texts of those elements whose content comes nearer than 4 pixels to their sides, or leaves them. */
+/**
+ * Returns the text of each matching element whose content overflows or is less than 4 pixels from the left or right
+ * edge.
+ */
 function crowded(page: Page, selector: string): Promise<string[]> {
   return page.locator(selector).evaluateAll((elements) => {
     const isCrowded = (element: Element): boolean => {
@@ -33,24 +36,27 @@ function crowded(page: Page, selector: string): Promise<string[]> {
 test.each([
   { colorScheme: "light", ...PHONE, viewport: { width: 390, height: 780 } },
   { colorScheme: "dark" },
-] as const)("every view is usable with %j", async (options) => {
-  const { admin, cluster, page } = await openMock(12, "members", options);
-  expect(await page.locator("html").getAttribute("data-theme")).toBe(options.colorScheme);
-  cluster.suspect(addressOf(2));
-  cluster.fail(addressOf(3));
-  cluster.leave(addressOf(4));
-  const to = cluster.neighboursOf(addressOf(1)).find((address) => address > addressOf(4));
-  cluster.cuts.add(`${addressOf(1)} ${to}`);
-  for (const [view, content] of VIEWS) {
-    await page.goto(`${admin.url}#/${view}`);
-    await page.locator(content).first().waitFor();
-    await expectUsable(page);
-    const cells = ".count, .filter, .events tbody td:not(.column-reason)";
-    expect(await crowded(page, cells), view).toEqual([]);
-  }
-});
+] as const)(
+  "every view passes the accessibility checks and clips no text with %j",
+  async (options) => {
+    const { admin, cluster, page } = await openMock(12, "members", options);
+    expect(await page.locator("html").getAttribute("data-theme")).toBe(options.colorScheme);
+    cluster.suspect(addressOf(2));
+    cluster.fail(addressOf(3));
+    cluster.leave(addressOf(4));
+    const to = cluster.neighboursOf(addressOf(1)).find((address) => address > addressOf(4));
+    cluster.cuts.add(`${addressOf(1)} ${to}`);
+    for (const [view, content] of VIEWS) {
+      await page.goto(`${admin.url}#/${view}`);
+      await page.locator(content).first().waitFor();
+      await expectUsable(page);
+      const cells = ".count, .filter, .events tbody td:not(.column-reason)";
+      expect(await crowded(page, cells), view).toEqual([]);
+    }
+  },
+);
 
-test("on a phone, the usual columns fit, and a banner leaves room for the graph's legend", async () => {
+test("on a phone, the default columns fit without scrolling, and a banner does not push the graph's legend under the navigation", async () => {
   const { admin, page } = await openMock(1, "members", PHONE);
   await page.getByText("This agent is alone").waitFor();
   const box = page.locator(".table-box");
@@ -61,7 +67,7 @@ test("on a phone, the usual columns fit, and a banner leaves room for the graph'
   expect(legend.y + legend.height).toBeLessThanOrEqual(places.y);
 });
 
-test("colours are chosen by a button, and stay chosen", async () => {
+test("a button switches the colour theme, and the choice survives a reload", async () => {
   const { page } = await openMock(1, "members", { colorScheme: "light" });
   await page.getByRole("button", { name: "Use dark colours" }).click();
   await page.reload();
@@ -69,7 +75,7 @@ test("colours are chosen by a button, and stay chosen", async () => {
   expect(await page.locator("html").getAttribute("data-theme")).toBe("dark");
 });
 
-test("the keyboard alone leads past the navigation to a member's page", async () => {
+test("a keyboard user can skip the navigation and open a member's page", async () => {
   const { page } = await openMock(3, "members");
   await rowOf(page, addressOf(0)).waitFor();
   await page.keyboard.press("Tab");

@@ -1,4 +1,4 @@
-// The page as a real agent serves it.
+// Tests the dashboard as served by a real agent.
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,12 +9,15 @@ import { act, expectUsable, goToView, openPage, PHONE, rowOf } from "./support/o
 
 const TOKEN = "a-token-that-is-long-enough";
 
-/** A crash shows at once by its closed port, and a starved agent must not be suspected. */
+/**
+ * Starts an agent with a long probe timeout, so that a CPU-starved agent is not suspected. A crash is still detected at
+ * once, because the port closes.
+ */
 function start(name: string, ...flags: string[]): Promise<TestAgent> {
   return startAgent(["--name", name, "--ping-period", "200ms", "--probe-timeout", "10s", ...flags]);
 }
 
-test("shows a join, an update and a crash in every view, and forgets the dead member", async () => {
+test("the dashboard shows a join, a metadata update and a crash, and its Forget button removes the dead member", async () => {
   await using agent = await start("anna", "--metadata", "zone=oslo");
   await using other = await start("bo");
   const page = await openPage(`http://${agent.admin}/#/members`);
@@ -53,7 +56,7 @@ test("shows a join, an update and a crash in every view, and forgets the dead me
   await page.locator('tr[data-type="failed"]').getByText(other.address).waitFor();
 });
 
-test("on a phone, shows why the agent is alone, asks for its token, and lets it leave", async () => {
+test("on a phone, the dashboard shows why the agent is alone, prompts for the admin token, and can make the agent leave", async () => {
   const file = join(testFolder(), "token");
   writeFileSync(file, TOKEN, { mode: 0o600 });
   await using agent = await start("anna", "--seed", "127.0.0.1:1", "--admin-token-file", file);

@@ -1,4 +1,4 @@
-// The views of an application's work, in front of real peers.
+// Tests the dashboard's views of application features (stores, maps, topics and shards) against real peers.
 
 import type { Page } from "playwright-core";
 import * as v from "valibot";
@@ -13,7 +13,7 @@ function rowIn(page: Page, name: string, hasText: string | RegExp) {
   return page.getByRole("region", { name }).getByRole("row").filter({ hasText });
 }
 
-test("opens on the doctor's findings, and shows stopped work and lost state", async () => {
+test("the dashboard opens on the doctor's findings, and shows a stopped singleton and lost shard state", async () => {
   const [agent, app] = await startCluster(2, { limits: SMALL_MAPS });
   await sicken(app);
   const page = await openPage((await serve(agent)).url);
@@ -29,7 +29,7 @@ test("opens on the doctor's findings, and shows stopped work and lost state", as
   await page.locator('tr[data-type="lost"]').getByText('shards "rooms"').waitFor();
 });
 
-test("Stores shows fullness, holders and rates, and no key or value", async () => {
+test("the Stores view shows memory usage, holders and call rates, but no keys or values", async () => {
   const [peer] = await startCluster(1);
   const admin = await serve(peer, { hasStoreAccess: true });
   peer.store("cache");
@@ -47,7 +47,7 @@ test("Stores shows fullness, holders and rates, and no key or value", async () =
   await expectUsable(page);
 });
 
-test("Stores browses a store with the token: usage, keys page by page, and values as text", async () => {
+test("with the admin token, the Stores view shows usage by prefix, paginated keys, and values as plain text", async () => {
   const [peer] = await startCluster(1);
   const token = "a-token-of-sixteen-letters";
   const admin = await serve(peer, { hasStoreAccess: true, hasStoreBrowsing: true, token });
@@ -99,7 +99,7 @@ test("Stores browses a store with the token: usage, keys page by page, and value
   expect(page.url()).toMatch(/#\/stores\?store=shop$/);
 });
 
-test("State shows maps and presence as text", async () => {
+test("the State view shows map and presence entries as plain text, without interpreting HTML", async () => {
   const { peer, admin } = await startAgent();
   const schema = v.string();
   peer.map("flags", { schema, expireAfterMs: 604_800_500 }).set("<b>key</b>", "<i>on</i>");
@@ -112,7 +112,7 @@ test("State shows maps and presence as text", async () => {
   await expectUsable(page);
 });
 
-test("Topics shows figures and messages, publishes and asks", async () => {
+test("the Topics view shows statistics and recent messages, and can publish a message and send a question", async () => {
   const [peer, other = expect.fail()] = await startCluster(2, {
     limits: { maxQueuedMessages: 2 },
   });
@@ -145,7 +145,7 @@ test("Topics shows figures and messages, publishes and asks", async () => {
   await expectUsable(page);
 });
 
-test("Owners finds a key's owner, shows shards, and follows health and cordon", async () => {
+test("the Owners view finds a key's owner, lists shards, and reflects changes of health and cordon", async () => {
   const [peer, sick, successor = expect.fail()] = await startCluster(5);
   sick?.setHealth("disk is full");
   const page = await openPage(`${(await serve(peer)).url}/#/owners`, { colorScheme: "dark" });
@@ -178,7 +178,7 @@ test("Owners finds a key's owner, shows shards, and follows health and cordon", 
   await rowIn(page, "Shares", "peer0").waitFor();
 });
 
-test("a read-only page shows a degraded member with its reason, and offers no action", async () => {
+test("a read-only dashboard shows a degraded member with the reason, and has no action buttons", async () => {
   const [peer] = await startCluster(1);
   await peer.ready();
   const [own = expect.fail()] = peer.details();

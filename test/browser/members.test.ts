@@ -1,4 +1,4 @@
-// The controls of the view Members. The rules of its list have unit tests.
+// Tests the controls of the Members view. The logic of the member list is covered by unit tests.
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
@@ -19,7 +19,7 @@ async function chooseColumns(page: Page, names: readonly string[]): Promise<void
   await dialog.waitFor({ state: "hidden" });
 }
 
-test("chosen columns are kept for the next visit, and those of a link are not", async () => {
+test("columns chosen in the dialog are remembered for the next visit, but columns set by a URL are not", async () => {
   const { admin, page } = await openMock(12, "members");
   const heads = () => page.getByRole("columnheader").allTextContents();
   await chooseColumns(page, ["Phase", "zone"]);
@@ -30,7 +30,7 @@ test("chosen columns are kept for the next visit, and those of a link are not", 
   await expect.poll(heads).toEqual(["Member", "Phase", "zone"]);
 });
 
-test("filters, groups, sorts and searches, and the address opens the same view", async () => {
+test("the member list can be filtered, grouped, sorted and searched, and its URL restores the same view", async () => {
   const { cluster, page } = await openMock(12, "members");
   await chooseColumns(page, ["Status", "Round trip"]);
   cluster.fail(addressOf(2));
@@ -52,7 +52,7 @@ test("filters, groups, sorts and searches, and the address opens the same view",
   expect(await header.getAttribute("aria-sort")).toBe("ascending");
 });
 
-test("of a thousand members, only the visible rows are drawn and have their round trip measured", async () => {
+test("with 1,000 members, only the visible rows are rendered and have their round-trip time measured", async () => {
   const { cluster, page } = await openMock(1_000, "members");
   await rowOf(page, addressOf(0)).waitFor();
   for (let index = 1; index < 1_000; index++) cluster.loseRoundTrip(addressOf(index));

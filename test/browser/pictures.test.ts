@@ -1,4 +1,4 @@
-// What the graph and the matrix draw: where it is, of which shape and in which colour.
+// Checks the position, shape and colour of what the graph and the reachability matrix draw on their canvases.
 
 import { expect, test } from "vitest";
 import { type Mark, marksLike } from "./support/canvas-marks.js";
@@ -8,7 +8,7 @@ import { expectUsable, openMock } from "./support/open-page.js";
 const GRAPH = ".graph canvas";
 const MATRIX = ".reach-figure canvas";
 const MANY = 60;
-/** What a graphic needs at least to be seen, by WCAG. */
+/** The minimum contrast ratio that WCAG requires for graphics. */
 const LEAST_CONTRAST = 3;
 
 /** Opens a view of a large cluster, in which three members have failed. */
@@ -23,7 +23,7 @@ function isWithin({ x, y, width, height }: Mark, room: { width: number; height: 
   return x > 0 && y > 0 && x + width < room.width && y + height < room.height;
 }
 
-test("of 60 members, those that failed are in the first picture, as squares like in the legend", async () => {
+test("a graph of 60 members initially shows all failed members within the canvas, as squares that match the legend", async () => {
   const page = await open("graph");
   await page.getByText(/60 members, 1\d\d links|60 members, 2\d\d links/).waitFor();
   const legend = ".legend .is-failed .badge-mark";
@@ -38,15 +38,21 @@ test("of 60 members, those that failed are in the first picture, as squares like
   expect(await page.locator(legend).evaluate((mark) => getComputedStyle(mark).rotate)).toBe("none");
 });
 
-test.each(["light", "dark"] as const)("links are seen in %s colours", async (colorScheme) => {
-  const { page } = await openMock(2, "graph", { colorScheme, deviceScaleFactor: 2 });
-  await page.getByText("2 members, 1 link").waitFor();
-  // Of two members, one is above and one below the middle: the link between them runs through it.
-  const contrast = () => page.evaluate(contrastInTheMiddle, GRAPH);
-  await expect.poll(contrast).toBeGreaterThan(LEAST_CONTRAST);
-});
+test.each(["light", "dark"] as const)(
+  "the graph's links have enough contrast in the %s theme",
+  async (colorScheme) => {
+    const { page } = await openMock(2, "graph", { colorScheme, deviceScaleFactor: 2 });
+    await page.getByText("2 members, 1 link").waitFor();
+    // With two members, one is drawn above the centre and one below, so their link passes through the centre.
+    const contrast = () => page.evaluate(contrastInTheMiddle, GRAPH);
+    await expect.poll(contrast).toBeGreaterThan(LEAST_CONTRAST);
+  },
+);
 
-/** Runs in the page: the best contrast of what is drawn around the middle of a canvas with its ground. */
+/**
+ * Returns the highest contrast ratio between the background and the pixels at the centre of a canvas. Runs in the
+ * browser.
+ */
 function contrastInTheMiddle(selector: string): number {
   const canvas = document.querySelector<HTMLCanvasElement>(selector);
   const context = canvas?.getContext("2d");
@@ -71,7 +77,7 @@ function contrastInTheMiddle(selector: string): number {
   return best;
 }
 
-test("the matrix of 60 members has their names, a tip for each cell, and the legend's colours", async () => {
+test("the reachability matrix of 60 members shows their names, a tooltip for a hovered cell, and the legend's colours", async () => {
   const page = await open("reach");
   const present = MANY - 3;
   await expect.poll(() => page.locator(".reach-rows span").count()).toBe(present);

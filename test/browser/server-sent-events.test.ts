@@ -1,4 +1,4 @@
-// The program of the guide to server-sent events, behind a load balancer, with a real EventSource.
+// Runs the program of the server-sent events guide behind a load balancer, with a real EventSource.
 
 import { once } from "node:events";
 import { createServer, request as forward } from "node:http";
@@ -16,7 +16,7 @@ function newReplicas(): Promise<Replicas> {
   return Replicas.of(ROOT, "--input-type=module", "--eval", PROGRAM);
 }
 
-/** Sends each request to `target`, and answers 502 if that fails. */
+/** Starts a proxy that forwards each request to `target`, and answers 502 if forwarding fails. */
 async function startBalancer(target: string) {
   const balancer = { target, url: "", failures: 0, resumes: 0 };
   const server = createServer((request, response) => {
@@ -38,7 +38,7 @@ async function startBalancer(target: string) {
   return balancer;
 }
 
-test("a browser gets each event once through a deploy and a crash", async () => {
+test("a browser receives each event exactly once through a deploy and a crash", async () => {
   const replicas = await newReplicas();
   await replicas.startBoth();
   const balancer = await startBalancer(replicas.urls[0]);
@@ -55,7 +55,7 @@ test("a browser gets each event once through a deploy and a crash", async () => 
     expect(status).toBe(204);
     published.push(text);
   };
-  // Messages of different publishers have no order.
+  // Sorted, because messages from different publishers may arrive in any order.
   const shown = async () => (await page.locator("li").allTextContents()).sort();
   const expectAllShown = () => expect.poll(shown, PATIENCE).toEqual(published.toSorted());
 
@@ -80,7 +80,7 @@ test("a browser gets each event once through a deploy and a crash", async () => 
   await expectAllShown();
 });
 
-test("a malformed cursor gets a gap, and the stream goes on", async () => {
+test("a client that sends a malformed cursor receives a gap event, followed by new messages", async () => {
   const replicas = await newReplicas();
   await replicas.start(0);
   const { body } = await replicas.fetch(0, "/events", { headers: { "last-event-id": "nonsense" } });

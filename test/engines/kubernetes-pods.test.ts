@@ -41,7 +41,7 @@ test("the API server accepts every manifest, with no unknown field", async () =>
   }
 });
 
-test("pods that are not ready count, and those that ended or have no address do not", async () => {
+test("`kubernetesPods` lists pods that are not ready yet, and omits pods that have failed, are terminating or have no IP address", async () => {
   const options = await server.namespace("listed", rules);
   await addPod("listed", "starting", { phase: "Pending", podIP: "127.0.0.2" });
   await addPod("listed", "six", { phase: "Running", podIP: "::1" });
@@ -65,7 +65,7 @@ test("pods that are not ready count, and those that ended or have no address do 
   await expect(mistyped(signal)).rejects.toThrow("check the selector");
 });
 
-test("a poll waits as long as the server asks, and moves less than 1 kB for each pod", async () => {
+test("`kubernetesPods` honours Retry-After, and a poll transfers less than 1 kB per pod", async () => {
   const options = await server.namespace("polite", rules);
   for (let n = 1; n <= 20; n += 1) await addPod("polite", `p${n}`, { podIP: `127.0.0.${n}` });
   const [callsAtMs, sizes]: number[][] = [[], []];
@@ -79,7 +79,7 @@ test("a poll waits as long as the server asks, and moves less than 1 kB for each
   expect(sizes.at(-1)).toBeLessThan(20_000);
 });
 
-test("a cold start of 20 forms one cluster, which survives a failing API server", async () => {
+test("20 pods that start together form one cluster, which keeps its members while the API server fails", async () => {
   const options = await server.namespace("cold", rules);
   const [port] = await freePorts(1);
   const random = seededRandom(1);

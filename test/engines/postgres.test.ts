@@ -23,14 +23,17 @@ function poolOf(options: pg.PoolConfig = {}): pg.Pool {
   return pool;
 }
 
-/** Keeps one of the pool's connections until the test ends. */
+/** Checks out one of the pool's connections until the test ends. */
 async function occupy(pool: pg.Pool): Promise<pg.PoolClient> {
   const client = await pool.connect();
   onTestFinished(() => client.release(true));
   return client;
 }
 
-/** Not a pg.Pool: it takes only single statements, and may run each in another session. */
+/**
+ * Wraps a pool to imitate a pool that is not a `pg.Pool`. The wrapper accepts only single statements, and may run each
+ * in a different session.
+ */
 function foreign(pool: pg.Pool): PostgresPool {
   const query = (text: string, values: unknown[]) =>
     pool.query({ text, values, queryMode: "extended" } as pg.QueryConfig);
@@ -46,7 +49,7 @@ testLeaseStore(() => ({
   store: { postgres: server.connection() },
 }));
 
-test("without permission it names the statements, and runs once the owner has run them", async () => {
+test("a permission error lists the SQL statements that fix it, and the singleton starts after the database owner runs them", async () => {
   await server.sql("create role app login; create schema jobs; grant usage on schema jobs to app");
   const lease = postgresLease(poolOf({ user: "app" }), { table: "jobs.order", durationMs: 2_000 });
   const { tokens, errors } = await startSingleton(lease);
@@ -59,7 +62,7 @@ test("without permission it names the statements, and runs once the owner has ru
   await eventually(() => expect(tokens).not.toEqual([]));
 });
 
-test("a statement that hangs gives its place in the pool back when it is aborted", async () => {
+test("aborting a hanging statement frees its connection slot in the pool", async () => {
   const pool = poolOf();
   const lease = postgresLease(pool);
   await lease.read("job", new AbortController().signal);
@@ -74,21 +77,24 @@ test.each([
   ["an uncommitted row", "delete from locked", undefined],
   ["a table that is locked for writes", "lock table locked in share mode", "1"],
   ["a table that is locked for reads", "lock table locked", "1"],
-])("the server ends a statement that waits for %s", async (_, lock, revision) => {
-  const lease = postgresLease(foreign(poolOf()), { table: "locked", durationMs: 400 });
-  await lease.write("job", record, undefined, signal);
-  await (await occupy(poolOf())).query(`begin; ${lock}`);
-  await expect(lease.write("job", record, revision, signal)).rejects.toThrow("lock timeout");
-  expect(await sessions("wait_event_type = 'Lock'")).toEqual([]);
-});
+])(
+  "a lease write that waits for %s fails with the server's lock timeout",
+  async (_, lock, revision) => {
+    const lease = postgresLease(foreign(poolOf()), { table: "locked", durationMs: 400 });
+    await lease.write("job", record, undefined, signal);
+    await (await occupy(poolOf())).query(`begin; ${lock}`);
+    await expect(lease.write("job", record, revision, signal)).rejects.toThrow("lock timeout");
+    expect(await sessions("wait_event_type = 'Lock'")).toEqual([]);
+  },
+);
 
-test("the server ends a statement that waits for the creation of the table", async () => {
+test("a lease read fails with the server's lock timeout while another transaction is creating the table", async () => {
   await (await occupy(poolOf())).query("begin; create table migrated ()");
   const lease = postgresLease(poolOf(), { table: "migrated", durationMs: 400 });
   await expect(lease.read("job", signal)).rejects.toThrow("lock timeout");
 });
 
-test("a busy pool gets one spare connection, with its password, options and listeners", async () => {
+test("when the pool is exhausted, the lease opens one spare connection with the pool's password, options and listeners", async () => {
   await server.sql(`create role worker; create schema shop authorization worker;
     create role guest login noinherit password 'secret' in role worker`);
   const options = "-c search_path=shop";
@@ -105,7 +111,7 @@ test("a busy pool gets one spare connection, with its password, options and list
   await eventually(async () => expect(await sessions("usename = 'guest'")).toHaveLength(1));
 });
 
-test("a role that may use neither a spare connection nor PL/pgSQL waits for its pool", async () => {
+test("a lease write waits for the busy pool if the role may neither open a spare connection nor use PL/pgSQL", async () => {
   await postgresLease(poolOf()).read("limited", signal);
   await server.sql(`create role limited login connection limit 1;
     grant all on gossip_leases to limited; revoke usage on language plpgsql from public`);
@@ -121,14 +127,17 @@ test.each([
   "set role pg_monitor",
   "set default_transaction_read_only = on",
   "begin",
-])("a write is stored although the application has run `%s`", async (text) => {
-  const pool = poolOf({ max: 1 });
-  await pool.query(text);
-  expect(await postgresLease(pool).write(text, record, undefined, signal)).toBe("1");
-  expect(await server.sql(`select from gossip_leases where name = '${text}'`)).toHaveLength(1);
-});
+])(
+  "a lease write is stored even if the application has run `%s` on the pooled connection",
+  async (text) => {
+    const pool = poolOf({ max: 1 });
+    await pool.query(text);
+    expect(await postgresLease(pool).write(text, record, undefined, signal)).toBe("1");
+    expect(await server.sql(`select from gossip_leases where name = '${text}'`)).toHaveLength(1);
+  },
+);
 
-test("the table stays the one that the search path led to at first", async () => {
+test("the lease keeps using the table that it first resolved, even if search_path changes later", async () => {
   await postgresLease(poolOf(), { table: "pinned" }).read("job", signal);
   await server.sql(`create schema "Ten ant"; create table "Ten ant".pinned (like pinned including all);
     create schema empty`);
@@ -143,7 +152,7 @@ test("the table stays the one that the search path led to at first", async () =>
   expect(await server.sql(`select revision from "Ten ant".pinned`)).toEqual([{ revision: "2" }]);
 });
 
-test("a serializable session loses a race without an error", async () => {
+test("a write that loses a race in a serializable session returns undefined instead of throwing", async () => {
   const lease = postgresLease(poolOf({ options: "-c default_transaction_isolation=serializable" }));
   const revision = await lease.write("serial", record, undefined, signal);
   const rival = await occupy(poolOf());
@@ -154,7 +163,7 @@ test("a serializable session loses a race without an error", async () => {
   expect(await written).toBeUndefined();
 });
 
-test("a write is flushed although the session commits asynchronously", async () => {
+test("a lease write commits synchronously even if the session has synchronous_commit off", async () => {
   const pool = poolOf({ options: "-c synchronous_commit=off" });
   const lease = postgresLease(pool, { table: "flushed" });
   const revision = await lease.write("job", record, undefined, signal);
@@ -164,7 +173,7 @@ test("a write is flushed although the session commits asynchronously", async () 
   expect(await lease.write("job", record, revision, signal)).toBe("2");
 });
 
-test("behind PgBouncer it leaves no setting in the server's session", async () => {
+test("behind PgBouncer, lease writes leave no changed settings in the shared server session", async () => {
   const { port, child } = await server.startBouncer();
   onTestFinished(() => child.stop());
   const pool = poolOf({ port, max: 1 });
@@ -176,7 +185,7 @@ test("behind PgBouncer it leaves no setting in the server's session", async () =
   expect(changed.rows).toEqual([]);
 });
 
-test("a job that occupies a pool of one keeps its lease, and the process ends after pool.end()", async () => {
+test("a job that occupies the pool's only connection keeps its lease, and the process exits after pool.end()", async () => {
   const program = `
     import { Peer } from "gossip";
     import { postgresLease } from "gossip/postgres";
@@ -193,11 +202,11 @@ test("a job that occupies a pool of one keeps its lease, and the process ends af
   expect(await child.ended).toMatchObject({ code: 0, stdout: "kept\n" });
 });
 
-test("a client in place of a pool is refused", () => {
+test("`postgresLease` throws if it is given a client instead of a pool", () => {
   expect(() => postgresLease(new pg.Client(server.connection()) as never)).toThrow("needs a pool");
 });
 
-test("the program of docs/guides/singletons.md writes with its token", async () => {
+test("the PostgreSQL example in docs/guides/singletons.md writes to the database with its fencing token", async () => {
   await server.sql("create table billing as select now() as ran_at, 0 as token");
   const program = blocksOf("docs/guides/singletons.md", "ts").find((text) =>
     text.includes("postgresLease"),

@@ -1,4 +1,4 @@
-// The guide on sessions in a database: its program in real processes, on a real PostgreSQL with connect-pg-simple.
+// Runs the program of the database-sessions guide in real processes, against a real PostgreSQL with connect-pg-simple.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Platform } from "../support/hosting-platform.js";
@@ -37,7 +37,7 @@ function rowsOf({ name }) {
   return postgres.sql(`select sess from session where sess->>'user' = '${name}'`);
 }
 
-test("a kill of all replicas logs nobody out, and undoes no logout", async () => {
+test("killing all replicas logs no user out and undoes no logout", async () => {
   const shorten = `if (request.params.user === "rolling") request.session.cookie.maxAge = ${SHORT_LIFETIME_MS};`;
   const platform = await startPlatform(
     edited(GUIDE_PROGRAM, "request.session.user =", `${shorten}\n$&`),
@@ -47,7 +47,7 @@ test("a kill of all replicas logs nobody out, and undoes no logout", async () =>
   const loggedOut = users.splice(USERS);
   await Promise.all(loggedOut.map((user) => logOut(platform, user)));
 
-  // Touches extend the row, but leave the first cookie in it.
+  // A touch extends the row's expiry, but the cookie stored in the row keeps its original expiry date.
   const rolling = await logIn(platform, "rolling");
   const hasOutlivedCookie = async () => {
     expect(await nameOf(platform, rolling)).toBe("rolling");
@@ -64,7 +64,7 @@ test("a kill of all replicas logs nobody out, and undoes no logout", async () =>
   expect(platform.stderr).toBe("");
 });
 
-test("while the database is down, users are served, and a login fails with the database's error", async () => {
+test("while the database is down, logged-in users are still served, and logins and logouts fail with the database's error", async () => {
   const showError =
     "app.use((error, request, response, next) => response.status(500).end(error.code));";
   const platform = await startPlatform(
@@ -83,13 +83,13 @@ test("while the database is down, users are served, and a login fails with the d
   }
 
   await expectLogins(platform, [await logIn(platform, "late"), ...users], [leaving]);
-  // The replica whose logout has failed completes it after its next answer from the database.
+  // The replica where the logout failed retries it after the database next answers that replica.
   await expect
     .poll(() => logIn(platform, "other").then(() => rowsOf(leaving)), { timeout: 30_000 })
     .toEqual([]);
 });
 
-test("the recipe's stamps in the database end all sessions of a user, and survive a kill of all replicas", async () => {
+test("the login-stamps recipe ends all sessions of a user, and they stay ended after all replicas are killed", async () => {
   const recipes = "docs/guides/recipes.md";
   await postgres.sql(blocksOf(recipes, "sql")[0]);
   const recipe = blocksOf(recipes, "js").find((block) => block.includes("login_stamps"));

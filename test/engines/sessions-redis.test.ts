@@ -1,4 +1,5 @@
-// The manual's move from Redis and back: real processes under traffic, on a real Redis with connect-redis.
+// Tests the manual's migration of sessions from Redis and back, with real processes under traffic and a real Redis with
+// connect-redis.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -31,7 +32,7 @@ const client = await createClient({ url: process.env.REDIS_URL }).connect();
 const redisStore = new RedisStore({ client });
 `;
 
-/** The guide's program, with this expression as its session store. */
+/** Returns the guide's program, with the expression `store` as its session store. */
 function programWith(store) {
   const onRedis = edited(GUIDE_PROGRAM, /const pool = .*const backing = .*?\n/s, REDIS_STORE);
   return edited(onRedis, /(?<=const sessions = ).*/, store);
@@ -42,7 +43,7 @@ function programWithoutPeer() {
   return edited(program, /await sessions.ready.*/s, "app.listen(process.env.PORT);");
 }
 
-/** Users who visit, log in and log out at any replica. */
+/** Simulates users who send requests, log in and log out at any replica. */
 class Traffic {
   readonly loggedOut = [];
   readonly loggedIn;
@@ -66,7 +67,7 @@ class Traffic {
     ]);
   }
 
-  /** A user is out of the queue during a request, so that a user's requests do not overlap. */
+  /** Removes a user from the queue for the duration of a request, so that the user's requests do not overlap. */
   async #visit() {
     const user = this.loggedIn.shift();
     expect(await nameOf(this.#platform, user)).toBe(user.name);
@@ -83,7 +84,7 @@ class Traffic {
   }
 }
 
-test("a move from Redis and back logs nobody out, and undoes no logout", {
+test("migrating sessions from Redis and back logs no user out and undoes no logout", {
   timeout: 900_000,
 }, async () => {
   const { server, address } = await startBroker("redis");
@@ -96,7 +97,7 @@ test("a move from Redis and back logs nobody out, and undoes no logout", {
   const platform = new Platform(programWithoutPeer(), env);
   await startReplicas(platform);
   const users = await logInMany(platform, USERS);
-  // These users make requests only during the manual's waits, and at the end.
+  // These users send requests only in the steps where the manual says to wait, and at the end.
   const idle = users.splice(0, IDLE_USERS);
   const traffic = new Traffic(platform, users);
 
@@ -107,7 +108,9 @@ test("a move from Redis and back logs nobody out, and undoes no logout", {
     await expectLogins(platform, traffic.loggedIn, traffic.loggedOut.slice(earlierLogouts), name);
   }
 
-  /** Within a lifetime, each session that does not expire has a request. */
+  /**
+   * Stands in for waiting one session lifetime: in that time, every session that stays alive gets at least one request.
+   */
   const waitOneLifetime = () => expectLogins(platform, idle, [], "the wait");
 
   await deploy("step 1", backing, { GOSSIP_ALONE_AFTER: "2s" });

@@ -1,5 +1,5 @@
-// The time of day set forward and back, under a peer that runs and before one that starts: the clock by
-// which a peer waits does not jump, and a later boot replaces an earlier one whatever their clocks say.
+// Sets a host's wall clock forward and back, both while its peer runs and before it starts. The peer's timers must not
+// jump, and a restarted process must replace its predecessor whatever their clocks show.
 
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 import type { Host } from "./support/network.js";
 
-/** Where Debian's package has it; the loader knows what stands for `$LIB`. */
+/** The path of libfaketime in Debian's package. The dynamic loader expands `$LIB`. */
 const LIBRARY = "/usr/$LIB/faketime/libfaketimeMT.so.1";
 const HOUR_MS = 3_600_000;
 const FAULT_MS = 10_000;
@@ -18,7 +18,7 @@ const FAULT_MS = 10_000;
 for (const hours of [12, -12]) {
   const direction = hours > 0 ? "forward" : "back";
   faultTest(
-    `the clock of h6 set ${direction} by 12 hours, and right again`,
+    `the clock of h6 set ${direction} by 12 hours, and right again: no running member is removed, and h6 rejoins after each restart`,
     {
       env: withClock,
       prepare: async (network, folder) => {
@@ -56,14 +56,14 @@ function withClock(host: Host, folder: string): Readonly<Record<string, string>>
   return {
     LD_PRELOAD: LIBRARY,
     FAKETIME_TIMESTAMP_FILE: clockFile(folder, host),
-    // Read at each look at the clock, so that it can be set under a running agent.
+    // Makes libfaketime reread the file on every clock read, so that the test can change the time while the agent runs.
     FAKETIME_NO_CACHE: "1",
     DONT_FAKE_MONOTONIC: "1",
   };
 }
 
 async function setClock(folder: string, host: Host, hours: number): Promise<void> {
-  // The agent reads the file at any moment, and must never find it empty.
+  // Replace the file atomically, because the agent may read it at any moment and must never find it empty.
   const file = clockFile(folder, host);
   await writeFile(`${file}.next`, `${hours < 0 ? "" : "+"}${hours}h`);
   await rename(`${file}.next`, file);
@@ -73,12 +73,15 @@ function clockFile(folder: string, { name }: Host): string {
   return join(folder, `${name}.clock`);
 }
 
-/** By how many hours the clock is wrong by which that agent notes what it learns of the first one. */
+/**
+ * Returns the clock offset of the agent on `by`, in hours. It is derived from the time at which that agent recorded
+ * h1's latest change.
+ */
 async function hoursAtUpdate(cluster: FaultCluster, by: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, by, cluster.host(1))).changedAt);
 }
 
-/** By how many hours a host's agent began away from now, as the first one lists it. */
+/** Returns the start time of the agent on `of`, as h1 lists it, in hours from now. */
 async function hoursAtStart(cluster: FaultCluster, of: Host): Promise<number> {
   return hoursFromNow((await memberAt(cluster, cluster.host(1), of)).startedAt);
 }

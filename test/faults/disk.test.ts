@@ -1,5 +1,5 @@
-// The disk full under the snapshot: the peer goes on as if it had none, starts even so, and writes again
-// once there is room.
+// Fills the disk that holds a peer's snapshot. The peer must keep running, must be able to restart, and must write the
+// snapshot again when space is freed.
 
 import { appendFile, mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ const CANNOT = "cannot be written (ENOSPC";
 const AGAIN = "is written again";
 
 faultTest(
-  "the disk of h6 full under its snapshot",
+  "the disk of h6 full under its snapshot: h6 keeps running, can restart, and writes the snapshot again when space is freed",
   {
     prepare: mountDisk,
     flags: (host, folder) => ["--data-dir", join(folder, `${host.name}-data`)],
@@ -35,7 +35,7 @@ faultTest(
     cluster.expectRemovedOnly([]);
     cluster.sightings.begin("h6 killed, and started again with its disk full");
     await cluster.restartVictim();
-    // An agent starts with the info that its disk held last.
+    // A restarted agent starts with the info that it last managed to write to disk.
     cluster.notes(victim, kept);
     await cluster.agreed();
     await cluster.update();
@@ -60,13 +60,14 @@ async function mountDisk(_network: Network, folder: string): Promise<AsyncDispos
   };
 }
 
-/** Takes all room on the disk. */
+/** Uses up all free space on the disk. */
 async function fill(cluster: FaultCluster): Promise<void> {
   const { folder } = cluster;
   const takeRoom = () =>
     expect(appendFile(fillingOf(folder), Buffer.alloc(2 * DISK_BYTES))).rejects.toThrow(/ENOSPC/);
   await takeRoom();
-  // A write that was under way frees the room of the file that it replaces.
+  // A write in progress frees the space of the file that it replaces. Wait for that write, and then fill the disk
+  // again.
   await cluster.until(async () =>
     expect(`${await readdir(diskOf(folder))}`).not.toContain(".json."),
   );
@@ -77,7 +78,7 @@ function fillingOf(folder: string): string {
   return join(diskOf(folder), "filling");
 }
 
-/** That of the last host. */
+/** The data directory of h6, the last host. */
 function diskOf(folder: string): string {
   return join(folder, "h6-data");
 }

@@ -1,4 +1,5 @@
-// The guide's five-line program on hosts that do not know their address, and `gossip doctor` behind firewalls.
+// Runs the deploy guide's five-line program on hosts with no configured advertise address, and runs `gossip doctor`
+// behind firewalls.
 
 import { fileURLToPath } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
@@ -22,10 +23,10 @@ function run({ namespace }: Host, argv: string[], env: NodeJS.ProcessEnv = {}) {
   return child;
 }
 
-test("the five-line program forms an encrypted cluster without being told its address", async () => {
+test("the five-line program forms an encrypted cluster without being told its address, which it detects by itself", async () => {
   await using network = await Network.build(4);
   const [first, second, third, outsider] = network.hosts as Host[];
-  // A second private address, as Docker's bridge adds.
+  // Add a second private address, like the one that Docker's bridge adds.
   for (const { namespace } of [first, third])
     await runCommand("ip", ["-n", namespace, "address", "add", "172.17.0.1/32", "dev", "lo"]);
   const argv = ["--input-type=module", "--eval", `${PROGRAM}${REPORT}`];
@@ -43,7 +44,7 @@ test("the five-line program forms an encrypted cluster without being told its ad
   );
 }, 60_000);
 
-test("doctor tells a one-way pair from a cut one", async () => {
+test("doctor tells a one-way pair from a cut one: it reports whether two members cannot connect in one direction or in both", async () => {
   await using network = await Network.build(5);
   const [first, a, b, c, d] = network.hosts as Host[];
   const flags = ["agent", "--listen", "0.0.0.0", "--seed", first.ip, "--name", ""];

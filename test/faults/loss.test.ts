@@ -1,4 +1,4 @@
-// A bad line: a quarter of all packets lost, each way, and every packet its time on the way.
+// A poor network: 25% of the packets are lost in each direction, and every packet is delayed.
 
 import { faultTest } from "./support/fault-test.js";
 import type { Host, Network } from "./support/network.js";
@@ -9,7 +9,7 @@ const DELAY_MS = 100;
 const FAULT_MS = 60_000;
 
 faultTest(
-  `${LOST_PERCENT} % loss for ${FAULT_MS / 1_000} s, ${DELAY_MS} ms each way, profile wan`,
+  `${LOST_PERCENT} % loss for ${FAULT_MS / 1_000} s, ${DELAY_MS} ms each way, profile wan: updates spread and no member is removed`,
   {
     ip: slowIp,
     flags: () => ["--profile", "wan"],

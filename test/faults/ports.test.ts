@@ -1,5 +1,5 @@
-// A host without a free port: it can dial nobody, for which nobody else is to blame, and others still
-// reach it.
+// A host runs out of ephemeral ports, so it cannot open connections. It must not blame other members for that, and they
+// must still be able to reach it.
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
@@ -10,36 +10,42 @@ import type { Host } from "./support/network.js";
 import { runCommand } from "./support/run-command.js";
 
 const HOLDER = fileURLToPath(new URL("support/port-holder.ts", import.meta.url));
-/** Apart from the usual range, so that nobody has one of these before they are taken. */
+/** A small port range outside the usual ephemeral range, so that no existing connection uses one of its ports. */
 const RANGE = [20_000, 20_031] as const;
 const USUAL_RANGE = [32_768, 60_999] as const;
 const PORT = 7_946;
 const FAULT_MS = 20_000;
 
-faultTest("all ports of h6 taken, and its links reset", {}, async (cluster) => {
-  const { victim, others } = cluster.roles;
-  // Links open one a second, so the lists agree before all links exist.
-  await cluster.until(async () => expect((await linksOf(victim)).length).toBeGreaterThanOrEqual(5));
-  cluster.sightings.begin("all ports of h6 are taken");
-  const holder = await takeAllPorts(victim);
-  try {
-    await expect(dialFrom(victim, cluster.host(1))).rejects.toThrow(/EADDRNOTAVAIL/);
-    cluster.sightings.begin("its links are reset");
-    await resetLinks(cluster, victim);
-    await cluster.update(others);
-    await cluster.agreed(others, cluster.hosts);
-    await cluster.lasted(FAULT_MS);
-    await cluster.agreed(others, cluster.hosts);
-    await expect(dialFrom(victim, cluster.host(1))).rejects.toThrow(/EADDRNOTAVAIL/);
-  } finally {
-    holder.kill("SIGKILL");
-  }
-  cluster.sightings.begin("ports are free again");
-  await setPortRange(victim, USUAL_RANGE);
-  await cluster.update();
-  await cluster.agreed();
-  cluster.expectRemovedOnly([]);
-});
+faultTest(
+  "all ports of h6 taken, and its links reset: no member is removed, although h6 cannot open connections",
+  {},
+  async (cluster) => {
+    const { victim, others } = cluster.roles;
+    // A peer opens one link per second, so the member lists agree before all links exist.
+    await cluster.until(async () =>
+      expect((await linksOf(victim)).length).toBeGreaterThanOrEqual(5),
+    );
+    cluster.sightings.begin("all ports of h6 are taken");
+    const holder = await takeAllPorts(victim);
+    try {
+      await expect(dialFrom(victim, cluster.host(1))).rejects.toThrow(/EADDRNOTAVAIL/);
+      cluster.sightings.begin("its links are reset");
+      await resetLinks(cluster, victim);
+      await cluster.update(others);
+      await cluster.agreed(others, cluster.hosts);
+      await cluster.lasted(FAULT_MS);
+      await cluster.agreed(others, cluster.hosts);
+      await expect(dialFrom(victim, cluster.host(1))).rejects.toThrow(/EADDRNOTAVAIL/);
+    } finally {
+      holder.kill("SIGKILL");
+    }
+    cluster.sightings.begin("ports are free again");
+    await setPortRange(victim, USUAL_RANGE);
+    await cluster.update();
+    await cluster.agreed();
+    cluster.expectRemovedOnly([]);
+  },
+);
 
 async function takeAllPorts(host: Host): Promise<Child> {
   const argv = ["--import", "tsx", HOLDER, ...RANGE.map(String)];
@@ -54,16 +60,17 @@ async function setPortRange({ namespace }: Host, range: readonly number[]): Prom
   await runCommand("ip", ["netns", "exec", namespace, "sysctl", "-w", setting]);
 }
 
-/** Opens a connection as any program there would. */
+/** Opens a TCP connection from a separate process on the host. */
 async function dialFrom({ namespace }: Host, to: Host): Promise<void> {
   const program = `require("net").connect(${PORT}, "${to.ip}", () => process.exit(0))`;
   await runCommand("ip", ["netns", "exec", namespace, process.execPath, "--eval", program]);
 }
 
-/** Has each connection of now answered by a reset, both ways; later ones are left alone. */
+/** Makes the firewall reset the host's existing links in both directions. New connections are not affected. */
 async function resetLinks({ network }: FaultCluster, host: Host): Promise<void> {
   const pairs = await linksOf(host);
-  // Those that it dialled by its own port, the others by theirs.
+  // Identify each connection by its ephemeral port: the local port if the host dialled it, and the remote port
+  // otherwise.
   const own = pairs.filter(({ remote }) => remote === PORT).map(({ local }) => local);
   const theirs = pairs.filter(({ local }) => local === PORT).map(({ remote }) => remote);
   expect(pairs).not.toEqual([]);
@@ -78,7 +85,10 @@ async function resetLinks({ network }: FaultCluster, host: Host): Promise<void> 
   }
 }
 
-/** But for resets themselves, which are to get through: answered by another, none would arrive. */
+/**
+ * Answers every packet with a TCP reset. Reset packets themselves are exempt, because otherwise no reset would ever
+ * arrive.
+ */
 const RESET = "tcp flags & rst == 0 reject with tcp reset";
 
 interface Ports {

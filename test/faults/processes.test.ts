@@ -1,24 +1,32 @@
-// An agent that the system ends, or stops for a while: it goes when it has to, and comes back.
+// Kills or suspends an agent's process. The other members must remove it, and it must rejoin afterwards.
 
 import { EventType } from "../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import type { FaultCluster } from "./support/fault-cluster.js";
 import { faultTest } from "./support/fault-test.js";
 
-faultTest("kill -9 of h6, started again", {}, async (cluster) => {
-  const { victim, others } = cluster.roles;
-  cluster.sightings.begin("h6 killed");
-  await cluster.kill(victim);
-  await cluster.seen(EventType.FAILED, victim, others);
-  await cluster.update(others);
-  await cluster.agreed(others);
-  cluster.sightings.begin("h6 started again");
-  await cluster.startAgent(victim);
-  await cluster.agreed();
-  cluster.expectRemovedOnly([victim], others);
-});
+faultTest(
+  "kill -9 of h6, started again: the other members declare only h6 failed, and it rejoins",
+  {},
+  async (cluster) => {
+    const { victim, others } = cluster.roles;
+    cluster.sightings.begin("h6 killed");
+    await cluster.kill(victim);
+    await cluster.seen(EventType.FAILED, victim, others);
+    await cluster.update(others);
+    await cluster.agreed(others);
+    cluster.sightings.begin("h6 started again");
+    await cluster.startAgent(victim);
+    await cluster.agreed();
+    cluster.expectRemovedOnly([victim], others);
+  },
+);
 
 for (const seconds of [10, 60]) {
-  faultTest(`SIGSTOP of h6 for ${seconds} s`, {}, (cluster) => stopFor(cluster, seconds));
+  faultTest(
+    `SIGSTOP of h6 for ${seconds} s: the other members declare only h6 failed, and it rejoins after SIGCONT`,
+    {},
+    (cluster) => stopFor(cluster, seconds),
+  );
 }
 
 async function stopFor(cluster: FaultCluster, seconds: number): Promise<void> {
@@ -34,6 +42,6 @@ async function stopFor(cluster: FaultCluster, seconds: number): Promise<void> {
   await cluster.agreed();
   await cluster.update();
   await cluster.agreed();
-  // Who stood still removes nobody.
+  // The suspended agent must not remove any member when it resumes.
   cluster.expectRemovedOnly([victim], others);
 }

@@ -14,11 +14,14 @@ import { RequestAccount } from "./support/request-account.js";
 import { runCommand } from "./support/run-command.js";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** Far longer than a return takes, and shorter than the rejoin back-off after a fourth failure. */
+/**
+ * The time limit for rejoining. It is far longer than a rejoin takes, but shorter than the rejoin backoff after a
+ * fourth failure.
+ */
 const RETURN_BOUND_MS = 30_000;
 const PODS = 40;
 
-/** Starts pods five at a time, and stops each without a leave. */
+/** A program that starts peers five at a time, like short-lived pods, and stops each without announcing a leave. */
 const SHORT_LIVED_PODS = `
   const [ip, seed] = process.argv.slice(1);
   for (let first = 8000; first < 8000 + ${PODS}; first += 5) {
@@ -40,91 +43,111 @@ const SOLE_REPLICA = `
   await peer.waitFor((members) => members.size === 2, { timeoutMs: 60_000 });
   console.log("found the other");`;
 
-faultTest("the path to h4 drops packets above 1,400 bytes", { hosts: 4 }, async (cluster) => {
-  const { victim, others } = cluster.roles;
-  cluster.sightings.begin("large packets dropped");
-  await cluster.network.filter(victim, "in", "ip length > 1400 drop");
-  const value = { kind: { case: "data", value: randomBytes(3_000) } } as const;
-  await cluster.agent(cluster.host(1)).client.publish({ topic: "large", value });
-  // Either end of a stalled link may notice it.
-  await cluster.until(async () =>
-    expect(await warningsAt(cluster, cluster.hosts)).toContain("packet size"),
-  );
-  cluster.sightings.note("warned");
-  await heal(cluster);
-  cluster.expectRemovedOnly([victim], others);
-});
-
-faultTest("a split into halves, three times", {}, async (cluster) => {
-  const halves = [cluster.hosts.slice(0, 3), cluster.hosts.slice(3)] as const;
-  for (let round = 0; round < 3; round += 1) {
-    await split(cluster, ...halves);
+faultTest(
+  "the path to h4 drops packets above 1,400 bytes: a warning names the packet size, and no member but h4 is removed",
+  { hosts: 4 },
+  async (cluster) => {
+    const { victim, others } = cluster.roles;
+    cluster.sightings.begin("large packets dropped");
+    await cluster.network.filter(victim, "in", "ip length > 1400 drop");
+    const value = { kind: { case: "data", value: randomBytes(3_000) } } as const;
+    await cluster.agent(cluster.host(1)).client.publish({ topic: "large", value });
+    // Either end of a stalled link may notice it.
+    await cluster.until(async () =>
+      expect(await warningsAt(cluster, cluster.hosts)).toContain("packet size"),
+    );
+    cluster.sightings.note("warned");
     await heal(cluster);
-  }
-  for (const half of halves) cluster.expectNoRemovalAmong(half);
-});
+    cluster.expectRemovedOnly([victim], others);
+  },
+);
 
-faultTest(`a split among ${PODS} dead pods`, { hosts: 4 }, async (cluster) => {
-  const [one, other] = [cluster.host(3), cluster.host(4)];
-  // This stays in the first chapter, which the table omits: it has hundreds of events.
-  await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
-  expect(await pods.ended).toMatchObject({ code: 0 });
-  for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);
-  await cluster.agreed();
-  expect((await cluster.agent(one).members()).length).toBeGreaterThan(PODS / 2);
-  await split(cluster, [one], [other]);
-  await heal(cluster);
-});
+faultTest(
+  "a split into halves, three times: the cluster merges each time, and each half keeps its own members",
+  {},
+  async (cluster) => {
+    const halves = [cluster.hosts.slice(0, 3), cluster.hosts.slice(3)] as const;
+    for (let round = 0; round < 3; round += 1) {
+      await split(cluster, ...halves);
+      await heal(cluster);
+    }
+    for (const half of halves) cluster.expectNoRemovalAmong(half);
+  },
+);
 
-faultTest("h5 stalls four times, then h4 and h5 have long turns", { hosts: 5 }, async (cluster) => {
-  const { victim, others } = cluster.roles;
-  for (let round = 0; round < 4; round += 1) {
-    cluster.sightings.begin("h5 stopped");
-    cluster.agent(victim).signal("SIGSTOP");
-    await cluster.seen(EventType.FAILED, victim, others);
-    cluster.sightings.begin("h5 goes on");
-    cluster.agent(victim).signal("SIGCONT");
+faultTest(
+  `a split among ${PODS} dead pods: the two live members find each other again after it heals`,
+  { hosts: 4 },
+  async (cluster) => {
+    const [one, other] = [cluster.host(3), cluster.host(4)];
+    // Do not begin a new chapter here. The pods cause hundreds of events, and the final table omits the first chapter.
+    await using pods = run(cluster.host(1), SHORT_LIVED_PODS, cluster.host(1).ip, `${one.ip}:7946`);
+    expect(await pods.ended).toMatchObject({ code: 0 });
+    for (const seed of cluster.hosts.slice(0, 2)) await cluster.kill(seed);
+    await cluster.agreed();
+    expect((await cluster.agent(one).members()).length).toBeGreaterThan(PODS / 2);
+    await split(cluster, [one], [other]);
+    await heal(cluster);
+  },
+);
+
+faultTest(
+  "h5 stalls four times, then h4 and h5 have long turns of a blocked event loop: they rejoin promptly, and no other member is removed",
+  { hosts: 5 },
+  async (cluster) => {
+    const { victim, others } = cluster.roles;
+    for (let round = 0; round < 4; round += 1) {
+      cluster.sightings.begin("h5 stopped");
+      cluster.agent(victim).signal("SIGSTOP");
+      await cluster.seen(EventType.FAILED, victim, others);
+      cluster.sightings.begin("h5 goes on");
+      cluster.agent(victim).signal("SIGCONT");
+      await cluster.agreedWithin(RETURN_BOUND_MS);
+    }
+    cluster.expectRemovedOnly([victim], others);
+
+    const busy = cluster.hosts.slice(3);
+    cluster.sightings.begin("long turns");
+    for (const turnMs of [6_000, 2_000, 6_000, 4_000]) {
+      for (const host of busy) cluster.agent(host).signal("SIGSTOP");
+      await pause(turnMs);
+      for (const host of busy) cluster.agent(host).signal("SIGCONT");
+      await pause(500);
+    }
+    cluster.sightings.begin("the load ends");
     await cluster.agreedWithin(RETURN_BOUND_MS);
-  }
-  cluster.expectRemovedOnly([victim], others);
+    cluster.expectRemovedOnly(busy);
+  },
+);
 
-  const busy = cluster.hosts.slice(3);
-  cluster.sightings.begin("long turns");
-  for (const turnMs of [6_000, 2_000, 6_000, 4_000]) {
-    for (const host of busy) cluster.agent(host).signal("SIGSTOP");
-    await pause(turnMs);
-    for (const host of busy) cluster.agent(host).signal("SIGCONT");
-    await pause(500);
-  }
-  cluster.sightings.begin("the load ends");
-  await cluster.agreedWithin(RETURN_BOUND_MS);
-  cluster.expectRemovedOnly(busy);
-});
+faultTest(
+  "a firewall forgets connections, then cuts h3 from h4: every request runs exactly once, and no member is removed",
+  { hosts: 4 },
+  async (cluster) => {
+    const requests = await RequestAccount.open(cluster);
+    await requests.exchange(cluster.hosts);
+    cluster.sightings.begin("connections forgotten");
+    await Promise.all(cluster.hosts.map((host) => forgetConnections(cluster, host)));
+    await requests.exchange(cluster.hosts);
+    cluster.sightings.note("requests answered");
+    await cluster.agreed();
 
-faultTest("a firewall forgets connections, then cuts h3 from h4", { hosts: 4 }, async (cluster) => {
-  const requests = await RequestAccount.open(cluster);
-  await requests.exchange(cluster.hosts);
-  cluster.sightings.begin("connections forgotten");
-  await Promise.all(cluster.hosts.map((host) => forgetConnections(cluster, host)));
-  await requests.exchange(cluster.hosts);
-  cluster.sightings.note("requests answered");
-  await cluster.agreed();
+    const [one, other] = [cluster.host(3), cluster.host(4)];
+    cluster.sightings.begin("pair cut");
+    await cluster.network.split([one], [other]);
+    await requests.exchange([one, other]);
+    cluster.sightings.note("requests answered");
+    const warning = `${one.ip}:7946 cannot reach ${other.ip}:7946`;
+    await cluster.until(async () => expect(await warningsAt(cluster, [one])).toContain(warning));
+    cluster.sightings.note("warned");
+    await heal(cluster);
+    await requests.exchange(cluster.hosts);
+    requests.expectEachRanOnce();
+    cluster.expectRemovedOnly([]);
+  },
+);
 
-  const [one, other] = [cluster.host(3), cluster.host(4)];
-  cluster.sightings.begin("pair cut");
-  await cluster.network.split([one], [other]);
-  await requests.exchange([one, other]);
-  cluster.sightings.note("requests answered");
-  const warning = `${one.ip}:7946 cannot reach ${other.ip}:7946`;
-  await cluster.until(async () => expect(await warningsAt(cluster, [one])).toContain(warning));
-  cluster.sightings.note("warned");
-  await heal(cluster);
-  await requests.exchange(cluster.hosts);
-  requests.expectEachRanOnce();
-  cluster.expectRemovedOnly([]);
-});
-
-test.concurrent("a sole replica whose seed name resolves to itself gets ready, and keeps looking", async () => {
+test.concurrent("a sole replica whose seed name resolves to itself gets ready, and keeps looking up the name until it finds a second peer", async () => {
   await using network = await Network.build(2);
   const [sole, later] = network.hosts as [Host, Host];
   await using _other = run(later, `await Peer.start({ address: "${later.ip}:7946" });`);

@@ -1,5 +1,5 @@
-// A peer that is started again and again at one address, each time as a new one: the others never lose
-// one of their own over it, and know its latest words in the end.
+// Restarts a peer many times at one address, each time as a new instance. The other members must never remove each
+// other, and must end up with the last instance's metadata.
 
 import { fileURLToPath } from "node:url";
 import { expect } from "vitest";
@@ -11,7 +11,7 @@ const BOOTS = 300;
 const HOSTS = 6;
 
 faultTest(
-  `${BOOTS} boots of a peer at the address of h6`,
+  `${BOOTS} boots of a peer at the address of h6: the other members keep each other, and end up with the last instance's metadata`,
   { hosts: HOSTS, agents: HOSTS - 1 },
   async (cluster) => {
     const { victim: restarted, others } = cluster.roles;

@@ -1,4 +1,5 @@
-// Shards that load from a database in `open` and `merge`: after an incident, no holder carries on with stale state.
+// Tests shards that load their state from a database in `open` and `merge`. After a fault, no holder may continue with
+// stale state.
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +12,7 @@ import { Network } from "./support/network.js";
 const KEYS = Array.from({ length: 64 }, (_, index) => `key-${index}`);
 const SHARDS = 16;
 
-/** Waits until these members list only each other, and have every shard open once. */
+/** Waits until these members list only each other, and together have as many shards open as there are shards. */
 async function settled(members) {
   await eventually(async () => {
     const views = await Promise.all(members.map((member) => member.call("view")));

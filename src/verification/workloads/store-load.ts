@@ -1,5 +1,6 @@
-// The load of a store run. All members call a few shared keys at once. The other keys form groups, to which one member at
-// a time pipelines calls, so that the later write is known even in a split. Short-lived keys come and go beside them.
+// The calls that a store run makes. All members call a few shared keys concurrently. The other keys form groups, and
+// only one member at a time pipelines calls to a group, so the order of its writes is known even during a split. The
+// load also writes keys with a short TTL.
 
 import { GossipError } from "../../base/core/errors.js";
 import { randomIndex } from "../../base/core/random.js";
@@ -20,17 +21,23 @@ import {
 } from "./store-calls.js";
 import { BrokenPromise, type StoreCluster, type StoreProcess } from "./store-cluster.js";
 
-/** Each has a small and a large key. */
+/** The number of key groups. Each group has one key with a small value and one key with a large value. */
 export const GROUPS = 20;
-/** The other groups are seldom called, so that their records grow old. */
+/** The first groups get most of the calls. The remaining groups are seldom called, so that their records grow old. */
 const HOT_GROUPS = 8;
 const MOST_PIPELINED = 5;
 const SHARED_KEYS = 3;
-/** These bound the search for an order. A key with more failed calls is only read, until the store has been at rest. */
+/**
+ * These two limits keep the linearizability search small. A key with more than `MOST_FAILED` failed calls is only read
+ * until the store is idle again.
+ */
 const MOST_FAILED = 4;
 const MOST_SHARED_CALLS_OF_MEMBER = 4;
 const BURST_BATCHES = 4;
-/** The gap between two batches grows from each burst on. Stamps tell apart only writes that are the least gap apart. */
+/**
+ * The delay between two batches starts at `leastMs` with each burst, and then grows. Timestamps can only order writes
+ * that are at least `leastMs` apart.
+ */
 const GAP = { leastMs: 2, mostMs: 700, growth: 1.5 };
 const SHORT_LIFE_MS = 1_000;
 
@@ -42,27 +49,27 @@ interface Group {
 
 type Batch = (readonly [CheckedKey, MadeCall])[];
 
-/** What the manual excuses in the present incident. */
+/** The relaxations of the store's guarantees that the manual allows during the current incident. */
 interface Excuses {
   /** Results may be stale, but the later write must win. */
   readonly isSplit?: boolean;
   /** The members whose calls may time out. */
   readonly timingOut?: readonly SimPeer[];
-  /** A member that makes no calls, because their results could be stale. */
+  /** A member that the load makes no calls from, because that member could return stale results. */
   readonly idle?: SimPeer;
 }
 
-/** The calls of all members. */
+/** Makes store calls from all members, and records them for the linearizability check. */
 export class StoreLoad {
   excuses: Excuses = {};
   readonly #cluster: StoreCluster;
   readonly #groups: Group[];
   readonly #sharedKeys: CheckedKey[];
   readonly #keys: CheckedKey[];
-  /** The calls to shared keys that are under way, with their callers. */
+  /** The pending calls to shared keys, each mapped to its caller. */
   readonly #sharedCalls = new Map<MadeCall, StoreProcess>();
   #gapMs = GAP.leastMs;
-  /** Each burst or stop ends the series of batches before it. */
+  /** Incremented by `burst` and `drain`, which cancels the batches that an earlier burst scheduled. */
   #series = 0;
 
   constructor(cluster: StoreCluster) {
@@ -83,7 +90,7 @@ export class StoreLoad {
     this.#keys = [...this.#sharedKeys, ...this.#groups.flatMap(({ keys }) => keys)];
   }
 
-  /** Starts the load, and returns at a random moment while calls are under way. */
+  /** Starts the load, and returns at a random moment while calls are in flight. */
   async burst(): Promise<void> {
     const cluster = this.#cluster;
     this.#series += 1;
@@ -93,7 +100,7 @@ export class StoreLoad {
     await cluster.run(cluster.random() * 6 * (cluster.shape.oneWayMs + 1));
   }
 
-  /** Stops the load, and waits for its calls. */
+  /** Stops the load, and waits for the pending calls to complete. */
   async drain(lookMs?: number): Promise<void> {
     this.#series += 1;
     const isBusy = ({ freeAtMs }: Group): boolean => freeAtMs > this.#cluster.sim.nowMs;
@@ -105,7 +112,7 @@ export class StoreLoad {
     return this.#callAll(set);
   }
 
-  /** Waits until the store is at rest, and reads every key with no excuse. */
+  /** Waits until the store is idle, and then reads every key. These reads must be neither stale nor fail. */
   async check(): Promise<void> {
     const cluster = this.#cluster;
     await cluster.runWhile(() => cluster.weakness());
@@ -124,13 +131,13 @@ export class StoreLoad {
     }
   }
 
-  /** Has each member make one of these calls to each of the keys. */
+  /** Makes every member send one call, chosen at random from `calls`, to each of `keys`. */
   contend(calls = ALL_CALLS, keys = this.#sharedKeys): void {
     for (const caller of this.#callers())
       for (const key of keys) this.#callShared(caller, key, this.#cluster.pick(calls));
   }
 
-  /** Has a member read the hot keys often enough to cache them. */
+  /** Makes `reader` read the hot keys often enough that they enter its near cache. */
   async cacheAt(reader: StoreProcess): Promise<void> {
     await this.drain();
     this.callHotKeys([
@@ -149,7 +156,7 @@ export class StoreLoad {
     ]);
   }
 
-  /** Makes these calls to the small key of each hot group, each once the call before it has ended. */
+  /** Runs `steps` on the small key of each hot group. Each call starts after the previous call has completed. */
   callHotKeys(steps: readonly (readonly [StoreProcess, MakeCall])[]): void {
     const callInTurn = async (group: Group): Promise<void> => {
       const key = group.keys[0] as CheckedKey;
@@ -210,7 +217,7 @@ export class StoreLoad {
     const group = cluster.pick(random() < 0.9 ? free.slice(0, HOT_GROUPS) : free);
     cluster.watch(this.#follow(caller, group, this.#makeBatch(caller, group)));
     const ttlMs = 1 + randomIndex(SHORT_LIFE_MS, random);
-    // These only take room and leave tombstones.
+    // Short-lived keys are never checked. They only use up capacity and leave tombstones.
     caller.store.increment(`short/${this.#fresh()}`, 1, { ttlMs }).catch(() => {});
   }
 
@@ -245,11 +252,14 @@ export class StoreLoad {
     }
   }
 
-  /** Throws unless the manual excuses the error. */
+  /**
+   * Classifies a call's error as a refusal or a failure. Throws if the manual does not allow the error in this
+   * incident.
+   */
   #endingOf(error: unknown, caller: SimPeer, callText: string): Ending {
     if (!(error instanceof GossipError)) throw error;
     const isRefused = error.code === "STORE_FULL" && this.#cluster.shape.maxBytes !== undefined;
-    // In a split, the other side may have taken the write before this one refused it.
+    // During a split, the other side may have applied the write before this side refused it.
     if (isRefused && !this.excuses.isSplit) return "refused";
     const isTimeout = error.code === "NOT_OWNER" || error.code === "REQUEST_FAILED";
     const mayTimeOut = this.excuses.timingOut?.includes(caller);

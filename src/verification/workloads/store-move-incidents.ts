@@ -1,16 +1,20 @@
-// A fault in the middle of a planned move, and the balance that must follow.
+// Store incidents about shard moves: a fault in the middle of a planned move, and a check that the copies end up evenly
+// spread.
 
 import { randomIndex } from "../../base/core/random.js";
 import { PROBATION_MS } from "../../store/core/placement/sites.js";
 import type { StoreCluster } from "./store-cluster.js";
 import { age, dismiss, type Incident } from "./store-incidents.js";
 
-/** A move changes the claims, the copies and the successor of a shard about this often. */
+/** The approximate number of times that one move changes a shard's claims, copies and successor. */
 const STEPS = 16;
 const LONGEST_STEP_MS = 1_500;
 const OUTAGE_MS = 8_000;
 
-/** A member joins, and another is cordoned or leaves. After some steps of the moves, any one member has a fault. */
+/**
+ * One member joins, and usually another member is cordoned or leaves. After a random number of steps of the resulting
+ * moves, a random member crashes, loses its host, is paused or is cut off.
+ */
 export const faultInMove: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
   const [giver] = cluster.shuffled();
@@ -19,7 +23,7 @@ export const faultInMove: Incident = async (cluster, load) => {
   const fault = cluster.pick(["crash", "killHost", "pause", "cut"] as const);
   const [victim, ...others] = cluster.shuffled();
   load.excuses = fault === "cut" ? { idle: victim } : { timingOut: [victim] };
-  // Otherwise the newcomer's own share is what moves.
+  // In the remaining cases no member departs, and only the new member's share of the shards moves.
   if (random() < 0.7) {
     await cluster.runWhile(() => cluster.weakness());
     await load.burst();
@@ -40,7 +44,10 @@ export const faultInMove: Incident = async (cluster, load) => {
   await dismiss(cluster, giver);
 };
 
-/** Once no member is on probation, the numbers of their copies differ by one at most. */
+/**
+ * Checks that, after every probation has expired, the members' copy counts differ by at most one. A member that is full
+ * may have fewer copies.
+ */
 export const balance: Incident = async (cluster, load) => {
   if (imbalance(cluster) === undefined) return;
   await age(cluster, load, PROBATION_MS);
@@ -61,7 +68,7 @@ function imbalance({ processes }: StoreCluster): string | undefined {
     : `the members have ${members.map(({ count }) => count).join(", ")} copies`;
 }
 
-/** Runs until some member changes one of its entries. */
+/** Runs the simulation until a member changes its claim, copy or successor entry for a shard, or until a time limit. */
 async function nextStep(cluster: StoreCluster): Promise<void> {
   const { sim } = cluster;
   const before = ownEntries(cluster);

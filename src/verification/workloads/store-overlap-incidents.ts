@@ -1,4 +1,5 @@
-// Deploys in which all new replicas run beside all old ones, until the platform ends one of the two releases.
+// Store incidents for deploys in which all new replicas run beside all old replicas, until the platform stops one of
+// the two releases.
 
 import type { SimPeer } from "../../simulator/world/sim-peer.js";
 import { PROBATION_MS } from "../../store/core/placement/sites.js";
@@ -6,7 +7,10 @@ import type { StoreCluster, StoreProcess } from "./store-cluster.js";
 import { age, type Incident } from "./store-incidents.js";
 import type { StoreLoad } from "./store-load.js";
 
-/** Replicas that start within ten seconds of the oldest one belong to its release. */
+/**
+ * Long enough to separate two releases: replicas that start within ten seconds of the oldest replica count as its
+ * release.
+ */
 const RELEASE_GAP_MS = 11_000;
 const LONGEST_START_GAP_MS = 15_000;
 
@@ -23,8 +27,9 @@ export const killOldReplicas: Incident = async (cluster, load) => {
 };
 
 /**
- * A new replica keeps restarting, so the number of new replicas crosses that of the old ones in both directions.
- * Then either the old replicas are killed, or the overlap outlasts the probation. The moves must end in both cases.
+ * One new replica keeps restarting, so the count of new replicas repeatedly falls below and returns to the count of old
+ * replicas. Then either the old replicas are killed, or both releases keep running until the probation has expired. In
+ * both cases the shard moves must finish.
  */
 export const restlessOverlap: Incident = async (cluster, load) => {
   const { sim, random } = cluster;
@@ -47,7 +52,7 @@ export const restlessOverlap: Incident = async (cluster, load) => {
   await cluster.runWhile(() => old.some(({ isRunning }) => isRunning) && "a leave goes on");
 };
 
-/** Doubles the replicas, and returns the new ones at the moment when all of them are ready. */
+/** Starts one new replica for each running replica. Returns the new replicas as soon as all of them are ready. */
 async function startAsMany(cluster: StoreCluster, load: StoreLoad): Promise<SimPeer[]> {
   const newcomers = cluster.shuffled().map(() => cluster.takeSpare());
   const gapMs = cluster.pick([0, cluster.drawMs(LONGEST_START_GAP_MS)]);

@@ -1,5 +1,6 @@
-// A store run: a small world of its own, in which one store under load goes through a few incidents. They come one at
-// a time, so that each gets only the excuses that docs/start/guarantees.md gives it.
+// A store run: a small, separate simulation in which one store under load goes through a few incidents. The incidents
+// happen one at a time, so that the checks relax only the guarantees that docs/start/guarantees.md relaxes for that
+// incident.
 
 import { randomIndex } from "../../base/core/random.js";
 import { thrownStack } from "../../base/core/thrown.js";
@@ -39,7 +40,7 @@ import { GROUPS, StoreLoad } from "./store-load.js";
 import { balance, faultInMove } from "./store-move-incidents.js";
 import { killOldReplicas, restlessOverlap } from "./store-overlap-incidents.js";
 
-/** In a nearly full store, the room of a group beside its large value. */
+/** The bytes that a size-limited store allows for each key group, in addition to the group's large value. */
 const GROUP_BYTES = 400;
 
 /** What happened in a store run. */
@@ -49,7 +50,10 @@ export interface StoreRunResult {
   readonly traceHash: string;
 }
 
-/** The seed alone determines the run. A script replaces the incidents that it would draw. */
+/**
+ * Simulates one store run, which depends only on `seed`. If `script` is given, it runs instead of the randomly drawn
+ * incidents.
+ */
 export async function playStoreRun(
   seed: number,
   script: Incident = drawIncidents,
@@ -114,7 +118,8 @@ function incidentsOf({ hasDisk, maxBytes }: StoreShape): Record<string, Incident
     killOldReplicas,
     restlessOverlap,
   };
-  // Probation is promised only as far as there is room, and a compaction takes large writes.
+  // Two incidents need a store without a size limit: probation is only guaranteed while there is free capacity, and
+  // triggering a compaction needs large writes.
   const hasRoom = maxBytes === undefined;
   if (!hasDisk) return { ...common, ...(hasRoom && { crashLoop }) };
   const onDisk = { crashSome, loseDisk, cutPower, stopAll, fillDisks, slowDisks, returnAfterDays };

@@ -1,4 +1,4 @@
-// What the chat rooms and the shared state of a random run work with.
+// The context shared by the chat-room and shared-state workloads of a random run.
 
 import { GossipError } from "../../base/core/errors.js";
 import type { Random } from "../../base/core/random.js";
@@ -10,13 +10,19 @@ export interface WorkloadContext {
   readonly sim: Simulator;
   readonly random: Random;
   readonly violate: Violate;
-  /** Takes a random time. */
+  /** Resolves after a random delay, to simulate application work. */
   work(): Promise<void>;
-  /** Begins a wait. The result ends it, and names the others that the caller listed as live throughout. */
+  /**
+   * Starts tracking the caller's member list. The returned function stops tracking, and returns the other members that
+   * the caller listed as live for the whole period.
+   */
   audienceOf(caller: SimPeer): () => SimPeer[];
 }
 
-/** False if the process has ended, or a member is out of reach. */
+/**
+ * Runs `call`, and returns false if it throws a `GossipError`, as it does when the process has stopped or a member is
+ * unreachable.
+ */
 export async function succeeds(call: () => Promise<unknown>): Promise<boolean> {
   try {
     await call();

@@ -1,4 +1,4 @@
-// The browser that the page is tested in: one that is installed on this machine, never a download.
+// Finds and launches the browser for the dashboard tests. It uses an installed browser and never downloads one.
 
 import { existsSync } from "node:fs";
 import { type Browser, chromium } from "playwright-core";
@@ -12,18 +12,19 @@ const PLACES = [
   "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
 ];
 
-/** The path of a Chromium: CHROMIUM in the environment, or where it usually is. */
+/** Returns the path of Chromium, from the environment variable CHROMIUM or from the usual install locations. */
 export function findBrowser(): string | undefined {
   const chosen = process.env["CHROMIUM"];
   return [...(chosen === undefined ? [] : [chosen]), ...PLACES].find((path) => existsSync(path));
 }
 
-/** Starts it without a window. */
+/** Launches a headless Chromium. */
 export function launchBrowser(): Promise<Browser> {
   const executablePath = findBrowser();
   if (executablePath === undefined) {
     throw new Error("no Chromium here: install it, or name it in the variable CHROMIUM");
   }
-  // The sandbox needs rights that containers lack; only pages of this repository are opened.
+  // The sandbox needs privileges that containers lack. Disabling it is safe, because the tests open only this
+  // repository's pages.
   return chromium.launch({ executablePath, args: ["--no-sandbox"] });
 }

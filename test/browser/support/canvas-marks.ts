@@ -1,23 +1,26 @@
-// What is drawn on a canvas, found by its colour: a canvas has no elements that a test could ask for.
+// Finds shapes on a canvas by their colour, because a canvas has no DOM elements that a test could query.
 
 import type { Page } from "playwright-core";
 
-/** An area of one colour. All lengths are pixels of the page, from the upper left of the canvas. */
+/** The bounding box of a connected area of one colour, in CSS pixels from the top left corner of the canvas. */
 export interface Mark {
   readonly x: number;
   readonly y: number;
   readonly width: number;
   readonly height: number;
-  /** How much of that box is of the colour: all of it in a square, half of it in a diamond. */
+  /** The fraction of the bounding box that has the colour: 1 for a square, 0.5 for a diamond. */
   readonly fill: number;
 }
 
-/** The areas on the first canvas at `selector` that have the background colour of the element at `like`. */
+/**
+ * Finds the areas on the first canvas matching `selector` that have the background colour of the element matching
+ * `like`.
+ */
 export function marksLike(page: Page, selector: string, like: string): Promise<Mark[]> {
   return page.evaluate(findMarks, { selector, like });
 }
 
-/** Runs in the page, so that it can use nothing from outside. */
+/** Runs in the browser, so it must not refer to anything outside its own body. */
 function findMarks({ selector, like }: { readonly selector: string; readonly like: string }) {
   const canvas = document.querySelector<HTMLCanvasElement>(selector);
   const context = canvas?.getContext("2d");

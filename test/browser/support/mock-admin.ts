@@ -1,4 +1,4 @@
-// An agent that is made up: the admin service of a made-up cluster, and the page, on a port of its own.
+// A mock agent that serves the dashboard and the admin service of a mock cluster on its own port.
 
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -11,17 +11,17 @@ import { mockService } from "./mock-service.js";
 
 const FILES = new DashboardFiles("dist/dashboard");
 
-/** A made-up agent that serves its page. */
+/** A mock agent that serves the dashboard. */
 export interface MockAdmin {
   readonly cluster: MockCluster;
   readonly url: string;
-  /** Stops to answer, and breaks what is open. */
+  /** Stops the server and closes its open connections. */
   stop(): Promise<void>;
-  /** Answers again, at the same address. */
+  /** Starts the server again on the same port. */
   restart(): Promise<void>;
 }
 
-/** Starts it with so many members. */
+/** Starts a mock agent whose cluster has `size` members. */
 export async function startMockAdmin(size: number): Promise<MockAdmin> {
   const cluster = new MockCluster(size);
   const service = mockService(cluster);

@@ -1,5 +1,5 @@
-// A made-up cluster of any size, for the page to show: members, links on four rings, events. It changes
-// when a test says so, and tells those who watch.
+// A mock cluster of any size for the dashboard to show, with members, links on four rings, and events. Tests change it
+// through its methods, and it notifies listeners of each change.
 
 import { create } from "@bufbuild/protobuf";
 import { type Duration, DurationSchema, timestampFromMs } from "@bufbuild/protobuf/wkt";
@@ -28,19 +28,19 @@ const DEPLOYMENTS: Readonly<Record<string, string>> = {
 };
 const SEED = 7;
 
-/** A change, as those who watch are told of it. */
+/** A change to a member, as passed to the listeners of `watch`. */
 export interface Change {
   readonly member: Member;
   readonly event: Event;
 }
 
-/** The cluster, as its first member sees it. */
+/** A mock cluster, as seen by its first member. */
 export class MockCluster {
   readonly members = new Map<string, Member>();
   readonly events: Event[] = [];
-  /** Pairs of which the first does not reach the second: `from to`. */
+  /** The broken directions of links, each as the string `from to`. */
   readonly cuts = new Set<string>();
-  /** The members to which the page had a round trip measured, in their order. */
+  /** The addresses for which the dashboard requested a round-trip measurement, in request order. */
   readonly measured: string[] = [];
   readonly #links = new Map<string, Set<string>>();
   readonly #watchers = new Set<(change: Change) => void>();
@@ -54,23 +54,23 @@ export class MockCluster {
     this.#link(random);
   }
 
-  /** The address of the agent that is asked. */
+  /** The address of the agent that serves the dashboard. */
   get self(): string {
     return addressOf(0);
   }
 
-  /** Those that a member has a link to. */
+  /** Returns the sorted addresses of the members that `address` has a link to. */
   neighboursOf(address: string): string[] {
     return [...(this.#links.get(address) ?? [])].sort();
   }
 
-  /** Calls back at each change, until the function that it gives back is called. */
+  /** Calls `onChange` for each change. Returns a function that unsubscribes. */
   watch(onChange: (change: Change) => void): () => void {
     this.#watchers.add(onChange);
     return () => this.#watchers.delete(onChange);
   }
 
-  /** Changes the info of a member. */
+  /** Sets a member's name, and merges `metadata` into its metadata. */
   update(address: string, name: string, metadata: Readonly<Record<string, string>> = {}): void {
     const info = this.#member(address).info;
     const values = Object.entries(metadata).map(([key, text]) => [key, textValue(text)] as const);
@@ -83,28 +83,26 @@ export class MockCluster {
     });
   }
 
-  /** Lets a member be suspected. */
   suspect(address: string): void {
     this.#change(address, EventType.SUSPECTED, "it did not answer a probe in time", {
       status: MemberStatus.SUSPECTED,
     });
   }
 
-  /** Ends a suspicion. */
+  /** Marks a suspected member as live again. */
   clear(address: string): void {
     this.#change(address, EventType.CLEARED, "it answered two of its watchers", {
       status: MemberStatus.LIVE,
     });
   }
 
-  /** Lets a member fail. */
   fail(address: string): void {
     this.#change(address, EventType.FAILED, "three watchers found its port closed", {
       status: MemberStatus.FAILED,
     });
   }
 
-  /** Lets a member stop serving. */
+  /** Sets a member's health to `not-serving`. */
   sicken(address: string, reason: string): void {
     this.#change(
       address,
@@ -115,7 +113,7 @@ export class MockCluster {
     );
   }
 
-  /** Renames every member like a pod of its role's deployment, without an event. */
+  /** Gives every member a Kubernetes pod name that matches its role. Emits no event. */
   namePods(): void {
     const random = seededRandom(SEED);
     for (const { info } of this.members.values()) {
@@ -127,17 +125,16 @@ export class MockCluster {
     }
   }
 
-  /** Lets the agent know no round trip to a member, as where it has no link to it. */
+  /** Clears a member's round-trip time, as if the agent had no link to that member. */
   loseRoundTrip(address: string): void {
     this.#change(address, EventType.UPDATED, "", { roundTrip: undefined });
   }
 
-  /** Lets a member leave. */
   leave(address: string): void {
     this.#change(address, EventType.LEFT, "it said so", { status: MemberStatus.LEFT });
   }
 
-  /** Brings a member back. */
+  /** Marks a member as live again, with a higher incarnation. */
   rejoin(address: string): void {
     const incarnation = this.#member(address).incarnation + 1;
     this.#change(address, EventType.JOINED, "", { status: MemberStatus.LIVE, incarnation });
@@ -185,7 +182,7 @@ export class MockCluster {
   }
 }
 
-/** The address of a member by its number. */
+/** Returns the address of the mock member with this index. */
 export function addressOf(index: number): string {
   return `10.${Math.floor(index / 62_500)}.${Math.floor(index / 250) % 250}.${(index % 250) + 1}:7946`;
 }
@@ -217,7 +214,7 @@ function textValue(value: string) {
   return create(MetadataValueSchema, { kind: { case: "text", value } });
 }
 
-/** A length of time. */
+/** Converts milliseconds to a protobuf `Duration`. */
 export function millisOf(ms: number): Duration {
   return create(DurationSchema, {
     seconds: BigInt(Math.floor(ms / 1_000)),

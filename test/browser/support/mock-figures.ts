@@ -1,4 +1,4 @@
-// Figures of a made-up agent that move as those of a real one do, and what it has kept of them.
+// Generates a statistics history for the mock agent, with values that fluctuate like a real agent's.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
@@ -7,7 +7,7 @@ import type { GetStatsHistoryResponseSchema } from "../../../src/agent/gen/gossi
 const EACH_SECOND_FOR_S = 600;
 const THEN_EACH_S = 10;
 
-/** The figures of each second since that of the cursor; fewer of what is long ago. */
+/** Returns the samples since `cursor`: one per second for the last ten minutes, and one per ten seconds before that. */
 export function mockHistory(
   startedMs: number,
   members: number,

@@ -1,4 +1,4 @@
-// The admin service of a made-up cluster.
+// The admin service of a mock cluster.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
@@ -18,10 +18,13 @@ import { mockHistory } from "./mock-figures.js";
 const SOME_TIME_AGO_MS = 180_000;
 /** The agent has run for an hour when the test begins. */
 const RAN_FOR_MS = 3_600_000;
-/** What the agent finds out where it is to measure a round trip. */
+/** The round-trip time that `measureRoundTrip` always returns. */
 export const MEASURED_MS = 77;
 
-/** The reads of the views of membership. The other views and all actions are tested with real peers. */
+/**
+ * Implements only the read calls that the membership views need. The other views and all actions are tested with real
+ * peers.
+ */
 export function mockService(cluster: MockCluster): Partial<ServiceImpl<typeof AdminService>> {
   const startedMs = Date.now() - RAN_FOR_MS;
   return {
@@ -82,7 +85,7 @@ export function mockService(cluster: MockCluster): Partial<ServiceImpl<typeof Ad
   };
 }
 
-/** The changes from now on, for one watcher. */
+/** Yields the cluster's changes until `signal` aborts. */
 async function* changesOf(cluster: MockCluster, signal: AbortSignal): AsyncGenerator<Change> {
   const waiting: Change[] = [];
   let wake = (): void => {};

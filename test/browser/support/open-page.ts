@@ -14,13 +14,17 @@ export const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true };
 const browser = await launchBrowser();
 afterAll(() => browser.close());
 
-/** The test fails if the page logs an error, throws, or calls anyone but its agent. */
+/**
+ * Opens `url` in a new page. The test fails if the page logs an error or warning, throws, or sends a request to another
+ * origin.
+ */
 export async function openPage(url: string, options: BrowserContextOptions = {}): Promise<Page> {
   const page = await browser.newPage(options);
   page.setDefaultTimeout(60_000);
   const faults: string[] = [];
   page.on("console", (message) => {
-    // The browser itself logs calls to a stopped or refusing agent, and a test's reads of a canvas.
+    // Ignore the browser's own log entries about failed calls to a stopped or refusing agent, and about a test reading
+    // pixels from a canvas.
     const isExpected = /AdminService|net::ERR_|willReadFrequently/.test(
       message.location().url + message.text(),
     );
@@ -39,25 +43,25 @@ export async function openPage(url: string, options: BrowserContextOptions = {})
   return page;
 }
 
-/** Opens a view of a made-up cluster. */
+/** Starts a mock cluster of `size` members, and opens a dashboard view of it. */
 export async function openMock(size: number, view: string, options: BrowserContextOptions = {}) {
   const admin = await startMockAdmin(size);
   onTestFinished(() => admin.stop());
   return { admin, cluster: admin.cluster, page: await openPage(`${admin.url}#/${view}`, options) };
 }
 
-/** Goes to a view by the navigation, as a person does. */
+/** Opens a view by clicking its link in the navigation, as a user would. */
 export async function goToView(page: Page, name: string): Promise<void> {
   await page.getByRole("navigation").getByRole("link", { name }).click();
   await page.getByRole("heading", { level: 1, name }).waitFor();
 }
 
-/** The row of a member in the table. */
+/** Locates a member's row in the members table. */
 export function rowOf(page: Page, name: string) {
   return page.locator("table.members tbody tr").filter({ hasText: name });
 }
 
-/** Opens a dialog by its button, fills it in and confirms it. */
+/** Clicks the button `name` to open its dialog, unless a dialog is already open. Then fills in `fields` and submits. */
 export async function act(page: Page, name: string, fields: Record<string, string> = {}) {
   const dialog = page.getByRole("dialog");
   if ((await dialog.count()) === 0)
@@ -66,7 +70,7 @@ export async function act(page: Page, name: string, fields: Record<string, strin
   await dialog.locator("[type=submit]").click();
 }
 
-/** The page keeps the rules of WCAG 2.2 AA that axe-core checks, and needs no scrolling sideways. */
+/** Asserts that the page passes axe-core's WCAG 2.2 AA checks and needs no horizontal scrolling. */
 export async function expectUsable(page: Page): Promise<void> {
   await page.evaluate(AXE);
   const violations = await page.evaluate(async () => {

@@ -16,7 +16,7 @@ const INSTALL = "micromamba create -y -p ./.cache/kubernetes -c conda-forge kube
 const INSTALLED = fileURLToPath(new URL("../../../.cache/kubernetes/bin", import.meta.url));
 const START_BOUND_MS = 150_000;
 
-/** A rule of a Role. */
+/** An RBAC rule of a Kubernetes Role. */
 export interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -31,7 +31,7 @@ function program(name: string): string {
 }
 
 export class KubernetesServer {
-  /** The value for the option `server`. */
+  /** The API server's URL, to pass as the `server` option. */
   readonly url: string;
   readonly #folder = mkdtempSync(join(tmpdir(), "gossip-kubernetes-"));
   readonly #adminToken = randomUUID();
@@ -39,7 +39,7 @@ export class KubernetesServer {
   readonly #flags: string[];
   #apiServer: Child | undefined;
 
-  /** Takes about 10 s, so share one among the tests of a file. */
+  /** Starts etcd and the API server. This takes about 10 s, so share one server among the tests of a file. */
   static async start(): Promise<KubernetesServer> {
     const server = new KubernetesServer(await freePorts(3));
     try {
@@ -95,7 +95,7 @@ export class KubernetesServer {
       if (child.hasEnded) throw new Error(`${child.process.spawnfile} ended:\n${child.stderr}`);
   }
 
-  /** Connections are still accepted, but get no answer until `resume`. */
+  /** Suspends the API server. Connections are still accepted, but get no answer until `resume` is called. */
   hang(): void {
     this.#apiServer?.kill("SIGSTOP");
   }
@@ -109,7 +109,7 @@ export class KubernetesServer {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Calls the API with every permission, and throws unless it succeeds. PATCH is a merge patch. */
+  /** Calls the API as an administrator, and throws if the call fails. A PATCH is sent as a merge patch. */
   async admin(method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE", path: string, body?: object) {
     const dispatcher = new Agent({ connect: { ca: this.#certificate() } });
     try {
@@ -130,7 +130,10 @@ export class KubernetesServer {
     }
   }
 
-  /** Passes GET calls on until the test ends, and shows each answer to `onAnswer` first. Returns its URL. */
+  /**
+   * Starts a proxy for GET requests that runs until the test ends, and returns its URL. It calls `onAnswer` before it
+   * sends each response.
+   */
   async proxy(onAnswer: (response, bytes: number) => void): Promise<string> {
     const [cert, key] = [this.#certificate(), readFileSync(join(this.#folder, "apiserver.key"))];
     const dispatcher = new Agent({ connect: { ca: cert } });
@@ -146,7 +149,10 @@ export class KubernetesServer {
     return `https://127.0.0.1:${port}`;
   }
 
-  /** Makes a namespace whose service account `default` has these rules. Returns the options of a client. */
+  /**
+   * Creates a namespace, and grants `rules` to its `default` service account. Returns the options for a client that
+   * uses this account.
+   */
   async namespace(namespace: string, rules: readonly Rule[]) {
     await this.admin("POST", "/api/v1/namespaces", { metadata: { name: namespace } });
     const serviceAccountDir = join(this.#folder, namespace);
@@ -158,7 +164,7 @@ export class KubernetesServer {
     return { server: this.url, serviceAccountDir };
   }
 
-  /** Adds rules to the namespace's account, and waits until they are in force. */
+  /** Grants `rules` to the namespace's service account, and waits until they take effect. */
   async allow(namespace: string, rules: readonly Rule[]): Promise<void> {
     const rbac = `/apis/rbac.authorization.k8s.io/v1/namespaces/${namespace}`;
     const metadata = { name: randomUUID() };
@@ -185,7 +191,7 @@ export class KubernetesServer {
     });
   }
 
-  /** Writes a new token into the account's folder, as the kubelet does. */
+  /** Writes a new token into the service account's folder, as the kubelet does. */
   async renewToken(namespace: string): Promise<void> {
     const path = `/api/v1/namespaces/${namespace}/serviceaccounts/default/token`;
     const { status } = await this.admin("POST", path, { spec: {} });

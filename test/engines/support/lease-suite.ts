@@ -1,4 +1,4 @@
-// The tests that every lease store must pass on its real engine.
+// The tests that every lease store must pass against its real backend.
 
 import type { Lease } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
@@ -10,11 +10,11 @@ import { startPeer } from "../../support/peers.js";
 interface Engine {
   readonly server: { hang(): void; resume(): void; restart(): Promise<void> };
   readonly lease: Lease;
-  /** From this, runner.ts makes its own lease. */
+  /** The connection settings from which runner.ts creates its own lease. */
   readonly store: object;
 }
 
-/** `run` is the time at which the function started, on the machine's monotonic clock. */
+/** A write by a singleton's function. `run` identifies the run by its start time on the machine's monotonic clock. */
 interface Write {
   readonly run: bigint;
   readonly token: number;
@@ -32,7 +32,7 @@ interface Status {
 const BOUND_MS = 120_000;
 const { signal } = new AbortController();
 
-/** Starts the singleton "job" at a lone peer. */
+/** Starts a single peer that runs the singleton "job", and collects the singleton's tokens and errors. */
 export async function startSingleton(lease: Lease) {
   const [tokens, errors]: [number[], string[]] = [[], []];
   const peer = await startPeer();
@@ -43,7 +43,10 @@ export async function startSingleton(lease: Lease) {
   return { tokens, errors };
 }
 
-/** Three processes, and a store that refuses a token below the highest that it has seen. */
+/**
+ * Starts three candidate processes. Their writes go to a fenced store, which rejects any token lower than the highest
+ * that it has accepted.
+ */
 async function startRunners(store: object) {
   const [accepted, refused]: [Write[], Write[]] = [[], []];
   const highest = () => accepted.at(-1)?.token ?? 0;
@@ -63,7 +66,10 @@ async function startRunners(store: object) {
     }, BOUND_MS);
   }
   const statuses = () => Promise.all(runners.map((runner) => runner.call<Status>("status")));
-  /** Waits until all know each other and one runs the function. Returns that one. */
+  /**
+   * Waits until every process knows all three candidates and the only holder is running the function. Returns the
+   * holder's process.
+   */
   const settled = (): Promise<Child> =>
     eventually(async () => {
       const all = await statuses();
@@ -77,7 +83,7 @@ async function startRunners(store: object) {
 }
 
 export function testLeaseStore(engine: () => Engine): void {
-  test("of the writes that expect one revision, exactly one succeeds", async () => {
+  test("exactly one of several concurrent writes that expect the same revision succeeds", async () => {
     const { lease } = engine();
     let revision: string | undefined;
     for (const token of [1, 2]) {
@@ -94,7 +100,7 @@ export function testLeaseStore(engine: () => Engine): void {
     }
   });
 
-  test("an equal record gets a new revision, and each name has its own record", async () => {
+  test("rewriting an identical record yields a new revision, and each name has a separate record", async () => {
     const { lease } = engine();
     const record = { holder: "", token: 7, durationMs: 100 };
     for (const name of [
@@ -116,14 +122,15 @@ export function testLeaseStore(engine: () => Engine): void {
   });
 
   test(
-    "tokens rise through a split, a pause, a hanging and a restarting engine, and a crash",
+    "fencing tokens keep increasing through a split, a paused holder, a backend hang, a backend restart and a holder crash",
     async () => {
       const { server, store } = engine();
       const { roads, accepted, refused, highest, statuses, settled, nextRun } =
         await startRunners(store);
       await settled();
 
-      // In a split each member holds the claim, and the lease lets one run. 15 polls outlast its duration.
+      // During a split, every member holds the claim, but the lease lets only one of them run. Wait for 15 polls, which
+      // take longer than the lease's duration.
       const before = await statuses();
       for (const road of roads) road.cut();
       await eventually(async () => {
@@ -136,7 +143,7 @@ export function testLeaseStore(engine: () => Engine): void {
       }, BOUND_MS);
       for (const road of roads) road.reopen();
 
-      // On a busy machine a run may end by itself at any time, so each fault is repeated until it hits one.
+      // On a busy machine a run can end by itself at any time, so each fault is repeated until it interrupts a run.
       for (let token = 0; token === 0; ) {
         const paused = await settled();
         const resumed = paused.call("pauseRun");

@@ -13,7 +13,10 @@ import { freePorts } from "../../support/hosts.js";
 const DEBIAN = "/usr/lib/postgresql";
 const IS_ROOT = process.getuid?.() === 0;
 
-/** PostgreSQL and PgBouncer refuse to run as root. */
+/**
+ * Starts a PostgreSQL program. Under root it switches to the user postgres, because PostgreSQL and PgBouncer refuse to
+ * run as root.
+ */
 function run(name: string, args: readonly string[], cwd: string): Child {
   const version = existsSync(DEBIAN) ? readdirSync(DEBIAN).sort().at(-1) : undefined;
   const paths = [join(DEBIAN, version ?? "", "bin", name), join("/usr/sbin", name)];
@@ -53,7 +56,7 @@ export class PostgresServer {
     this.#port = port;
   }
 
-  /** The options of a pool for that role. Only `guest` needs a password. */
+  /** Returns the pool options for connecting as `user`. Only `guest` needs a password. */
   connection(user = "owner") {
     return { host: "127.0.0.1", port: this.#port, database: "postgres", user };
   }
@@ -90,7 +93,7 @@ pool_mode = transaction
     return { port, child: run("pgbouncer", ["pgbouncer.ini"], this.#folder) };
   }
 
-  /** Ends the server without a checkpoint, so that it recovers as after a crash. */
+  /** Stops the server without a checkpoint and starts it again, so that it goes through crash recovery. */
   async restart(): Promise<void> {
     await this.crash();
     const flags = ["-D", this.#folder, "-h", "127.0.0.1", "-p", String(this.#port), "-k", "", "-F"];
@@ -114,14 +117,16 @@ pool_mode = transaction
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Ends the server, and keeps its files for `restart`. */
+  /** Stops the server immediately, and keeps its files for `restart`. */
   async crash(): Promise<void> {
     this.resume();
     this.#server?.kill("SIGQUIT");
     await this.#server?.ended;
   }
 
-  /** The server's processes. Each connection has a child process, in a process group of its own. */
+  /**
+   * Returns the PIDs of the server and its children. Each connection has a child process in a separate process group.
+   */
   pids(): number[] {
     if (this.#server === undefined || this.#server.hasEnded) return [];
     const { pid } = this.#server;
@@ -130,13 +135,13 @@ pool_mode = transaction
   }
 
   #signalAll(signal: NodeJS.Signals): void {
-    // The server gets the signal first, so that a stopped server starts no process that the list lacks.
+    // Signal the main process first, so that after SIGSTOP it cannot fork a child that the list would miss.
     this.#server?.kill(signal);
     for (const pid of this.pids().slice(1)) {
       try {
         process.kill(pid, signal);
       } catch {
-        // The process has ended.
+        // The process has already exited.
       }
     }
   }
@@ -146,6 +151,6 @@ function isChildOf(pid: number, parent: number): boolean {
   try {
     return readFileSync(`/proc/${pid}/status`, "utf8").includes(`\nPPid:\t${parent}\n`);
   } catch {
-    return false; // The process has ended.
+    return false; // The process has already exited.
   }
 }

@@ -1,4 +1,5 @@
-// A candidate for a singleton with a lease. Its function writes to a store, which is the parent process.
+// A child process that is a candidate for a singleton with a lease. The singleton's function sends its writes to the
+// parent process, which acts as the store.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Peer } from "gossip";
@@ -7,7 +8,10 @@ import { postgresLease } from "gossip/postgres";
 import pg from "pg";
 import { serve } from "../../support/child.js";
 
-/** Each call to the engine has a quarter of this, which on a busy machine must suffice for a new connection. */
+/**
+ * Each call to the lease backend times out after a quarter of this duration. That must be enough to open a new
+ * connection on a busy machine.
+ */
 const durationMs = 4_000;
 const errors: string[] = [];
 let peer: Peer;
@@ -33,7 +37,7 @@ serve({
       async ({ signal, token }) => {
         const run = process.hrtime.bigint();
         lastToken = token;
-        // It writes before it looks at the signal, as a function does that is paused between the two.
+        // Write before checking the signal. This imitates a function that is paused between its check and its write.
         do {
           process.send?.({ run, token });
           await sleep(25);
@@ -43,7 +47,10 @@ serve({
       { lease: { ...store, read }, onError: (error) => errors.push(error.message) },
     );
   },
-  /** Stops this process if its function runs, in one step with that check. Prints the run's token, or 0. */
+  /**
+   * If the singleton's function is running, prints its token and suspends this process synchronously, so that the run
+   * cannot end in between. Otherwise prints 0.
+   */
   pauseRun() {
     console.log(String(job.isRunning ? lastToken : 0));
     if (job.isRunning) process.kill(process.pid, "SIGSTOP");

@@ -1,4 +1,4 @@
-// The program of the guide on sessions in a database, and the users who visit it.
+// The program of the database-sessions guide, and helpers that act as its users.
 
 import { expect } from "vitest";
 import type { Platform } from "../../support/hosting-platform.js";
@@ -8,7 +8,7 @@ const REPLICAS = 3;
 
 export const [GUIDE_PROGRAM] = blocksOf("docs/guides/database-sessions.md", "js");
 
-/** Replaces a part of a program, and fails if the manual no longer has that part. */
+/** Replaces `part` in a program from the manual. Fails the test if the program does not contain `part`. */
 export function edited(program, part, replacement) {
   expect(program).toMatch(part);
   return program.replace(part, replacement);
@@ -31,7 +31,7 @@ export function logOut(platform: Platform, { cookie }) {
   return platform.request("/logout", cookie, "POST");
 }
 
-/** The name in the user's session, or null. */
+/** Returns the name in the user's session, or null if the user is logged out. */
 export async function nameOf(platform: Platform, { cookie }) {
   return (await platform.request("/", cookie)).body;
 }

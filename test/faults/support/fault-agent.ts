@@ -1,5 +1,5 @@
-// An agent on a host of its own: the built command, asked through its admin service, which a socket in
-// the file system leads to, past the network of the hosts and whatever has happened to it.
+// Runs the built `gossip agent` command on its own simulated host. The test reaches the agent's admin service through a
+// Unix socket, which network faults do not affect.
 
 import { closeSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -18,24 +18,22 @@ import { TopicTraffic } from "./topic-traffic.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 const ADMIN = "127.0.0.1:7980";
-/** How many of an agent's events are read that came before its reader. */
+/** The number of past events to replay when the test starts to watch an agent's events. */
 const EVENTS_BEFORE = 1_000;
 const ASK_TIMEOUT_MS = 30_000;
 
-/** How an agent is started. */
 export interface AgentSetup {
   readonly host: Host;
-  /** Where it listens, and is dialled. */
+  /** The IP address that the agent listens on and that other agents dial. */
   readonly ip: string;
   readonly seeds: readonly string[];
-  /** Where its log and its socket are. */
+  /** The folder for the agent's log file and Unix socket. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
   readonly flags: readonly string[];
   readonly onEvent: (event: Event) => void;
 }
 
-/** A running agent. */
 export class FaultAgent implements AsyncDisposable {
   readonly traffic: TopicTraffic = new TopicTraffic();
   readonly client: Client<typeof AdminService>;
@@ -57,7 +55,7 @@ export class FaultAgent implements AsyncDisposable {
     );
   }
 
-  /** Starts it; its admin service answers some time after that. */
+  /** Starts the agent's process, without waiting for its admin service to be ready. */
   start(): void {
     const { host, ip, seeds, env, flags } = this.#setup;
     const log = openSync(this.#log, "a");
@@ -71,7 +69,7 @@ export class FaultAgent implements AsyncDisposable {
     this.#road = start("socat", ends, { namespace, stdio: ["ignore", "ignore", "ignore"] });
   }
 
-  /** Reads its events, and keeps a topic busy, until it ends. */
+  /** Streams the agent's events to `onEvent` and generates topic traffic, until the agent exits. */
   follow(): void {
     const { onEvent } = this.#setup;
     const read = async (): Promise<void> => {
@@ -79,7 +77,7 @@ export class FaultAgent implements AsyncDisposable {
       const events = this.client.watchEvents({ cursor: "", latest: EVENTS_BEFORE }, { signal });
       for await (const { event } of events) if (event !== undefined) onEvent(event);
     };
-    // The stream breaks when the agent is killed: that is what is tested.
+    // The stream is expected to fail when a test kills the agent.
     read().catch(() => undefined);
     this.traffic.start(this.client, this.#reading.signal);
   }
@@ -88,22 +86,22 @@ export class FaultAgent implements AsyncDisposable {
     this.#process?.kill(name);
   }
 
-  /** Resolves once the process has ended. */
+  /** Resolves when the process has exited. */
   async ended(): Promise<void> {
     await this.#process?.ended;
   }
 
-  /** All members that it knows. */
+  /** Returns the agent's member list, including dead members. */
   async members(): Promise<readonly Member[]> {
     return (await this.client.listMembers({}, { timeoutMs: ASK_TIMEOUT_MS })).members;
   }
 
-  /** What it has logged, in this boot and those before. */
+  /** Returns the agent's log, including the output of earlier runs on this host. */
   log(): Promise<string> {
     return readFile(this.#log, "utf8");
   }
 
-  /** Changes one key of its metadata. */
+  /** Sets one key of the agent's metadata to a text value. */
   async setText(key: string, text: string): Promise<void> {
     const metadata = { [key]: { kind: { case: "text" as const, value: text } } };
     await this.client.setInfo({ metadata }, { timeoutMs: ASK_TIMEOUT_MS });

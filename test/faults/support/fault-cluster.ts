@@ -1,5 +1,5 @@
-// A cluster of agents on hosts of their own: what each should say of itself, whether all agree on it,
-// and what they saw of each other meanwhile.
+// A cluster of agents, each on its own simulated host. It tracks the metadata that each agent should have, checks that
+// all agents agree, and records the membership events that they saw.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -16,41 +16,42 @@ import { type Host, Network } from "./network.js";
 import { NETWORK_PREFIX } from "./prerequisites.js";
 import { type Removal, Sightings } from "./sightings.js";
 
-/** How long agents may take to be there, and to agree after a fault. */
+/** The time limits for an agent to start, and for all agents to agree after a fault. */
 const START_BOUND_MS = 60_000;
 const AGREEMENT_BOUND_MS = 90_000;
 const POLL_MS = 250;
-/** The key of the metadata that tests change. */
+/** The metadata key that tests update. */
 const KEY = "round";
 
 /** Clusters start one after another: dozens of agents that start at once starve each other for seconds. */
 let latestStart: Promise<unknown> = Promise.resolve();
 
-/** What a cluster is started with. */
 export interface ClusterSetup {
   readonly hosts: number;
-  /** On how many of them an agent is started, the first ones; all, unless given. */
+  /** The number of hosts that run an agent, counted from the first host. By default, all do. */
   readonly agents?: number;
-  /** Of all agents; a host's own come after them. */
+  /** Returns extra environment variables for the agent on `host`. `flags` does the same for command-line flags. */
   readonly env?: (host: Host, folder: string) => Readonly<Record<string, string>>;
   readonly flags?: (host: Host, folder: string) => readonly string[];
-  /** Where an agent listens: on its host's interface, unless given. */
+  /** Returns the IP address that the agent on `host` listens on. By default, this is the host's own address. */
   readonly ip?: (host: Host) => string;
-  /** Called once the hosts are there, before the agents start. */
+  /** Called after the hosts are created and before the agents start. */
   readonly prepare?: (network: Network, folder: string) => Promise<AsyncDisposable | undefined>;
 }
 
-/** Agents that found each other. */
+/**
+ * A cluster of agents on simulated hosts, with helpers to wait for agreement and to assert which members were removed.
+ */
 export class FaultCluster {
   readonly network: Network;
   readonly sightings = new Sightings();
   readonly folder: string;
   readonly #setup: ClusterSetup;
   readonly #running = new Map<Host, FaultAgent>();
-  /** What each agent that runs said of itself last. */
+  /** The latest value of the `round` metadata key that each running agent has set. */
   readonly #said = new Map<Host, string>();
   readonly #prepared: AsyncDisposable | undefined;
-  /** The hosts whose event streams have reached the first round. */
+  /** The hosts whose event stream has delivered an update of round 1. */
   readonly #streaming = new Set<Host>();
   #rounds = 0;
 
@@ -66,7 +67,7 @@ export class FaultCluster {
     this.#setup = setup;
   }
 
-  /** Starts agents on so many hosts, and waits until all agree on a first update. */
+  /** Creates the hosts, starts their agents, and waits until all agents have seen a first metadata update. */
   static async start(setup: ClusterSetup): Promise<FaultCluster> {
     const folder = await mkdtemp(join(tmpdir(), `${NETWORK_PREFIX}-`));
     const network = await Network.build(setup.hosts);
@@ -91,7 +92,8 @@ export class FaultCluster {
       await this.agreed();
       await this.update();
       await this.agreed();
-      // Event streams lag behind the lists. Once each has brought an update, the start is over in all of them.
+      // Event streams lag behind the member lists. Wait until every stream has delivered an update, so that no startup
+      // event is still pending.
       await this.until(() => expect(this.#streaming.size).toBe(first.length));
     } catch (cause) {
       await this.#endAgents();
@@ -103,32 +105,32 @@ export class FaultCluster {
     return this.network.hosts;
   }
 
-  /** The last host, on which most faults fall, and all others. */
+  /** The victim of most faults, which is the last host, and the remaining hosts. */
   get roles(): { readonly victim: Host; readonly others: readonly Host[] } {
     return { victim: this.host(this.hosts.length), others: this.hosts.slice(0, -1) };
   }
 
-  /** The host of that number, from 1 on. */
+  /** Returns a host by its number, counting from 1. */
   host(number: number): Host {
     const host = this.hosts[number - 1];
     if (host === undefined) throw new RangeError(`there is no host ${number}`);
     return host;
   }
 
-  /** The agent that runs there. */
+  /** Returns the agent that runs on `host`, or throws if none does. */
   agent(host: Host): FaultAgent {
     const agent = this.#running.get(host);
     if (agent === undefined) throw new Error(`no agent runs on ${host.name}`);
     return agent;
   }
 
-  /** Starts an agent, and waits until it answers people. */
+  /** Starts an agent, and waits until its admin service answers. */
   async startAgent(host: Host): Promise<void> {
     const { env, flags, ip = (at: Host) => at.ip } = this.#setup;
     const agent = new FaultAgent({
       host,
       ip: ip(host),
-      // Two that begin, so that one of them may fail.
+      // The first two hosts are seeds, so that one of them may fail.
       seeds: this.hosts.slice(0, 2).map((seed) => `${ip(seed)}:7946`),
       folder: this.folder,
       env: env?.(host, this.folder) ?? {},
@@ -145,7 +147,7 @@ export class FaultCluster {
     agent.follow();
   }
 
-  /** Ends an agent without a word, as the system does. */
+  /** Kills an agent with SIGKILL, so that it cannot announce a leave. */
   async kill(host: Host): Promise<void> {
     const agent = this.agent(host);
     agent.signal("SIGKILL");
@@ -155,7 +157,7 @@ export class FaultCluster {
     await agent[Symbol.asyncDispose]();
   }
 
-  /** Kills the last host's agent, waits until all others have seen that, and starts it again. */
+  /** Kills the last host's agent, waits until all other agents have declared it failed, and starts it again. */
   async restartVictim(): Promise<void> {
     const { victim, others } = this.roles;
     await this.kill(victim);
@@ -163,19 +165,19 @@ export class FaultCluster {
     await this.startAgent(victim);
   }
 
-  /** What that host says of itself. */
+  /** Returns the latest `round` metadata value that the agent on `host` has set. */
   saidBy(host: Host): string {
     const said = this.#said.get(host);
     if (said === undefined) throw new Error(`no agent runs on ${host.name}`);
     return said;
   }
 
-  /** Notes what a peer says of itself that is not an agent of this cluster. */
+  /** Records the `round` metadata value to expect from `host`, for a value that was not set through `update`. */
   notes(host: Host, text: string): void {
     this.#said.set(host, text);
   }
 
-  /** Has these agents say something new of themselves. */
+  /** Sets the `round` metadata key of these agents to a new value. */
   async update(hosts: readonly Host[] = [...this.#running.keys()]): Promise<void> {
     this.#rounds += 1;
     for (const host of hosts) {
@@ -185,8 +187,8 @@ export class FaultCluster {
   }
 
   /**
-   * Waits until these agents agree with each other in every counter, and list those alone that are
-   * `seen`, each with what it said of itself last.
+   * Waits until the agents in `among` have identical member records, and list exactly the hosts in `seen` as live, each
+   * with its latest metadata.
    */
   async agreed(
     among: readonly Host[] = [...this.#running.keys()],
@@ -203,28 +205,28 @@ export class FaultCluster {
     this.sightings.note(`${nameAll(among, this.hosts)} agree`);
   }
 
-  /** Waits until all running agents agree, for at most that time. */
+  /** Waits until all running agents agree, and fails after `boundMs`. */
   agreedWithin(boundMs: number): Promise<void> {
     return this.agreed(undefined, undefined, boundMs);
   }
 
-  /** Waits until all of these have seen such an event about that host, in the present chapter. */
+  /** Waits until every host in `by` has reported an event of `type` about the host `of` in the current chapter. */
   async seen(type: EventType, of: Host, by: readonly Host[]): Promise<void> {
     const expected = by.map(({ name }) => name).sort();
     await this.until(() => expect(this.sightings.seenBy(type, of.name)).toEqual(expected));
   }
 
-  /** Waits until the present chapter has lasted so long: a fault has a length. */
+  /** Waits until the current chapter has lasted `ms`. Tests use this to give a fault its duration. */
   async lasted(ms: number): Promise<void> {
     await pause(Math.max(0, ms - this.sightings.elapsedMs()));
   }
 
-  /** Waits until an assertion holds. */
+  /** Retries `assertion` until it passes, and fails after `boundMs`. */
   async until(assertion: () => void | Promise<void>, boundMs = AGREEMENT_BOUND_MS): Promise<void> {
     await vi.waitFor(assertion, { timeout: boundMs, interval: POLL_MS });
   }
 
-  /** Nobody was taken off a list but those that may be, by those that may. */
+  /** Asserts that only hosts in `of` were removed from a member list, and only by hosts in `by`. */
   expectRemovedOnly(of: readonly Host[], by: readonly Host[] = this.hosts): void {
     const isAllowed = (removal: Removal): boolean =>
       of.some(({ name }) => name === removal.of) && by.some(({ name }) => name === removal.by);
@@ -232,14 +234,17 @@ export class FaultCluster {
     expect(others).toEqual([]);
   }
 
-  /** None of these hosts removed another of them. */
+  /** Asserts that none of these hosts removed another of these hosts from its member list. */
   expectNoRemovalAmong(hosts: readonly Host[]): void {
     const names = hosts.map(({ name }) => name);
     const isAmong = ({ by, of }: Removal): boolean => names.includes(by) && names.includes(of);
     expect(this.sightings.removals().filter(isAmong)).toEqual([]);
   }
 
-  /** No message came twice or out of order, and each agent gets what each publishes from now on. */
+  /**
+   * Asserts that no topic message was duplicated or reordered, and that every agent receives new messages from every
+   * agent.
+   */
   async expectMessages(): Promise<void> {
     const all = Array.from(this.#running, ([{ name }, { traffic }]) => ({
       name,
@@ -261,7 +266,7 @@ export class FaultCluster {
     this.sightings.note("all get the messages of all");
   }
 
-  /** Ends all; the logs stay for those who look into a failure. */
+  /** Stops all agents and deletes the network. With `keepsLogs`, the logs are kept for debugging a failure. */
   async end({ keepsLogs }: { readonly keepsLogs: boolean }): Promise<void> {
     await this.#endAgents();
     await this.network[Symbol.asyncDispose]();
@@ -278,7 +283,7 @@ function nameAll(some: readonly Host[], all: readonly Host[]): string {
   return some.length === all.length ? "all" : some.map(({ name }) => name).join(", ");
 }
 
-/** The live members of a list, and what they say of themselves. */
+/** Returns the name and `round` metadata value of each live member, sorted. */
 function liveOf(members: readonly Member[]): string[] {
   const live = members.filter(({ status }) => status === MemberStatus.LIVE);
   return live.map((member) => `${member.info?.name} ${roundOf(member)}`).sort();
@@ -289,7 +294,7 @@ function roundOf({ info }: Member): string | undefined {
   return kind?.case === "text" ? kind.value : undefined;
 }
 
-/** All that peers have to agree on, those that are dead included. */
+/** Returns the record fields that all peers must agree on, for live and dead members. */
 function countersOf(members: readonly Member[]): string[] {
   return members
     .map(({ address, startedAt, incarnation, version, status }) =>

@@ -1,12 +1,12 @@
-// A test of one fault: a cluster of its own, and a row of the table that is printed at the end.
+// Declares fault tests. Each test gets its own cluster, and a row in the table that is printed at the end of the run.
 
 import { test } from "vitest";
 import { type ClusterSetup, FaultCluster } from "./fault-cluster.js";
 
-/** What a test tells the table. */
+/** One test's row in the final table. */
 interface FaultRow {
   readonly fault: string;
-  /** What was done and seen, in lines. */
+  /** Lines that describe what the test did and what the agents observed. */
   readonly story: readonly string[];
 }
 
@@ -16,12 +16,15 @@ declare module "vitest" {
   }
 }
 
-/** Agents on so many hosts, unless a test needs more. */
+/** The default number of hosts. */
 const HOSTS = 6;
-/** Each wait has a bound of its own. This one covers the thousand boots on a busy machine. */
+/**
+ * Each wait has its own timeout. This overall timeout is sized for the hundreds of restarts in restarts.test.ts on a
+ * busy machine.
+ */
 const TEST_TIMEOUT_MS = 480_000;
 
-/** Declares a test of a fault; it runs beside the others of its file. */
+/** Declares a fault test, which runs concurrently with the other tests of its file. */
 export function faultTest(
   fault: string,
   setup: Partial<ClusterSetup>,

@@ -1,4 +1,5 @@
-// A program: counters that are cached in shards, and written through to a database, which is a folder of files.
+// A test program with counters that are cached in shards and written through to a database. The database is a folder of
+// files.
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// A network of namespaces: hosts with one interface each, all on the bridge of a hub. What happens to
-// its cables and packets is for the tests to say.
+// A test network made of Linux namespaces. Each host has one interface, attached to a bridge in a hub namespace. Tests
+// can disconnect hosts and filter their packets.
 
 import { NETWORK_PREFIX } from "./prerequisites.js";
 import { runCommand } from "./run-command.js";
@@ -8,25 +8,25 @@ const INTERFACE = "eth0";
 const FILTER = "gossip-faults";
 let networks = 0;
 
-/** A host: a namespace with an interface of its own. */
+/** A simulated host: a network namespace with its own interface. */
 export interface Host {
-  /** h1, h2 … */
+  /** The host's name: h1, h2 and so on. */
   readonly name: string;
   readonly namespace: string;
   readonly ip: string;
 }
 
-/** Which packets a host loses: all that it sends or gets, or those to or from some others. */
+/** Selects the packets that a host drops, by direction and optionally by remote host. */
 export interface Cut {
   readonly direction: "in" | "out";
-  /** All, unless given. */
+  /** The remote hosts whose packets are dropped. By default, all are. */
   readonly others?: readonly Host[];
 }
 
-/** The hosts of one test, and what can be done to them. */
+/** The hosts of one test, with methods to inject network faults. */
 export class Network implements AsyncDisposable {
   readonly hosts: readonly Host[];
-  /** Where all cables end; programs can run there too. */
+  /** The namespace with the bridge that connects all hosts. Programs can run there too. */
   readonly hub: Host;
 
   private constructor(hub: Host, hosts: readonly Host[]) {
@@ -34,7 +34,7 @@ export class Network implements AsyncDisposable {
     this.hosts = hosts;
   }
 
-  /** Makes a network of so many hosts. */
+  /** Creates a network of `count` hosts. */
   static async build(count: number): Promise<Network> {
     networks += 1;
     const namespace = `${NETWORK_PREFIX}-${process.pid}-${networks}`;
@@ -54,25 +54,25 @@ export class Network implements AsyncDisposable {
     return network;
   }
 
-  /** Pulls a host's cable, or puts it back. */
+  /** Disconnects or reconnects a host, by setting its port on the bridge down or up. */
   async setCable(host: Host, state: "up" | "down"): Promise<void> {
     await runCommand("ip", ["-n", this.hub.namespace, "link", "set", portOf(host), state]);
   }
 
-  /** Loses packets of a host from now on, until it is healed. */
+  /** Drops the selected packets of `host` until `heal` is called. */
   async cut(host: Host, { direction, others }: Cut): Promise<void> {
     const side = direction === "in" ? "saddr" : "daddr";
     const ips = others?.map(({ ip }) => ip).join(", ");
     await this.filter(host, direction, `${ips === undefined ? "" : `ip ${side} { ${ips} } `}drop`);
   }
 
-  /** Cuts two groups off from each other, until they are healed. */
+  /** Drops all packets between two groups of hosts until `heal` is called. */
   async split(one: readonly Host[], other: readonly Host[]): Promise<void> {
     for (const host of one) await this.cut(host, { direction: "in", others: other });
     for (const host of other) await this.cut(host, { direction: "in", others: one });
   }
 
-  /** Has a rule of nftables decide on what a host gets or sends, loopback apart. */
+  /** Adds an nftables rule for a host's incoming or outgoing packets. Loopback traffic is exempt. */
   async filter(host: Host, direction: "in" | "out", rule: string): Promise<void> {
     const hook = direction === "in" ? "input" : "output";
     const other = direction === "in" ? "iif" : "oif";
@@ -83,7 +83,7 @@ export class Network implements AsyncDisposable {
     );
   }
 
-  /** Ends all cuts and filters of these hosts. */
+  /** Removes all cuts and filters of these hosts. */
   async heal(hosts: readonly Host[] = this.hosts): Promise<void> {
     for (const { namespace } of hosts)
       await nft(namespace, `flush ruleset; add table inet ${FILTER}`);

@@ -1,5 +1,5 @@
-// A program: it takes every port of a range by a connection from there to itself, says "full", and holds
-// them until it is ended.
+// A test program that occupies every port of a range by connecting from that port to its own server. It then prints
+// "full", and holds the ports until it is killed.
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";

@@ -1,13 +1,13 @@
-// What the tests of faults need of the machine, and how all of their namespaces are named.
+// Checks that this machine can run the fault tests, and defines the prefix of their network namespaces.
 
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
-/** What the names of all namespaces of these tests begin with. */
+/** The name prefix of all network namespaces that these tests create. */
 export const NETWORK_PREFIX = process.env["GOSSIP_FAULTS_PREFIX"] ?? "gossip-faults";
 
-/** The programs, and the Debian packages that have them. */
+/** The required programs, each mapped to the Debian package that provides it. */
 const PROGRAMS = {
   ip: "iproute2",
   nft: "nftables",
@@ -15,7 +15,7 @@ const PROGRAMS = {
   faketime: "faketime",
 } as const;
 
-/** Why these tests cannot run here; undefined where they can. */
+/** Returns the reason why the fault tests cannot run on this machine, or undefined if they can. */
 export function whyNot(): string | undefined {
   if (process.platform !== "linux") return "they need the network namespaces of Linux";
   if (process.getuid?.() !== 0) return "only root may make network namespaces";
@@ -25,7 +25,7 @@ export function whyNot(): string | undefined {
   return `programs are missing here: install them, such as with \`apt-get install ${packages}\``;
 }
 
-/** A container may keep even root from it. */
+/** Tries to create a network namespace, because a container may forbid that even to root. */
 function whyNoNamespaces(): string | undefined {
   const name = `${NETWORK_PREFIX}-${process.pid}-qualityCheck`;
   try {

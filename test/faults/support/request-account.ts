@@ -1,4 +1,4 @@
-// Requests between agents, and an account of how often each one ran.
+// Sends requests between agents, and records how often each request ran.
 
 import type { Client } from "@connectrpc/connect";
 import { expect } from "vitest";
@@ -10,7 +10,7 @@ const name = "work";
 /** Long enough that only a lost request times out. */
 const TIMEOUT = { seconds: 60n };
 
-/** The requests of one test. */
+/** Tracks which requests one test has sent and which have run. */
 export class RequestAccount {
   readonly #cluster: FaultCluster;
   readonly #sent: string[] = [];
@@ -26,13 +26,13 @@ export class RequestAccount {
     for (const host of cluster.hosts) {
       const { client } = cluster.agent(host);
       await client.pollRequests({ name, wait: { nanos: 1_000_000 } });
-      // The poll breaks when the agent ends.
+      // The poll is expected to fail when the agent exits.
       account.#serve(client).catch(() => undefined);
     }
     return account;
   }
 
-  /** Sends a request from each of these hosts to each other one, and expects all answers. */
+  /** Sends a request between every ordered pair of these hosts, and asserts that all are answered. */
   async exchange(hosts: readonly Host[]): Promise<void> {
     const replies = hosts.flatMap((from) =>
       hosts.filter((to) => to !== from).map((to) => this.#request(from, to)),

@@ -1,5 +1,5 @@
-// A program: a peer that is started at one address again and again. Each boot waits until it lists all;
-// then it ends without a word, every other time after telling that it leaves. The last one stays.
+// A test program that repeatedly starts a peer at one address. Each instance waits until it lists all members, and then
+// alternately stops silently or leaves gracefully. The last instance keeps running.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { Peer } from "gossip";

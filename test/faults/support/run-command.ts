@@ -1,8 +1,8 @@
-// Runs a program of the system, such as ip or nft, to its end; what it prints on failure is the error.
+// Runs a system command, such as ip or nft, to completion. If it fails, the error contains its stderr.
 
 import { execFile } from "node:child_process";
 
-/** Runs a program; gives what it printed. `input` is what it reads. */
+/** Runs `program` with `input` on stdin, and resolves with its stdout. */
 export function runCommand(
   program: string,
   argv: readonly string[],
@@ -13,7 +13,7 @@ export function runCommand(
       if (error === null) resolve(stdout);
       else reject(new Error(`${program} ${argv.join(" ")}: ${stderr || error.message}`));
     });
-    // Who ends before it has read all says why by its exit.
+    // Ignore write errors. If the program exits before it has read all input, its exit status reports the cause.
     child.stdin?.on("error", () => undefined).end(input ?? "");
   });
 }
