@@ -1,4 +1,4 @@
-// Counts the calls of this peer to one store.
+// Statistics about this peer's calls to one store.
 
 import type { HistogramFigures } from "../base/core/histogram.js";
 import { Histogram } from "../base/core/histogram.js";
@@ -8,7 +8,7 @@ import type { Answer } from "./core/model/store-frames.js";
 import type { WaitReason } from "./core/model/wait-reason.js";
 import { WAIT_REASONS } from "./core/model/wait-reason.js";
 
-/** Why a call has failed. Bad input and a loader's own error are the application's faults, and do not count. */
+/** Why a call failed. Invalid input and errors thrown by a loader are application errors, and are not counted. */
 export type FailureReason =
   | `timeout-${WaitReason | "load"}`
   | "full"
@@ -23,14 +23,14 @@ const FAILURE_REASONS: readonly FailureReason[] = [
   "unsupported",
 ];
 
-/** The counts since the store was opened. */
+/** Call statistics since the store was opened. */
 export class CallFigures {
   hits = 0;
   misses = 0;
   writes = 0;
-  /** Of answered and timed-out calls. A read from this member's memory counts as 0. */
+  /** The durations of answered and timed-out calls. A read served from this member's memory counts as 0. */
   readonly durations = new Histogram();
-  /** Each reason is there from the start, so that an alert sees its first rise. */
+  /** Every reason starts at zero instead of being absent, so that an alert can detect its first increase. */
   readonly #failures = new Map(FAILURE_REASONS.map((reason) => [reason, 0]));
 
   get summary(): { failures: Record<string, number>; durations: HistogramFigures } {

@@ -1,5 +1,5 @@
-// A simulated TCP connection: a dial's time and failures, and in-order delivery, delayed by packet loss, for as long as
-// the connection lasts.
+// Tests of the simulated TCP connection: how long a dial takes and how it fails, in-order delivery under packet loss,
+// and how a connection ends.
 
 import { describe, expect, test } from "vitest";
 import {
@@ -30,7 +30,7 @@ function scene(options: BareWorldOptions = {}): Scene {
   return { world, notes, from, to, connection };
 }
 
-/** Dials, and notes when each side has the connection. */
+/** Dials, and records the time at which each side sees the connection as established. */
 function dial({ notes, to, connection }: Scene): void {
   connection.whenReady(notes.noting("ready"));
   connection.dial(() => {
@@ -59,7 +59,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("takes two round trips more with encryption", () => {
+  test("takes two additional round trips with TLS", () => {
     const made = scene({ network: { ...TEN_MS, tls: true } });
     dial(made);
     made.world.advance(1_000);
@@ -69,7 +69,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("of a host without a process is refused by it within a round trip", () => {
+  test("to a host without a running process is refused within one round trip", () => {
     const made = scene();
     made.to.endProcess();
     dial(made);
@@ -77,7 +77,7 @@ describe("a dial", () => {
     expect(made.notes.all).toEqual([[20, "refused"]]);
   });
 
-  test("of a host that has vanished is never answered", () => {
+  test("to a host that has vanished is never answered", () => {
     const made = scene();
     made.to.isUp = false;
     dial(made);
@@ -89,7 +89,7 @@ describe("a dial", () => {
   test.each([
     ["there", true],
     ["back", false],
-  ])("is retried after 1 s, 2 s and 4 s while the path %s is cut", (_way, isThere) => {
+  ])("is retried after 1 s, 2 s and 4 s while the path is cut on the way %s", (_way, isThere) => {
     const made = scene();
     const { world, from, to } = made;
     world.network.cut([isThere ? from : to], [isThere ? to : from]);
@@ -97,8 +97,8 @@ describe("a dial", () => {
     world.advance(3_500);
     world.network.heal();
     world.advance(10_000);
-    // Dialled at 0 s, 1 s and 3 s in vain; that of 7 s gets through. When the way back is cut, it is
-    // the answer that is lost, 10 ms later.
+    // The attempts at 0 s, 1 s and 3 s fail, and the attempt at 7 s succeeds. If the return path is cut, each attempt
+    // fails 10 ms later, when its answer is lost.
     const late = isThere ? 0 : 3 * 10;
     expect(made.notes.all).toEqual([
       [7_010 + late, "accepted"],
@@ -106,7 +106,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("is refused by a firewall on one side, and goes through from the other", () => {
+  test("is refused by a one-way firewall, and succeeds in the opposite direction", () => {
     const made = scene();
     const { world, from, to } = made;
     world.network.refuse([from], [to]);
@@ -121,7 +121,7 @@ describe("a dial", () => {
     ]);
   });
 
-  test("has no effect if its process ends first", () => {
+  test("never becomes ready if the dialling process exits first", () => {
     const made = scene();
     dial(made);
     made.world.advance(15);
@@ -131,7 +131,7 @@ describe("a dial", () => {
     expect(made.notes.all).toEqual([[10, "accepted"]]);
   });
 
-  test("of a paused process is answered by its machine", () => {
+  test("to a paused process succeeds, because the operating system accepts the connection", () => {
     const made = scene();
     made.to.pause();
     dial(made);
@@ -159,7 +159,7 @@ describe("a message", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, notes.noting("arrived"));
-    // In vain at 0 s, 0.2 s and 0.6 s from here.
+    // The attempts at 0 s, 0.2 s and 0.6 s after this point are lost.
     world.advance(700);
     world.network.heal();
     world.advance(10_000);
@@ -181,7 +181,7 @@ describe("a message", () => {
     ]);
   });
 
-  test("gets no fast retransmit from an earlier message", () => {
+  test("that is lost is not fast-retransmitted when an earlier message is acknowledged", () => {
     const { world, notes, from, to, connection } = connected();
     connection.forward.send(100, notes.noting("first"));
     world.network.cut([from], [to]);
@@ -209,7 +209,7 @@ describe("a message", () => {
     expect(notes.all.map(([, what]) => what)).toEqual(["the other way", "on another connection"]);
   });
 
-  test("takes the time that the sender's network card needs, one message after the other", () => {
+  test("is delayed by the sender's bandwidth, and queues behind earlier messages", () => {
     const { world, notes, from, connection } = connected({
       network: { ...TEN_MS, bytesPerMs: 1_000 },
     });
@@ -223,7 +223,7 @@ describe("a message", () => {
     expect(from.counters.bytesSent).toBe(100_000);
   });
 
-  test("is counted at the receiver once it has arrived", () => {
+  test("counts towards the receiver's bytes only after it has arrived", () => {
     const { world, from, to, connection } = connected();
     world.network.cut([from], [to]);
     connection.forward.send(100, () => {});
@@ -253,7 +253,7 @@ describe("the end of a connection", () => {
     expect(connection.isEnded).toBe(false);
   });
 
-  test("is not noticed when the other process crashes behind a cut", () => {
+  test("is not noticed when the other process crashes while the return path is cut", () => {
     const { world, notes, from, to, connection } = connected();
     world.network.cut([to], [from]);
     world.crash(to);

@@ -5,11 +5,11 @@ import type { ConnectionEnd, Host, InboundConnection } from "./host.js";
 import type { Network } from "./network.js";
 import type { Schedule, Scheduled } from "./schedule.js";
 
-/** Linux: the first retransmission of data, doubling. */
+/** The initial retransmission timeout for data, as on Linux. It doubles with each attempt. */
 const RETRANSMIT_MS = 200;
-/** Linux: the first retransmission of a dial's SYN, doubling. */
+/** The initial retransmission timeout for a SYN, as on Linux. It doubles with each attempt. */
 const DIAL_RETRANSMIT_MS = 1_000;
-/** Linux: the longest wait between two retransmissions. */
+/** The maximum retransmission timeout, as on Linux. */
 const MAX_RETRANSMIT_MS = 120_000;
 
 /** The schedule and the network that connections use. */
@@ -22,13 +22,13 @@ interface Packet {
   readonly bytes: number;
   readonly onArrive: () => void;
   hasArrived: boolean;
-  /** When it was sent last. */
+  /** The time of the latest transmission. */
   sentAtMs: number;
   /** The scheduled retransmission of a lost packet; undefined while it is in flight. */
   retry: Scheduled | undefined;
 }
 
-/** One way of a connection: packets arrive in the order in which they were sent. */
+/** One direction of a connection. Packets are delivered in the order in which they were sent. */
 export class OneWay {
   readonly #world: World;
   readonly #from: Host;
@@ -50,7 +50,7 @@ export class OneWay {
     this.#isStuck = isStuck;
   }
 
-  /** Sends a message. `onArrive` runs once it and all earlier ones have arrived. */
+  /** Sends a message. `onArrive` runs when this message and all earlier messages have arrived. */
   send(bytes: number, onArrive: () => void): void {
     const { network, schedule } = this.#world;
     const from = this.#from;
@@ -76,7 +76,7 @@ export class OneWay {
       this.#retry(packet, retransmitMs);
       return;
     }
-    // A loss in the middle is noticed and mended within a round trip.
+    // A segment lost in the middle of a message is detected and retransmitted within one round trip.
     const mendMs = loss.lost ? 2 * oneWayMs : 0;
     schedule.add(schedule.nowMs + delayMs + oneWayMs + mendMs, () => this.#onArrival(packet));
   }
@@ -105,7 +105,9 @@ export class OneWay {
     if (this.#packets.length > 0) this.#acknowledge(packet);
   }
 
-  /** A packet's acknowledgement reveals that earlier ones are missing (RACK). */
+  /**
+   * Acknowledges a packet that arrived out of order. The sender then retransmits earlier lost packets at once (RACK).
+   */
   #acknowledge({ sentAtMs }: Packet): void {
     const { network, schedule } = this.#world;
     const isMissing = (packet: Packet): boolean =>
@@ -129,7 +131,7 @@ export class Connection implements InboundConnection {
   readonly to: Host;
   readonly forward: OneWay;
   readonly backward: OneWay;
-  /** Calls that use it now. */
+  /** The number of calls that currently use this connection. */
   calls = 0;
   readonly #world: World;
   readonly #fromLife: number;
@@ -161,7 +163,7 @@ export class Connection implements InboundConnection {
     return this.#end !== undefined;
   }
 
-  /** Begins to dial. `onAccept` runs at the other side once the connection is established. */
+  /** Starts to dial. `onAccept` runs on the dialled host when it accepts the connection. */
   dial(onAccept: () => void): void {
     this.#attemptDial(DIAL_RETRANSMIT_MS, onAccept);
   }
@@ -172,7 +174,7 @@ export class Connection implements InboundConnection {
     else this.#waiting.push(run);
   }
 
-  /** Calls back when the connection ends. The returned function unsubscribes. */
+  /** Registers a listener for the end of the connection. Returns a function that removes the listener. */
   onEnd(run: (end: ConnectionEnd) => void): () => void {
     this.#onEnds.add(run);
     return () => this.#onEnds.delete(run);
@@ -183,7 +185,7 @@ export class Connection implements InboundConnection {
     return this.to.life === this.#toLife;
   }
 
-  /** Ends the connection here and now. */
+  /** Ends the connection immediately, without any network delay. */
   end(end: ConnectionEnd): void {
     if (this.#end !== undefined) return;
     this.#end = end;
@@ -192,7 +194,7 @@ export class Connection implements InboundConnection {
     this.#onEnds.clear();
   }
 
-  /** The dialled side sends a reset, if the network lets it through. */
+  /** Sends a reset from the dialled host to the dialling host. The reset is lost if that path is cut. */
   resetFromFarEnd(end: ConnectionEnd): void {
     const { network, schedule } = this.#world;
     if (this.#end !== undefined || network.isCut(this.to, this.from)) return;
@@ -235,7 +237,7 @@ export class Connection implements InboundConnection {
     const { network, schedule } = this.#world;
     this.#toLife = this.to.life;
     this.to.work(0, onAccept);
-    // One way back; encryption takes two more round trips.
+    // The answer needs one trip back to the dialler. A TLS handshake adds two round trips.
     const oneWays = network.tls ? 5 : 1;
     let readyMs = schedule.nowMs;
     for (let count = 0; count < oneWays; count += 1) {

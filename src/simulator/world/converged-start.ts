@@ -1,4 +1,4 @@
-// Starts a simulation whose peers have long since converged, so that each lists all.
+// Starts a simulation in a converged state, in which every peer already lists every other peer.
 
 import type { Limits } from "../../base/core/limits.js";
 import { startGeneration, startVersion } from "../../base/core/own-record.js";
@@ -9,7 +9,9 @@ import { SharedMembers } from "../../membership/core/table/shared-members.js";
 import type { FailureDetection } from "../../peer/options/options.js";
 import { EPOCH_MS, type SimPeer } from "./sim-peer.js";
 
-/** Starts all peers with full lists. Their seeds are used only after a restart, unless `keepsSeeds` is set. */
+/**
+ * Starts all peers with complete member lists. A peer uses its seeds only after a restart, unless `keepsSeeds` is set.
+ */
 export function startConverged(
   peers: readonly SimPeer[],
   failureDetection: FailureDetection,

@@ -1,35 +1,35 @@
 // The costs of the real transport, which the simulator charges to each peer. They are a least-squares
 // fit to measurements over loopback.
 
-/** CPU time and bytes of the real transport, for one side of each. */
+/** The CPU time and bytes that each operation of the real transport costs one side of a connection. */
 export interface Costs {
-  /** CPU of the side that dials, for one connection, in milliseconds. */
+  /** CPU time to dial one connection, in milliseconds. */
   readonly dialMs: number;
-  /** CPU of the side that is dialled. */
+  /** CPU time to accept one connection. */
   readonly acceptMs: number;
-  /** CPU of making a call, without its messages. */
+  /** CPU time to make a call, excluding its messages. */
   readonly callMs: number;
-  /** CPU of answering a call, without its messages. */
+  /** CPU time to answer a call, excluding its messages. */
   readonly serveMs: number;
-  /** CPU of sending one message of a call that we make. */
+  /** CPU time to send one request message of a call. */
   readonly sendMessageMs: number;
-  /** CPU of sending one message of an answer. */
+  /** CPU time to send one response message of a call. */
   readonly answerMessageMs: number;
-  /** CPU of receiving one message. */
+  /** CPU time to receive one message. */
   readonly receiveMessageMs: number;
-  /** CPU of sending one frame on a link, on a turn of its own. */
+  /** CPU time to send one frame on a link, in an event-loop iteration of its own. */
   readonly frameSendMs: number;
-  /** CPU of receiving one. */
+  /** CPU time to receive one frame on a link. */
   readonly frameReceiveMs: number;
-  /** CPU of one side of a connection that is opened and closed without sending data. */
+  /** CPU time, on each side, of a port probe: a connection that is opened and closed without sending data. */
   readonly portProbeMs: number;
-  /** CPU of each kilobyte (1,000 bytes) sent or received. */
+  /** CPU time for each kilobyte (1,000 bytes) sent or received. */
   readonly kilobyteMs: number;
-  /** HTTP/2 bytes of a new connection, each way. */
+  /** HTTP/2 overhead of a new connection, in bytes in each direction. */
   readonly dialBytes: number;
-  /** HTTP/2 bytes of a call each way, without its messages. */
+  /** HTTP/2 overhead of a call, in bytes in each direction, excluding its messages. */
   readonly callBytes: number;
-  /** HTTP/2 bytes of a message beyond its own. */
+  /** HTTP/2 overhead of one message, in bytes. */
   readonly messageBytes: number;
 }
 

@@ -1,4 +1,5 @@
-// The names that earlier releases of the simulator used. All other code uses the current names only.
+// Deprecated names from earlier releases of the simulator, kept for compatibility. All other code uses only the current
+// names.
 
 import type { RecordChange as CurrentRecordChange } from "../../legacy/core/legacy-table.js";
 import type {
@@ -11,9 +12,9 @@ import type { Costs as CurrentCosts } from "./costs.js";
 /** @deprecated Use {@link RecordStatus}. */
 export type Verdict = RecordStatus;
 
-/** A record of the native protocol. */
+/** A member's record in the native membership protocol. */
 export interface MemberRecord extends CurrentRecord {
-  /** @deprecated Use `status`. Only the records of a {@link RosterChange} have it. */
+  /** @deprecated Use `status`. This field is set only on the records of a {@link RosterChange}. */
   readonly verdict?: RecordStatus;
 }
 
@@ -23,21 +24,24 @@ export interface RosterChange extends TableChange {
   readonly after: (MemberRecord & { readonly verdict: RecordStatus }) | undefined;
 }
 
-/** A change of one member's record, for checkers. A record that is not live is undefined. */
+/** A change to one member's record, as reported to checkers. A record is undefined if the member is not live. */
 export interface RecordChange extends CurrentRecordChange {
   /** @deprecated Use `wasDead`. */
   readonly wasGone: boolean;
 }
 
-/** CPU time and bytes of the real transport, for one side of each. */
+/** The CPU time and bytes that each operation of the real transport costs one side of a connection. */
 export interface Costs extends Omit<CurrentCosts, "portProbeMs"> {
-  /** CPU of one side of a connection that is opened and closed without sending data. Default: as measured. */
+  /**
+   * CPU time, on each side, of a port probe: a connection that is opened and closed without sending data. Default: as
+   * measured.
+   */
   readonly portProbeMs?: number;
   /** @deprecated Use `portProbeMs`. */
   readonly knockMs?: number;
 }
 
-/** What `onRosterChange` is called with. */
+/** Converts a table change to the argument of the deprecated `onRosterChange` callback. */
 export function rosterChangeOf(change: TableChange): RosterChange {
   const { before, after } = change;
   return {
@@ -47,12 +51,12 @@ export function rosterChangeOf(change: TableChange): RosterChange {
   };
 }
 
-/** What `onRecordChange` is called with. */
+/** Adds the deprecated `wasGone` field to a change, for the `onRecordChange` callback. */
 export function withWasGone(change: CurrentRecordChange): RecordChange {
   return { ...change, wasGone: change.wasDead };
 }
 
-/** The given costs under their current names, and `measured` for those that are missing. */
+/** Maps deprecated cost names to the current names, and fills in missing costs from `measured`. */
 export function resolveCosts(given: Costs | undefined, measured: CurrentCosts): CurrentCosts {
   const portProbeMs = given?.portProbeMs ?? given?.knockMs ?? measured.portProbeMs;
   return { ...measured, ...given, portProbeMs };

@@ -1,4 +1,4 @@
-// A simulated machine: its clock, its CPU, and the ways in which its process can be held up.
+// Tests of a simulated machine: its clocks, its CPU, and pausing, blocking or suspending its process.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { BareWorld, Notes } from "../../../test/simulated/simulator/bare-world.js";
@@ -23,14 +23,14 @@ describe("timers", () => {
     expect(notes.all).toEqual([[50, "timer"]]);
   });
 
-  test("do not run once cancelled", () => {
+  test("do not run after they are cancelled", () => {
     const cancel = host.setTimer(notes.noting("timer"), 50);
     cancel();
     world.advance(100);
     expect(notes.all).toEqual([]);
   });
 
-  test("of an ended process never run, even after a restart", () => {
+  test("of a process that has exited never run, even after a restart", () => {
     host.setTimer(notes.noting("timer"), 50);
     host.endProcess();
     host.startProcess();
@@ -40,7 +40,7 @@ describe("timers", () => {
 });
 
 describe("a paused process", () => {
-  test("runs its timers late, in their order, once it is resumed", () => {
+  test("runs its overdue timers in order when it is resumed", () => {
     host.setTimer(notes.noting("second"), 20);
     host.setTimer(notes.noting("first"), 10);
     host.pause();
@@ -54,7 +54,7 @@ describe("a paused process", () => {
     ]);
   });
 
-  test("does not run a timer that is cancelled while it is late", () => {
+  test("does not run an overdue timer that an earlier overdue timer cancels", () => {
     host.setTimer(() => cancelSecond(), 10);
     const cancelSecond = host.setTimer(notes.noting("second"), 20);
     host.pause();
@@ -64,7 +64,7 @@ describe("a paused process", () => {
     expect(notes.all).toEqual([]);
   });
 
-  test("does its work late, and is charged for it then", () => {
+  test("defers work until it is resumed, and is charged the CPU time only then", () => {
     host.pause();
     host.work(5, notes.noting("work"));
     world.advance(100);
@@ -75,7 +75,7 @@ describe("a paused process", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("keeps its work in progress", () => {
+  test("completes work that was in progress when it is resumed", () => {
     host.work(5, notes.noting("work"));
     world.advance(2);
     host.pause();
@@ -89,7 +89,7 @@ describe("a paused process", () => {
     ["pause", "resume", 7],
     ["pause", "resume", 100],
     ["block", "unblock", 7],
-  ])("keeps the order of its work through %s and %s at %i ms", (stop, goOn, atMs) => {
+  ])("keeps its work in order across a %s followed by %s after %i ms", (stop, goOn, atMs) => {
     const receive = (name) => host.work(5, () => host.onMessage(notes.noting(name)));
     receive("first");
     receive("second");
@@ -102,7 +102,7 @@ describe("a paused process", () => {
     expect(notes.all.map(([, what]) => what)).toEqual(["first", "second", "third", "fourth"]);
   });
 
-  test("drops its pending work when it ends", () => {
+  test("drops its pending work when it exits", () => {
     host.pause();
     host.setTimer(notes.noting("timer"), 10);
     host.work(0, notes.noting("work"));
@@ -117,7 +117,7 @@ describe("a paused process", () => {
 });
 
 describe("a machine that sleeps", () => {
-  /** Asleep from 100 to 600 ms. */
+  /** Suspends the host from 100 ms to 600 ms. */
   function sleepAndWake(countsSleep: boolean): void {
     world.advanceTo(100);
     host.sleep();
@@ -143,7 +143,7 @@ describe("a machine that sleeps", () => {
     expect(host.counters.cpuMs).toBe(5);
   });
 
-  test("keeps the time of day, and stops a monotonic clock that does not count sleep", () => {
+  test("advances the wall clock, but not a monotonic clock that excludes sleep", () => {
     sleepAndWake(false);
     expect(host.monotonicMs()).toBe(100);
     expect(host.wallClockMs(5_000)).toBe(5_600);
@@ -151,13 +151,13 @@ describe("a machine that sleeps", () => {
     expect(host.monotonicMs()).toBe(150);
   });
 
-  test("advances both clocks if the monotonic one counts sleep", () => {
+  test("advances both clocks if the monotonic clock includes sleep", () => {
     sleepAndWake(true);
     expect(host.monotonicMs()).toBe(600);
     expect(host.wallClockMs(5_000)).toBe(5_600);
   });
 
-  test("runs each timer after its remaining delay if the clock stopped", () => {
+  test("runs each timer after its remaining delay if the monotonic clock excludes sleep", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(false);
@@ -169,7 +169,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("runs overdue timers at once and the others on time if the clock kept running", () => {
+  test("runs overdue timers on waking, and later timers on time, if the monotonic clock includes sleep", () => {
     host.setTimer(notes.noting("due asleep"), 150);
     host.setTimer(notes.noting("due after it woke"), 650);
     sleepAndWake(true);
@@ -178,7 +178,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all.at(-1)).toEqual([650, "due after it woke"]);
   });
 
-  test("sets and cancels timers normally around a sleep", () => {
+  test("runs and cancels timers normally before and after a sleep", () => {
     host.setTimer(notes.noting("over before"), 50);
     const cancel = host.setTimer(notes.noting("cancelled"), 150);
     sleepAndWake(false);
@@ -191,7 +191,7 @@ describe("a machine that sleeps", () => {
     ]);
   });
 
-  test("counts only waking time towards a timer, across two sleeps", () => {
+  test("counts only the time awake towards a timer's delay, across two sleeps", () => {
     host.setTimer(notes.noting("timer"), 150);
     sleepAndWake(false);
     world.advance(20);
@@ -205,7 +205,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[1_650, "timer"]]);
   });
 
-  test("ignores SIGCONT, and resumes when it wakes", () => {
+  test("does not resume on SIGCONT until it wakes", () => {
     host.pause();
     host.sleep();
     host.work(0, notes.noting("work"));
@@ -216,7 +216,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[100, "work"]]);
   });
 
-  test("leaves a paused process paused", () => {
+  test("leaves a paused process paused after waking", () => {
     host.pause();
     host.sleep();
     host.setTimer(notes.noting("timer"), 10);
@@ -229,7 +229,7 @@ describe("a machine that sleeps", () => {
     expect(notes.all).toEqual([[200, "timer"]]);
   });
 
-  test("drops its pending work when its process ends", () => {
+  test("drops its pending work when its process exits", () => {
     host.setTimer(notes.noting("timer"), 10);
     host.sleep();
     world.advance(50);
@@ -274,7 +274,7 @@ describe("the CPU", () => {
     expect(host.counters.cpuMs).toBe(8);
   });
 
-  test("runs a job without cost at once, unless it is busy", () => {
+  test("runs a zero-cost job immediately when idle, and queues it when busy", () => {
     host.work(0, notes.noting("idle"));
     expect(notes.all).toEqual([[0, "idle"]]);
     host.work(5, () => {});
@@ -283,7 +283,7 @@ describe("the CPU", () => {
     expect(notes.all.at(-1)).toEqual([5, "busy"]);
   });
 
-  test("makes timers late while it is busy", () => {
+  test("delays timers while it is busy", () => {
     host.setTimer(notes.noting("timer"), 10);
     host.work(25, () => {});
     world.advance(100);
@@ -300,7 +300,7 @@ describe("the CPU", () => {
 });
 
 describe("the clocks", () => {
-  test("a jump moves the time of day, and nothing else", () => {
+  test("a clock jump moves the wall clock, but not the monotonic clock or timers", () => {
     host.setTimer(notes.noting("timer"), 100);
     world.advance(50);
     host.jumpClock(-3_600_000);
@@ -310,7 +310,7 @@ describe("the clocks", () => {
     expect(notes.all).toEqual([[100, "timer"]]);
   });
 
-  test("a drift changes their speed from then on, without a jump", () => {
+  test("a drift changes the rate of both clocks from then on, without a jump", () => {
     world.advance(1_000);
     host.setClockRate(1.1);
     expect(host.monotonicMs()).toBe(1_000);
@@ -330,7 +330,7 @@ describe("the clocks", () => {
     expect(notes.all).toEqual([[50, "timer"]]);
   });
 
-  test("keep running while the process is paused or ended", () => {
+  test("keep running while the process is paused or has exited", () => {
     host.pause();
     world.advance(500);
     host.endProcess();
@@ -340,7 +340,7 @@ describe("the clocks", () => {
 });
 
 describe("the process", () => {
-  test("runs from its start to its end, on a machine that is up", () => {
+  test("counts as running only between its start and its exit, and only while its machine is up", () => {
     expect(host.isRunning).toBe(true);
     host.endProcess();
     expect(host.isRunning).toBe(false);
@@ -358,7 +358,7 @@ describe("the process", () => {
     expect(host.isRunning).toBe(true);
   });
 
-  test("leaves no work to its successor", () => {
+  test("does not inherit pending work from the previous process on the same host", () => {
     host.work(1_000, notes.noting("work of the first process"));
     host.endProcess();
     host.startProcess();

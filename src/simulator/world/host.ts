@@ -1,4 +1,4 @@
-// A simulated machine with one process: its clock, its CPU, and what can go wrong with it.
+// A simulated machine that runs one process: its clocks, its CPU, and the faults that can be injected into it.
 
 import { LinkedQueue } from "../../base/core/linked-queue.js";
 import type { Schedule, Scheduled } from "./schedule.js";
@@ -8,37 +8,37 @@ const PEER_PORT = 7_946;
 /** How a connection ended, or was refused. */
 export type ConnectionEnd = "closed" | "reset" | "refused";
 
-/** A connection as the side that was dialled sees it. */
+/** A connection, as seen from the host that was dialled. */
 export interface InboundConnection {
-  /** Sends the dialling side a reset, if the network lets it through. */
+  /** Sends a reset to the dialling host. The reset is lost if that path is cut. */
   resetFromFarEnd(end: ConnectionEnd): void;
 }
 
 /** A host's CPU and traffic counters. */
 export interface HostCounters {
-  /** CPU time that it was charged, in milliseconds. */
+  /** CPU time charged to the host, in milliseconds. */
   cpuMs: number;
   /** Messages sent in calls and answers, one for each record. */
   messagesSent: number;
   /** Messages received in calls and answers. */
   messagesReceived: number;
-  /** Bytes as they would be on the wire, dials included. */
+  /** Bytes sent, as they would appear on the wire, including connection setup. */
   bytesSent: number;
-  /** Bytes of messages that arrived. */
+  /** Bytes of the messages that the host received. */
   bytesReceived: number;
-  /** Calls that it made. */
+  /** Outgoing calls that the host started. */
   callsStarted: number;
   /** Connection attempts. */
   dials: number;
 }
 
-/** The CPU of one host, or of several hosts that then wait for each other. */
+/** A CPU, which belongs to one host or is shared by several hosts that compete for it. */
 export interface Cpu {
-  /** When it has done all that it was given. */
+  /** The time at which the CPU finishes all queued work. */
   freeAtMs: number;
 }
 
-/** One machine. */
+/** A simulated machine that runs at most one process. */
 export class Host {
   readonly index: number;
   readonly address: string;
@@ -54,21 +54,21 @@ export class Host {
   };
   /** Connections that other hosts have made to the process that runs here. */
   readonly inbound = new Set<InboundConnection>();
-  /** False when the machine has vanished: it answers nothing, not even with a refusal. */
+  /** False when the machine has vanished. It then sends no response at all, not even a connection refusal. */
   isUp = true;
-  /** How many processes have run here; 0 until the first starts, and odd while one runs. */
+  /** Incremented at each process start and exit. It is 0 before the first start, and odd while a process runs. */
   life = 0;
-  /** How much slower than measured its CPU is. */
+  /** The factor by which this host's CPU is slower than the measured costs. */
   cpuFactor = 1;
-  /** How fast its clocks run. */
+  /** The speed of this host's clocks relative to virtual time. */
   clockRate = 1;
-  /** When its network card has sent all that it was given. */
+  /** The time at which the network card finishes sending all queued data. */
   sendFreeAtMs = 0;
-  /** Its bandwidth, in bytes a millisecond; undefined for the network's default. */
+  /** The host's bandwidth in bytes per millisecond, or undefined to use the network's default. */
   bytesPerMs: number | undefined;
-  /** The longest message that its process takes; longer ones end their link. */
+  /** The largest message that the process accepts. A larger message closes the link on which it arrives. */
   maxMessageBytes = Number.POSITIVE_INFINITY;
-  /** Connections made before this time carry nothing any more, because a middlebox has forgotten them. */
+  /** Connections made before this time silently drop all packets, because a middlebox has lost their state. */
   forgottenAtMs = Number.NEGATIVE_INFINITY;
   readonly #schedule: Schedule;
   readonly #cpu: Cpu;
@@ -76,9 +76,9 @@ export class Host {
   #isStopped = false;
   isBlocked = false;
   #asleepSinceMs: number | undefined;
-  /** The total time for which its monotonic clock has stood still. */
+  /** The total sleep time that the monotonic clock has not counted. */
   #frozenMs = 0;
-  /** Each turn on the CPU runs the oldest work, so no pause changes the order. */
+  /** Work waiting for the CPU. Each CPU slot runs the oldest entry, so a pause cannot reorder work. */
   #queuedWork = new LinkedQueue<() => void>();
   #missedTurns = 0;
   #blockedMessages: (() => void)[] = [];
@@ -97,7 +97,7 @@ export class Host {
     this.#sharesCpu = sharedCpu !== undefined;
   }
 
-  /** True from the start of a process to its end, on whatever machine. */
+  /** True from the start of a process until its exit, even if the machine has vanished. */
   get hasProcess(): boolean {
     return this.life % 2 === 1;
   }
@@ -107,12 +107,12 @@ export class Host {
     return this.isUp && this.hasProcess;
   }
 
-  /** True while nothing runs there: its process was stopped, or the machine sleeps. */
+  /** True while the process cannot run, because it was stopped or the machine is asleep. */
   get isPaused(): boolean {
     return this.#isStopped || this.isAsleep;
   }
 
-  /** True while the machine sleeps: nothing runs there, and nothing gets in or out. */
+  /** True while the machine is asleep. It then runs nothing, and neither sends nor receives packets. */
   get isAsleep(): boolean {
     return this.#asleepSinceMs !== undefined;
   }
@@ -122,22 +122,22 @@ export class Host {
     return this.isPaused || this.isBlocked;
   }
 
-  /** How long what it sends now waits for its line. */
+  /** How long data sent now would wait behind the data already queued at the network card. */
   get sendBacklogMs(): number {
     return Math.max(0, this.sendFreeAtMs - this.#schedule.nowMs);
   }
 
-  /** How far its work lies behind. */
+  /** How long the CPU needs to finish its queued work. */
   get backlogMs(): number {
     return Math.max(0, this.#cpu.freeAtMs - this.#schedule.nowMs);
   }
 
-  /** The virtual time, which no clock of a machine shows. */
+  /** The simulation's virtual time, which is unaffected by this machine's clock drift and jumps. */
   get trueMs(): number {
     return this.#schedule.nowMs;
   }
 
-  /** The process's monotonic clock, which drifts where the machine's does. */
+  /** The process's monotonic clock. It is subject to the machine's clock drift. */
   monotonicMs(): number {
     return this.#clockBaseMs + (this.#schedule.nowMs - this.#clockBaseAtMs) * this.clockRate;
   }
@@ -152,40 +152,40 @@ export class Host {
     this.#wallOffsetMs += byMs;
   }
 
-  /** From now on its clocks run at `rate` times the true speed. */
+  /** Makes the host's clocks run at `rate` times the speed of virtual time from now on. */
   setClockRate(rate: number): void {
     this.#clockBaseMs = this.monotonicMs();
     this.#clockBaseAtMs = this.#schedule.nowMs;
     this.clockRate = rate;
   }
 
-  /** Begins a process; what was left of the one before is discarded. */
+  /** Starts a process, and discards any pending work of the previous process. */
   startProcess(): void {
     this.#reset();
     this.life += 1;
   }
 
-  /** Ends the process; does nothing where none runs. */
+  /** Ends the process. A no-op if no process is running. */
   endProcess(): void {
     if (!this.hasProcess) return;
     this.#reset();
     this.life += 1;
   }
 
-  /** As SIGSTOP: nothing runs until {@link resume}. */
+  /** Stops the process like SIGSTOP. Nothing runs until {@link resume} is called. */
   pause(): void {
     this.#isStopped = true;
   }
 
-  /** The lid is closed: nothing runs, as if paused, and the network is down too. */
+  /** Suspends the machine, like closing a laptop's lid. The process is paused and the network is down. */
   sleep(): void {
     this.#asleepSinceMs ??= this.#schedule.nowMs;
   }
 
   /**
-   * The lid is opened. Where the monotonic clock does not count sleep (as on Linux), it goes on from where
-   * it stood, and each timer takes as long as was left of it; otherwise all that is overdue happens now.
-   * A process that was stopped stays so.
+   * Wakes the machine. If `countsSleep` is false (as on Linux), the monotonic clock continues from where it stopped,
+   * and each timer waits for its remaining delay. Otherwise all overdue timers fire now. A stopped process stays
+   * stopped.
    */
   wake(countsSleep: boolean): void {
     const sinceMs = this.#asleepSinceMs;
@@ -203,7 +203,9 @@ export class Host {
     for (const run of overdue) run();
   }
 
-  /** As SIGCONT: all that should have happened happens now, late; where the machine sleeps, once it wakes. */
+  /**
+   * Resumes the process like SIGCONT, and runs all overdue work. If the machine is asleep, the work runs when it wakes.
+   */
   resume(): void {
     this.#isStopped = false;
     this.#goOn();
@@ -217,7 +219,10 @@ export class Host {
     }
   }
 
-  /** Lifeguard's anomaly: timers run, but each send and each receive blocks until unblocked. */
+  /**
+   * Injects the anomaly from the Lifeguard paper: timers keep running, but every send and receive blocks until
+   * `unblock`.
+   */
   block(): void {
     this.isBlocked = true;
   }
@@ -229,15 +234,15 @@ export class Host {
     });
   }
 
-  /** Runs something that sends or takes in a message; it waits while the host is blocked. */
+  /** Runs a callback that sends or receives a message. The callback is deferred while the host is blocked. */
   onMessage(run: () => void): void {
     if (this.isBlocked || this.#blockedMessages.length > 0) this.#blockedMessages.push(run);
     else run();
   }
 
   /**
-   * Does work of `costMs` when the process has the CPU, and then runs `run`. A cost that may have
-   * changed by the end of a pause is given as a function.
+   * Occupies the CPU for `costMs` as soon as the process can run, and then calls `run`. Pass the cost as a function if
+   * it may change while the process is paused.
    */
   work(costMs: number | (() => number), run: () => void): void {
     if (this.isPaused) {
@@ -266,7 +271,10 @@ export class Host {
     });
   }
 
-  /** A timer of the process: late when the process is paused or busy, cancelled when it ends. */
+  /**
+   * Sets a timer in the process. It fires late if the process is paused or busy, and is cancelled when the process
+   * exits.
+   */
   setTimer(onTimeout: () => void, delayMs: number): () => void {
     const { life } = this;
     let dueMs = this.#schedule.nowMs + delayMs / this.clockRate;
@@ -277,7 +285,7 @@ export class Host {
     let frozenMs = this.#frozenMs;
     const onDue = (): void => {
       if (this.life !== life || isCancelled) return;
-      // The timer's remaining time counts from the end of a sleep that the clock did not count.
+      // Postpone the timer by any sleep that the monotonic clock did not count.
       dueMs += this.#frozenMs - frozenMs;
       frozenMs = this.#frozenMs;
       if (this.isAsleep) this.#dueAsleep.push(onDue);
@@ -312,7 +320,7 @@ export class Host {
   }
 }
 
-/** 10.a.b.c:7946, one address for each index. */
+/** Returns the address of the host with this index, in the form 10.a.b.c:7946. */
 export function addressOf(index: number): string {
   const number = index + 1;
   return `10.${(number >> 16) & 255}.${(number >> 8) & 255}.${number & 255}:${PEER_PORT}`;

@@ -1,4 +1,4 @@
-// The paths between hosts: packet delays, losses and cuts.
+// Tests of the paths between simulated hosts: packet delays, losses and cuts.
 
 import { describe, expect, test } from "vitest";
 import { BareWorld } from "../../../test/simulated/simulator/bare-world.js";
@@ -77,8 +77,8 @@ test("a sleeping host neither sends nor receives", () => {
   expect([world.network.isCut(a, b), world.network.isCut(b, a)]).toEqual([false, false]);
 });
 
-describe("a network is healthy", () => {
-  test("while no rule is in force", () => {
+describe("a network counts as healthy", () => {
+  test("only while no cut, refusal or loss is injected", () => {
     const world = new BareWorld();
     const { network } = world;
     const [a, b] = [world.host(), world.host()];
@@ -95,7 +95,7 @@ describe("a network is healthy", () => {
     }
   });
 
-  test("if it has no loss, and carries ten megabits a second", () => {
+  test("only if it has no packet loss and at least 10 Mbit/s of bandwidth", () => {
     const isSound = (network: NetworkOptions) => new BareWorld({ network }).network.isSound;
     expect(isSound({ lossRate: 0.001 })).toBe(false);
     expect(isSound({ bytesPerMs: 1_249 })).toBe(false);
@@ -114,8 +114,8 @@ test("the maximum latency includes ten times the jitter of the slowest path", ()
   expect(Math.max(...draws(world, "zone", "zone"))).toBe(world.network.longestOneWayMs);
 });
 
-describe("a refusal", () => {
-  test("holds from one group to the other until it is healed", () => {
+describe("a connection refusal", () => {
+  test("applies in one direction between two groups, until it is healed", () => {
     const world = new BareWorld();
     const [a, b] = [world.host(), world.host()];
     world.network.refuse([a], [b]);
@@ -128,7 +128,7 @@ describe("a refusal", () => {
   });
 });
 
-describe("loss", () => {
+describe("packet loss", () => {
   test("compounds when several rules apply", () => {
     const world = new BareWorld({ network: { lossRate: 0.5 } });
     const [a, b] = [world.host(), world.host()];
@@ -140,20 +140,20 @@ describe("loss", () => {
     expect(world.network.lossRate(a, b)).toBe(0.5);
   });
 
-  test("hits single-segment packets at about its rate, always as a tail loss", () => {
+  test("affects single-segment messages at about the configured rate, as a tail loss", () => {
     const world = new BareWorld({ network: { lossRate: 0.2 } });
     const [a, b] = [world.host(), world.host()];
     const share = shareOf(() => world.network.drawLoss(a, b, 100).atEnd);
     expect(Math.abs(share - 0.2)).toBeLessThan(0.02);
   });
 
-  test("hits long messages more often, and mostly before their last segment", () => {
+  test("affects long messages more often, and usually before their last segments", () => {
     const world = new BareWorld({ network: { lossRate: 0.05 } });
     const [a, b] = [world.host(), world.host()];
     const bytes = 20 * 1_448;
     const lost = shareOf(() => world.network.drawLoss(a, b, bytes).lost);
     const atEnd = shareOf(() => world.network.drawLoss(a, b, bytes).atEnd);
-    // 1 - 0.95^20 of all, and 1 - 0.95^3 at their ends.
+    // The probability of any loss is 1 - 0.95^20. The probability of a tail loss (last three segments) is 1 - 0.95^3.
     expect(Math.abs(lost - 0.64)).toBeLessThan(0.03);
     expect(Math.abs(atEnd - 0.14)).toBeLessThan(0.02);
   });

@@ -8,23 +8,25 @@ export interface Latency {
   /** The minimum delay, in milliseconds. */
   readonly oneWayMs: number;
   /**
-   * The maximum of a uniform extra delay, in milliseconds. One packet in a hundred gets ten times
-   * the jitter.
+   * The upper bound of a uniformly distributed extra delay, in milliseconds. One packet in a hundred is delayed by ten
+   * times this value instead.
    */
   readonly jitterMs: number;
 }
 
 /** Options of the simulated network. */
 export interface NetworkOptions {
-  /** Between hosts of one zone. Default 0.25 ms and 0.1 ms, as within a data centre. */
+  /** The latency between hosts in the same zone. Default 0.25 ms and 0.1 ms, as within a data centre. */
   readonly latency?: Latency;
-  /** Between zones, by `"zoneA zoneB"` with the names sorted. Default: as within a zone. */
+  /**
+   * The latency between zones, keyed by `"zoneA zoneB"` with the two names in sorted order. Default: as within a zone.
+   */
   readonly zoneLatency?: Readonly<Record<string, Latency>>;
   /** The share of packets lost on every path, from 0 to 1. Default 0. */
   readonly lossRate?: number;
-  /** A host's bandwidth, in bytes a millisecond. Default 125,000 (a gigabit a second). */
+  /** Each host's bandwidth, in bytes per millisecond. Default 125,000 (a gigabit a second). */
   readonly bytesPerMs?: number;
-  /** Whether connections are encrypted: two more round trips to set one up. Default false. */
+  /** Whether connections use TLS, which adds two round trips to connection setup. Default false. */
   readonly tls?: boolean;
 }
 
@@ -47,7 +49,7 @@ const SEGMENT_BYTES = 1_448;
 /** Ten megabits a second. On a slower network, bursts from many peers are noticeably delayed. */
 const FAST_BYTES_PER_MS = 1_250;
 
-/** The paths between hosts. */
+/** Models the latency, packet loss and injected faults of the paths between hosts. */
 export class Network {
   readonly bytesPerMs: number;
   readonly tls: boolean;
@@ -66,7 +68,7 @@ export class Network {
     this.tls = options.tls ?? false;
   }
 
-  /** Packets from one group to the other vanish; the way back is another rule. */
+  /** Drops all packets from the `from` hosts to the `to` hosts. The opposite direction is not affected. */
   cut(from: Iterable<Host>, to: Iterable<Host>): void {
     this.#cuts.push({ from: new Set(from), to: new Set(to) });
   }
@@ -76,17 +78,17 @@ export class Network {
     this.#refusals.push({ from: new Set(from), to: new Set(to) });
   }
 
-  /** Loses a share of the packets from one group to the other. */
+  /** Drops the fraction `lossRate` of the packets from the `from` hosts to the `to` hosts. */
   lose(from: Iterable<Host>, to: Iterable<Host>, lossRate: number): void {
     this.#losses.push({ from: new Set(from), to: new Set(to), lossRate });
   }
 
-  /** Packets above `maxBytes` from one group to the other vanish, and the sender is not told. */
+  /** Silently drops packets larger than `maxBytes` from the `from` hosts to the `to` hosts. */
   limitSize(from: Iterable<Host>, to: Iterable<Host>, maxBytes: number): void {
     this.#sizeLimits.push({ from: new Set(from), to: new Set(to), maxBytes });
   }
 
-  /** Ends all cuts, refusals, losses and size limits of groups. */
+  /** Removes all injected cuts, refusals, losses and size limits. */
   heal(): void {
     this.#cuts = [];
     this.#refusals = [];
@@ -94,37 +96,39 @@ export class Network {
     this.#sizeLimits = [];
   }
 
-  /** True while there is no fault on any path, and nothing gets lost on any of them. */
+  /** True if no fault is injected, the base loss rate is zero, and the bandwidth is at least 10 Mbit/s. */
   get isSound(): boolean {
     const { lossRate = 0 } = this.#options;
     return this.isWhole && lossRate === 0 && this.bytesPerMs >= FAST_BYTES_PER_MS;
   }
 
-  /** The longest time that a packet can take one way. */
+  /** The maximum one-way delay of a packet on any path. */
   get longestOneWayMs(): number {
     const { latency = DEFAULT_LATENCY, zoneLatency = {} } = this.#options;
     const latencies = [latency, ...Object.values(zoneLatency)];
     return Math.max(...latencies.map(({ oneWayMs, jitterMs }) => oneWayMs + 10 * jitterMs));
   }
 
-  /** True while there is no fault on any path. */
+  /** True while no cut, refusal, loss or size limit is injected on any path. */
   get isWhole(): boolean {
     const dropping = this.#cuts.length + this.#losses.length + this.#sizeLimits.length;
     return dropping + this.#refusals.length === 0;
   }
 
-  /** True if nothing gets from one host to the other: the path is cut, or a host has vanished or sleeps. */
+  /**
+   * True if no packet can get from `from` to `to`, because the path is cut or either host has vanished or is asleep.
+   */
   isCut(from: Host, to: Host): boolean {
     const isOff = !from.isUp || !to.isUp || from.isAsleep || to.isAsleep;
     return isOff || matches(this.#cuts, from, to);
   }
 
-  /** True when a dial is answered with a reset by something in between. */
+  /** True if a firewall answers dials on this path with a reset. */
   isRefused(from: Host, to: Host): boolean {
     return matches(this.#refusals, from, to);
   }
 
-  /** True if the path drops the first packet of a message of that size. Default: a full packet. */
+  /** True if a size limit on the path drops the first packet of a message of `bytes` bytes. Default: a full packet. */
   isTooLarge(from: Host, to: Host, bytes: number = SEGMENT_BYTES): boolean {
     const packetBytes = Math.min(bytes, SEGMENT_BYTES);
     for (const rule of this.#sizeLimits) {
@@ -142,7 +146,7 @@ export class Network {
     return 1 - passRate;
   }
 
-  /** Draws how long the next packet takes. */
+  /** Draws a random one-way delay for the next packet. */
   oneWayMs(from: Host, to: Host): number {
     if (from === to) return 0;
     const { oneWayMs, jitterMs } = this.#latency(from.zone, to.zone);
@@ -152,8 +156,8 @@ export class Network {
   }
 
   /**
-   * Draws how many segments of a message are lost at first, and whether it is lost at its end, where
-   * nothing that comes after tells the sender of it.
+   * Randomly decides whether any segment of a message is lost (`lost`), and whether the loss is a tail loss (`atEnd`).
+   * The sender detects a tail loss only by a timeout, because too few segments follow it.
    */
   drawLoss(
     from: Host,
@@ -166,7 +170,7 @@ export class Network {
     let lost = false;
     for (let segment = 1; segment <= segments; segment += 1) {
       if (this.#random() >= lossRate) continue;
-      // Fewer than three segments behind it: no duplicate acknowledgements, only a timeout.
+      // With fewer than three segments after the lost one, there are too few duplicate ACKs for a fast retransmit.
       if (segments - segment < 3) return { lost: true, atEnd: true };
       lost = true;
     }

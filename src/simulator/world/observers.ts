@@ -1,4 +1,4 @@
-// The observers of a simulation's steps, and the trace that it leaves.
+// Notifies observers of each step of a simulation, and records the steps in a trace.
 
 import type { PeerInfo } from "../../base/core/record.js";
 import type { MemberEvent } from "../../membership/core/table/member.js";
@@ -12,11 +12,11 @@ import type { SimPeer } from "./sim-peer.js";
 import type { StepKind } from "./sim-transport.js";
 import { Trace } from "./trace.js";
 
-/** Callbacks for the steps of a simulation, for checks and counts. */
+/** Callbacks that observe the steps of a simulation, for example to check invariants or count events. */
 export interface StepObserver {
   /**
-   * Called for each step of a peer. For an answer or a frame it is called just before the peer
-   * handles it, and `other` is the sender.
+   * Called for each step of a peer. For an incoming answer or frame, it is called just before the peer handles the
+   * message, and `other` is the sender.
    */
   onStep?(peer: SimPeer, kind: StepKind, other: SimProcess | undefined): void;
   /** Called when `observer`'s record of a member changes. */
@@ -25,15 +25,15 @@ export interface StepObserver {
   onTableChange?(observer: SimPeer, change: TableChange): void;
   /** @deprecated Use `onTableChange`. */
   onRosterChange?(observer: SimPeer, change: RosterChange): void;
-  /** A process was started at that peer's address. */
+  /** Called when a process starts at the peer's address. */
   onStart?(peer: SimPeer): void;
-  /** Its process has ended, in whatever way. */
+  /** Called when the peer's process exits, for any reason. */
   onEnd?(peer: SimPeer): void;
-  /** Called for each step that `observer` would list in `explain` for that member. */
+  /** Called for each history entry that `observer` would show in `explain` for the member at `address`. */
   onHistoryStep?(observer: SimPeer, address: string, step: HistoryStep): void;
-  /** Called for each event that `observer` gives its application. */
+  /** Called for each member event that `observer` emits to its application. */
   onMemberEvent?(observer: SimPeer, event: MemberEvent): void;
-  /** The application of that peer wrote its info. */
+  /** Called when the peer's application sets its info. */
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
   /** Called when a fault is injected or healed. */
   onFault?(kind: FaultKind, processes: readonly SimProcess[]): void;
@@ -73,7 +73,6 @@ const STEP_KINDS: Readonly<Record<StepKind, number>> = {
 };
 const FAULT_TRACE_KIND = 9;
 
-/** The observers of a simulation. */
 export class Observers {
   readonly #schedule: Schedule;
   /** All steps and faults so far. */
@@ -90,7 +89,7 @@ export class Observers {
     return () => this.#observers.delete(observer);
   }
 
-  /** Calls `tell` with each observer. */
+  /** Calls the given function with each observer. */
   tellEach(tell: (observer: StepObserver) => void): void {
     for (const observer of this.#observers) tell(observer);
   }

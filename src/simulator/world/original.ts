@@ -1,6 +1,6 @@
-// A simulated peer of the original program, with its faults: it deletes for ever, cannot refute,
-// pings whatever it hears of before it answers, and waits without a deadline. It shows in a
-// simulation that ours do it no harm, and are not misled by it.
+// A simulated legacy peer (the original Go program), including its flaws: deletions are permanent, it cannot refute
+// them, it pings every newly received address before it answers, and its calls have no deadline. Simulations use it to
+// check that this library's peers neither harm legacy peers nor are misled by them.
 
 import type { PeerRecord } from "../../base/core/record.js";
 import { RejectionCounter } from "../../base/core/rejection.js";
@@ -10,13 +10,13 @@ import type { CallHandler, CallOutcome } from "../../transport/transport.js";
 import type { Host } from "./host.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
-/** It has no deadlines, so the timeout is half a year of virtual time. */
+/** A legacy peer has no deadlines, so its calls use a timeout of about half a year of virtual time. */
 const NEVER_MS = 2 ** 34;
-/** A call that has taken this long will never end, because the other side is gone. */
+/** A call that is pending for this long counts as stuck forever, because its target is gone. */
 const STUCK_MS = 30_000;
 const UNBOUNDED = Number.MAX_SAFE_INTEGER;
 
-/** What the originals of a simulation share. */
+/** State shared by all legacy peers of a simulation. */
 export interface OriginalContext {
   readonly world: SimWorld;
   readonly codec: LegacyRecordCache;
@@ -31,9 +31,9 @@ export class SimOriginal {
   readonly #seeds: readonly string[];
   #name: string;
   #transport: SimTransport | undefined;
-  /** Every record that it ever received, by address. A deleted record is kept, but hidden. */
+  /** The latest record of every address that this peer has seen. A deleted record is kept, but not listed. */
   #records = new Map<string, PeerRecord>();
-  /** The addresses that it dials, in rotation order. */
+  /** The addresses that this peer dials, in round-robin order. */
   #turns: string[] = [];
   #isBusy = false;
   #busySinceMs = 0;
@@ -46,7 +46,7 @@ export class SimOriginal {
     this.#context = context;
   }
 
-  /** Its address. */
+  /** The peer's address, as `host:port`. */
   get address(): string {
     return this.host.address;
   }
@@ -56,18 +56,18 @@ export class SimOriginal {
     return this.host.isRunning;
   }
 
-  /** The name that its application gave it last. */
+  /** The name that the peer's application set most recently. */
   get name(): string {
     return this.#name;
   }
 
-  /** The names that it lists, by address, itself included. */
+  /** The names of the members that this peer lists, including itself, keyed by address. */
   get members(): ReadonlyMap<string, string> {
     return new Map(this.#live().map((record) => [record.address, record.name]));
   }
 
   /**
-   * The addresses that it lists, without a map: checkers look after each of its steps.
+   * Yields the listed addresses without building a map, because checkers read them after every step.
    *
    * @internal
    */
@@ -76,7 +76,7 @@ export class SimOriginal {
   }
 
   /**
-   * Its own record. Others may have changed it, since it accepts any newer one.
+   * The peer's own record. Other peers may have overwritten it, because a legacy peer accepts any newer record.
    *
    * @internal
    */
@@ -84,7 +84,7 @@ export class SimOriginal {
     return this.#records.get(this.address);
   }
 
-  /** True when it has no member to dial: it deleted them all, or never reached its seed. */
+  /** True if the peer has no member to dial, because it deleted them all or never reached its seed. */
   get isAlone(): boolean {
     return this.#turns.length === 0;
   }
@@ -103,8 +103,8 @@ export class SimOriginal {
   };
 
   /**
-   * True when it is stuck in a call to a vanished host. A legacy peer has no deadlines, so it dials
-   * no other member meanwhile.
+   * True if the peer is stuck in a call to a vanished host. A legacy peer has no deadlines, so it dials no other member
+   * while that call is pending.
    */
   get isStuck(): boolean {
     return this.#isBusy && this.host.monotonicMs() - this.#busySinceMs > STUCK_MS;
@@ -142,7 +142,7 @@ export class SimOriginal {
 
   #tick(): void {
     this.host.setTimer(() => {
-      // Its loop is single-threaded, so it skips a period that comes while it is busy.
+      // The legacy peer's loop is sequential, so it skips this period if the previous exchange is still in progress.
       if (!this.#isBusy) this.#shareWithNext();
       this.#tick();
     }, this.#context.pingPeriodMs);
@@ -166,7 +166,7 @@ export class SimOriginal {
     });
   }
 
-  /** Takes in records one after another, and pings each address that was unknown, before `onEnd`. */
+  /** Merges the records in order, and waits for a ping of each unknown address. Then calls `onEnd`. */
   #takeIn(records: readonly PeerRecord[], onEnd: () => void, start = 0): void {
     for (let index = start; index < records.length; index += 1) {
       const record = records[index];
@@ -180,7 +180,7 @@ export class SimOriginal {
     onEnd();
   }
 
-  /** Pings an address; one that answers is dialled from then on, and known as of version 0. */
+  /** Pings an address. If it answers, adds it to the round-robin list and stores a record for it with version 0. */
   #addSeed(address: string, onEnd: () => void): void {
     this.#call(address, PING_METHOD, [EMPTY_MESSAGE], (outcome) => {
       if (outcome.type === "answered" && !this.#turns.includes(address)) {

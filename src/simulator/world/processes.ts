@@ -1,4 +1,4 @@
-// The processes of a simulation, by address: peers and originals, each on its own host.
+// Creates the processes of a simulation, native and legacy, each on its own host, and looks them up by address.
 
 import { DEFAULT_TIMING } from "../../base/core/shared-timing.js";
 import { addressOf, type Cpu, Host } from "./host.js";
@@ -14,7 +14,7 @@ export type SimProcess = SimPeer | SimOriginal;
 export class Processes {
   readonly peers: readonly SimPeer[];
   readonly originals: readonly SimOriginal[];
-  /** The peers, then the originals, by the index of their host. */
+  /** All processes in the order of their host index: first the native peers, then the legacy peers. */
   readonly all: readonly SimProcess[];
   readonly #byAddress: ReadonlyMap<string, SimProcess>;
 
@@ -37,7 +37,7 @@ export class Processes {
     this.#byAddress = new Map(this.all.map((process) => [process.address, process]));
   }
 
-  /** The peers whose process runs. */
+  /** The peers whose process is running. */
   get running(): SimPeer[] {
     return this.peers.filter((peer) => peer.isRunning);
   }
@@ -47,7 +47,7 @@ export class Processes {
   }
 }
 
-/** A host for each process; those on one CPU share it. */
+/** Creates a host for each process. Hosts for which `cpuOf` returns the same number share a CPU. */
 function hostsFor(options: SimulatorOptions, schedule: Schedule): Host[] {
   const { peers, originals = 0, zoneOf, cpuOf } = options;
   const cpus = new Map<number, Cpu>();

@@ -1,20 +1,20 @@
-// The one seeded generator of a simulation. Everything random is drawn from it or from a fork of it,
-// so that the same seed gives the same run on every machine.
+// The seeded random generator of a simulation. All randomness comes from this generator or its forks, so the same seed
+// produces the same run on every machine.
 
 import type { Random } from "../../base/core/random.js";
 
 /**
- * A generator seeded with a whole number: sfc32, which uses 32-bit integer arithmetic alone and is
- * therefore the same in every JavaScript engine.
+ * Creates a generator from an integer seed. The algorithm is sfc32, which uses only 32-bit integer arithmetic and
+ * therefore produces the same numbers in every JavaScript engine.
  */
 export function seededRandom(seed: number): Random {
   return sfc32([0x9e37_79b9, highWord(seed), seed | 0, 1]);
 }
 
 /**
- * A generator of its own for one purpose, so that drawing more for one thing (a fault more, say)
- * does not change what another draws. Seed and purpose are hashed to the whole state: a large
- * cluster forks once for each process, and with fewer bits some two would draw alike.
+ * Creates an independent generator for one purpose, so that extra draws for one purpose (such as an additional fault)
+ * do not change the numbers of another. The seed and purpose are hashed into the full 128-bit state, because a large
+ * cluster creates a fork for each process, and with fewer bits some forks would collide.
  */
 export function forkRandom(seed: number, purpose: string): Random {
   return sfc32(hashOf(seed, purpose));
@@ -34,12 +34,12 @@ function sfc32(state: State): Random {
     c = (c + t) | 0;
     return (t >>> 0) / 2 ** 32;
   };
-  // The first numbers of nearby seeds are alike; after some rounds they are not.
+  // Adjacent seeds produce similar first outputs, so discard a few rounds.
   for (let round = 0; round < 12; round += 1) next();
   return next;
 }
 
-/** cyrb128: four chained words, into each of which every word of the input is multiplied. */
+/** Hashes the seed and the purpose with cyrb128, which mixes each input word into four chained 32-bit words. */
 function hashOf(seed: number, purpose: string): State {
   let [a, b, c, d] = [1_779_033_703, 3_144_134_277, 1_013_904_242, 2_773_480_762];
   const add = (word: number): void => {

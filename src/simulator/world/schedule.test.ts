@@ -1,17 +1,16 @@
-// The schedule of a simulation: everything comes out in the order of its time, and at equal times in
-// the order in which it was put in.
+// Tests of the simulation's event schedule: events run in time order, and simultaneous events run in insertion order.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { Schedule, type Scheduled } from "./schedule.js";
 
-/** Takes out all that is left, and runs it. */
+/** Removes and runs all remaining events. */
 function runAll(schedule: Schedule): void {
   for (let next = schedule.take(); next !== undefined; next = schedule.take()) next.run?.();
 }
 
 describe("a schedule", () => {
-  test("returns the earliest event, in any order of insertion", () => {
+  test("returns events in time order, whatever the order of insertion", () => {
     const schedule = new Schedule();
     const ran: string[] = [];
     schedule.add(30, () => ran.push("at 30"));
@@ -22,7 +21,7 @@ describe("a schedule", () => {
     expect(ran).toEqual(["at 10", "at 20", "at 30"]);
   });
 
-  test("keeps the order of simultaneous events", () => {
+  test("runs simultaneous events in insertion order", () => {
     const schedule = new Schedule();
     const ran: number[] = [];
     for (let number = 0; number < 100; number += 1) schedule.add(5, () => ran.push(number));
@@ -59,7 +58,7 @@ describe("a schedule", () => {
     expect(schedule.nextAtMs()).toBe(2);
   });
 
-  test("behaves like a sorted list under any operations", () => {
+  test("behaves like a sorted list under any sequence of operations", () => {
     const operation = fc.oneof(
       { weight: 4, arbitrary: fc.record({ type: fc.constant("add"), atMs: fc.nat(20) }) },
       { weight: 2, arbitrary: fc.record({ type: fc.constant("take"), atMs: fc.nat(20) }) },
@@ -75,7 +74,7 @@ describe("a schedule", () => {
             const scheduled = schedule.add(atMs, () => {});
             added.push(scheduled);
             waiting.push(scheduled);
-            // Stable: equal times stay in the order in which they were put in.
+            // The sort is stable, so events with equal times stay in insertion order.
             waiting.sort((a, b) => a.atMs - b.atMs);
           } else if (type === "take") {
             const isDue = waiting[0] !== undefined && waiting[0].atMs <= atMs;
@@ -95,7 +94,7 @@ describe("a schedule", () => {
   });
 });
 
-test("a timer that is always due ends the run with an error", () => {
+test("throws if a timer keeps rescheduling itself without advancing time", () => {
   const schedule = new Schedule();
   const again = () => void schedule.add(1, again);
   again();

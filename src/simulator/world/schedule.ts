@@ -1,14 +1,13 @@
-// Virtual time, and what is to happen in it: at equal times in the order in which it was put in. A binary
-// heap.
+// Virtual time and its event queue, implemented as a binary heap. Simultaneous events run in insertion order.
 
-/** More steps than this at one instant are a busy loop. */
+/** More steps than this at the same virtual time indicate an infinite loop. */
 const MAX_STEPS_AT_ONCE = 5_000_000;
 
 /** A scheduled action, which can be cancelled. */
 export interface Scheduled {
   readonly atMs: number;
   readonly order: number;
-  /** Undefined once it was cancelled. */
+  /** Undefined after the action has been cancelled. */
   run: (() => void) | undefined;
 }
 
@@ -18,7 +17,7 @@ export class Schedule {
   #order = 0;
   /** Virtual time since the start, in milliseconds. */
   nowMs = 0;
-  /** How many things have happened. */
+  /** The number of actions that have run. */
   steps = 0;
   #advancedAtStep = 0;
 
@@ -26,7 +25,7 @@ export class Schedule {
     return this.#heap.length;
   }
 
-  /** Puts in something to happen at `atMs`. */
+  /** Schedules `run` for the virtual time `atMs`. */
   add(atMs: number, run: () => void): Scheduled {
     this.#order += 1;
     const scheduled: Scheduled = { atMs, order: this.#order, run };
@@ -35,25 +34,27 @@ export class Schedule {
     return scheduled;
   }
 
-  /** Cancels an action. */
   cancel(scheduled: Scheduled): void {
     scheduled.run = undefined;
   }
 
-  /** When the next thing happens; undefined when nothing will. */
+  /** The time of the next action, or undefined if none is scheduled. */
   nextAtMs(): number | undefined {
     this.#dropCancelled();
     return this.#heap[0]?.atMs;
   }
 
-  /** Takes out what happens next, where that is not after `untilMs`. */
+  /** Removes and returns the next action, unless it is due after `untilMs`. */
   take(untilMs = Number.POSITIVE_INFINITY): Scheduled | undefined {
     this.#dropCancelled();
     const first = this.#heap[0];
     return first === undefined || first.atMs > untilMs ? undefined : this.#pop();
   }
 
-  /** Lets virtual time pass until `endMs`, or until a step after which `isReached`; returns whether there was one. */
+  /**
+   * Runs actions until virtual time reaches `endMs`, or until `isReached` returns true after a step. Returns whether
+   * `isReached` stopped the run.
+   */
   runUntil(endMs: number, isReached?: () => boolean): boolean {
     for (let next = this.take(endMs); next !== undefined; next = this.take(endMs)) {
       if (next.atMs > this.nowMs) this.#advancedAtStep = this.steps;
@@ -81,7 +82,7 @@ export class Schedule {
     return first;
   }
 
-  /** Moves an item up from a place that is free, to where it belongs. */
+  /** Inserts `item` at the empty slot `start`, and moves it up until the heap order holds. */
   #siftUp(item: Scheduled, start: number): void {
     const heap = this.#heap;
     let index = start;
@@ -96,8 +97,8 @@ export class Schedule {
   }
 
   /**
-   * Moves the free place at the top down to a leaf, and returns where it is then. What comes there was
-   * at the bottom and mostly belongs there: to compare it on the way down would be for nothing.
+   * Moves the empty slot at the root down to a leaf, and returns the leaf's index. The item that fills the slot came
+   * from the bottom of the heap and usually belongs there, so comparing it on the way down would be wasted work.
    */
   #siftDownHole(): number {
     const heap = this.#heap;

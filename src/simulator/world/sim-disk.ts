@@ -1,11 +1,12 @@
-// The data directory of a simulated machine. It outlives processes, and loses what was not synced in a power cut.
+// The data directory of a simulated machine. It survives process restarts, but a power cut can lose data that was not
+// synced.
 
 import type { Random } from "../../base/core/random.js";
 import type { Disk, GrowingFile } from "../../base/disk.js";
 
 type After = (call: () => void, delayMs: number) => void;
 
-/** Its chunks never change, so copies of a disk share them. */
+/** A file, as a list of chunks. Chunks are immutable, so clones of a disk can share them. */
 interface SimFile {
   readonly chunks: Uint8Array[];
   syncedChunks: number;
@@ -14,19 +15,19 @@ interface SimFile {
 /** The process that uses a disk. */
 interface DiskUser {
   files: Map<string, SimFile>;
-  /** Each ends a sync that is under way. */
+  /** Callbacks that each complete one pending sync. */
   readonly syncs: Set<() => void>;
   isStopping: boolean;
 }
 
 /** The files of one machine. */
 export class SimDisk {
-  /** A full disk takes half of a write, and then fails it. */
+  /** If true, an append writes only half of its bytes and then fails with ENOSPC. */
   isFull = false;
   /** How long a sync takes. */
   syncMs = 2;
   files = new Map<string, SimFile>();
-  /** The directory as it was last synced. */
+  /** The directory entries as of the last directory sync. */
   #syncedFiles = new Map<string, SimFile>();
   #process: DiskUser | undefined;
 
@@ -42,20 +43,25 @@ export class SimDisk {
     return disk;
   }
 
-  /** A planned stop waits for the disk. It takes no virtual time, so neither do its syncs. */
+  /**
+   * Completes all pending and future syncs immediately. A planned stop waits for the disk, but takes no virtual time.
+   */
   onStop(): void {
     if (this.#process === undefined) return;
     this.#process.isStopping = true;
     for (const endSync of this.#process.syncs) endSync();
   }
 
-  /** What a dead process still does goes to a copy. */
+  /** Detaches the current process. Any further writes by the dead process go to a throwaway copy of the disk. */
   detach(): void {
     if (this.#process !== undefined) this.#process.files = this.clone().files;
     this.#process = undefined;
   }
 
-  /** Each file keeps a random part of what was not synced, and may end in the middle of a write. */
+  /**
+   * Simulates a power cut. Each file keeps a random prefix of its unsynced data, so it may end in the middle of a
+   * write.
+   */
   cutPower(random: Random): void {
     if (random() < 0.5) this.files = new Map(this.#syncedFiles);
     for (const file of this.files.values()) {
@@ -66,7 +72,10 @@ export class SimDisk {
     this.#syncedFiles = new Map(this.files);
   }
 
-  /** The disk as a new process sees it. `after` calls back only while that process lives. */
+  /**
+   * Attaches a new process, and returns its view of the disk. `after` is a timer that fires only while that process is
+   * alive.
+   */
   attach(after: After): Disk {
     this.detach();
     const process: DiskUser = { files: this.files, syncs: new Set(), isStopping: false };

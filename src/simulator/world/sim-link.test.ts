@@ -1,22 +1,22 @@
-// A simulated link: frames both ways in their order, what a reader that stands still leaves unsent, and
-// how a message that is too long ends it.
+// Tests of a simulated link: ordered frames in both directions, backpressure from a stalled reader, and closing the
+// link when a message is too large.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { BareWorld, Notes } from "../../../test/simulated/simulator/bare-world.js";
 import type { Link, LinkEnd, LinkListener } from "../../transport/transport.js";
 import type { Host } from "./host.js";
 
-/** The bytes of a link that a machine buffers before its process reads them. */
+/** The receive window: how many bytes of a link a machine buffers until its process reads them. */
 const WINDOW_BYTES = 256 * 1_024;
 
 let world: BareWorld;
 let notes: Notes;
 let client: Host;
 let server: Host;
-/** The server's side of the link, once it has taken it. */
+/** The server's side of the link, set when the server accepts it. */
 let far: Link | undefined;
 
-/** Notes each frame by its length, and how the link ended. */
+/** Returns a listener that records the length of each frame, and how the link ended. */
 function noting(who: string): LinkListener {
   return {
     onFrame: (frame) => notes.note(`${who} got ${frame.length}`),
@@ -31,7 +31,7 @@ function textOf(end: LinkEnd): string {
   return hasError ? `${end.type}: ${end.error.message}` : end.type;
 }
 
-/** A link from the client to the server, over which a frame was sent each way. */
+/** Opens a link from the client to the server, and sends one frame in each direction. */
 function open(): Link {
   const request = { address: server.address, method: "/test.Links/Open", timeoutMs: 2_000 };
   const near = world.transport(client).openLink(request, noting("client"));
@@ -110,7 +110,7 @@ describe("a message above the receiver's size limit", () => {
 describe("a stalled reader", () => {
   const FRAME_BYTES = WINDOW_BYTES / 4;
 
-  /** Sends `count` frames, of which four fill the window, and lets them arrive. */
+  /** Sends `count` frames and waits for them to arrive. Four frames fill the receive window. */
   function sendFrames(near: Link, count: number): void {
     for (let sent = 0; sent < count; sent += 1) near.send(new Uint8Array(FRAME_BYTES));
     world.advance(1_000);
@@ -119,22 +119,25 @@ describe("a stalled reader", () => {
   test.each([
     { how: "paused", stop: () => server.pause(), goOn: () => server.resume() },
     { how: "blocked", stop: () => server.block(), goOn: () => server.unblock() },
-  ])("that is $how leaves the bytes beyond its window unsent until it reads", (one) => {
-    const near = open();
-    one.stop();
-    sendFrames(near, 4);
-    expect(near.unsentBytes).toBe(0);
-    sendFrames(near, 3);
-    expect(near.unsentBytes).toBe(3 * FRAME_BYTES);
-    expect(notes.all).toHaveLength(2);
-    one.goOn();
-    expect(near.unsentBytes).toBe(0);
-    expect(notes.all).toHaveLength(9);
-    sendFrames(near, 4);
-    expect(near.unsentBytes).toBe(0);
-  });
+  ])(
+    "that is $how makes the sender buffer the bytes beyond the receive window until it reads again",
+    (one) => {
+      const near = open();
+      one.stop();
+      sendFrames(near, 4);
+      expect(near.unsentBytes).toBe(0);
+      sendFrames(near, 3);
+      expect(near.unsentBytes).toBe(3 * FRAME_BYTES);
+      expect(notes.all).toHaveLength(2);
+      one.goOn();
+      expect(near.unsentBytes).toBe(0);
+      expect(notes.all).toHaveLength(9);
+      sendFrames(near, 4);
+      expect(near.unsentBytes).toBe(0);
+    },
+  );
 
-  test("has a window for each of its links", () => {
+  test("has a separate receive window for each link", () => {
     const [first, second] = [open(), open()];
     server.pause();
     sendFrames(first, 6);
@@ -142,7 +145,7 @@ describe("a stalled reader", () => {
     expect([first.unsentBytes, second.unsentBytes]).toEqual([2 * FRAME_BYTES, 0]);
   });
 
-  test("differs from a slow reader, whose machine accepts all bytes", () => {
+  test("differs from a reader that is only busy, which causes no backpressure", () => {
     const near = open();
     server.work(500, () => {});
     for (let sent = 0; sent < 20; sent += 1) near.send(new Uint8Array(FRAME_BYTES));
@@ -154,7 +157,7 @@ describe("a stalled reader", () => {
   });
 });
 
-test("a bandwidth limit slows only its own peer's messages", () => {
+test("a host's bandwidth limit slows only the messages that this host sends", () => {
   const near = open();
   client.bytesPerMs = 10;
   near.send(new Uint8Array(1_000));

@@ -1,5 +1,5 @@
-// A link of the native protocol over a simulated connection: frames both ways, in their order, with
-// CPU and bytes charged as measured.
+// A native-protocol link over a simulated connection. It delivers frames in order in both directions, and charges the
+// measured CPU time and bytes for them.
 
 import { GossipError } from "../../base/core/errors.js";
 import { awaitHello } from "../../transport/hello-timeout.js";
@@ -8,7 +8,7 @@ import { Connection, type OneWay } from "./connection.js";
 import type { ConnectionEnd, Host } from "./host.js";
 import type { SimWorld } from "./sim-world.js";
 
-/** The bytes of a link that a machine buffers before its process reads them. */
+/** The receive window: how many bytes of a link a machine buffers until its process reads them. */
 const WINDOW_BYTES = 256 * 1_024;
 
 /** One side of a link. */
@@ -22,7 +22,7 @@ class LinkSide implements Link {
   unsentBytes = 0;
   #unreadBytes = 0;
   #isOver = false;
-  /** Frames that wait for the connection. */
+  /** Frames queued until the connection is established. */
   #waiting: Uint8Array[] | undefined;
 
   constructor(world: SimWorld, host: Host, way: OneWay, pair: SimLink, waits: boolean) {
@@ -34,12 +34,12 @@ class LinkSide implements Link {
     this.#waiting = waits ? [] : undefined;
   }
 
-  /** True while the process that holds this side lives, and the link is not over for it. */
+  /** True while this side's process is alive and this side of the link has not ended. */
   get isOpen(): boolean {
     return !this.#isOver && this.#host.life === this.#life;
   }
 
-  /** The process that runs there now holds this side: it may have started after the dial began. */
+  /** Binds this side to the host's current process, which may have started after the dial began. */
   take(listener: (side: Link) => LinkListener): void {
     this.#life = this.#host.life;
     this.listener = listener(this);
@@ -58,7 +58,7 @@ class LinkSide implements Link {
     this.#sendEnd({ type: "closed" });
   }
 
-  /** Tells the other side that nobody is here any more. */
+  /** Notifies the other side that this side has abandoned the link. */
   giveUp(): void {
     this.#sendEnd({ type: "closed" });
   }
@@ -69,14 +69,16 @@ class LinkSide implements Link {
     this.#sendEnd({ type: "refused", reason });
   }
 
-  /** Sends the queued frames now that the connection is established. */
+  /** Sends the queued frames. Called when the connection is established. */
   onReady(): void {
     const frames = this.#waiting ?? [];
     this.#waiting = undefined;
     for (const frame of frames) this.#transmit(frame);
   }
 
-  /** A frame of this side waits no longer; its process hears of it in its own time. */
+  /**
+   * Called when the receiver has accepted a frame from this side. Notifies the listener as soon as the process can run.
+   */
   onTaken(frame: Uint8Array): void {
     this.unsentBytes -= frame.length;
     if (!this.isOpen) return;
@@ -85,21 +87,24 @@ class LinkSide implements Link {
     });
   }
 
-  /** The link is over, for whatever reason. */
+  /** Marks this side as ended, and reports the reason to the listener. */
   end(end: LinkEnd): void {
     if (!this.isOpen) return;
     this.#isOver = true;
     this.listener?.onEnd(end);
   }
 
-  /** Ends the link because its connection ended. Skips building the costly error if the link is already over. */
+  /**
+   * Ends the link because its connection ended. Creating the error is expensive, so it is skipped if the link has
+   * already ended.
+   */
   breakOff(message: string): void {
     if (this.isOpen) this.end(broken(message));
   }
 
   /**
-   * A frame has arrived at this side's machine. If the process does not read, its window soon fills, and further frames
-   * wait at the sender until `onTaken` is called.
+   * Handles a frame that has arrived at this side's machine. If the process is not reading and the receive window is
+   * full, `onTaken` is deferred until the process reads the frame. Until then, the sender counts the frame as unsent.
    */
   onArrival(frame: Uint8Array, bytes: number, onTaken: () => void): void {
     const { costs } = this.#world;
@@ -121,7 +126,7 @@ class LinkSide implements Link {
     );
   }
 
-  /** As gRPC does with a message that is longer than its receiver takes: the link is over for both. */
+  /** Ends the link on both sides, as gRPC does when a message exceeds the receiver's size limit. */
   #refuseLong({ length }: Uint8Array): void {
     const end = broken(`a message of ${length} bytes is longer than limits.maxMessageBytes`);
     this.#sendEnd(end);
@@ -145,7 +150,7 @@ class LinkSide implements Link {
     );
   }
 
-  /** After all frames before it. */
+  /** Sends the end of the link to the other side. It arrives after all frames sent earlier. */
   #sendEnd(end: LinkEnd): void {
     const { costs } = this.#world;
     const life = this.#life;
@@ -158,7 +163,7 @@ class LinkSide implements Link {
   }
 }
 
-/** A link with both its sides. */
+/** A simulated link, consisting of the dialling (near) side and the accepting (far) side. */
 export class SimLink {
   readonly near: LinkSide;
   readonly #far: LinkSide;
@@ -188,7 +193,9 @@ export class SimLink {
     this.#dial(to);
   }
 
-  /** Ends the connection without notice, as the end of a process does. */
+  /**
+   * Closes the connection without closing the link first, as when a process exits. The other side sees a broken link.
+   */
   drop(): void {
     this.#cancelTimeout();
     const { network, schedule } = this.#world;
@@ -201,22 +208,22 @@ export class SimLink {
     });
   }
 
-  /** Something in between resets the connection: both ends are told. */
+  /** Simulates a middlebox that resets the connection. Both sides are notified. */
   reset(): void {
     this.#from.work(0, () => this.#connection.end("reset"));
   }
 
-  /** The host at the other end from that side. */
+  /** Returns the host at the opposite end from `side`. */
   otherHost(side: LinkSide): Host {
     return side === this.near ? this.#connection.to : this.#from;
   }
 
-  /** Something of the other side came in. */
+  /** Called when `side` receives a frame. The first frame at the dialling side cancels the hello timeout. */
   onHeard(side: LinkSide): void {
     if (side === this.near) this.#cancelTimeout();
   }
 
-  /** A frame of `side` has arrived at the other. */
+  /** Delivers a frame sent by `side` to the opposite side. */
   deliver(side: LinkSide, frame: Uint8Array, bytes: number): void {
     const onTaken = (): void => side.onTaken(frame);
     if (side !== this.near) {
@@ -234,7 +241,7 @@ export class SimLink {
     this.#far.onArrival(frame, bytes, onTaken);
   }
 
-  /** `side` closed the link, or refused it. */
+  /** Called when the close or refusal sent by `side` reaches the opposite side. */
   onFarEnd(side: LinkSide, end: LinkEnd): void {
     const { to } = this.#connection;
     if (side === this.near) to.work(0, () => this.#far.end(end));
@@ -244,7 +251,7 @@ export class SimLink {
 
   #onSilence(address: string, waitedMs: number): void {
     const error = new GossipError("CALL_TIMEOUT", `${address} said nothing within ${waitedMs} ms`);
-    // The other side is told as soon as something gets through, for it may have accepted by then.
+    // If the other side has already received a frame, it may have accepted the link, so send it a close.
     if (this.#isAccepted) this.near.giveUp();
     else this.#release();
     this.near.end({ type: "timed-out", error });
@@ -266,7 +273,7 @@ export class SimLink {
     this.#connection.whenReady(() => from.work(0, () => this.near.onReady()));
   }
 
-  /** The process takes the link; one that stands still does so once it runs again. */
+  /** Passes the link to the dialled process. A paused process accepts it only after it resumes. */
   #accept(): void {
     const service = this.#world.linkServiceOf(this.#connection.to);
     if (service !== undefined) this.#far.take((side) => service.onLink(side));

@@ -1,5 +1,5 @@
-// What a process starts with: its seeds as they are written, other ones after a restart, and what its
-// disk holds, whatever became of that.
+// Tests of the state with which a simulated process starts: its seeds, changed seeds after a restart, and a disk that
+// was kept, lost, copied or restored.
 
 import { describe, expect, test } from "vitest";
 import type { ProcessStart, SimPeer } from "./sim-peer.js";
@@ -8,7 +8,7 @@ import type { SimulatorOptions } from "./simulator-options.js";
 
 const HOUR_MS = 3_600_000;
 
-/** Peers that each begin on their own, with a disk each. */
+/** Creates a simulation whose peers have no seeds, and each have their own disk. */
 function loners(peers: number, options: Partial<SimulatorOptions> = {}): Simulator {
   return new Simulator({
     seed: 1,
@@ -19,7 +19,7 @@ function loners(peers: number, options: Partial<SimulatorOptions> = {}): Simulat
   });
 }
 
-/** How many each of the running peers lists, some time later. */
+/** Runs for `durationMs`, and returns the size of each running peer's member list. */
 function sizesAfter(sim: Simulator, durationMs = 5_000): number[] {
   sim.runFor(durationMs);
   return sim.running.map((peer) => peer.peer.members().size);
@@ -29,7 +29,7 @@ function generationOf({ native }: SimPeer): number {
   return native?.own.generation ?? expect.fail("no native core");
 }
 
-/** Peers 0 and 1 are a cluster, 2 is alone, and then 1 crashes and comes back as told. */
+/** Peers 0 and 1 form a cluster, and peer 2 is alone. Peer 1 then crashes, and restarts with the given settings. */
 function broughtBack(beginning: (sim: Simulator) => ProcessStart): Simulator {
   const sim = loners(3, { seedsOf: (index) => (index === 1 ? [0] : []) });
   expect(sizesAfter(sim)).toEqual([2, 2, 1]);
@@ -40,14 +40,14 @@ function broughtBack(beginning: (sim: Simulator) => ProcessStart): Simulator {
 }
 
 describe("a restart", () => {
-  test("keeps the seeds, unless others are given", () => {
+  test("keeps the previous seeds unless new seeds are given", () => {
     const seedsAfter = (start: ProcessStart) => broughtBack(() => start).peer(1).seedAddresses;
     expect(seedsAfter({})).toEqual(["10.0.0.1:7946"]);
     expect(seedsAfter({ seeds: ["10.0.0.3:7946"] })).toEqual(["10.0.0.3:7946"]);
     expect(seedsAfter({ seeds: [] })).toEqual([]);
   });
 
-  test("with other seeds finds their cluster, and keeps them from then on", () => {
+  test("with new seeds joins those seeds' cluster, and keeps the new seeds for later restarts", () => {
     const elsewhere = { seeds: ["10.0.0.3:7946"], disk: "lost" } as const;
     const sim = broughtBack(() => elsewhere);
     sim.crash(sim.peer(0));
@@ -58,7 +58,7 @@ describe("a restart", () => {
     expect(sizesAfter(sim)).toEqual([2, 2]);
   });
 
-  test("keeps the name, unless another is given", () => {
+  test("keeps the previous name unless a new name is given", () => {
     const nameAfter = (start: string | ProcessStart) => {
       const sim = loners(1);
       sim.restart(sim.peer(0), start);
@@ -71,15 +71,16 @@ describe("a restart", () => {
 });
 
 describe("the disk of a process that restarts without seeds", () => {
-  test("restores its members, unless the disk was lost", () => {
-    // Peer 0 looks for it, as it does for whoever failed; what it knows itself is what counts.
+  test("restores the known members, unless the disk was lost", () => {
+    // Peer 0 keeps trying to reach the failed peer, so it would rejoin anyway. Check only what the restarted peer
+    // itself remembers.
     const knownAfter = (start: ProcessStart) =>
       broughtBack(() => ({ ...start, seeds: [] })).peer(1).native?.sizes.candidates;
     expect(knownAfter({})).toBe(1);
     expect(knownAfter({ disk: "lost" })).toBe(0);
   });
 
-  test("restores the members of a stopped peer that it was copied from", () => {
+  test("restores a stopped peer's members if it is a copy of that peer's disk", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.crash(sim.peer(1));
@@ -89,14 +90,14 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peer(3).peer.members().has(sim.peer(2).address)).toBe(false);
   });
 
-  test("restores the members of a running peer that it was copied from", () => {
+  test("restores a running peer's members if it is a copy of that peer's disk", () => {
     const sim = loners(4, { seedsOf: (index) => (index === 1 ? [0] : []) });
     sim.runFor(5_000);
     sim.restart(sim.peer(3), { disk: sim.peer(1) });
     expect(sizesAfter(sim)).toEqual([3, 3, 1, 3]);
   });
 
-  test("holds nothing without a data directory, copied or not", () => {
+  test("restores no members if there is no data directory, even when copied from another peer", () => {
     const sim = loners(3, {
       seedsOf: (index) => (index === 1 ? [0] : []),
       options: { pingPeriodMs: 200 },
@@ -108,8 +109,11 @@ describe("the disk of a process that restarts without seeds", () => {
     expect(sim.peers.map((peer) => peer.native?.sizes.candidates)).toEqual([0, 0, 0]);
   });
 
-  test("is one boot older after a backup is restored", () => {
-    /** The last of three boots, of which the second had a clock that was far ahead. */
+  test("has the state from one process run earlier after a backup is restored", () => {
+    /**
+     * Starts the peer three times, the second time with a clock that is far ahead. Compares the third generation with
+     * the first two.
+     */
     function thirdBoot(start: ProcessStart): { aheadOfFirstMs: number; aheadOfSecondMs: number } {
       const sim = loners(1);
       const peer = sim.peer(0);
@@ -122,7 +126,7 @@ describe("the disk of a process that restarts without seeds", () => {
       const third = generationOf(peer);
       return { aheadOfFirstMs: third - first, aheadOfSecondMs: third - second };
     }
-    // What the second kept is above the clock of the third.
+    // The generation that the second run persisted is ahead of the third run's clock.
     expect(thirdBoot({}).aheadOfSecondMs).toBeGreaterThan(0);
     expect(thirdBoot({ disk: "old" }).aheadOfFirstMs).toBe(1);
     expect(thirdBoot({ disk: "lost" }).aheadOfFirstMs).toBe(0);
@@ -143,7 +147,7 @@ describe("a seed's DNS name", () => {
     });
   }
 
-  test("resolves once it is set, also for running peers", () => {
+  test("is resolved by peers that are already running when its addresses are set", () => {
     const sim = namedCluster();
     for (const peer of sim.peers) sim.restart(peer);
     expect(sizesAfter(sim)).toEqual([1, 1, 1]);
@@ -153,7 +157,7 @@ describe("a seed's DNS name", () => {
     expect(sizesAfter(sim, 30_000)).toEqual([3, 3, 3]);
   });
 
-  test("resolves to its current addresses for a starting peer", () => {
+  test("resolves to its current addresses when a peer starts", () => {
     const sim = namedCluster();
     sim.setDns(NAME, ["10.0.0.1"]);
     sim.restart(sim.peer(0));
@@ -166,9 +170,9 @@ describe("a seed's DNS name", () => {
 });
 
 describe("a machine that sleeps", () => {
-  /** What becomes of a cluster of three while one sleeps, and once it is awake. */
+  /** One peer in a cluster of three sleeps, and then wakes. */
   test.each([true, false])(
-    "is declared failed, and rejoins when it wakes (counts sleep: %s)",
+    "is declared failed, and rejoins when it wakes (monotonic clock counts sleep: %s)",
     (counts) => {
       const sim = new Simulator({ seed: 1, peers: 3, options: { pingPeriodMs: 200 } });
       sim.expectAgreement({ withinMs: 10_000 });
@@ -181,7 +185,7 @@ describe("a machine that sleeps", () => {
       sim.wake(sleeper, { countsSleep: counts });
       sim.expectAgreement({ withinMs: 30_000 });
       expect(sizesAfter(sim, 1_000)).toEqual([3, 3, 3]);
-      // Only one whose clock went on can know that it slept.
+      // A peer detects the stall only if its monotonic clock kept running.
       expect(sleeper.native?.counters.stalls).toBe(counts ? 1 : 0);
     },
   );

@@ -1,5 +1,5 @@
-// A peer of a simulation: its machine, the process that runs there now, and the same `Peer` that
-// applications hold, with virtual time.
+// A simulated peer: its machine, its current process, and the same `Peer` object that applications use, running in
+// virtual time.
 
 import { formatAddress, parseAddress, parseListenAddress } from "../../base/core/address.js";
 import type { Fingerprint } from "../../base/core/fingerprint.js";
@@ -37,7 +37,7 @@ import type { Host, HostCounters } from "./host.js";
 import { SimDisk } from "./sim-disk.js";
 import { SimTransport, type SimWorld } from "./sim-transport.js";
 
-/** Where virtual time begins as a time of day: 2026-01-01T00:00:00Z. */
+/** The wall-clock time at which a simulation starts: 2026-01-01T00:00:00Z. */
 export const EPOCH_MS = 1_767_225_600_000;
 
 /** The events that a simulated peer reports to observers. */
@@ -52,12 +52,12 @@ interface SimPeerObserver {
   onInfoWritten?(peer: SimPeer, info: PeerInfo): void;
 }
 
-/** What the peers of a simulation share. */
+/** State shared by all peers of a simulation. */
 export interface SimPeerContext {
   readonly world: SimWorld;
   readonly codec: LegacyRecordCache;
   readonly nativeCodec: NativeCodec;
-  /** The options of every peer, without what each has of its own. */
+  /** The peer options, excluding the address, info and seeds, which are set for each peer. */
   readonly options: Partial<PeerOptions>;
   forkRandom(purpose: string): Random;
   lookUp(name: string): readonly string[];
@@ -65,29 +65,28 @@ export interface SimPeerContext {
   readonly tellEach: (tell: (observer: SimPeerObserver) => void) => void;
 }
 
-/** How a new process differs from the previous one. */
+/** Settings that make a new process differ from the previous process on the same host. */
 export interface ProcessStart {
-  /** Its name. Default: that of the process before it. */
+  /** The peer's name. Default: that of the process before it. */
   readonly name?: string | undefined;
-  /** The addresses of its seeds. */
+  /** The seed addresses. If omitted, the previous process's seeds are kept. */
   readonly seeds?: readonly string[] | undefined;
   /**
-   * The contents of its data directory: `"lost"` is empty, `"old"` is a backup from one boot
-   * earlier, and a peer stands for a copy of that peer's directory. Default: what the previous
-   * process saved.
+   * The contents of the data directory. `"lost"` is an empty directory, `"old"` is a backup from one process run
+   * earlier, and a peer means a copy of that peer's directory. Default: what the previous process saved.
    */
   readonly disk?: "lost" | "old" | SimPeer | undefined;
 }
 
-/** What peers that start joined share; of one protocol or the other. */
+/** The initial member list shared by peers that start converged, for either the legacy or the native protocol. */
 export interface SharedBases {
   readonly base?: SharedPeers;
   readonly nativeBase?: SharedMembers;
-  /** Whether they know their seeds all the same. */
+  /** Whether the peers are given their seeds even though they start converged. */
   readonly keepsSeeds?: boolean;
 }
 
-/** One peer of a simulation. */
+/** One peer of a simulation, across all its restarts. Use `peer` to get the `Peer` of its current process. */
 export class SimPeer {
   /** @internal */
   readonly host: Host;
@@ -97,7 +96,10 @@ export class SimPeer {
   #parts: PeerParts<Peer> | undefined;
   #transport: SimTransport | undefined;
   #name: string;
-  /** What its disk holds: with `dataDir`, what it knew when it crashed; and what it held before that. */
+  /**
+   * The membership snapshot on disk, which is saved at a crash if `dataDir` is set. `#formerSnapshot` is the previous
+   * snapshot.
+   */
   #snapshot: Snapshot | undefined;
   #formerSnapshot: Snapshot | undefined;
   /**
@@ -116,17 +118,17 @@ export class SimPeer {
     this.#name = name;
   }
 
-  /** Its place among the simulation's peers, from 0. */
+  /** The peer's zero-based index in the simulation. */
   get index(): number {
     return this.host.index;
   }
 
-  /** Its advertised address. */
+  /** The address of the peer's host, as `host:port`. */
   get address(): string {
     return this.host.address;
   }
 
-  /** The name that it starts with. */
+  /** The name with which the peer's process starts. */
   get name(): string {
     return this.#name;
   }
@@ -137,7 +139,7 @@ export class SimPeer {
   }
 
   /**
-   * The address that it tells others: its machine's, unless it says that it is at another's.
+   * The address that the peer advertises: its host's address, unless `advertiseAddress` overrides it.
    *
    * @internal
    */
@@ -150,13 +152,13 @@ export class SimPeer {
     return this.#seeds.length > 0;
   }
 
-  /** True while it has yielded its address to another process, and lists nobody. */
+  /** True while the peer has yielded its address to another process. It then lists no members. */
   get hasYielded(): boolean {
     return this.native?.hasYielded === true;
   }
 
   /**
-   * The addresses that its seeds stand for now.
+   * The addresses to which the peer's seeds currently resolve.
    *
    * @internal
    */
@@ -177,31 +179,34 @@ export class SimPeer {
     return startGeneration(this.host.wallClockMs(EPOCH_MS));
   }
 
-  /** True once it has begun to leave. */
+  /** True after the peer has started to leave the cluster. */
   get isLeaving(): boolean {
     return this.isDraining || (this.#parts?.engine.isLeaving ?? false);
   }
 
-  /** True while it hands over shards and finishes requests, before it tells the others that it leaves. */
+  /** True while the peer hands over shards and finishes requests, before it announces that it is leaving. */
   get isDraining(): boolean {
     const parts = this.#parts;
     if (!this.isRunning || parts === undefined || parts.engine.isLeaving) return false;
     return parts.peer.isEnding || parts.peer === this.#leavingPeer;
   }
 
-  /** The `Peer` of the current process, or of the last one. */
+  /**
+   * The `Peer` of the current process, or of the most recent process if none is running. Throws if the peer was never
+   * started.
+   */
   get peer(): Peer {
     if (this.#parts === undefined) throw new Error(`${this.address} was never started`);
     return this.#parts.peer;
   }
 
-  /** What its machine has sent, received and spent since the simulation began. */
+  /** The traffic and CPU counters of the peer's machine since the simulation began. */
   get counters(): Readonly<HostCounters> {
     return this.host.counters;
   }
 
   /**
-   * Its state of the legacy protocol, for checkers; undefined where it runs the native protocol.
+   * The peer's legacy protocol state, for checkers. Undefined if the peer runs the native protocol.
    *
    * @internal
    */
@@ -211,7 +216,7 @@ export class SimPeer {
   }
 
   /**
-   * Its state of the native protocol, for checkers; undefined where it follows the legacy rule.
+   * The peer's native protocol state, for checkers. Undefined if the peer runs the legacy protocol.
    *
    * @internal
    */
@@ -229,7 +234,7 @@ export class SimPeer {
   }
 
   /**
-   * The fingerprint of what it knows.
+   * The fingerprint of the peer's membership state.
    *
    * @internal
    */
@@ -237,17 +242,17 @@ export class SimPeer {
     return this.#parts?.engine.fingerprint;
   }
 
-  /** The number of members that it lists, including itself. */
+  /** The number of members that the peer lists, including itself. */
   get listSize(): number {
     return this.#parts?.engine.listSize ?? 0;
   }
 
-  /** True if it knows a member at that address, live or dead. */
+  /** True if the peer has a record of a member at that address, whether live or dead. */
   remembers(address: string): boolean {
     return this.#parts?.engine.remembers(address) ?? false;
   }
 
-  /** The number of its outbound connections. */
+  /** The number of the peer's outbound connections. */
   get connectionCount(): number {
     return this.#transport?.connectionCount ?? 0;
   }
@@ -271,7 +276,7 @@ export class SimPeer {
   }
 
   /**
-   * Starts a process here, as at first or after a crash.
+   * Starts a process on this host, either for the first time or after a crash.
    *
    * @internal
    */
@@ -330,14 +335,14 @@ export class SimPeer {
     this.#snapshot = this.#disk;
     this.files.detach();
     this.#context.tellEach((each) => each.onEnd?.(this));
-    // The process is dead before its peer is stopped, so that nothing of the stop is seen outside.
+    // End the process before stopping its peer, so that other peers see no effect of the stop.
     this.#endConnections();
     this.host.endProcess();
     void this.#parts?.peer.stop();
   }
 
   /**
-   * Resets every connection of its process, those to it included.
+   * Resets all inbound and outbound connections of the process.
    *
    * @internal
    */
@@ -346,7 +351,10 @@ export class SimPeer {
     this.#transport?.resetConnections();
   }
 
-  /** Reports the table change, and also a change of listing in the legacy protocol's form. */
+  /**
+   * Reports a table change to observers. If another member is or was listed, also reports the change as a legacy-style
+   * record change.
+   */
   #onTableChange(change: TableChange): void {
     const { tellEach } = this.#context;
     tellEach((each) => {
@@ -368,7 +376,7 @@ export class SimPeer {
   leave(): void {
     if (!this.isRunning) return;
     const { life } = this.host;
-    // A stopped process leaves once it runs again.
+    // A paused process starts to leave only after it resumes.
     this.host.work(0, () => {
       this.#onceLeft(life);
       this.#leavingPeer = this.peer;
@@ -376,7 +384,7 @@ export class SimPeer {
     });
   }
 
-  /** Watches for the end of a leave, in virtual time, and ends the process then. */
+  /** Polls every millisecond of virtual time until the peer has left, and then ends the process. */
   #onceLeft(life: number): void {
     const { schedule } = this.#context.world;
     schedule.add(schedule.nowMs + 1, () => {
@@ -386,7 +394,7 @@ export class SimPeer {
     });
   }
 
-  /** The application has stopped its peer: for others that is the end of the process. */
+  /** Called when the application stops its peer. To other peers, this looks like a process exit. */
   #onStopped(life: number): void {
     if (this.host.life !== life) return;
     this.files.onStop();
@@ -395,7 +403,10 @@ export class SimPeer {
     this.host.endProcess();
   }
 
-  /** What its disk holds now: a process that runs keeps what it knows there. */
+  /**
+   * The snapshot that is currently on disk. A running process with a data directory is assumed to have persisted its
+   * current state.
+   */
   get #disk(): Snapshot | undefined {
     if (this.#context.options.dataDir === undefined || !this.host.hasProcess) return this.#snapshot;
     return this.#parts?.engine.snapshot();
@@ -437,7 +448,7 @@ export class SimPeer {
       memory: { ...UNLIMITED_MEMORY },
       uniqueId: () => 1 + Math.floor(ids() * 2 ** 52),
       now: () => host.monotonicMs(),
-      // As Date.now: whole milliseconds.
+      // Round down to whole milliseconds, like `Date.now`.
       wallClockMs: () => Math.floor(host.wallClockMs(EPOCH_MS)),
       setTimer: (onTimeout, delayMs) => host.setTimer(onTimeout, delayMs),
       lookup: (name, onEnd) => {
@@ -447,7 +458,7 @@ export class SimPeer {
   }
 }
 
-/** A member's record as the legacy protocol has it. */
+/** Converts a native member record to the legacy protocol's form. */
 function listed(record: MemberRecord | undefined): PeerRecord | undefined {
   if (record === undefined) return undefined;
   const { address, version, name } = record;

@@ -1,5 +1,5 @@
-// The transport of a simulated process: calls over connections of a bounded pool, their deadlines,
-// and what they cost.
+// Tests of the simulated transport: calls over a bounded connection pool, their deadlines, and their CPU and byte
+// costs.
 
 import { describe, expect, test } from "vitest";
 import { BareWorld, Notes, TEN_MS } from "../../../test/simulated/simulator/bare-world.js";
@@ -10,7 +10,7 @@ import type { SimTransport } from "./sim-transport.js";
 const echo: CallHandler = (call, respond) => respond(call.messages);
 const neverRespond: CallHandler = () => {};
 
-/** Makes a call and notes how it ended. */
+/** Makes a call and records its outcome. */
 function call(
   transport: SimTransport,
   to: Host,
@@ -36,7 +36,7 @@ function messages(...texts: string[]): Uint8Array[] {
 }
 
 describe("a call", () => {
-  test("takes a round trip for the connection and one for itself; the next one takes only its own", () => {
+  test("takes two round trips on a new connection, and one on an existing connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -78,7 +78,7 @@ describe("a call", () => {
     ]);
   });
 
-  test("keeps as many messages of the answer as it asked for, and counts the rest", () => {
+  test("keeps at most maxMessages messages of the answer, and counts the dropped messages", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     call(world.transport(world.host()), world.server(echo), notes, {
@@ -89,7 +89,7 @@ describe("a call", () => {
     expect(notes.all).toEqual([[40, "answered a without 2"]]);
   });
 
-  test("can be answered later", () => {
+  test("can be answered asynchronously by its handler", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server: Host = world.server((_incoming, respond) => {
@@ -101,8 +101,8 @@ describe("a call", () => {
   });
 });
 
-describe("a call that fails", () => {
-  test("times out without an answer, at any stage", () => {
+describe("a failing call", () => {
+  test("times out if the handler never answers, the host has vanished, or the address does not exist", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host());
@@ -122,7 +122,7 @@ describe("a call that fails", () => {
     ]);
   });
 
-  test("reports a refused dial at once", () => {
+  test("reports a refused dial without waiting for the timeout", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -143,7 +143,7 @@ describe("a call that fails", () => {
     expect(notes.all).toEqual([[510, "CALL_UNREACHABLE"]]);
   });
 
-  test("on a connection to an ended process is reset, and the next call dials again", () => {
+  test("is reset if its connection leads to a process that has exited, and the next call dials again", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -151,7 +151,7 @@ describe("a call that fails", () => {
     const transport = world.transport(host);
     call(transport, server, notes);
     world.advance(100);
-    // Behind a cut, so that the old connection is not told.
+    // Crash behind a cut, so that the reset of the old connection is lost.
     world.network.cut([server], [host]);
     world.crash(server);
     world.advance(100);
@@ -168,7 +168,7 @@ describe("a call that fails", () => {
     ]);
   });
 
-  test("by timeout abandons its connection, so that the next call does not wait behind it", () => {
+  test("abandons its connection after a timeout, so that the next call does not queue behind it", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -192,7 +192,7 @@ describe("a call that fails", () => {
   });
 });
 
-describe("the pool", () => {
+describe("the connection pool", () => {
   test("closes the least recently used idle connection", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
@@ -203,7 +203,8 @@ describe("the pool", () => {
       call(transport, server, notes);
       world.advance(100);
     }
-    // To a, b and c; then a is still there, and b is not.
+    // The first calls to a, b and c each dial. Dialling c evicts b, so the next call reuses a, but b must be dialled
+    // again.
     expect(notes.all.map(([ms]) => ms % 100)).toEqual([40, 40, 20, 40, 20, 40]);
     expect(host.counters.dials).toBe(4);
     expect(transport.connectionCount).toBe(2);
@@ -223,7 +224,7 @@ describe("the pool", () => {
     expect(notes.all.map(([ms]) => ms)).toEqual([40, 40, 80, 80, 120, 120]);
   });
 
-  test("lets a call wait no longer than its deadline", () => {
+  test("times out a call that is still waiting for a connection at its deadline", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 1);
@@ -264,7 +265,7 @@ describe("costs", () => {
     call(transport, server, notes, { messages: messages("12345", "12345") });
     world.advance(1_000);
     expect(notes.all.map(([, what]) => what)).toEqual(["answered 12345 12345"]);
-    // Two messages of 5 bytes and 10 around each, and 40 of the call.
+    // 100 bytes for the dial, 40 for the call, and two messages of 5 bytes with 10 bytes of overhead each.
     const bytes = 100 + 40 + 2 * (5 + 10);
     expect(host.counters).toMatchObject({
       dials: 1,
@@ -313,7 +314,7 @@ describe("a call with a deadline", () => {
   const costs = { acceptMs: 3, serveMs: 4, receiveMessageMs: 1, kilobyteMs: 1, dialBytes: 100 };
   const request = { messages: [new Uint8Array(2_000)], timeoutMs: 100 };
 
-  test("costs the server only its setup, and reaches no handler, if cancelled while queued", () => {
+  test("costs the server only the setup, and is not handled, if it times out while queued at the server", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -328,7 +329,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.messagesReceived).toBe(0);
   });
 
-  test("costs the server in full if the caller still waits", () => {
+  test("costs the server the full CPU time if the caller is still waiting", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -342,7 +343,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.messagesReceived).toBe(1);
   });
 
-  test("costs the server only its setup if cancelled in flight", () => {
+  test("costs the server only the setup if it times out in flight", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const server = world.server(() => notes.note("handled"));
@@ -355,7 +356,7 @@ describe("a call with a deadline", () => {
     expect(server.counters.cpuMs).toBe(3 + 2 * 4);
   });
 
-  test("costs nothing if cancelled before it connects", () => {
+  test("costs nothing if it times out before its connection is ready", () => {
     const world = new BareWorld({ costs });
     const notes = new Notes(world);
     const host = world.host();
@@ -372,7 +373,7 @@ describe("a call with a deadline", () => {
 });
 
 describe("a stalled process", () => {
-  test("answers late when it was paused", () => {
+  test("answers a call that arrived during a pause after it resumes", () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(echo);
@@ -405,8 +406,8 @@ describe("a stalled process", () => {
   });
 });
 
-describe("closing", () => {
-  test("ends the connections, and fails each call once as stopped", async () => {
+describe("closing the transport", () => {
+  test("closes the connections, and fails each pending call exactly once with STOPPED", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const server = world.server(neverRespond);
@@ -434,7 +435,7 @@ describe("closing", () => {
     expect(host.counters.dials).toBe(0);
   });
 
-  test("ends the calls that wait for a connection too", async () => {
+  test("also fails calls that are waiting for a connection", async () => {
     const world = new BareWorld();
     const notes = new Notes(world);
     const transport = world.transport(world.host(), 1);
@@ -450,7 +451,7 @@ describe("closing", () => {
   });
 });
 
-test("each step is reported to the world", () => {
+test("the call, request and answer steps are each reported to the simulation", () => {
   const world = new BareWorld({ network: TEN_MS });
   const host = world.host();
   const server = world.server(echo);

@@ -1,5 +1,5 @@
-// The transport of a simulated process: the same interface as gRPC's, over simulated connections,
-// with the same bounded pool, and with CPU and bytes charged as measured.
+// The transport of a simulated process. It has the same interface and bounded connection pool as the gRPC transport,
+// but uses simulated connections and charges the measured CPU time and bytes.
 
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
 import {
@@ -28,7 +28,7 @@ export class SimTransport implements Transport {
   readonly #host: Host;
   readonly #life: number;
   readonly #maxConnections: number;
-  /** In the order of their last use. */
+  /** Pooled connections by address, least recently used first. */
   readonly #connections = new Map<string, Connection>();
   readonly #retired = new Set<Connection>();
   readonly #waiters = new Set<SimCall>();
@@ -53,7 +53,7 @@ export class SimTransport implements Transport {
     return this.#connections.get(address)?.isEnded === false;
   }
 
-  /** The simulator listens for its processes itself. */
+  /** Always rejects, because the simulator delivers inbound calls and links to its processes directly. */
   listen(options: ListenOptions): Promise<number> {
     return Promise.reject(new GossipError("LISTEN_FAILED", `${options.address} is simulated`));
   }
@@ -86,7 +86,7 @@ export class SimTransport implements Transport {
     return link.near;
   }
 
-  /** A SYN that is answered, refused, or lost. */
+  /** Dials the port, and reports whether the connection was accepted, refused, or not answered in time. */
   probePort(address: string, timeoutMs: number, onEnd: (outcome: PortProbeOutcome) => void): void {
     const to = this.#world.hostAt(address);
     const { costs } = this.#world;
@@ -112,7 +112,7 @@ export class SimTransport implements Transport {
     });
   }
 
-  /** No host has this address, so the link ends at its timeout. */
+  /** Returns a link that only times out. Used when no host has the address, or when the transport is closed. */
   #deadLink({ address, timeoutMs }: LinkRequest, listener: LinkListener): Link {
     const cancel = this.#host.setTimer(() => {
       const error = new GossipError("CALL_TIMEOUT", `${address} said nothing`);
@@ -121,7 +121,7 @@ export class SimTransport implements Transport {
     return { send: () => {}, unsentBytes: 0, close: cancel, refuse: cancel };
   }
 
-  /** Something in between resets all connections that this process has dialled. */
+  /** Simulates a middlebox that resets all outbound connections of this process. */
   resetConnections(): void {
     if (!this.isOpen) return;
     for (const link of this.#links) link.reset();
@@ -150,7 +150,7 @@ export class SimTransport implements Transport {
     return !this.#isClosed && this.#host.life === this.#life;
   }
 
-  /** The connection for a call; undefined when it has to wait for one. */
+  /** Returns a pooled or new connection for the call, or undefined if the pool is full and the call must wait. */
   borrow(call: SimCall): Connection | undefined {
     const { address } = call;
     const held = this.#connections.get(address);
@@ -169,7 +169,7 @@ export class SimTransport implements Transport {
     return this.#dial(address);
   }
 
-  /** A call is over; a broken connection is not used again. */
+  /** Returns a connection to the pool when a call completes. A broken connection is not reused. */
   giveBack(connection: Connection, isBroken: boolean): void {
     connection.calls -= 1;
     if (isBroken && this.#connections.get(connection.to.address) === connection) {
@@ -186,7 +186,7 @@ export class SimTransport implements Transport {
     waiter.start();
   }
 
-  /** A call no longer waits for a connection. */
+  /** Removes a call from the queue of calls that wait for a connection. */
   stopWaiting(call: SimCall): void {
     this.#waiters.delete(call);
   }
@@ -222,7 +222,7 @@ export class SimTransport implements Transport {
   }
 }
 
-/** One call. */
+/** A single simulated call, from its request to its answer or failure. */
 class SimCall {
   readonly #request: CallRequest;
   readonly #host: Host;
@@ -252,7 +252,7 @@ class SimCall {
     return this.#request.address;
   }
 
-  /** Begins the call, or goes on once there is room for its connection. */
+  /** Starts the call. Called again if the call had to wait for capacity in the pool. */
   start(): void {
     const { address, timeoutMs } = this.#request;
     this.#cancelDeadline ??= this.#host.setTimer(() => {
@@ -266,7 +266,7 @@ class SimCall {
     connection.whenReady(() => this.#send(connection));
   }
 
-  /** The transport was closed: the call ends as stopped, and says nothing to the other side. */
+  /** Fails the call with STOPPED because the transport was closed. Nothing is sent to the server. */
   stop(): void {
     this.#isEnded = true;
     this.#cancelDeadline?.();
@@ -290,7 +290,7 @@ class SimCall {
     );
   }
 
-  /** At the other side. */
+  /** Runs on the server's host when the request arrives. */
   #onRequestArrived(connection: Connection, bytes: number): void {
     const { costs } = this.#world;
     const { to } = connection;
@@ -299,7 +299,8 @@ class SimCall {
       return;
     }
     const { method, messages } = this.#request;
-    // A call that its caller has abandoned by then costs only its setup, and is not handled.
+    // If the caller has abandoned the call by the time the server gets to it, the call costs only its setup and is not
+    // handled.
     const costMs = (): number =>
       costs.serveMs +
       (this.#isEnded ? 0 : cpuMs(costs.receiveMessageMs, messages.length, bytes, costs));
@@ -328,7 +329,7 @@ class SimCall {
     );
   }
 
-  /** Back at this side. */
+  /** Runs on the caller's host when the answer arrives. */
   #onAnswerArrived(answers: readonly Uint8Array[], bytes: number): void {
     const { costs } = this.#world;
     this.#host.work(cpuMs(costs.receiveMessageMs, answers.length, bytes, costs), () =>
@@ -366,12 +367,12 @@ class SimCall {
   }
 }
 
-/** The CPU time for messages, of which each costs `eachMs` beside its bytes. */
+/** The CPU time for a number of messages: `eachMs` for each message, plus the cost of their bytes. */
 function cpuMs(eachMs: number, messages: number, bytes: number, costs: Costs): number {
   return messages * eachMs + (bytes / 1_000) * costs.kilobyteMs;
 }
 
-/** What messages take as HTTP/2 bytes. */
+/** The size of the messages on the wire, including HTTP/2 overhead. */
 function wireBytes(messages: readonly Uint8Array[], costs: Costs): number {
   let bytes = messages.length * costs.messageBytes;
   for (const message of messages) bytes += message.length;

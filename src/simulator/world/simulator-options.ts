@@ -20,17 +20,23 @@ export interface SimulatorOptions {
    * `"converged"`: every peer already lists all others. `"stopped"`: none runs until it is started.
    */
   readonly start?: "seeded" | "converged" | "stopped";
-  /** The seeds of each process, as the indexes of others. Default: the first one, for all others. */
+  /**
+   * Returns the seeds of the process with the given index, as indexes of other processes. Default: the first one, for
+   * all others.
+   */
   readonly seedsOf?: (index: number) => readonly number[];
-  /** The seeds of each process as text, by its index: for seeds such as DNS names. */
+  /**
+   * Returns the seeds of the process with the given index as address strings, such as DNS names. Overrides `seedsOf`
+   * unless it returns undefined.
+   */
   readonly seedNamesOf?: (index: number) => readonly string[] | undefined;
-  /** The network. Default: one data centre without faults. */
+  /** The latency, packet loss and bandwidth of the network. Default: one data centre without faults. */
   readonly network?: NetworkOptions;
   /** The zone of each peer, by its index. Default: one zone for all. */
   readonly zoneOf?: (index: number) => string;
   /**
-   * The CPU of each peer, by its index. Peers on one CPU wait for each other. Default: one CPU for
-   * each peer.
+   * Returns the CPU number of the peer with the given index. Peers with the same number compete for one CPU. Default:
+   * one CPU for each peer.
    */
   readonly cpuOf?: (index: number) => number;
   /** The `Peer.start` options of all peers. The simulator sets the address, info and seeds. */
@@ -41,7 +47,7 @@ export interface SimulatorOptions {
   ) => Omit<Partial<PeerOptions>, "address" | "info" | "seeds"> | undefined;
   /** The CPU time and bytes of each operation. Default: as measured on the real transport. */
   readonly costs?: Costs;
-  /** The addresses behind DNS names that seeds use. */
+  /** The IP addresses to which each DNS name resolves, for seeds that are given by name. */
   readonly dns?: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -86,7 +92,7 @@ const SCHEMA = v.strictObject({
   zoneOf: FUNCTION,
   cpuOf: FUNCTION,
   optionsOf: FUNCTION,
-  // Each peer checks its own.
+  // Each peer validates these options itself when it starts.
   options: v.optional(v.looseObject({}, "must be an object")),
   costs: v.optional(v.looseObject({}, "must be an object")),
   dns: v.optional(v.record(v.string(), v.array(v.string()), "must be an object")),

@@ -1,5 +1,5 @@
-// A simulated cluster as its users see it: each fault does what it says, seen through the `Peer` of
-// the others; virtual time passes as asked; and what does not agree is named.
+// Tests of the simulator's public API: the effect of each fault as seen through other peers, the control of virtual
+// time, and the error that reports a disagreement.
 
 import { describe, expect, test } from "vitest";
 import type { PeerEvent } from "../../peer/members/event-queue.js";
@@ -8,19 +8,19 @@ import type { SimPeer } from "./sim-peer.js";
 import { Simulator } from "./simulator.js";
 import type { SimulatorOptions } from "./simulator-options.js";
 
-/** A cluster whose members list each other, with the default options but for a short period. */
+/** Creates a cluster whose members all list each other. It uses the default options, except for a short ping period. */
 function cluster(peers: number, options: Partial<SimulatorOptions> = {}): Simulator {
   const sim = new Simulator({ seed: 1, peers, options: { pingPeriodMs: 200 }, ...options });
   sim.expectAgreement({ withinMs: 60_000 });
   return sim;
 }
 
-/** The rule of the seed, where a test looks at its calls and timeouts. */
+/** Options that select the legacy protocol, for tests that depend on its calls and timeouts. */
 const SEEDS_RULE = {
   options: { pingPeriodMs: 200, failureDetection: "immediate" },
 } satisfies Partial<SimulatorOptions>;
 
-/** The names that a peer lists, its own among them. */
+/** The sorted names that a peer lists, including its own. */
 function namesSeenBy(simPeer: SimPeer): string[] {
   return Array.from(simPeer.peer.members().values(), ({ info }) => info.name).sort();
 }
@@ -30,15 +30,15 @@ function views(sim: Simulator): string[] {
   return sim.running.map((simPeer) => namesSeenBy(simPeer).join(" "));
 }
 
-/** The time until one peer no longer lists another. */
+/** Runs until peer `by` no longer lists peer `of`, and returns the elapsed time. */
 function msUntilRemoved(sim: Simulator, by: number, of: number, withinMs = 60_000): number {
   const { address } = sim.peer(of);
   const isRemoved = (): boolean => !sim.peer(by).peer.members().has(address);
   return sim.runUntil(isRemoved, { withinMs }) ?? expect.fail(`peer ${of} was not removed`);
 }
 
-describe("the start", () => {
-  test("seeded: peers find each other through the first", () => {
+describe("starting a simulation", () => {
+  test("seeded: peers find each other through the first peer", () => {
     const sim = new Simulator({ seed: 1, peers: 3 });
     expect(views(sim)).toEqual(["peer-0", "peer-1", "peer-2"]);
     sim.expectAgreement({ withinMs: 10_000 });
@@ -67,7 +67,7 @@ describe("the start", () => {
     expect(sim.running).toHaveLength(2);
   });
 
-  test("by DNS: a name resolves to the given addresses", () => {
+  test("a seed's DNS name resolves to the addresses in the dns option", () => {
     const sim = new Simulator({
       seed: 1,
       peers: 3,
@@ -91,13 +91,13 @@ describe("the start", () => {
     ],
     [{ seed: 1, peers: 0 }, "peers must be a whole number from 1 to 100000 (it is 0)"],
     [{ seed: 1, peers: Number.NaN }, "peers must be a whole number from 1 to 100000"],
-  ])("with %j is rejected with a message", (options, message) => {
+  ])("rejects the options %j with a message that explains the mistake", (options, message) => {
     expect(() => new Simulator(options as SimulatorOptions)).toThrow(message);
   });
 });
 
 describe("faults of a process", () => {
-  test("a crash is detected at the next exchange, and the peer rejoins after a restart", () => {
+  test("a crash is detected within seconds, and the peer rejoins after a restart", () => {
     const sim = cluster(4);
     sim.crash(sim.peer(3));
     expect(msUntilRemoved(sim, 0, 3)).toBeLessThan(4_000);
@@ -155,7 +155,7 @@ describe("faults of a process", () => {
     expect(sim.agrees).toBe(true);
   });
 
-  test("a paused peer is removed, and is back some time after it is resumed", () => {
+  test("a paused peer is removed, and rejoins after it is resumed", () => {
     const sim = cluster(3);
     sim.pause(sim.peer(2));
     expect(msUntilRemoved(sim, 0, 2)).toBeGreaterThan(500);
@@ -164,7 +164,7 @@ describe("faults of a process", () => {
     expect(views(sim)).toEqual(new Array(3).fill("peer-0 peer-1 peer-2"));
   });
 
-  test("a short pause removes nobody", () => {
+  test("a short pause does not remove any member", () => {
     const sim = cluster(3);
     sim.pause(sim.peer(2));
     sim.runFor(1_500);
@@ -174,11 +174,11 @@ describe("faults of a process", () => {
     expect(sim.peer(0).peer.stats().deadMembers).toBe(0);
   });
 
-  test("a blocked peer answers nobody, though its timers run", () => {
+  test("a blocked peer is removed, and removes the other members because its timers still run", () => {
     const sim = cluster(3);
     sim.block(sim.peer(2));
     msUntilRemoved(sim, 0, 2);
-    // Its own deadlines have passed too: it takes the others for dead.
+    // The blocked peer's own timeouts expire too, so it declares the other members dead.
     sim.runFor(5_000);
     expect(namesSeenBy(sim.peer(2))).toEqual(["peer-2"]);
     sim.unblock(sim.peer(2));
@@ -200,7 +200,7 @@ describe("faults of a process", () => {
     expect(slowMs / usualMs).toBeLessThan(6);
   });
 
-  test("a clock that is set back does not keep a restarted peer from being heard", () => {
+  test("a peer that restarts with its clock set back still rejoins with its new info", () => {
     const sim = cluster(3);
     sim.jumpClock(sim.peer(2), -3_600_000);
     sim.restart(sim.peer(2), "an hour younger");
@@ -208,7 +208,7 @@ describe("faults of a process", () => {
     expect(namesSeenBy(sim.peer(0))).toContain("an hour younger");
   });
 
-  test("a fast clock causes more exchanges", () => {
+  test("a peer with a fast clock starts exchanges more often", () => {
     const sim = cluster(2, SEEDS_RULE);
     sim.driftClock(sim.peer(1), 2);
     const [before0, before1] = sim.peers.map(({ peer }) => peer.stats().exchangesStarted);
@@ -220,14 +220,17 @@ describe("faults of a process", () => {
 });
 
 describe("peers that share a CPU", () => {
-  /** A cluster of four in which peer 0 has far more to do than its CPU can. */
+  /** Creates a cluster of four in which peer 0's CPU is heavily overloaded. */
   function overloaded(options: Partial<SimulatorOptions>): Simulator {
     const sim = cluster(4, { start: "converged", ...options });
     sim.slow(sim.peer(0), 2_000);
     return sim;
   }
 
-  /** The names that peer 3 lists throughout a minute. Slow members may return, once they are seen to be congested. */
+  /**
+   * Returns the names that peer 3 lists throughout one minute. A single check would not be enough, because a slow
+   * member may be listed again after it is recognised as congested.
+   */
   function alwaysSeen(sim: Simulator): string[] {
     let names = namesSeenBy(sim.peer(3));
     for (let second = 0; second < 60; second += 1) {
@@ -237,14 +240,14 @@ describe("peers that share a CPU", () => {
     return names;
   }
 
-  test("wait for each other, so a busy peer's neighbour is removed with it", () => {
+  test("delay each other, so a peer on an overloaded peer's CPU is removed too", () => {
     const alone = overloaded({});
     expect(alwaysSeen(alone)).toEqual(["peer-1", "peer-2", "peer-3"]);
     const shared = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     expect(alwaysSeen(shared)).toEqual(["peer-2", "peer-3"]);
   });
 
-  test("lag equally, and peers on another CPU do not", () => {
+  test("have the same CPU backlog, and peers on another CPU are unaffected", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const [a, b, c, d] = sim.peers.map(({ host }) => host.backlogMs);
@@ -261,7 +264,7 @@ describe("peers that share a CPU", () => {
     for (const other of others) expect(other).toBeLessThan(busy / 10);
   });
 
-  test("still wait for work that one of them began before it crashed", () => {
+  test("still wait for the work that a crashed peer had queued on their CPU", () => {
     const sim = overloaded({ cpuOf: (index) => Math.floor(index / 2) });
     sim.runFor(10_000);
     const backlogMs = sim.peer(1).host.backlogMs;
@@ -271,7 +274,7 @@ describe("peers that share a CPU", () => {
 });
 
 describe("faults of the network", () => {
-  test("a partition makes two clusters, and its end makes one again", () => {
+  test("a partition splits the cluster in two, and the parts merge after it heals", () => {
     const sim = cluster(5);
     const [a, b] = [sim.peers.slice(0, 2), sim.peers.slice(2)];
     sim.partition(a, b);
@@ -285,19 +288,19 @@ describe("faults of the network", () => {
     expect(views(sim)).toEqual(new Array(5).fill("peer-0 peer-1 peer-2 peer-3 peer-4"));
   });
 
-  test("a cut of one direction stops the answers to the calls of the other", () => {
+  test("a one-way cut drops the calls and answers in that direction only", () => {
     const sim = cluster(2, SEEDS_RULE);
     sim.cut([sim.peer(0)], [sim.peer(1)]);
     const before = sim.peers.map(({ peer }) => peer.stats());
     sim.runFor(5_000);
     const after = sim.peers.map(({ peer }) => peer.stats());
-    // What peer 1 asks arrives at peer 0; nothing that peer 0 says arrives at peer 1.
+    // Peer 1's requests reach peer 0, but neither peer 0's answers nor its requests reach peer 1.
     expect(after[0]?.exchangesServed).toBeGreaterThan(before[0]?.exchangesServed ?? 0);
     expect(after[1]?.exchangesAnswered).toBe(before[1]?.exchangesAnswered);
     expect(after[1]?.exchangesServed).toBe(before[1]?.exchangesServed);
   });
 
-  test("a peer that can only dial out through a firewall still gets links", () => {
+  test("a peer whose firewall refuses another peer's dials stays in the cluster, even after a restart", () => {
     const sim = cluster(3);
     sim.refuse([sim.peer(0)], [sim.peer(2)]);
     sim.runFor(10_000);
@@ -322,7 +325,7 @@ describe("faults of the network", () => {
     sim.expectAgreement({ withinMs: 30_000 });
   });
 
-  test("packet loss slows exchanges, but loses no message", () => {
+  test("an update still reaches the other peer under packet loss", () => {
     const sim = cluster(2);
     sim.lose(sim.peers, sim.peers, 0.1);
     sim.peer(0).peer.updateInfo({ name: "updated" });
@@ -391,8 +394,8 @@ describe("virtual time", () => {
   });
 });
 
-describe("application code", () => {
-  test("awaits a seed in virtual time", async () => {
+describe("application code in a simulation", () => {
+  test("can await addSeed in virtual time", async () => {
     const sim = new Simulator({ seed: 1, peers: 2, start: "stopped" });
     for (const simPeer of sim.peers) simPeer.start();
     const reached = sim.peer(0).peer.addSeed(sim.peer(1).address);
@@ -412,7 +415,7 @@ describe("application code", () => {
     expect(await outcome).toBe("SEED_UNREACHABLE");
   });
 
-  test("reads events as they happen, and acts on them at once", async () => {
+  test("receives events and reacts to them without any virtual delay", async () => {
     const sim = cluster(3);
     const crashedMs = sim.nowMs;
     const { peer } = sim.peer(0);
@@ -420,7 +423,7 @@ describe("application code", () => {
     void (async () => {
       for await (const event of peer.events()) {
         if (event.type !== "member-failed") continue;
-        // A chain of promises, as an application's code has it.
+        // A chain of promises, as is typical of application code.
         await Promise.all([Promise.resolve(), (async () => await Promise.resolve())()]);
         peer.updateInfo({ name: `saw ${event.member.info.name} fail` });
         acted.push([sim.nowMs, event.member.info.name]);
@@ -439,7 +442,7 @@ describe("application code", () => {
     expect(namesSeenBy(sim.peer(1))).toEqual(["peer-1", "saw peer-2 fail"]);
   });
 
-  test("leaves and stops its peer itself", async () => {
+  test("can call leave and stop on its own peer, which ends the process", async () => {
     const sim = cluster(4);
     const left = sim.peer(3).peer.leave();
     await sim.runForAsync(10_000);
@@ -451,14 +454,14 @@ describe("application code", () => {
     expect(views(sim)).toEqual(new Array(2).fill("peer-0 peer-1"));
   });
 
-  test("gets the same run as without promises", async () => {
+  test("produces the same trace with runForAsync as with runFor", async () => {
     const [a, b] = [new Simulator({ seed: 5, peers: 4 }), new Simulator({ seed: 5, peers: 4 })];
     a.runFor(10_000);
     await b.runForAsync(10_000);
     expect(b.traceHash).toBe(a.traceHash);
   });
 
-  test("sees its peer end with the process", async () => {
+  test("sees the peer's event stream end when the process dies", async () => {
     const sim = cluster(2);
     let hasEnded = 0;
     for (const simPeer of sim.peers) {

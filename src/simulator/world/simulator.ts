@@ -1,5 +1,5 @@
-// A cluster in virtual time: the same peers, core and wire code as in a real process, on a simulated
-// network. The same seed gives the same run, to the last step.
+// A cluster that runs in virtual time on a simulated network, with the same peer, core and wire code as a real process.
+// The same seed always produces the same run, step for step.
 
 import { enableAssertions } from "../../base/core/assert.js";
 import { LegacyRecordCache } from "../../legacy/legacy-record-cache.js";
@@ -26,10 +26,16 @@ import { type ProcessStart, SimPeer, type SimPeerContext } from "./sim-peer.js";
 import type { SimWorld } from "./sim-transport.js";
 import { checkSimulatorOptions, type SimulatorOptions } from "./simulator-options.js";
 
-/** How many promises that wait for each other settle before virtual time goes on. */
+/**
+ * How many microtask ticks run before virtual time advances. This is the longest promise chain that can settle between
+ * steps.
+ */
 const SETTLE_TURNS = 64;
 
-/** A simulated cluster. */
+/**
+ * A cluster of real peers on a simulated network, in virtual time. Use it to inject faults and check how the peers
+ * react. The same random seed always produces the same run.
+ */
 export class Simulator {
   /** The peers, by index: `peer-0` first. */
   readonly peers: readonly SimPeer[];
@@ -39,7 +45,7 @@ export class Simulator {
   readonly network: Network;
   /** The random seed. */
   readonly seed: number;
-  /** The limits of every peer. */
+  /** The resolved `limits` option that the peers share. */
   readonly limits: Limits;
   /** The peers' failure detection mode. */
   readonly failureDetection: FailureDetection;
@@ -64,7 +70,7 @@ export class Simulator {
     if (start === "converged") startConverged(this.peers, this.failureDetection, this.limits);
   }
 
-  /** The address of the host with that index, in every simulation. */
+  /** Returns the address of the host with the given index. The address is the same in every simulation. */
   static addressOf(index: number): string {
     return addressOf(index);
   }
@@ -84,17 +90,17 @@ export class Simulator {
     return this.#observers.trace.hash;
   }
 
-  /** The peers whose process runs. */
+  /** The peers whose process is running. */
   get running(): SimPeer[] {
     return this.#processes.running;
   }
 
-  /** All native and legacy peers, by the index of their host. */
+  /** All native and legacy peers, in the order of their host index. */
   get processes(): readonly SimProcess[] {
     return this.#processes.all;
   }
 
-  /** The peer with that index. */
+  /** Returns the peer with the given index. Throws if there is no such peer. */
   peer(index: number): SimPeer {
     const peer = this.peers[index];
     if (peer === undefined) throw new Error(`there is no peer ${index}`);
@@ -114,7 +120,7 @@ export class Simulator {
 
   // Time.
 
-  /** Advances virtual time. */
+  /** Advances virtual time by `durationMs`, and synchronously runs everything that becomes due. */
   runFor(durationMs: number): void {
     this.#schedule.runUntil(this.#schedule.nowMs + durationMs);
   }
@@ -132,7 +138,10 @@ export class Simulator {
     }
   }
 
-  /** Advances time until `isReached`. Returns the time taken, or undefined on a timeout. */
+  /**
+   * Advances virtual time until `isReached` returns true. Returns the elapsed time in milliseconds, or undefined if
+   * `withinMs` passes first.
+   */
   runUntil(isReached: () => boolean, { withinMs }: { withinMs: number }): number | undefined {
     const startMs = this.#schedule.nowMs;
     if (isReached()) return 0;
@@ -140,7 +149,7 @@ export class Simulator {
     return reached ? this.#schedule.nowMs - startMs : undefined;
   }
 
-  /** Schedules an action in virtual time. */
+  /** Schedules `run` to be called after `delayMs` of virtual time. */
   after(delayMs: number, run: () => void): void {
     this.#schedule.add(this.#schedule.nowMs + delayMs, run);
   }
@@ -166,23 +175,32 @@ export class Simulator {
     peer.host.endProcess();
   }
 
-  /** Like {@link killHost}, and its `dataDir` loses some or all of what its stores and maps had not synced. */
+  /**
+   * Like {@link killHost}, but the peer's `dataDir` also loses some or all of the store and map data that was not yet
+   * synced.
+   */
   cutPower(peer: SimPeer): void {
     this.killHost(peer);
     peer.files.cutPower(forkRandom(peer.index, `power cut at ${this.nowMs}`));
   }
 
-  /** Makes the writes of its stores and maps to `dataDir` fail, or work again. */
+  /**
+   * Simulates a full disk, so that the peer's store and map writes to `dataDir` fail. Pass `false` to make them succeed
+   * again.
+   */
   fillDisk(peer: SimPeer, isFull = true): void {
     peer.files.isFull = isFull;
   }
 
-  /** Sets how long its `dataDir` takes to sync a file; at first 2 ms. */
+  /** Sets how long the peer's `dataDir` takes to sync a file. The initial value is 2 ms. */
   slowDisk(peer: SimPeer, syncMs: number): void {
     peer.files.syncMs = syncMs;
   }
 
-  /** Starts a process at the peer's address again, on a machine that is up. */
+  /**
+   * Starts a new process at the peer's address. A running process is crashed first, and a vanished host is brought back
+   * up.
+   */
   restart(peer: SimProcess, beginning: string | ProcessStart = {}): void {
     this.#observers.onFault("restart", [peer]);
     if (peer.isRunning) peer.crash();
@@ -196,15 +214,15 @@ export class Simulator {
     peer.leave();
   }
 
-  /** Resets every connection of a peer, those to it included; its process goes on. */
+  /** Resets all inbound and outbound connections of a peer. Its process keeps running. */
   resetConnections(peer: SimPeer): void {
     this.#observers.onFault("reset", [peer]);
     peer.resetConnections();
   }
 
   /**
-   * Silently drops every open connection of a peer, as a restarted firewall does. New connections
-   * work.
+   * Silently drops all packets on a peer's open connections, like a firewall that has restarted and lost its state. New
+   * connections work.
    */
   forgetConnections(peer: SimPeer): void {
     this.#observers.onFault("forget", [peer]);
@@ -229,42 +247,42 @@ export class Simulator {
     peer.host.sleep();
   }
 
-  /**
-   * Wakes the host. `countsSleep` says whether its monotonic clock advanced during the sleep; on
-   * Linux it does not.
-   */
+  /** Wakes the host. `countsSleep` sets whether its monotonic clock advanced during the sleep. On Linux it does not. */
   wake(peer: SimPeer, { countsSleep = false }: { readonly countsSleep?: boolean } = {}): void {
     this.#observers.onFault("wake", [peer]);
     peer.host.wake(countsSleep);
   }
 
-  /** Limits the host's bandwidth, in bytes a millisecond; undefined restores the default. */
+  /** Limits the host's outbound bandwidth, in bytes per millisecond. Pass undefined to restore the default. */
   narrow(peer: SimProcess, bytesPerMs: number | undefined): void {
     this.#observers.onFault("narrow", [peer]);
     peer.host.bytesPerMs = bytesPerMs;
-    // What waited for the slow line goes on as it would have; what comes now need not wait behind it.
+    // Data that is already queued keeps its slow schedule, but new data does not have to wait behind it.
     if (bytesPerMs === undefined)
       peer.host.sendFreeAtMs = Math.min(peer.host.sendFreeAtMs, this.nowMs);
   }
 
-  /** Sets the IP addresses that a name resolves to. With none, the look-up fails. */
+  /** Sets the IP addresses that a DNS name resolves to. With an empty list, the lookup fails. */
   setDns(name: string, addresses: readonly string[]): void {
     this.#dns.set(name, addresses);
   }
 
-  /** Lifeguard's anomaly: timers run, but the peer blocks before each send and after each receive. */
+  /**
+   * Injects the anomaly from the Lifeguard paper: timers keep running, but the peer blocks before each send and after
+   * each receive.
+   */
   block(peer: SimProcess): void {
     this.#observers.onFault("block", [peer]);
     peer.host.block();
   }
 
-  /** Ends {@link block}. */
+  /** Unblocks a peer after {@link block}, and processes the messages that were held back. */
   unblock(peer: SimProcess): void {
     this.#observers.onFault("unblock", [peer]);
     peer.host.unblock();
   }
 
-  /** Makes a peer's CPU slower by that factor; 1 is as measured. */
+  /** Slows a peer's CPU down by `factor`. A factor of 1 is the normal speed. */
   slow(peer: SimProcess, factor: number): void {
     this.#observers.onFault("slow", [peer]);
     peer.host.cpuFactor = factor;
@@ -283,7 +301,7 @@ export class Simulator {
   }
 
   /**
-   * Tells the observers that a peer lies from now on.
+   * Notifies observers that a peer sends false information from now on.
    *
    * @internal
    */
@@ -303,13 +321,13 @@ export class Simulator {
     this.network.cut(hostsOf(from), hostsOf(to));
   }
 
-  /** A firewall refuses dials from one group to the other. */
+  /** Makes a firewall refuse dials from the `from` peers to the `to` peers. Open connections keep working. */
   refuse(from: Iterable<SimProcess>, to: Iterable<SimProcess>): void {
     this.#observers.onFault("refuse", [...from, ...to]);
     this.network.refuse(hostsOf(from), hostsOf(to));
   }
 
-  /** Loses a share (0 to 1) of the packets from one group to the other. */
+  /** Drops the fraction `lossRate` (0 to 1) of the packets from the `from` peers to the `to` peers. */
   lose(from: Iterable<SimProcess>, to: Iterable<SimProcess>, lossRate: number): void {
     this.#observers.onFault("lose", [...from, ...to]);
     this.network.lose(hostsOf(from), hostsOf(to), lossRate);
@@ -324,7 +342,7 @@ export class Simulator {
     this.network.limitSize(hostsOf(from), hostsOf(to), maxBytes);
   }
 
-  /** Ends all partitions, cuts, refusals and losses, including those of large packets. */
+  /** Removes all partitions, cuts, refusals and packet losses, including those from `dropLargePackets`. */
   heal(): void {
     this.#observers.onFault("heal", this.processes);
     this.network.heal();
@@ -338,8 +356,8 @@ export class Simulator {
   }
 
   /**
-   * Whether these running peers agree on each other and on the reachable legacy peers. A peer that
-   * has yielded its address lists nobody.
+   * Returns whether the given running peers agree about each other and about the reachable legacy peers. A peer that
+   * has yielded its address is expected to list no members.
    */
   agreeAmong(running: readonly SimPeer[]): boolean {
     return listEachOther(running, this.#processes);
@@ -359,7 +377,10 @@ export class Simulator {
     throw new Error(difference === undefined ? message : `${message}; ${difference}`);
   }
 
-  /** Lists the running peers, with the length of each one's list. */
+  /**
+   * Returns a one-line summary: how many peers are running, the sizes of their member lists, the seed and the trace
+   * hash.
+   */
   describe(): string {
     const { running } = this;
     const sizes = new Map<number, number>();
@@ -371,7 +392,7 @@ export class Simulator {
     return `${running.length} run, of which ${parts.join(", ")} (seed ${this.seed}, trace ${this.traceHash})`;
   }
 
-  /** What the processes share: the world that they live in, and whoever observes them. */
+  /** Creates the context that all processes share: the simulated world, the codecs and the observers. */
   #context(options: SimulatorOptions): SimPeerContext {
     const { limits } = this;
     const world: SimWorld = {
@@ -400,8 +421,8 @@ export class Simulator {
 }
 
 /**
- * Lets promises settle: as many links of a chain of them as anyone writes. Without a turn of the
- * event loop, whose order depends on more than the seed.
+ * Lets pending promise chains settle by running a fixed number of microtask ticks, enough for any realistic chain. It
+ * never yields to the event loop, whose ordering is not determined by the seed.
  */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < SETTLE_TURNS; turn += 1) await Promise.resolve();

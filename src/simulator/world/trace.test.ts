@@ -1,4 +1,4 @@
-// The trace of a run: its hash tells any two different runs apart, and is the same everywhere.
+// Tests that the trace hash distinguishes different runs, and is the same on every machine.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -36,7 +36,7 @@ describe("a trace", () => {
   test("records times to the microsecond, over days", () => {
     const week = 7 * 24 * 60 * 60 * 1_000;
     expect(hashOf([[week, 1, 0, 0]])).not.toBe(hashOf([[week + 0.001, 1, 0, 0]]));
-    // 2^32 microseconds on, the lower 32 bits of the time are the same.
+    // Two times that are 2^32 microseconds apart have the same lower 32 bits.
     expect(hashOf([[1, 1, 0, 0]])).not.toBe(hashOf([[1 + 2 ** 32 / 1_000, 1, 0, 0]]));
   });
 

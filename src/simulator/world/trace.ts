@@ -1,13 +1,13 @@
-// A hash of all that happened in a run, in order. Two runs with the same hash were the same run.
+// A hash of all steps of a run, in order. Equal hashes indicate identical runs.
 
-/** Mixes numbers into two 32-bit lanes; integer arithmetic alone, so it is the same everywhere. */
+/** Hashes steps into two 32-bit lanes. It uses only integer arithmetic, so the result is the same on every machine. */
 export class Trace {
   #low = 0x811c_9dc5;
   #high = 0x2545_f491;
 
-  /** Mixes in the time of a step and numbers that tell what it was. */
+  /** Mixes a step's time and its identifying numbers into the hash. */
   add(atMs: number, kind: number, subject: number, amount: number): void {
-    // Microseconds, in two parts, since a virtual day does not fit into 32 bits of them.
+    // Mix in the microseconds as two words, because a virtual day in microseconds exceeds 32 bits.
     const micros = Math.floor(atMs * 1_000);
     this.#mix(micros | 0);
     this.#mix(Math.floor(micros / 2 ** 32) ^ (kind << 24) ^ subject);
@@ -27,7 +27,7 @@ export class Trace {
   }
 }
 
-/** One hash for several traces, in their order. */
+/** Combines the hashes of several traces into one. The result depends on their order. */
 export function combinedHash(hashes: readonly string[]): string {
   const trace = new Trace();
   for (const digit of hashes.join("")) trace.add(0, 0, 0, Number.parseInt(digit, 16));

@@ -1,5 +1,5 @@
-// Decodes the four frames of a call: `calls`, `writes`, `ack` and `answers`. They are most of a store's traffic, so it
-// reads each in one pass, and builds it in one piece.
+// Decodes the four frame kinds that a store call uses: `calls`, `writes`, `ack` and `answers`. They make up most of a
+// store's traffic, so each is read in a single pass and built as a single object literal.
 
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { Answer, Call, Caller, Receipt, StoreFrame } from "../core/model/store-frames.js";
@@ -66,7 +66,7 @@ function nextItem(reader: ByteReader): ItemFields {
   return readItem(reader, reader.size() + reader.position);
 }
 
-/** Every release writes the caller before its calls. */
+/** Throws if the frame's caller has not been read yet. Every release encodes the caller before the calls. */
 function known(from: Caller | undefined): Caller {
   if (from === undefined) throw new Error("A call to a store has no caller.");
   return from;

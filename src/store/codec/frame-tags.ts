@@ -1,4 +1,5 @@
-// The tags of `Store` in proto/gossip/v1/gossip.proto. The kind of a frame decides what a shared tag means.
+// The protobuf tags of `Store` in proto/gossip/v1/gossip.proto. Where two fields share a tag, the frame's kind decides
+// which one is meant.
 
 export const FRAME = {
   kind: 0x08,

@@ -1,5 +1,5 @@
-// Reads the fields of one item. In each kind of item, field 3 is text, field 4 is bytes and the others are numbers,
-// so one loop reads them all.
+// Reads the fields of one item (a message nested in a store frame). In every kind of item, field 3 is text, field 4 is
+// bytes and all other fields are numbers, so one loop can read any item.
 
 import { MAX_KEY_BYTES } from "../../base/core/payload.js";
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
@@ -11,7 +11,9 @@ const BYTES_TAG = 0x22;
 const NUMBER_TAGS = { first: 0x08, last: 0x78 };
 const MAX_ITEMS = 32_768;
 
-/** `NativeFields` would allocate two arrays for each item. */
+/**
+ * A reusable buffer for one item's fields. It replaces `NativeFields`, which would allocate two arrays for each item.
+ */
 export class ItemFields {
   key = "";
   value: string | undefined;
@@ -20,7 +22,7 @@ export class ItemFields {
   number(tag: number): number {
     const value = this.#numbers[tag >>> 3] ?? 0;
     if (value > Number.MAX_SAFE_INTEGER) throw new Error("A number of a store is above 2^53.");
-    // As a float, a small number would be boxed in every object that takes it.
+    // Return small numbers as integers. As floats, they would be boxed in every object that stores them.
     return value < 2 ** 30 ? value | 0 : value;
   }
 
@@ -32,7 +34,7 @@ export class ItemFields {
     while (reader.position < end) {
       const tag = reader.number();
       if (tag === TEXT_TAG) this.key = reader.text(sizeUpTo(reader, MAX_KEY_BYTES));
-      // The first byte names the encoding.
+      // A value has one extra byte at the start, which identifies its encoding.
       else if (tag === BYTES_TAG) this.value = reader.latin1(sizeUpTo(reader, 1 + MAX_VALUE_BYTES));
       else if (tag > NUMBER_TAGS.last || tag < NUMBER_TAGS.first || (tag & 7) !== 0)
         reader.skip(tag);
@@ -44,7 +46,7 @@ export class ItemFields {
 
 const LATEST = new ItemFields();
 
-/** The result is valid until the next call. */
+/** Reads one item into a shared buffer. The result is valid only until the next call. */
 export function readItem(reader: ByteReader, end: number): ItemFields {
   LATEST.read(reader, end);
   return LATEST;

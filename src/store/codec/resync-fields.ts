@@ -32,7 +32,9 @@ export function readResyncFields(fields: NativeFields, { highestStamp }: Summary
   };
 }
 
-/** `NativeFields` remembers only where the first 15 fields stand. */
+/**
+ * Scans for the first field with this tag. A scan is needed because `NativeFields` indexes only field numbers up to 15.
+ */
 function readFirst<Part>(
   fields: NativeFields,
   tag: number,

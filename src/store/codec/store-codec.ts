@@ -1,5 +1,5 @@
-// Encodes, decodes and validates the frames of stores: `Store` in proto/gossip/v1/gossip.proto. A store's file has the
-// same frames, so every later release must still read what this one writes.
+// Encodes, decodes and validates store frames (`Store` in proto/gossip/v1/gossip.proto). A store's file on disk
+// contains the same frames, so every later release must be able to read what this release writes.
 
 import type { ByteReader } from "../../base/protobuf/byte-reader.js";
 import type { ByteWriter } from "../../base/protobuf/byte-writer.js";
@@ -102,7 +102,8 @@ function writeCopyFrame(writer: ByteWriter, frame: CopyFrame): void {
     writer.flag(FRAME.isLast, frame.isLast);
   }
   if ("summary" in frame) {
-    // Every release pulls a copy that has no digest, and so gets its receipts.
+    // If the receipts are omitted, omit the digest too. Every release pulls a copy that has no digest, and gets the
+    // receipts that way.
     const summary = frame.receipts ? frame.summary : { ...frame.summary, digest: undefined };
     writeAll(writer, FRAME.summary, [summary], writeSummary);
   }
@@ -229,7 +230,10 @@ function readCopyFrame(
   return kind === "resync" ? Object.assign(page, readResyncFields(fields, summary)) : page;
 }
 
-/** No stamp is above the highest one, so a forged summary cannot cover later writes. */
+/**
+ * Decodes a summary. All stamps are capped at `highestStamp`, so a forged summary cannot claim to have seen later
+ * writes.
+ */
 export function summaryOf(fields: NativeFields): Summary {
   const highestStamp = fields.safeInteger(SUMMARY.highestStamp);
   const stampOf = (tag: number): number => Math.min(highestStamp, fields.safeInteger(tag));

@@ -1,4 +1,4 @@
-// Each item has the bytes of its message in the contract, as protobuf-es writes them.
+// Tests that each item is encoded to the same bytes that protobuf-es writes for its message in the .proto file.
 
 import { fromJson, toBinary } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
@@ -62,7 +62,7 @@ test.each([
   ["Record", { ...RECORD, kind: "expired" }, { ...RECORD, kind: 1 }],
   ["Mark", MARK, MARK],
   ["Missing", MISSING, MISSING],
-])("%s %j", (role, item, fields) => {
+])("encodes a %s like protobuf-es, and decodes it again: %j", (role, item, fields) => {
   const [schema, write, read] = CODECS[role];
   const bytes = toBinary(schema, fromJson(schema, fields));
   const writer = new ByteWriter();

@@ -109,7 +109,7 @@ const ANSWER = {
   id: 0x40,
   isGranted: 0x68,
 } as const;
-/** The other outcomes have the code of `absent`, and are told apart by their fields. */
+/** The outcomes by wire code. All other outcomes share the code of `absent`, and are distinguished by their fields. */
 const OUTCOMES: readonly Answer["outcome"][] = ["absent", "done", "full", "no-number"];
 const LOADING_VERSION = 1;
 
@@ -144,7 +144,7 @@ function outcomeOf(item: ItemFields): Answer["outcome"] {
   return version === LOADING_VERSION ? "loading-elsewhere" : "other-version";
 }
 
-/** A receipt also has the fields of an answer and of a caller. */
+/** The tags that are specific to a receipt. A receipt also contains the fields of an answer and of a caller. */
 const RECEIPT = { shard: 0x10, ageMs: 0x30 } as const;
 
 export function writeReceipt(writer: ByteWriter, receipt: Receipt): void {
@@ -173,7 +173,10 @@ const RECORD = {
   term: 0x68,
   guessedSince: 0x70,
 } as const;
-/** A reader that ignores the kind takes a cleared prefix as a delete of one key, which the clear covers. */
+/**
+ * A decoder that ignores the kind reads a cleared prefix as a delete of the key equal to that prefix. This is safe,
+ * because the clear covers that key.
+ */
 const RECORD_KINDS = { plain: 0, expired: 1, prefix: 2, emptyPrefix: 3, touched: 4 } as const;
 
 export function writeRecord(writer: ByteWriter, record: StoreRecord): void {
@@ -211,7 +214,7 @@ export function recordOf(item: ItemFields, kind = kindOf(item)): StoreRecord {
   };
 }
 
-/** Only a `writes` may have a touch without its value. */
+/** Decodes a record of a `writes` frame. Only that frame may contain a touch without its value. */
 export function changeOf(item: ItemFields): StoreRecord {
   const isTouch = item.number(RECORD.kind) === RECORD_KINDS.touched;
   return recordOf(item, isTouch ? "touched" : kindOf(item));
@@ -246,7 +249,7 @@ export function markOf(item: ItemFields, highestStamp: number): TermMark {
 }
 
 const MISSING = { address: 0x1a, missingForMs: 0x38 } as const;
-/** What every release writes in place of an unknown address. */
+/** The placeholder that every release sends when a missing holder's address is unknown. */
 const NO_ADDRESS = "a journal";
 
 export function writeMissing(writer: ByteWriter, { address, missingForMs }: MissingHolder): void {

@@ -35,7 +35,7 @@ function namesOf(...records) {
   return names;
 }
 
-test("a resync drops the records and receipts that the holder lacks, but only at its end", () => {
+test("a resync drops the records and receipts that the holder lacks, but only after its last page", () => {
   const { copy, page, stamps } = backupWith(A, B, record(20, { term: 2 }));
   copy.receipts.add(receipt(1), 0);
   expect(page({ isFirst: false }), "a page without a beginning").toBe(false);
@@ -52,7 +52,7 @@ test.each([
   ["a write that no page has stays", record(12), [], 12],
   ["a later page replaces a write", record(12), [record(13)], 13],
   ["an undone write of another term goes", record(12, { term: 2 }), [record(5)], 5],
-])("in a resync, %s", (_, own, records, k) => {
+])("during a resync, %s", (_, own, records, k) => {
   const { page, stamps } = backupWith(own);
   page({ records });
   expect(stamps()).toEqual({ k });
@@ -61,14 +61,17 @@ test.each([
 test.each([
   ["same", { a: 5 }, false],
   ["resync", {}, true],
-])("only a resync checks records and lifetimes: %s", (kind, left, isChecked) => {
-  const { copy, page, stamps } = backupWith(A, B);
-  copy.onClockStepped();
-  page({ kind, records: [B] });
-  expect([stamps(), copy.digest !== undefined]).toEqual([{ ...left, b: 6 }, isChecked]);
-});
+])(
+  "only a resync page, not a same page, drops unsent records and confirms expiry times: %s",
+  (kind, left, isChecked) => {
+    const { copy, page, stamps } = backupWith(A, B);
+    copy.onClockStepped();
+    page({ kind, records: [B] });
+    expect([stamps(), copy.digest !== undefined]).toEqual([{ ...left, b: 6 }, isChecked]);
+  },
+);
 
-test("named records stay, over several pages", () => {
+test("a resync keeps the records that the holder lists by name, even across several pages", () => {
   const { page, stamps } = backupWith(A, B, record(7));
   page({ names: namesOf(A), isLast: false });
   expect(page({ names: namesOf(B), isFirst: false })).toBe(true);
@@ -82,33 +85,39 @@ test.each([
   ["another key", [A], { names: [{ ...namesOf(A)[0], keyHash: 1 }] }, true],
   ["a replaced version", [record(12)], { names: namesOf(record(5)) }, false],
   ["a replaced and a missing one", [record(12)], { names: namesOf(record(5), A) }, true],
-])("a copy asks for all records only if it lacks a named one: %s", (_, own, fields, needsAll) => {
-  const { feed, page } = backupWith(...own);
-  expect(page(fields)).toBe(!needsAll && fields.isLast !== false);
-  expect(feed.needsAll).toBe(needsAll);
-});
+])(
+  "a backup requests all records only if it lacks a record that the holder named (named: %s)",
+  (_, own, fields, needsAll) => {
+    const { feed, page } = backupWith(...own);
+    expect(page(fields)).toBe(!needsAll && fields.isLast !== false);
+    expect(feed.needsAll).toBe(needsAll);
+  },
+);
 
 test.each([
   ["onLoaded", 1_101, 1_101],
   ["onClockStepped", 899, 899],
   ["onLoaded", 1_100, 1_000],
   ["onExpiriesChecked", 5_000, 1_000],
-])("after %s, a named expiry of %i turns one of 1000 into %i", (event, expiresAtMs, expected) => {
-  const own = record(5, { expiresAtMs: 1_000 });
-  const { copy, page } = backupWith(own);
-  copy[event]();
-  page({ names: [{ ...namesOf(own)[0], expiresAtMs }] });
-  expect(copy.records.get("k")).toEqual({ ...own, expiresAtMs: expected });
-});
+])(
+  "after %s, a resync that names an expiry of %i leaves a local expiry of 1000 at %i",
+  (event, expiresAtMs, expected) => {
+    const own = record(5, { expiresAtMs: 1_000 });
+    const { copy, page } = backupWith(own);
+    copy[event]();
+    page({ names: [{ ...namesOf(own)[0], expiresAtMs }] });
+    expect(copy.records.get("k")).toEqual({ ...own, expiresAtMs: expected });
+  },
+);
 
-test("a repeated write changes nothing", () => {
+test("a backup ignores a duplicate or older write", () => {
   const { copy, feed, stamps } = backupWith(record(8), A);
   for (const stamp of [7, 8]) feed.onWrite(record(stamp, { value: "repeat" }), 0);
   for (const key of ["a", "b"]) feed.onWrite(record(6, { key }), 0);
   expect([copy.records.get("k").value, stamps()]).toEqual(["v", { a: 6, b: 6, k: 8 }]);
 });
 
-test("a write counts as seen only in sync, and in the holder's term", () => {
+test("a write advances the backup's version vector only if the backup is in sync and the write is from the holder's term", () => {
   const { copy, feed, page } = backupWith();
   feed.onWrite(record(9, { term: NO_TERM }), 0);
   feed.onWrite(record(11), 0);
@@ -119,14 +128,14 @@ test("a write counts as seen only in sync, and in the holder's term", () => {
   expect(copy.summary.marks).toEqual([mark(1, 12)]);
 });
 
-test("a bare touch gets only the value of its own write", () => {
+test("a touch without a value is completed only from the local value with the same stamp", () => {
   const touch = record(5, { kind: "touched", touched: 9 });
   expect(backupWith(record(5)).feed.withValue(touch)).toEqual(record(5, { touched: 9 }));
   for (const own of [A, record(4), record(5, { kind: "expired" })])
     expect(backupWith(own).feed.withValue(touch)).toBeUndefined();
 });
 
-test("a copy forgets only once it is whole, and never a later version", () => {
+test("a backup forgets records only after its resync completes, and never forgets a newer version", () => {
   const { copy, feed, page, stamps } = backupWith(A, record(8));
   for (const each of [A, B, record(7)]) feed.onWrite(forgotten(each), 0);
   expect(stamps()).toEqual({ a: 5, k: 8 });
@@ -134,7 +143,7 @@ test("a copy forgets only once it is whole, and never a later version", () => {
   expect([stamps(), copy.summary.marks]).toEqual([{ k: 8 }, HOLDER.marks]);
 });
 
-test("beside a holder without terms, a value that is forgotten just before its expiry counts as expired and seen", () => {
+test("if the holder has no terms, a value forgotten just before its expiry is recorded as expired and seen", () => {
   const own = record(5, { expiresAtMs: clockAt(4_000) });
   const { copy, feed, page } = backupWith(own);
   const changes = [];
@@ -145,7 +154,7 @@ test("beside a holder without terms, a value that is forgotten just before its e
   expect(copy.summary.marks).toEqual([mark(NO_TERM, 5)]);
 });
 
-test("the copy of an open shard takes nothing from another holder", () => {
+test("the copy of a locally open shard rejects writes and resyncs from another holder", () => {
   const { copy, feed, page } = backupWith();
   copy.setHeld(true);
   expect(() => feed.onWrite(A, 0)).toThrow("takes no write");

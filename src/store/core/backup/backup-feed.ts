@@ -1,8 +1,8 @@
-// Makes a backup's copy equal to its holder's, from the pages of a resync and the writes that travel beside them. The
-// holder has merged the copy before, so its word stands.
+// Keeps a backup's copy equal to its holder's copy, by applying the pages of a resync and the writes that arrive
+// between them. The holder has already merged this copy, so the holder's state is authoritative.
 //
-// Invariant: until a resync is whole, the copy forgets nothing and its version vector does not grow. From then on it has every
-// change of the holder's term, in their order.
+// Invariant: until a resync completes, the copy forgets no record and its version vector does not grow. After that, the
+// copy has every change of the holder's term, in order.
 
 import { assert } from "../../../base/core/assert.js";
 import { EXPIRY_LAG_MS } from "../cluster/transfer.js";
@@ -15,33 +15,42 @@ import { clockAt, hashOf } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { compareVersions, lastChangeOf } from "../model/store-record.js";
 
-/** A resync under way. */
+/** The state of a resync in progress. */
 interface Resync {
-  /** What the holder had seen of its term when it listed its keys. */
+  /** The holder's version vector at the time when it listed its keys for this resync. */
   readonly versions: VersionVector;
   readonly term: number;
-  /** By digest: the records that the holder does not send. Undefined once they have been compared with the copy. */
+  /**
+   * The records that the holder only names instead of sending, by digest. Undefined after they have been compared with
+   * the copy.
+   */
   names: Map<number, RecordName> | undefined;
-  /** The copy's earlier keys that no page has named. */
+  /** Keys that the copy had before the resync, and that no page has mentioned so far. */
   readonly unnamedKeys: Set<string>;
-  /** Those that the holder does not send again belong to writes that it has undone. */
+  /**
+   * The receipts that the copy had before the resync. Any that the holder does not send again belong to writes that it
+   * rolled back.
+   */
   readonly earlierReceipts: readonly Receipt[];
 }
 
-/** The input of one copy, for as long as one adoption lasts. */
+/** Applies a holder's writes and resync pages to one copy, for the duration of one adoption. */
 export class BackupFeed {
   readonly #copy: Copy;
   #state: "behind" | "lacking" | Resync | "in-sync" = "behind";
   /** The holder's term, once the copy is in sync. */
   #term = NO_TERM;
-  /** By key: what the holder has forgotten before the resync was whole. */
+  /**
+   * Records that the holder forgot while the resync was incomplete, by key. They are forgotten here when the resync
+   * completes.
+   */
   readonly #toForget = new Map<string, StoreRecord>();
 
   constructor(copy: Copy) {
     this.#copy = copy;
   }
 
-  /** Whether the latest resync has named a record that the copy lacks. */
+  /** True if the latest resync named a record that the copy lacks, so the holder must send all records. */
   get needsAll(): boolean {
     return this.#state === "lacking";
   }
@@ -51,21 +60,24 @@ export class BackupFeed {
     assert(!copy.isHeld, "an open shard takes no write of another holder");
     if (record.kind === "forgotten") return this.#forget(record, now);
     const stamp = lastChangeOf(record);
-    // After a change of the link, the holder sends its unacknowledged writes again.
+    // The write may be a duplicate, because the holder resends unacknowledged writes when the link changes.
     const own = stamp > copy.highestStamp ? undefined : copy.records.get(record.key);
     if (own !== undefined && lastChangeOf(own) >= stamp) return;
     if (record.term === this.#term && record.term !== NO_TERM) copy.commit(record);
     else copy.put(record);
   }
 
-  /** Adds the value to a touch that has come without it. Undefined if that value has expired here meanwhile. */
+  /**
+   * Fills in the value of a touch that arrived without one. Returns undefined if the copy lacks that value, for example
+   * because it has already expired here.
+   */
   withValue(touch: StoreRecord): StoreRecord | undefined {
     const own = this.#copy.records.get(touch.key);
     const isSame = own?.kind === "value" && own.stamp === touch.stamp;
     return isSame ? { ...touch, kind: "value", value: own.value } : undefined;
   }
 
-  /** Returns true if the page has made the copy whole. */
+  /** Applies a page of a resync. Returns true if the page completes the resync. */
   onPage(page: PageFrame, now: number): boolean {
     const copy = this.#copy;
     assert(!copy.isHeld, "an open shard takes no resync");
@@ -96,7 +108,10 @@ export class BackupFeed {
     };
   }
 
-  /** Gathers the names, and compares them after the last. Returns false if the copy lacks one. */
+  /**
+   * Collects the record names from the pages, and compares them with the copy when all have arrived. Returns false if
+   * the copy lacks a named record.
+   */
   #takeNames(resync: Resync, page: PageFrame): boolean {
     const { names, unnamedKeys } = resync;
     const { records } = this.#copy;
@@ -112,7 +127,10 @@ export class BackupFeed {
     return [...names.values()].every(({ keyHash }) => hashes.has(keyHash));
   }
 
-  /** Deletes the names of the copy's records, and notes the keys of its other records. */
+  /**
+   * Removes from `names` each name that matches a local record, and adds the keys of all other local records to
+   * `unnamedKeys`.
+   */
   #match(names: Map<number, RecordName>, unnamedKeys: Set<string>): void {
     const copy = this.#copy;
     const toleranceMs = copy.isRecovered || copy.isDoubtful ? SAME_EXPIRY_MS : Infinity;
@@ -133,7 +151,7 @@ export class BackupFeed {
     for (const record of records) {
       const own = copy.records.get(record.key);
       resync.unnamedKeys.delete(record.key);
-      // A page has only acknowledged writes, so a later one may have gone ahead of it.
+      // A page contains only acknowledged writes, so a newer write to the key may have arrived before the page.
       const isAhead = own && isUnlisted(own, resync) && compareVersions(own, record) > 0;
       if (!isAhead) copy.put(record);
     }
@@ -163,7 +181,7 @@ export class BackupFeed {
   }
 }
 
-/** Whether it is a write that the holder had not committed when it listed its keys. */
+/** Whether the record is a write that the holder had not yet committed when it listed its keys. */
 function isUnlisted(record: StoreRecord | undefined, { term, versions }: Resync): boolean {
   return record?.term === term && !versions.hasDropped(record);
 }

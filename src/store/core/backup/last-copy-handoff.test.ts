@@ -4,7 +4,7 @@ import { emptyUsage } from "../../../../test/support/store/usage.js";
 import { Copy } from "../copy/copy.js";
 import { LastCopyHandoff } from "./last-copy-handoff.js";
 
-/** Two copies of one page each, on their way to `a` and `b`. */
+/** Starts a handoff of two copies, of one page each, to the heirs `a` and `b`. */
 function begun() {
   const channels = Object.fromEntries([..."abc"].map((at) => [at, recordingChannel(at)]));
   const [wanted, states, onEnd] = [new Set(), {}, vi.fn()];
@@ -26,7 +26,7 @@ function begun() {
   return { handoff, channels, wanted, states, onEnd, heirsAfterAck, ...channels };
 }
 
-test("a handoff ends once, when two heirs have acknowledged every copy", () => {
+test("a handoff completes exactly once, when two heirs have acknowledged every copy", () => {
   const { handoff, a, b, c, wanted, onEnd, heirsAfterAck } = begun();
   expect([a, b, a].map(heirsAfterAck)).toEqual([0, 0, 1]);
   expect(onEnd).not.toHaveBeenCalled();
@@ -46,7 +46,7 @@ test.each(["silent", "failed", "refusing"])("the next candidate replaces a %s he
   expect([...handoff.onTick()]).toEqual(["b", "c"]);
 });
 
-test("over a new link, all copies are sent again, and the old link no longer counts", () => {
+test("after an heir's link changes, all copies are resent and acknowledgements on the old link are ignored", () => {
   const { handoff, channels, a, heirsAfterAck } = begun();
   for (const channel of [undefined, recordingChannel("a")]) {
     channels.a = channel;

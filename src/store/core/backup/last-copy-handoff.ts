@@ -1,7 +1,7 @@
-// A member that leaves with copies which no holder takes gives them to members that have not opened the store. Those
-// heirs list them like any copy, so the next holder merges and releases them.
+// When a member leaves and no holder can take its copies, it hands them to heirs: members that have not opened the
+// store. An heir lists them in the registry like any other copy, so the next holder merges and then releases them.
 //
-// Invariant: an heir counts only once it has acknowledged the last page of every copy, and has refused none.
+// Invariant: an heir counts only after it has acknowledged the last page of every copy, and has refused no page.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -21,9 +21,9 @@ interface Heir {
 
 type Context = Pick<StoreContext, "mesh" | "silence" | "channelTo">;
 
-/** The last copies of one member, on their way. */
+/** Sends a leaving member's last copies to its heirs. */
 export class LastCopyHandoff implements Waiter {
-  /** The number of members that have all copies. */
+  /** The number of heirs that have acknowledged all copies. */
   heirCount = 0;
   readonly #context: Context;
   readonly #copies: readonly Copy[];

@@ -23,7 +23,10 @@ const PAGE = {
 class Rig {
   a = recordingChannel("a");
   b = recordingChannel("b");
-  /** What it has announced, as epoch, state and round. The epochs that it draws itself are 1. */
+  /**
+   * The listings that the member has announced, each as "epoch state round". An epoch that it generates itself is
+   * always 1.
+   */
   listings = [];
   clocks = { common: 50_000, own: 50_000 };
   context = {
@@ -73,7 +76,7 @@ function fromDisk(shard = 0) {
   return copy;
 }
 
-test("a copy is listed from its first record to its release, once for each change", () => {
+test("a copy is listed in the registry from its first record until its release, and announced once for each change", () => {
   const rig = adopted();
   const { copy } = rig.copies.of(0);
   expect(rig.listings).toEqual([]);
@@ -94,7 +97,7 @@ test("a copy is listed from its first record to its release, once for each chang
   expect(() => copy.put(record(6))).toThrow("discarded");
 });
 
-test("the fence: a copy refuses the writes and receipts of its former holder", () => {
+test("fencing: a copy refuses the writes and receipts of its former holder", () => {
   const rig = adopted();
   rig.reply("onAdopt", { shard: 0, round: 1, holderEpoch: 8 }, rig.b);
   expect(rig.write(record(5), record(6, { kind: "touched" }), record(7, { shard: 1 }))).toEqual([
@@ -110,7 +113,7 @@ test.each([
   ["link", {}, "b"],
   ["round", { round: 1 }, "a"],
   ["shard", { shard: 1 }, "a"],
-])("an order for another %s has no effect", (_, fields, from) => {
+])("a pull, resync or release with the wrong %s does not change the copy", (_, fields, from) => {
   const rig = adopted();
   const replies = ["onPull", "onResync", "onRelease"].map((handler) =>
     rig.reply(handler, { ...PAGE, ...fields }, rig[from]),
@@ -124,13 +127,13 @@ test.each([
   ["of a shard that moves away", { claimOf: () => ({ state: "moving" }) }, 3, ["summary"]],
   ["that is repeated", {}, 2, ["summary"]],
   ["that comes late", {}, 1, []],
-])("the reply to an adoption %s", (_, directory, round, replies) => {
+])("a backup sends the expected reply to an adoption %s", (_, directory, round, replies) => {
   const rig = adopted();
   Object.assign(rig.context.directory, directory);
   expect(rig.reply("onAdopt", { ...ADOPTION, round })).toEqual(replies);
 });
 
-test("a summary has the receipts only if they fit", () => {
+test("a summary includes the receipts only if they fit in one frame", () => {
   const { copies, a } = adopted();
   const { copy } = copies.of(0);
   const summaryAfter = (added) => {
@@ -151,13 +154,13 @@ test("a summary has the receipts only if they fit", () => {
 test.each([
   [8, "page"],
   [9, "refusal"],
-])("behind %i transfers, a pull gets a %s", (waiting, kind) => {
+])("with %i transfers queued, a pull is answered with a %s", (waiting, kind) => {
   const rig = adopted();
   rig.a.pages.waiting = waiting;
   expect(rig.reply("onPull", ADOPTION)).toEqual([kind]);
 });
 
-test("a pull ends with its adoption", () => {
+test("a pull in progress is refused when another holder adopts the copy", () => {
   const rig = adopted();
   rig.write(record(5));
   rig.a.pages.proceed = (sendPage) => {
@@ -167,14 +170,14 @@ test("a pull ends with its adoption", () => {
   expect(rig.reply("onPull", ADOPTION)).toEqual(["page", "refusal"]);
 });
 
-test("only an unlisted copy refuses a replaced holder by itself", () => {
+test("a copy refuses a replaced holder's writes without a new adoption only if it is not listed in the registry", () => {
   const [listed, unlisted] = [adopted(), adopted()];
   listed.write(record(5));
   for (const { context } of [listed, unlisted]) context.directory.holderOf = () => "b";
   expect([listed.write(record(6)), unlisted.write(record(6))]).toEqual([[], ["write-refused"]]);
 });
 
-test("a touch of a missing value refuses its whole frame", () => {
+test("a touch of a value that the backup lacks makes it refuse the whole frame", () => {
   const rig = adopted();
   rig.write(record(5));
   expect(rig.write(record(5, { kind: "touched", touched: 6 }))).toEqual([]);
@@ -193,7 +196,7 @@ test.each([
   ["onResync", { records: [], packed: {} }, true, 201, ["refusal"]],
   ["onResync", { records: [] }, true, 201, []],
 ])(
-  "only values are refused, without memory and above twice maxBytes: %s, case %#",
+  "a backup refuses only values, and only if memory is exhausted and the store exceeds twice maxBytes: %s, case %#",
   (handler, fields, isExhausted, bytes, replies) => {
     const rig = adopted();
     rig.context.guard.isExhausted = isExhausted;
@@ -202,7 +205,7 @@ test.each([
   },
 );
 
-test("an heir takes a copy from its first page to its last, and leaves its holder", () => {
+test("an heir detaches its copy from the previous holder, and accepts handoff pages only from the first page to the last", () => {
   const rig = adopted();
   const replies = [{ isLast: false }, { isFirst: false }, { isFirst: false }].map((fields) =>
     rig.reply("onKeep", { ...PAGE, ...fields }, rig.b),
@@ -224,7 +227,7 @@ test("after a refused page, an heir does not complete the copy", () => {
 });
 
 test.each(["restore", "takeIn"])(
-  "%s merges a copy from a disk, which needs a new adoption",
+  "%s merges a copy loaded from disk into the local copy, which then needs a new adoption",
   (method) => {
     const rig = adopted();
     rig.write(record(5));
@@ -233,7 +236,7 @@ test.each(["restore", "takeIn"])(
   },
 );
 
-test("a holder takes in a copy from a disk only until it serves", () => {
+test("a holder merges a copy from disk before it serves the shard, and discards such a copy afterwards", () => {
   const { copies, listings } = new Rig();
   const [local, late] = [copies.of(0), fromDisk()];
   local.copy.setHeld(true);
@@ -249,7 +252,7 @@ test("a holder takes in a copy from a disk only until it serves", () => {
 });
 
 test.each(["common", "own"])(
-  "loaded copies have no digest while the %s clock disagrees with their loading",
+  "copies loaded from disk have no digest while the %s clock disagrees with the clock at load time",
   (clock) => {
     const rig = new Rig();
     const { copies, clocks } = rig;
@@ -287,8 +290,11 @@ test.each([
   [["own"], { weight: 0 }, false],
   [["own"], undefined, false],
   [[], { weight: 1 }, false],
-])("only a holder with a weight takes work: %j, %j", (holders, candidacy, takesWork) => {
-  const { context, copies } = new Rig();
-  context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };
-  expect(copies.takesWork).toBe(takesWork);
-});
+])(
+  "a member takes work only if it is a holder with a positive weight: holders %j, candidacy %j",
+  (holders, candidacy, takesWork) => {
+    const { context, copies } = new Rig();
+    context.directory = { holders: new Set(holders), candidates: new Map([["own", candidacy]]) };
+    expect(copies.takesWork).toBe(takesWork);
+  },
+);

@@ -1,7 +1,8 @@
-// The copies at one member, and its answers to their holders.
+// Manages the copies of a store at this member, and handles the frames that their holders send.
 //
-// Invariant (the fence): a copy takes writes only from the holder that adopted it last, and a holder merges a copy
-// before it serves. So a write of an earlier holder is either in that merge, or is refused and never acknowledged.
+// Invariant (fencing): a copy accepts writes only from the holder that adopted it last, and a holder merges a copy
+// before it serves. So a write from an earlier holder is either included in that merge, or refused and never
+// acknowledged.
 
 import { GENERATION_EPOCH_MS } from "../../../base/core/own-record.js";
 import { claimKey } from "../../../shards/core/shard-entries.js";
@@ -27,21 +28,24 @@ import { clockAt } from "../model/store-frames.js";
 import { ITEM_BYTES, type StoreRecord } from "../model/store-record.js";
 import { BackupFeed } from "./backup-feed.js";
 
-/** Clocks that differ by less count as equal. */
+/** Two clocks that differ by at most this much count as equal. */
 const SAME_CLOCK_MS = 5_000;
 
-/** A copy, and whose it is. */
+/** A local copy, and the adoption that binds it to a holder. */
 export interface LocalCopy {
   readonly copy: Copy;
   holderEpoch: number;
   round: Listing["round"];
-  /** The link over which it was adopted. Undefined at its holder, and after a refusal. */
+  /**
+   * The channel over which the copy was adopted. Undefined if this member is the holder, or after it has refused the
+   * holder's data.
+   */
   channel: Channel | undefined;
-  /** Whether it has all acknowledged writes of its adoption. */
+  /** Whether the copy has all writes that were acknowledged under its current adoption. */
   isCurrent: boolean;
   feed: BackupFeed;
   listed: Listing | undefined;
-  /** By sender: the handoffs that are arriving. An adoption ends them. */
+  /** The incoming last-copy handoffs, by sender. An adoption aborts them. */
   readonly handoffs: Map<Channel, Merge>;
 }
 
@@ -60,7 +64,7 @@ type Context = Pick<
   | "wallClockMs"
 >;
 
-/** Merges two copies of this member, and discards the second. */
+/** Merges `other` into `copy`, and then discards `other`. Both are local copies. */
 export function mergeInto(copy: Copy, other: Copy, now: number): void {
   const { summary } = other;
   const merge = new Merge(copy, summary);
@@ -80,9 +84,12 @@ export class LocalCopies {
   readonly all = new Map<number, LocalCopy>();
   log: ChangeLog | undefined;
   readonly #context: Context;
-  /** While copies from the disk wait for their merge: the clock that gave them their lifetimes. */
+  /**
+   * The clock from which the expiry times of copies loaded from disk were computed. Set while such copies wait to be
+   * merged.
+   */
   #loadClock: { readonly offsetMs: number; isWrong: boolean } | undefined;
-  /** The copies that were doubtful when they were read, whatever that clock turns out to be. */
+  /** Copies whose expiry times were already unreliable when they were loaded, even if `#loadClock` proves correct. */
   readonly #doubtfulOnDisk = new WeakSet<Copy>();
 
   constructor(context: Context) {
@@ -100,12 +107,15 @@ export class LocalCopies {
     return this.all.get(shard) ?? this.#add(new Copy(shard, this.#context.usage, this.log));
   }
 
-  /** The copies that are made from now on report their changes there. */
+  /** Sets the log to which copies created from now on report their changes. */
   logTo(log: ChangeLog | undefined): void {
     this.log = log;
   }
 
-  /** Lists a copy from the disk. One that this member has inherited is merged into it. */
+  /**
+   * Registers and announces a copy loaded from disk. If this member has inherited a copy of the same shard, that copy
+   * is merged into the loaded one.
+   */
   restore(copy: Copy, now: number): void {
     const inherited = this.all.get(copy.shard);
     if (inherited !== undefined) mergeInto(copy, inherited.copy, now);
@@ -115,7 +125,10 @@ export class LocalCopies {
     this.#disown(local, now);
   }
 
-  /** Merges and discards a copy from the disk of an absent member, unless this member's copy serves already. */
+  /**
+   * Merges a copy from an absent member's disk into the local copy. If the local copy is already current, the loaded
+   * copy is discarded instead.
+   */
   takeIn(copy: Copy, now: number): void {
     const local = this.of(copy.shard);
     if (local.isCurrent) return copy.discard();
@@ -124,13 +137,18 @@ export class LocalCopies {
     else this.#disown(local, now);
   }
 
-  /** To be called when the files are read, by the present time of day. */
+  /**
+   * Records the current time of day, from which loaded records get their expiry times. Call it when the files are read.
+   */
   onLoading(now: number): void {
     const offsetMs = this.#context.wallClockMs() - GENERATION_EPOCH_MS - now;
     this.#loadClock = { offsetMs, isWrong: false };
   }
 
-  /** Loaded copies take their lifetimes from others if their clock has been set since, or is not that of most members. */
+  /**
+   * Checks the clock that was used to load copies from disk. If the local clock has been set since, or disagreed with
+   * most members, the loaded copies take their expiry times from other copies.
+   */
   checkClock(now: number): void {
     const clock = this.#loadClock;
     if (clock === undefined || this.all.size === 0) return;
@@ -144,17 +162,17 @@ export class LocalCopies {
     for (const local of loaded) {
       if (isWrong || this.#doubtfulOnDisk.has(local.copy)) local.copy.onClockStepped();
       else local.copy.onExpiriesChecked();
-      // Its holder must ask for its summary again.
+      // End the adoption, so that the holder requests the copy's summary again.
       if (!local.copy.isHeld) this.#disown(local, now);
     }
   }
 
-  /** Takes in a page of a copy that no holder takes. */
+  /** Receives, as an heir, one page of a leaving member's last copy. */
   onKeep(channel: Channel, page: PageFrame, now: number): void {
     const { shard, summary, isFirst, isLast } = page;
     const { mayInherit, shortage } = this.#context;
     const local = mayInherit() && !shortage.allowance.refusesCopies ? this.of(shard) : undefined;
-    // The pages that follow a refused one must not complete the copy.
+    // Abort the handoff, so that the pages after a refused page cannot complete the copy.
     if (local === undefined) this.all.get(shard)?.handoffs.delete(channel);
     else if (isFirst) {
       if (local.round !== undefined) this.#disown(local, now);
@@ -168,7 +186,7 @@ export class LocalCopies {
     this.announce(local, now);
   }
 
-  /** Gives the copy to a holder, which is this member if there is no channel. */
+  /** Binds the copy to a holder. Without a channel, the holder is this member. */
   adopt(
     local: LocalCopy,
     to: Pick<LocalCopy, "holderEpoch" | "round" | "channel">,
@@ -179,14 +197,17 @@ export class LocalCopies {
     this.announce(local, now);
   }
 
-  /** This member has merged the other copies as their holder. */
+  /** Called when this member, as the shard's holder, has merged the other copies and starts to serve. */
   onServing(local: LocalCopy, now: number): void {
     local.copy.onServing();
     local.isCurrent = true;
     this.announce(local, now);
   }
 
-  /** A new holder finds the copies in the registry, so a copy is announced before a write to it is acknowledged. */
+  /**
+   * Lists the copy in the registry. A new holder finds copies there, so a copy must be announced before any write to it
+   * is acknowledged.
+   */
   announce(local: LocalCopy, now: number): void {
     const { copy, holderEpoch, round, isCurrent, listed } = local;
     const earlier = copy.versions.isComplete ? "whole" : "partial";
@@ -198,14 +219,17 @@ export class LocalCopies {
     this.#context.registry.set(COPIES_TABLE, this.#keyOf(copy), encodeListing(local.listed), now);
   }
 
-  /** Only the rightful holder gets a copy, or two would take it from each other for ever. */
+  /**
+   * Handles an adoption. Only the shard's current holder may adopt the copy, or two members could keep taking it from
+   * each other forever.
+   */
   onAdopt(channel: Channel, { shard, round, holderEpoch }: AdoptFrame, now: number): void {
     const { directory, mesh, missing } = this.#context;
     const isOpenHere = directory.claimOf(shard, mesh.membership.address)?.state === "open";
     if (isOpenHere || !this.#isRightful(channel, shard))
       return channel.send({ kind: "refusal", shard, round });
     const local = this.of(shard);
-    // It has come late over an earlier link.
+    // Ignore a stale adoption that was delayed on an earlier link.
     if (holderEpoch === local.holderEpoch && round < (local.round ?? round)) return;
     const { summary, receipts } = local.copy;
     const isWorthChecking = channel.dialect.movesByCopy || summary.isRecovered;
@@ -276,13 +300,19 @@ export class LocalCopies {
     this.#context.registry.delete(COPIES_TABLE, this.#keyOf(local.copy), now);
   }
 
-  /** Holders heed a shortage long before this, unless they are faulty or know of none. */
+  /**
+   * A last-resort memory limit. Holders react to a memory shortage long before it is reached, unless they are faulty or
+   * unaware of the shortage.
+   */
   get #isOverrun(): boolean {
     const { guard, usage, rules } = this.#context;
     return guard.isExhausted && usage.recordBytes > 2 * rules.maxBytes + HARMLESS_BYTES;
   }
 
-  /** Returns the record with its value. One that cannot be taken ends the adoption, before any of its frame is stored. */
+  /**
+   * Returns the record, with the value filled in if it is a touch. A record that cannot be accepted ends the adoption,
+   * before any record of its frame is stored.
+   */
   #checked(channel: Channel, record: StoreRecord): StoreRecord {
     const { shard, kind } = record;
     const local = this.all.get(shard);
@@ -294,7 +324,8 @@ export class LocalCopies {
   }
 
   #refuses(channel: Channel, { listed, copy }: LocalCopy, needsRoom: boolean): boolean {
-    // The successor has not found an unlisted copy, and so has not adopted it.
+    // A new holder cannot find an unlisted copy to fence it, so the copy itself must check whether the sender is still
+    // the holder.
     const isReplaced = listed === undefined && !this.#isRightful(channel, copy.shard);
     return isReplaced || (needsRoom && this.#isOverrun);
   }
@@ -303,14 +334,17 @@ export class LocalCopies {
     return (this.#context.directory.holderOf(shard) ?? address) === address;
   }
 
-  /** The copy, if that adoption still stands. Otherwise the holder is told. */
+  /** Returns the copy if the given adoption is still valid. Otherwise sends the holder a refusal. */
   #adopted(channel: Channel, { shard, round }: Adoption | PageFrame): LocalCopy | undefined {
     const local = this.all.get(shard);
     if (local?.channel === channel && local.round === round) return local;
     return void refuse(channel, { shard, round });
   }
 
-  /** A holder that has adopted the copy sees another epoch, and merges it again. */
+  /**
+   * Ends the copy's adoption by giving it a fresh epoch. A holder that had adopted the copy sees the new epoch, and
+   * merges the copy again.
+   */
   #disown(local: LocalCopy, now: number): void {
     this.adopt(
       local,

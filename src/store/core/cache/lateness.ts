@@ -1,11 +1,14 @@
-// Decides when a reader has made writes wait for so long that it must do without its near cache.
-// Without it, a busy reader sets the pace of every write to a key that it has read.
+// Tracks how long a reader has delayed writes, and bars it from using its near cache if the delay is excessive.
+// Otherwise a busy reader would slow down every write to a key that it has cached.
 
 import { Relapses } from "../../../base/core/relapses.js";
 
-/** A reader may be late for this share of the time, and for `spareMs` beyond that. */
+/** A reader may delay writes for the fraction `share` of the time, plus a burst allowance of `spareMs`. */
 const ALLOWED = { share: 0.01, spareMs: 150 };
-/** The time without a lease doubles with each relapse, because each new try delays writes again. */
+/**
+ * Backoff for a barred reader. The time without a lease doubles with each relapse, because every retry delays writes
+ * again.
+ */
 const BARRED = { baseMs: 10_000, maxMs: 40_000 };
 
 /** The delays that one reader has caused at one holder. */
@@ -27,7 +30,7 @@ export class Lateness {
     if (this.#lateMs <= ALLOWED.spareMs) return;
     this.#relapses.onFault(now - this.#barredUntilMs);
     this.#barredUntilMs = now + this.#relapses.pauseMs;
-    // Time without a lease proves nothing, so it forgives nothing.
+    // Time spent barred does not show that the reader has recovered, so it does not reduce the accumulated delay.
     this.#countedAtMs = this.#barredUntilMs;
   }
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { clockAt } from "../model/store-frames.js";
 import { LEASE_WAIT_MS, Leases } from "./leases.js";
 
-/** A member with a link to each of those holders. `asked` lists the requests that have left it. */
+/** Creates a member with a link to each of `holders`. `asked` records the lease requests that the member has sent. */
 function member(holders = ["a"]) {
   const asked: string[] = [];
   const queued: string[] = [];
@@ -36,19 +36,19 @@ describe.each([
   ["cached entries", "use", "allowsCache"],
   ["own shards", "useOwn", "allowsOwn"],
 ] as const)("a lease for %s", (_, method, permission) => {
-  test("is asked for at the first read, which it does not cover", () => {
+  test("is requested by the first read, but does not cover that read", () => {
     const { [method]: use, asked } = member();
     expect(use(5)).toBe(false);
     expect(asked).toEqual(["renew a at 5"]);
   });
 
-  test("counts from its request, not from its arrival, and ends before others stop waiting", () => {
+  test("runs from the time of its request, not its arrival, and expires before other members stop waiting for it", () => {
     const { [method]: use, answer } = member();
     answer(1_000, 1_200);
     expect([use(1_249), use(1_250), use(1_000 + LEASE_WAIT_MS)]).toEqual([true, false, false]);
   });
 
-  test("gains nothing from an answer that names a future request", () => {
+  test("is not extended by an answer whose request time lies in the future", () => {
     const { [method]: use, answer } = member();
     answer(9_000, 0);
     expect([use(249), use(250)]).toEqual([true, false]);
@@ -61,7 +61,7 @@ describe.each([
     expect(asked).toEqual(["renew a at 151"]);
   });
 
-  test("is neither lengthened nor ended by a refusal", () => {
+  test("is neither extended nor ended by a refusal", () => {
     const { [method]: use, answer } = member();
     answer(0, 1);
     answer(200, 201, { [permission]: false });
@@ -69,13 +69,13 @@ describe.each([
   });
 });
 
-test("a lease covers only the entries of its own link", () => {
+test("a lease covers only the entries cached over the link on which it was granted", () => {
   const { use, answer } = member(["a", "b"]);
   answer(0, 1);
   expect([use(2, "a"), use(2, "b")]).toEqual([true, false]);
 });
 
-test("a holder is asked again 40 ms after a refused request, and a second after an unanswered one", () => {
+test("a lease request is retried 40 ms after a refused request, and one second after an unanswered request", () => {
   const { use, answer, asked } = member();
   answer(0, 10, { allowsCache: false });
   for (const now of [39, 40, 1_039, 1_040]) use(now);
@@ -86,7 +86,7 @@ test.each([
   [16, false],
   [15, true],
   [-5_000, true],
-])("after the time of day has jumped by %i ms, a lease holds: %s", (jumpMs, isValid) => {
+])("after the time of day jumps by %i ms, a lease stays valid: %s", (jumpMs, isValid) => {
   const { use, answer, clock } = member();
   use(0);
   answer(0, 1);
@@ -94,7 +94,7 @@ test.each([
   expect([use(50), use(100)]).toEqual([isValid, isValid]);
 });
 
-test("after a sleep, only a lease that was surely asked for later holds", () => {
+test("after a machine sleep, a lease is valid only if it was requested after waking", () => {
   const { use, answer, clock } = member();
   use(0);
   clock.offsetMs += 5_000;
@@ -105,32 +105,32 @@ test("after a sleep, only a lease that was surely asked for later holds", () => 
   expect(use(41)).toBe(true);
 });
 
-test("a holder that nobody could replace needs no lease", () => {
+test("a holder that no other member could replace needs no lease", () => {
   const { useOwn, context, asked } = member();
   context.directory.isReplaceable = false;
   expect([useOwn(0), asked]).toEqual([true, []]);
 });
 
-test("a read of an own shard is judged by when it was made", () => {
+test("a read of a locally held shard is checked against the lease at the time when the read was made", () => {
   const { leases, answer } = member();
   answer(0, 900);
   expect(leases.useOwn(249, 900)).toBe(true);
 });
 
-test("a late answer does not shorten the lease for own shards", () => {
+test("a delayed older answer does not shorten a holder's lease for its own shards", () => {
   const { useOwn, answer } = member();
   answer(100, 101);
   answer(0, 102);
   expect(useOwn(349)).toBe(true);
 });
 
-test("a holder asks two others, and the next two if those are silent for 40 ms", () => {
+test("a holder requests a lease from two other holders, and from two more if there is no answer within 40 ms", () => {
   const { useOwn, asked } = member(["a", "b", "c", "d", "e"]);
   for (const now of [0, 39, 40]) useOwn(now);
   expect(asked).toEqual(["renew a at 0", "renew b at 0", "renew c at 40", "renew d at 40"]);
 });
 
-test("a holder skips itself, and members that cannot answer", () => {
+test("a holder does not request a lease from itself, or from members that are blocked, unlinked or too old to grant one", () => {
   const { useOwn, context, channels, asked } = member([
     "self",
     "blocked",
@@ -163,20 +163,20 @@ describe("a holder without a lease of its own", () => {
     ["holder", true],
     ["caller", false],
     ["itself", false],
-  ])("answers a read of %s: %s", (reader, isAllowed) => {
+  ])("answers a read from this kind of reader (%s): %s", (reader, isAllowed) => {
     const { leases, answer } = holder();
     expect(leases.mayAnswer(READERS[reader], 0, 0)).toBe(isAllowed);
     answer(0, 1);
     expect(leases.mayAnswer(READERS[reader], 249, 900)).toBe(true);
   });
 
-  test("renews the near cache of another holder, but not that of a caller", () => {
+  test("renews the near-cache lease of another holder, but not of a member that only calls the store", () => {
     const { leases, asked } = holder();
     expect([leases.mayRenew(READERS.holder, 0), asked]).toEqual([true, []]);
     expect(leases.mayRenew(READERS.caller, 0)).toBe(false);
   });
 
-  test("gets one, and renews it whenever a caller renews its lease", () => {
+  test("renews a caller's lease only after it gets its own, and renews its own lease at the same time", () => {
     const { leases, answer, asked } = holder();
     answer(0, 1);
     expect([leases.mayRenew(READERS.caller, 50), asked]).toEqual([true, ["renew a at 50"]]);

@@ -1,7 +1,8 @@
-// The leases that this member has from holders. One lets it use the entries that it has cached from that holder. Any
-// one lets it read the shards that it holds itself, because its giver knew of no successor.
+// The leases that this member has received from holders. A holder's lease lets this member use the entries that it
+// cached from that holder. A lease from any holder also lets this member serve reads of its own shards, because the
+// granting holder knew of no successor.
 //
-// Invariant: a lease counts from when it was asked for, so it ends here before it ends at its giver.
+// Invariant: a lease runs from the time of its request, so it expires here before it expires at the granting holder.
 
 import type { Channel } from "../cluster/channel.js";
 import type { StoreContext } from "../cluster/store-context.js";
@@ -9,21 +10,21 @@ import type { LeaseFrame } from "../model/store-frames.js";
 import { clockAt } from "../model/store-frames.js";
 
 const LEASE_MS = 250;
-/** How long others wait for a lease to end. The margin covers clocks that run at different rates. */
+/** How long other members wait for a lease to expire. The margin covers clocks that run at different rates. */
 export const LEASE_WAIT_MS = 270;
 /** A lease that is in use is renewed this long before its end. */
 const RENEWAL_MS = 100;
-/** The pause before a holder is asked again, after its answer and without one. */
+/** The minimum interval between two lease requests to one holder, depending on whether the first was answered. */
 const ASK_AGAIN_MS = { answered: 40, unanswered: 1_000 };
-/** So that one blocked holder delays no read. */
+/** How many holders are asked at a time, so that one blocked holder does not delay reads. */
 const ASKED_HOLDERS = 2;
-/** The time of day has jumped ahead by more only if the machine has slept, or its clock was set. */
+/** A larger forward jump of the wall clock means that the machine has slept, or that its clock was set. */
 const CLOCK_JUMP_MS = 15;
 
-/** The lease over one link. */
+/** The lease from the holder at the other end of one link. */
 export interface Lease {
   readonly channel: Channel;
-  /** When the latest one that allows caching was asked for. */
+  /** The request time of the latest granted lease that allows caching. */
   sinceMs: number;
   mayAskAtMs: number;
 }
@@ -36,7 +37,10 @@ export class Leases {
   readonly #leases = new WeakMap<Channel, Lease>();
   #ownSinceMs = Number.NEGATIVE_INFINITY;
   #mayAskForOwnAtMs = Number.NEGATIVE_INFINITY;
-  /** The time of day less the monotonic clock, which stands still while the machine sleeps. */
+  /**
+   * The wall clock minus the monotonic clock. It jumps after a sleep, because the monotonic clock stops while the
+   * machine sleeps.
+   */
   #clockOffsetMs = Infinity;
   #wokeAtMs = Number.NEGATIVE_INFINITY;
 
@@ -61,12 +65,18 @@ export class Leases {
     return leftMs > 0;
   }
 
-  /** Another holder would know of a successor, because it confirms each claim. Any other reader needs our lease. */
+  /**
+   * Whether this holder may answer a read. A reader that is itself a holder confirms each claim, so it would know of a
+   * successor. Any other reader is answered only while this holder has its own lease.
+   */
   mayAnswer({ isOwn, address }: Channel, madeAtMs: number, now: number): boolean {
     return (!isOwn && this.#context.directory.isAdmitted(address)) || this.useOwn(madeAtMs, now);
   }
 
-  /** The same for a near cache. Our lease is renewed with the reader's, or it could end before that one asks again. */
+  /**
+   * Like `mayAnswer`, but for renewing a reader's near-cache lease. It renews this holder's own lease too, which could
+   * otherwise expire before the reader's next request.
+   */
   mayRenew(channel: Channel, now: number): boolean {
     const { directory } = this.#context;
     const needsOwn = directory.isReplaceable && !directory.isAdmitted(channel.address);
@@ -74,7 +84,10 @@ export class Leases {
     return this.mayAnswer(channel, now, now);
   }
 
-  /** Whether no successor can have taken a write before a read that was made then. Renews as {@link use} does. */
+  /**
+   * Whether this member's lease covers a read made at `madeAtMs`, so that no successor can have accepted a write before
+   * it. Renews the lease like {@link use}.
+   */
   useOwn(madeAtMs: number, now: number): boolean {
     if (!this.#context.directory.isReplaceable) return true;
     const leftMs = this.#ownSinceMs + LEASE_MS - madeAtMs;
