@@ -20,7 +20,7 @@ export class Dispatcher {
     this.#facts = byType(modules.map(({ facts }) => facts));
   }
 
-  /** Each handler finds the facts of the earlier ones delivered. */
+  /** Passes a frame to its handlers. The facts that one handler queues are delivered before the next handler runs. */
   onFrame(link: LinkState, frame: Frame, now: number): void {
     for (const handle of this.#frames.get(frame.type) ?? []) {
       handle(link, frame, now);
@@ -28,14 +28,14 @@ export class Dispatcher {
     }
   }
 
-  /** Delivers the queued facts, then this one, and all that follow from them. */
+  /** Delivers the queued facts, then `fact`, then any facts that the handlers queue in response. */
   onFact(fact: Fact, now: number): void {
     this.drain(now);
     this.#deliver(fact, now);
     this.drain(now);
   }
 
-  /** Delivers the queued facts, and all that follow from them. */
+  /** Delivers the queued facts, including any that the handlers queue in response. */
   drain(now: number): void {
     const { facts } = this.#outbox;
     while (facts.size > 0) this.#deliver(facts.shift() as Fact, now);

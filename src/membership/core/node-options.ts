@@ -21,11 +21,14 @@ export interface NodeOptions {
   readonly address: string;
   readonly cluster: string;
   readonly info: PeerInfo;
-  /** When this boot began, in milliseconds since 2024. */
+  /** When this process instance started, in milliseconds since 2024. */
   readonly generation: number;
   /** The initial time of day, in milliseconds since 2024. Defaults to `generation`. */
   readonly wallMs?: number | undefined;
-  /** The time of this machine's clock, if that was set back and `wallMs` comes from an earlier boot. */
+  /**
+   * This machine's clock time. Set if the clock was set back, in which case `wallMs` comes from an earlier process
+   * instance.
+   */
   readonly systemMs?: number | undefined;
   /** The version that our record begins at; see `startVersion`. */
   readonly version: number;
@@ -33,13 +36,13 @@ export interface NodeOptions {
   readonly timing: Timing;
   readonly probeTimeoutMs: number;
   readonly random: Random;
-  /** Members to begin with, shared with other cores; a simulated cluster can start joined. */
+  /** The initial members, shared with other cores, so that a simulated cluster can start already joined. */
   readonly base?: SharedMembers | undefined;
-  /** Members of an earlier boot, to look for. */
+  /** The members that this peer knew before it restarted, and should try to reconnect to. */
   readonly formerMembers?: readonly KeptMember[] | undefined;
-  /** The ids of the cluster that an earlier boot was part of. */
+  /** The ids of the cluster that this peer belonged to before it restarted. */
   readonly clusterIds?: readonly number[] | undefined;
-  /** Draws numbers from 1 to 2^52 that no other peer draws. */
+  /** Returns a number from 1 to 2^52 that is unique across peers. */
   readonly uniqueId: () => number;
   /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers?: (() => readonly string[]) | undefined;

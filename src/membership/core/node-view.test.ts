@@ -1,10 +1,10 @@
-// What a node reports about members that it does not list.
+// Tests what a node reports about members that it does not list.
 
 import { expect, test } from "vitest";
 import { forged } from "../../../test/support/lone-node.js";
 import { ALICE, loneParts } from "../../../test/support/lone-parts.js";
 
-test("an unreachable member has no live record, and its dead version is below every real one", () => {
+test("an unreachable member has no live record, and its dead version is -1, below every real version", () => {
   const { table, view } = loneParts();
   table.merge(forged(ALICE));
   expect(view.recordOf(ALICE)).toEqual(forged(ALICE));

@@ -25,7 +25,6 @@ export class NodeView {
     this.#parts = parts;
   }
 
-  /** The node's counters. */
   get counters(): Readonly<NodeCounters> {
     return this.#parts.counters;
   }
@@ -43,7 +42,7 @@ export class NodeView {
     return this.#parts.table.own;
   }
 
-  /** The live members with this peer itself first; with "all", those failed and left too. */
+  /** Yields the live members, starting with this peer. With "all", it also yields failed and left members. */
   members(include: "live" | "all"): Generator<Member> {
     return this.#parts.views.members(include);
   }
@@ -53,7 +52,6 @@ export class NodeView {
     return this.#parts.views.details(wallOffsetMs);
   }
 
-  /** The details of one member. */
   detail(address: string, wallOffsetMs: number): MemberDetail | undefined {
     return this.#parts.views.detail(address, wallOffsetMs);
   }
@@ -63,7 +61,7 @@ export class NodeView {
     return this.#parts.views.watchersOf(address);
   }
 
-  /** The members that keep crashing. */
+  /** The members that are in a crash loop. */
   crashLoops(now: number): CrashLoop[] {
     return this.#parts.crashHistory.loops(now);
   }
@@ -73,7 +71,7 @@ export class NodeView {
     return this.#parts.peerStatistics.roundTrips.figures;
   }
 
-  /** The age of updates when they arrived as rumors. */
+  /** A histogram of how old updates were when they arrived as rumors. */
   get arrivals(): HistogramFigures {
     return this.#parts.updates.arrivals.figures;
   }
@@ -93,17 +91,17 @@ export class NodeView {
     return this.#parts.wallClock.wallMs(now);
   }
 
-  /** The time of day by which the node judges other peers' records. */
+  /** The wall-clock time against which the node validates other peers' records. */
   commonMs(now: number): number {
     return this.#parts.wallClock.commonMs(now);
   }
 
-  /** The number of this process, as sent in its hellos. */
+  /** The random ID of this process, as sent in its hellos. */
   get process(): number {
     return this.#parts.identity.process;
   }
 
-  /** What each member supports beside membership. */
+  /** The features that each member supports besides membership. */
   get capabilities(): MemberCapabilities {
     return this.#parts.capabilities;
   }
@@ -113,18 +111,21 @@ export class NodeView {
     return this.#parts.identity.clusterIds.all;
   }
 
-  /** The cluster ids to save; undefined if we remember an earlier boot's members but not their cluster. */
+  /**
+   * The cluster ids to persist. Undefined if the snapshot gave us former members without cluster ids, and we have
+   * obtained no ids since.
+   */
   get keptClusterIds(): readonly number[] | undefined {
     const { clusterIds, isMemoryWithoutIds } = this.#parts.identity;
     return clusterIds.isEmpty && isMemoryWithoutIds ? undefined : clusterIds.all;
   }
 
-  /** The fingerprint of all that peers have to agree on. */
+  /** The fingerprint of the replicated member list. Peers compare it to detect differences. */
   get fingerprint(): Fingerprint {
     return this.#parts.table.fingerprint;
   }
 
-  /** The first coded symbols of all records; for checkers. */
+  /** The first `length` coded symbols of the sketch over all records. Used by test checkers. */
   symbols(length: number): readonly CodedSymbol[] {
     return this.#parts.table.symbols(length);
   }
@@ -140,8 +141,8 @@ export class NodeView {
   }
 
   /**
-   * The last version of a member that left or was declared failed; -1 for one that we cannot reach, which
-   * may be our own fault; undefined for all others.
+   * The last version of a member that left or was declared failed. Returns -1 for a member that we merely cannot reach,
+   * because the problem may be on our side. Returns undefined for any other address.
    */
   deadVersion(address: string): number | undefined {
     const entry = this.#parts.table.get(address);
@@ -170,23 +171,26 @@ export class NodeView {
     return this.#parts.table.live(address) !== undefined;
   }
 
-  /** What happened between us and that member, step by step. */
+  /** The recorded history of our interactions with that member. */
   explain(address: string): readonly TimedStep[] {
     return this.#parts.history.of(address);
   }
 
-  /** True while we must not share our list: its members may have died long ago, and been forgotten. */
+  /**
+   * True after a long absence, while we must not share our list. Its members may have died long ago, and the other
+   * peers may have forgotten them.
+   */
   isOutOfDate(now: number): boolean {
     return this.#parts.absence.isLong(now);
   }
 
-  /** The members to save for the next boot. */
+  /** The members to persist for the next start. */
   *keptMembers(now: number): Generator<KeptMember> {
     yield* keptOf(this.#parts.table, this.#parts.wallClock, now);
     yield* this.#parts.former.kept(now);
   }
 
-  /** True once all peers have heard of our leave, or it has timed out. */
+  /** True once our leave has been delivered to the other peers, or has timed out. */
   get hasLeft(): boolean {
     return this.#parts.leave.hasEnded;
   }
@@ -214,7 +218,7 @@ export class NodeView {
     return this.#parts.state.hasYielded;
   }
 
-  /** Our neighbours in the overlay, and whether a link to each is there. */
+  /** Maps each of our overlay neighbours to whether a ready link to it exists. */
   get neighbours(): ReadonlyMap<string, boolean> {
     return new Map(
       Array.from(this.#parts.table.neighbours(), (address) => [
@@ -224,7 +228,7 @@ export class NodeView {
     );
   }
 
-  /** The problems that need an operator, with what to do. */
+  /** The problems that need an operator's attention, each with a suggested remedy. */
   warnings(now: number): string[] {
     const { warnings, control } = this.#parts;
     return [...warnings.messages(now), ...control.congestion.warnings];

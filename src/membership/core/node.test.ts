@@ -1,4 +1,4 @@
-// How a node handles its inputs and the application's calls.
+// Tests how a node handles its inputs and the application's calls.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION, LoneNode } from "../../../test/support/lone-node.js";
@@ -6,7 +6,7 @@ import { ALICE, BOB } from "../../../test/support/lone-parts.js";
 import { addressOf } from "../../../test/support/native-records.js";
 import { olderHello } from "../../../test/support/older-hello.js";
 
-test("a peer does not forget itself, even after it has left", () => {
+test("forget() with the peer's own address is a no-op, even after the peer has left", () => {
   const lone = new LoneNode();
   lone.act((core, now) => core.leave(now));
   lone.act((core, now) => core.forget(core.address, now));
@@ -29,7 +29,7 @@ test("a leaving peer notifies a member over a new link if the existing link hang
   expect(told).toMatchObject([{ frame: { records: [{ status: "left" }] } }]);
 });
 
-test("an indirect probe that was sent before a sleep does not count after it", () => {
+test("ignores the result of an indirect probe that was sent before the machine slept", () => {
   for (const stepMs of [0, 60_000]) {
     const lone = new LoneNode();
     const alice = lone.meets(ALICE);
@@ -48,7 +48,7 @@ test("an indirect probe that was sent before a sleep does not count after it", (
   }
 });
 
-test("links from one IP address get one vote on the time, whatever addresses they claim", () => {
+test("links from one IP address get a single vote on the cluster's time, whatever addresses they claim", () => {
   const { core, now } = new LoneNode();
   for (const [index, remoteIp] of [
     "10.1.0.1",

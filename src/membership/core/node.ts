@@ -17,7 +17,7 @@ import { type Wiring, wire } from "./wiring.js";
 
 const SETTLED: Fact = { type: "settled" };
 
-/** One peer's knowledge of its cluster, and what it does next. */
+/** The membership state machine of one peer. */
 export class Node extends NodeView {
   readonly #parts: Wiring;
   readonly #dispatcher: Dispatcher;
@@ -34,7 +34,7 @@ export class Node extends NodeView {
 
   // Inputs from the application.
 
-  /** Writes our info, and sends it as a rumor. */
+  /** Updates our name and metadata, and spreads the change as a rumor. */
   updateInfo(info: PeerInfo, now: number): void {
     const { address, table, rumors, limits, outbox } = this.#parts;
     this.#enter(now);
@@ -45,7 +45,7 @@ export class Node extends NodeView {
     outbox.emit({ type: "event", event: { type: "member-updated", member: this.self } });
   }
 
-  /** Adds a seed and dials it at once. Returns false when there are too many. */
+  /** Adds a seed and dials it immediately. Returns false if the seed limit is reached. */
   addSeed(seed: string, now: number): boolean {
     this.#enter(now);
     const isAdded = this.#parts.seeds.dials.add(seed, now);
@@ -53,24 +53,27 @@ export class Node extends NodeView {
     return isAdded;
   }
 
-  /** Removes a dead member from our list and, by a rumor, from all others. */
+  /** Removes a dead member from our list, and spreads a rumor that removes it from every other peer's list. */
   forget(address: string, now: number): void {
     const record = this.#parts.table.get(address)?.record;
     if (record === undefined || address === this.#parts.address || this.lists(address)) return;
     this.#enter(now);
-    // The tombstone outlasts those of others, so that nobody learns the member again from them.
+    // This tombstone outlives those that other peers hold, so that nobody re-adds the member from their tombstones.
     const expiresAt = Math.max(record.expiresAt, this.#parts.wallClock.expiry(now));
     this.#parts.rumorSender.announce(deadRecord(record, "forgotten", expiresAt), now);
     this.#dispatcher.drain(now);
   }
 
-  /** Asks a member for its links; ends with a `links-told` or `links-untold` effect of that id. */
+  /** Asks a member for its links. The outcome is a `links-told` or `links-untold` effect with the same id. */
   askLinks(id: number, address: string, timeoutMs: number, now: number): void {
     this.#enter(now);
     this.#parts.inquiries.ask(id, address, timeoutMs, now);
   }
 
-  /** Opens a link to that member for messages, or keeps it open. With `isAwaited`, its links must show that they work. */
+  /**
+   * Opens a link to that member for messages, or keeps the existing links open. If `isAwaited` is set, the links are
+   * also monitored for silence.
+   */
   useLink(address: string, isAwaited: boolean, now: number): void {
     const { control, links, silentLinks } = this.#parts;
     this.#enter(now);
@@ -83,7 +86,7 @@ export class Node extends NodeView {
     }
   }
 
-  /** Messages were sent on that link. Returns true if the next timeout has moved. */
+  /** Records that messages were sent on that link. Returns true if the next timeout has changed. */
   onMessagesSent(linkId: number, now: number): boolean {
     const link = this.#parts.links.get(linkId);
     return link !== undefined && this.#parts.silentLinks.watch(link, now);
@@ -94,13 +97,16 @@ export class Node extends NodeView {
     return this.#parts.seeds.dials.isUntried(address);
   }
 
-  /** A legacy peer answered at a seed's address, or `failure` says why none did. */
+  /**
+   * Reports the result of trying a seed's address with the legacy protocol. `failure` is undefined if a legacy peer
+   * answered, and otherwise holds the reason.
+   */
   onSeedTried(address: string, failure: string | undefined, now: number): void {
     this.#parts.seeds.dials.onTried(address, failure, now);
     this.#dispatcher.drain(now);
   }
 
-  /** Tells all linked peers that a legacy peer does not answer us. Each then probes it itself. */
+  /** Notifies all linked peers that a legacy peer does not answer us, so that each of them probes it too. */
   tellSilentLegacyPeer(address: string): void {
     for (const to of this.#parts.links.readyAddresses()) {
       const link = this.#parts.links.readyTo(to);
@@ -108,21 +114,24 @@ export class Node extends NodeView {
     }
   }
 
-  /** Raises our version, because a legacy peer deleted us. It knows no incarnations. */
+  /**
+   * Raises our version after a legacy peer has deleted us. Legacy peers have no incarnations, so only a higher version
+   * refutes the deletion.
+   */
   raiseVersion(version: number, now: number): void {
     this.#parts.selfCorrection.raiseVersion(version, now);
   }
 
   /**
-   * Finds out which dialect an address speaks; ends with a `dialect` effect. `isRemembered`: the address comes from
-   * memory, so its present owner may belong to another cluster.
+   * Determines which protocol dialect an address speaks, and reports it in a `dialect` effect. `isRemembered` means
+   * that the address is only remembered from earlier, so the process there now may belong to another cluster.
    */
   findDialect(address: string, isRemembered: boolean, now: number): void {
     this.#parts.control.open(address, { type: "dialect", isRemembered }, true, now);
     this.#dispatcher.drain(now);
   }
 
-  /** Announces our leave; ends with a `leave-ended` effect. */
+  /** Announces that this peer is leaving. A `leave-ended` effect reports completion. */
   leave(now: number): void {
     if (this.isLeaving) return;
     this.#enter(now);
@@ -131,14 +140,17 @@ export class Node extends NodeView {
     this.#dispatcher.onFact(SETTLED, now);
   }
 
-  /** The wall clock jumped by `byMs` against the monotonic clock. Somebody set it, or the machine slept. */
+  /**
+   * Reports that the wall clock jumped by `byMs` relative to the monotonic clock, because it was set or the machine
+   * slept.
+   */
   onClockStep(byMs: number, now: number): void {
     this.#dispatcher.onFact({ type: "clock-stepped", byMs }, now);
   }
 
   // Inputs from the network.
 
-  /** Takes a frame, the start or end of a link, or the result of an effect. */
+  /** Handles a frame, the start or end of a link, or the result of an effect. */
   handle(input: NodeInput, now: number): void {
     const { links, control, seeds, rejections, outbox } = this.#parts;
     this.#enter(now);
@@ -171,8 +183,9 @@ export class Node extends NodeView {
   }
 
   /**
-   * Takes note of messages, which tell the modules only that their link works. That moves no deadline unless it has
-   * {@link hasEffects}, so the driver hands them on without a step. Returns false if they must go through {@link handle}.
+   * The fast path for a frame of application messages, which shows the modules only that its link works. No deadline
+   * changes unless {@link hasEffects} is true afterwards, so the driver can deliver the messages without running a full
+   * step. Returns false if the frame must go through {@link handle} instead.
    */
   passMessages(linkId: number, frame: Frame, now: number): boolean {
     const { links, stalls } = this.#parts;
@@ -199,7 +212,7 @@ export class Node extends NodeView {
 
   // Timers.
 
-  /** When {@link onTimeout} has something to do; undefined for never. A call before is a no-op. */
+  /** When {@link onTimeout} must next be called, or undefined if never. Calling it earlier is a no-op. */
   nextTimeoutMs(now: number): number | undefined {
     let dueAtMs = Number.POSITIVE_INFINITY;
     for (const { nextAtMs } of this.#running()) dueAtMs = Math.min(dueAtMs, nextAtMs(now));
@@ -207,7 +220,7 @@ export class Node extends NodeView {
     return this.hasLeft ? undefined : dueAtMs;
   }
 
-  /** Does what has become due. */
+  /** Runs the timers that are due. */
   onTimeout(now: number): void {
     if (this.hasLeft) return;
     this.#enter(now);
@@ -230,14 +243,14 @@ export class Node extends NodeView {
     return effects;
   }
 
-  /** The modules whose timers run. */
+  /** The modules whose timers are active in the current state. */
   #running(): readonly Timers[] {
     const { state, rumorSender, leave, selfCorrection } = this.#parts;
     if (state.isLeaving) return this.hasLeft ? [] : [rumorSender, leave].map(timersOf);
     return state.hasYielded ? [timersOf(selfCorrection)] : this.#timed;
   }
 
-  /** Every input passes here, so that the peer notices its own stalls. */
+  /** Called first for every input, so that the peer detects its own stalls. */
   #enter(now: number): void {
     this.#parts.input.now = now;
     this.#parts.stalls.onInput(now);
@@ -247,7 +260,9 @@ export class Node extends NodeView {
 
 type Timers = ReturnType<typeof timersOf>;
 
-/** Bound once, because they run after every input, and a look-up on so many classes is slow. */
+/**
+ * Binds a module's timer methods once. They run after every input, and a method look-up across so many classes is slow.
+ */
 function timersOf(module: Module) {
   const nextAtMs = module.nextAtMs?.bind(module) ?? (() => Number.POSITIVE_INFINITY);
   return { nextAtMs, onTimeout: module.onTimeout?.bind(module) };

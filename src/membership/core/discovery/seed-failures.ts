@@ -1,4 +1,4 @@
-// Interprets the reason for which the dial of a seed failed, as Node and the simulator word it.
+// Classifies the error messages, from Node or the simulator, that explain why the dial of a seed failed.
 
 /** What the dial of an address found: this peer, a closed port, no answer, or any other program. */
 export type SeedFinding = "self" | "closed" | "unanswered" | "other";
@@ -6,21 +6,33 @@ export type SeedFinding = "self" | "closed" | "unanswered" | "other";
 const PORT_CLOSED = /^(\S+: )?(connect ECONNREFUSED|connection refused)\b/;
 const UNANSWERED =
   /^(\S+ )?(connect E[A-Z]+|did not answer|said nothing|too many dials|neither DNS|(no|the) name server)\b/;
-/** A peer with keys or TLS drops a plain connection without a word, and so does a web server. */
+/**
+ * Matches a connection that was dropped without a reply. A peer that requires keys or TLS does that to a plain
+ * connection, and so does a web server.
+ */
 const DROPPED =
   /^\S+: (the connection was closed|(read|write) (ECONNRESET|EPIPE)|(INTERNAL: )?Protocol error)$/;
-/** A drop before or during a TLS handshake, and the statuses with which an HTTP proxy reports a closed port. */
+/**
+ * Matches a connection that was dropped before or during the TLS handshake, and the statuses with which an HTTP proxy
+ * reports a closed port.
+ */
 const DROPPED_EARLY =
   /connect ECONNRESET|broke off the handshake \((ECONNRESET|EPIPE)\)|disconnected before secure TLS|HTTP status code 50[23]/;
 const PROXY =
   "A proxy, such as the sidecar of a service mesh, drops connections where no peer listens yet: exclude the peers' port from the proxy";
 
-/** Whether the transport's budget has prevented the dial, which then says nothing about the address. */
+/**
+ * Whether the transport skipped the dial because too many dials had gone unanswered. Such a failure reveals nothing
+ * about the address.
+ */
 export function isSkipped(reason: string): boolean {
   return reason.endsWith("too many dials went unanswered");
 }
 
-/** An unknown reason counts as a program's answer, so that no peer goes on alone because of it. */
+/**
+ * Classifies a failure reason. An unrecognised reason counts as an answer from another program, so that it never leads
+ * a peer to continue without a cluster.
+ */
 export function findingOf(reason: string): SeedFinding {
   if (PORT_CLOSED.test(reason)) return "closed";
   return UNANSWERED.test(reason) ? "unanswered" : "other";

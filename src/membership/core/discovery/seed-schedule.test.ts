@@ -1,4 +1,5 @@
-// Seeds are dialled for ever, with a backoff of up to 5 s. A seed has answered when any of its addresses has.
+// Tests the dial schedule of seeds. Seeds are retried indefinitely, with a backoff of up to 5 s. A seed counts as
+// answered when any of its addresses answers.
 
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../../../test/support/seeded-random.js";
@@ -15,7 +16,7 @@ function seedList(random: Random = () => 0.5, limits: Partial<Limits> = {}): See
   return new SeedSchedule({ ...DEFAULT_LIMITS, ...limits }, DEFAULT_TIMING, random);
 }
 
-/** Begins the due attempt at "a", and fails it. */
+/** Starts the due attempt for seed "a", and reports it as failed. */
 function fail(seeds: SeedSchedule, now: number): void {
   expect(seeds.takeDue(now)).toEqual(["a"]);
   expect(seeds.onFailed("a", "refused", now)).toEqual({
@@ -26,7 +27,7 @@ function fail(seeds: SeedSchedule, now: number): void {
 }
 
 describe("a seed", () => {
-  test("is due at once, and not again while it is dialled", () => {
+  test("is due as soon as it is added, and is not due again while its dial is in flight", () => {
     const seeds = seedList();
     expect(seeds.nextAtMs()).toBeUndefined();
     expect(seeds.add("a", NOW)).toBe(true);
@@ -36,7 +37,7 @@ describe("a seed", () => {
     expect(seeds.nextAtMs()).toBeUndefined();
   });
 
-  test("that is added twice is one seed, and is due again at once", () => {
+  test("is stored only once if it is added twice, and the second add makes it due immediately", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
     fail(seeds, NOW);
@@ -45,7 +46,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW + 1)).toEqual(["a"]);
   });
 
-  test("that is added again while it is dialled is not dialled twice", () => {
+  test("is not dialled a second time if it is added again while its dial is in flight", () => {
     const seeds = seedList();
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -53,7 +54,7 @@ describe("a seed", () => {
     expect(seeds.takeDue(NOW)).toEqual([]);
   });
 
-  test("over the limit is refused, unless it is already listed", () => {
+  test("is rejected at the seed limit, unless it is already in the schedule", () => {
     const seeds = seedList(undefined, { maxSeeds: 2 });
     expect([seeds.add("a", NOW), seeds.add("b", NOW), seeds.add("c", NOW)]).toEqual([
       true,
@@ -64,7 +65,7 @@ describe("a seed", () => {
     expect(seeds.size).toBe(2);
   });
 
-  test("that is unknown is ignored", () => {
+  test("is ignored when a dial result is reported for it but it was never added", () => {
     const seeds = seedList();
     expect(seeds.onAnswered("a", true, NOW)).toBeUndefined();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
@@ -72,7 +73,7 @@ describe("a seed", () => {
   });
 });
 
-test("only the due seeds are taken, and the earliest seed sets the next wake-up", () => {
+test("takeDue returns only the seeds that are due, and the earliest seed sets the next wake-up", () => {
   const seeds = seedList();
   seeds.add("a", NOW);
   fail(seeds, NOW);
@@ -83,20 +84,23 @@ test("only the due seeds are taken, and the earliest seed sets the next wake-up"
   expect(seeds.takeDue(NOW + 5_000)).toEqual(["a"]);
 });
 
-describe("after a failure", () => {
+describe("after a seed's dial fails", () => {
   test.each([
     ["soonest", 0, [125, 250, 500, 1_000, 2_000, 2_500, 2_500]],
     ["latest", ALMOST_ONE, [250, 500, 1_000, 2_000, 4_000, 5_000, 5_000]],
-  ])("the delay doubles up to 5 s, at the %s", (_, chance, waitsMs) => {
-    const seeds = seedList(() => chance);
-    seeds.add("a", NOW);
-    let now = NOW;
-    for (const waitMs of waitsMs) {
-      fail(seeds, now);
-      expect((seeds.nextAtMs() ?? 0) - now).toBeCloseTo(waitMs, 3);
-      now += waitMs;
-    }
-  });
+  ])(
+    "the retry delay doubles up to a 5 s cap, when jitter picks the %s time",
+    (_, chance, waitsMs) => {
+      const seeds = seedList(() => chance);
+      seeds.add("a", NOW);
+      let now = NOW;
+      for (const waitMs of waitsMs) {
+        fail(seeds, now);
+        expect((seeds.nextAtMs() ?? 0) - now).toBeCloseTo(waitMs, 3);
+        now += waitMs;
+      }
+    },
+  );
 
   test("an answer resets the back-off", () => {
     const seeds = seedList(() => 0);
@@ -114,19 +118,22 @@ describe("after a failure", () => {
   });
 });
 
-describe("after an answer", () => {
+describe("after a seed answers", () => {
   test.each([
     ["soonest", 0, 0.75],
     ["latest", ALMOST_ONE, 1.25],
-  ])("a seed is dialled again after about one seed period, at the %s", (_, chance, periods) => {
-    const seeds = seedList(() => chance);
-    seeds.add("a", NOW);
-    seeds.takeDue(NOW);
-    expect(seeds.onAnswered("a", true, NOW)).toEqual({ type: "seed-answered", seed: "a" });
-    expect(seeds.nextAtMs()).toBeCloseTo(NOW + seedPeriodMs * periods, 3);
-  });
+  ])(
+    "the seed is dialled again after about one seed period, when jitter picks the %s time",
+    (_, chance, periods) => {
+      const seeds = seedList(() => chance);
+      seeds.add("a", NOW);
+      seeds.takeDue(NOW);
+      expect(seeds.onAnswered("a", true, NOW)).toEqual({ type: "seed-answered", seed: "a" });
+      expect(seeds.nextAtMs()).toBeCloseTo(NOW + seedPeriodMs * periods, 3);
+    },
+  );
 
-  test("a seed that answered only a ping is dialled again as soon as after a failure", () => {
+  test("a seed that answered only a ping, without an exchange, is retried with the backoff of a failure", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.takeDue(NOW);
@@ -144,7 +151,7 @@ describe("a seed with several addresses", () => {
     return seeds;
   }
 
-  test("is dialled at each of them, in order", () => {
+  test("is dialled at each address, in order", () => {
     const seeds = resolved();
     expect([seeds.takeDial(), seeds.takeDial(), seeds.takeDial()]).toEqual([
       { seed: "a", address: "10.0.0.1:1" },
@@ -163,7 +170,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.takeDial()?.address).toBe("10.0.0.3:1");
   });
 
-  test("has answered as soon as one of them has", () => {
+  test("is reported as answered as soon as one address answers", () => {
     const seeds = resolved();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
     expect(seeds.onAnswered("a", true, NOW)).toEqual({ type: "seed-answered", seed: "a" });
@@ -178,7 +185,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + seedPeriodMs);
   });
 
-  test("has failed only when all of them have", () => {
+  test("is reported as failed only after all its addresses have failed", () => {
     const seeds = resolved();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
     expect(seeds.onFailed("a", "refused", NOW)).toBeUndefined();
@@ -190,7 +197,7 @@ describe("a seed with several addresses", () => {
     expect(seeds.nextAtMs()).toBe(NOW + 187.5);
   });
 
-  test("is due again only after the last dial has ended, and then starts afresh", () => {
+  test("is due again only after its last dial has ended, and the next attempt ignores earlier answers", () => {
     const seeds = resolved();
     for (let dial = 0; dial < 3; dial += 1) {
       expect(seeds.takeDue(NOW + 60_000)).toEqual([]);
@@ -203,7 +210,7 @@ describe("a seed with several addresses", () => {
 });
 
 describe("when a member is lost", () => {
-  test("each seed is due within the longest back-off", () => {
+  test("every seed becomes due within the maximum back-off", () => {
     const seeds = seedList(seededRandom(5));
     for (const seed of ["a", "b"]) {
       seeds.add(seed, NOW);
@@ -215,7 +222,7 @@ describe("when a member is lost", () => {
     expect(seeds.takeDue(NOW + SEED_BACKOFF.maxMs).sort()).toEqual(["a", "b"]);
   });
 
-  test("no seed is postponed", () => {
+  test("a seed that is already due is not postponed", () => {
     const seeds = seedList(() => ALMOST_ONE);
     seeds.add("a", NOW);
     seeds.hurry(NOW);

@@ -1,12 +1,15 @@
-// Schedules the dials of seeds, the addresses that a person or discovery gave. The peer dials them for ever,
-// since they reunite a cluster however long it was split.
+// Schedules the dials of seeds, which are join addresses from the user or from discovery. The peer keeps dialling them
+// indefinitely, because they reunite a cluster no matter how long it was split.
 
 import type { Limits } from "../../../base/core/limits.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
 import { SEED_BACKOFF, type Timing } from "../../../base/core/shared-timing.js";
 import { findingOf, type SeedFinding } from "./seed-failures.js";
 
-/** A seed that has gone may restart, and listens only briefly before it acts alone. So it is redialled this often. */
+/**
+ * The maximum redial interval for a seed whose member has died. The seed may restart, and it then waits only briefly
+ * for other peers before it acts alone.
+ */
 const REDIAL_MS = 900;
 const REDIAL_FOR_MS = 300_000;
 /** In a large cluster each member redials less often, so that all together dial about 30 times a second. */
@@ -16,20 +19,26 @@ const REDIAL_MS_PER_MEMBER = 30;
 interface SeedEntry {
   readonly seed: string;
   dueMs: number;
-  /** The addresses that it last resolved to. */
+  /** The addresses that the seed last resolved to. */
   addresses?: readonly string[];
   /** Consecutive unanswered attempts. */
   failures: number;
-  /** Steps of the current attempt that have not ended: its look-up, then its dials. */
+  /** The number of unfinished steps in the current attempt: first its look-up, then its dials. */
   pending: number;
   /** Whether one of the current attempt's dials was answered. */
   answered: boolean;
-  /** Whether one of these answers was a whole exchange. */
+  /** Whether any answered dial of the current attempt completed an exchange, and not just a ping. */
   exchanged: boolean;
   findings: Map<string, SeedFinding>;
-  /** Why a program refused a dial of the current attempt. That says more than a closed port at another address. */
+  /**
+   * The reason for which a listening program rejected a dial of the current attempt. It is reported in preference to a
+   * closed port at another address, because it is more informative.
+   */
   refusal?: string | undefined;
-  /** Set by a death that may be the seed's. `address`: the dead member, until it is listed again. */
+  /**
+   * Enables faster redials after the death of a member that may be this seed. `address` is the dead member's address,
+   * and is cleared when that member is listed again.
+   */
   redial?: { address: string | undefined; readonly maxMs: number; readonly untilMs: number };
 }
 
@@ -42,7 +51,7 @@ export interface SeedDial {
 /** How an attempt to reach a seed ended. */
 export type SeedOutcome = {
   readonly seed: string;
-  /** By address, once all dials of the attempt have ended. */
+  /** The finding at each address. Set only after all dials of the attempt have ended. */
   readonly findings?: ReadonlyMap<string, SeedFinding> | undefined;
 } & (
   | { readonly type: "seed-answered" }
@@ -54,13 +63,16 @@ export type SeedOutcome = {
     }
 );
 
-/** The seeds with the time at which each is due. */
+/** Tracks each seed's current attempt, and the time at which its next attempt is due. */
 export class SeedSchedule {
   readonly #limits: Limits;
   readonly #timing: Timing;
   readonly #random: Random;
   readonly #seeds = new Map<string, SeedEntry>();
-  /** At most `maxAddressesPerSeed` for each seed, since an attempt ends before the next begins. */
+  /**
+   * The queue of dials that have not started. It holds at most `maxAddressesPerSeed` per seed, because a seed's attempt
+   * ends before its next attempt begins.
+   */
   readonly #dials: SeedDial[] = [];
   #dialsUnderWay = 0;
 
@@ -74,7 +86,7 @@ export class SeedSchedule {
     return this.#seeds.size;
   }
 
-  /** True for an address of one of our seeds, which somebody chose on purpose. */
+  /** Whether one of our seeds resolves to this address, which means that the user chose the address deliberately. */
   leadsTo(address: string): boolean {
     return [...this.#seeds.values()].some(({ addresses }) => addresses?.includes(address));
   }
@@ -104,7 +116,7 @@ export class SeedSchedule {
     return true;
   }
 
-  /** When the next seed is due; undefined when all are under way, or there is none. */
+  /** When the next seed is due. Returns undefined if there are no seeds, or every seed has an attempt in flight. */
   nextAtMs(): number | undefined {
     let next: number | undefined;
     for (const entry of this.#seeds.values()) {
@@ -128,7 +140,7 @@ export class SeedSchedule {
     return due;
   }
 
-  /** The look-up of a seed gave these addresses, each of which is to be dialled. */
+  /** Queues a dial for each address that the seed's look-up returned. */
   onResolved(seed: string, addresses: readonly string[]): void {
     const entry = this.#seeds.get(seed);
     if (entry === undefined) return;
@@ -136,7 +148,7 @@ export class SeedSchedule {
     for (const address of addresses) this.#dials.push({ seed, address });
   }
 
-  /** An address to dial now; undefined when none is left, or enough dials are under way. */
+  /** Returns the next address to dial, or undefined if the queue is empty or `maxDials` dials are in flight. */
   takeDial(): SeedDial | undefined {
     if (this.#dialsUnderWay >= this.#limits.maxDials) return undefined;
     const dial = this.#dials.shift();
@@ -144,12 +156,15 @@ export class SeedSchedule {
     return dial;
   }
 
-  /** A dial from {@link takeDial} has ended. */
+  /** Releases the concurrency slot of a dial that {@link takeDial} returned. */
   endDial(): void {
     this.#dialsUnderWay -= 1;
   }
 
-  /** A member died and the seeds may know more, so each becomes due within the maximum backoff. */
+  /**
+   * Makes every seed due within the maximum backoff. Called when a member dies, because the seeds may have newer
+   * membership information.
+   */
   hurry(now: number): void {
     for (const entry of this.#seeds.values()) {
       const soonMs = now + this.#random() * SEED_BACKOFF.maxMs;
@@ -157,7 +172,10 @@ export class SeedSchedule {
     }
   }
 
-  /** A member has failed or left. It may be a seed that answered so far, also under another address. */
+  /**
+   * Speeds up redials after a member has failed or left. The member may be any seed that has answered so far, because a
+   * seed's address can differ from the address that the member advertises.
+   */
   onGone(address: string, liveCount: number, now: number): void {
     this.hurry(now);
     const maxMs = Math.max(REDIAL_MS, REDIAL_MS_PER_MEMBER * liveCount);
@@ -183,15 +201,15 @@ export class SeedSchedule {
     if (findings?.has(address) === false) findings.set(address, finding);
   }
 
-  /** The findings of the latest attempt; undefined while it goes on. */
+  /** The findings of the seed's latest attempt, or undefined while that attempt is in flight. */
   findingsOf(seed: string): ReadonlyMap<string, SeedFinding> | undefined {
     const entry = this.#seeds.get(seed);
     return entry?.pending === 0 ? entry.findings : undefined;
   }
 
   /**
-   * Records an answered dial, which gives an outcome at once. If it answered only a ping, with no exchange, we learnt
-   * nothing and the seed is due again soon.
+   * Records an answered dial, and returns the outcome without waiting for the attempt's other dials. If the seed
+   * answered only a ping, with no exchange, we received no members, so the seed is due again soon.
    */
   onAnswered(seed: string, exchanged: boolean, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
@@ -202,7 +220,7 @@ export class SeedSchedule {
     return { type: "seed-answered", seed };
   }
 
-  /** Records a failed dial. Only the attempt's last dial gives an outcome. */
+  /** Records a failed dial. Returns an outcome only for the last dial of the attempt. */
   onFailed(seed: string, reason: string, now: number): SeedOutcome | undefined {
     const entry = this.#seeds.get(seed);
     if (entry === undefined) return undefined;
@@ -218,7 +236,7 @@ export class SeedSchedule {
     entry.pending -= 1;
     if (entry.pending > 0) return false;
     const redial = now < (entry.redial?.untilMs ?? now) ? entry.redial : undefined;
-    // A member that leaves still answers for a moment.
+    // A leaving member keeps answering for a moment, so its answer must not end the fast redials.
     const isAway = entry.addresses?.some((address) => address === redial?.address) === true;
     if (entry.exchanged && !isAway) {
       entry.failures = 0;

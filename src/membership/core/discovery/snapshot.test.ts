@@ -4,7 +4,7 @@ import { GENERATION_EPOCH_MS, MAX_GENERATION_LEAD_MS } from "../../../base/core/
 import { beginningOf, keptMembers, type Snapshot } from "./snapshot.js";
 
 const CLOCK_MS = GENERATION_EPOCH_MS + 1_000_000;
-/** The first version for a clock this early. */
+/** The initial version that a peer derives from a clock as early as `CLOCK_MS`. */
 const VERSION = LEGACY_VERSION_END;
 const KEPT: Snapshot = {
   generation: 400_000,
@@ -35,12 +35,12 @@ describe("beginningOf", () => {
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("is always above the saved generation", () => {
+  test("picks a generation above the saved generation, even if the clock is not above it", () => {
     const kept = { ...KEPT, generation: 1_000_000, savedAt: 999_999 };
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_001);
   });
 
-  test("never takes the time of day from a generation, however often one is ahead", () => {
+  test("does not advance the wall clock to a saved generation that is ahead of it, even over repeated restarts", () => {
     let kept: Snapshot = { ...KEPT, savedAt: 1_000_000 };
     for (let boot = 1; boot <= 5; boot += 1) {
       const generation = kept.savedAt + MAX_GENERATION_LEAD_MS - 1;
@@ -56,7 +56,7 @@ describe("beginningOf", () => {
     expect(beginningOf(kept, CLOCK_MS).generation).toBe(1_000_000);
   });
 
-  test("is above the saved version, up to the highest version that others accept", () => {
+  test("starts above the saved version, capped at the highest version that other peers accept", () => {
     expect(beginningOf({ ...KEPT, version: VERSION }, CLOCK_MS).version).toBe(VERSION + 1);
     const most = 2 ** 30 - 1;
     expect(beginningOf({ ...KEPT, version: most - 1 }, CLOCK_MS).version).toBe(most);
@@ -81,7 +81,7 @@ describe("keptMembers", () => {
     expect(keptMembers([...all, { address: "d:1", remainingMs: 0 }], 4)).toEqual([c, b, a]);
   });
 
-  test("keeps each address once, with its longest time", () => {
+  test("deduplicates members by address, and keeps the longest remaining time", () => {
     const [first] = keptMembers([{ address: "a:1", remainingMs: 9 }, ...all], 3);
     expect(first).toEqual({ address: "a:1", remainingMs: 9 });
     expect(keptMembers([...all, ...all], 9)).toHaveLength(3);

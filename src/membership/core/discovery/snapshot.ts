@@ -1,5 +1,5 @@
-// The state that a peer keeps between boots, and how the next boot uses it: the known members, and the counters
-// that it must start above.
+// The state that a peer persists across restarts, and how the next process instance uses it. The state holds the known
+// members, and the counters that the next instance must start above.
 
 import {
   MAX_GENERATION_LEAD_MS,
@@ -7,34 +7,37 @@ import {
   startVersion,
 } from "../../../base/core/own-record.js";
 
-/** A member of an earlier boot, and for how long it is worth looking for. */
+/** A member that an earlier process instance knew, and how much longer this peer should keep dialling it. */
 export interface KeptMember {
   readonly address: string;
   /** Time during which this peer was not running does not count. */
   readonly remainingMs: number;
 }
 
-/** The saved state. */
+/** The state that a peer persists for its next start. */
 export interface Snapshot {
-  /** The generation of the boot that saved it. */
+  /** The generation of the process instance that saved the snapshot. */
   readonly generation: number;
   /** The version that our own record had reached. */
   readonly version: number;
-  /** When it was saved, by that boot's wall clock, in milliseconds since 2024. */
+  /** When the snapshot was saved, by the saving process's wall clock, in milliseconds since 2024. */
   readonly savedAt: number;
   readonly members: readonly KeptMember[];
-  /** The ids of its cluster. Versions without cluster ids save none. */
+  /** The ids of the peer's cluster. Absent if the snapshot was saved by a release that has no cluster ids. */
   readonly clusterIds?: readonly number[] | undefined;
 }
 
-/** The initial state of a boot. */
+/** The initial state of a process instance. */
 export interface Beginning {
   readonly generation: number;
-  /** The time of day from which this boot counts, in milliseconds since 2024; the generation may lie ahead. */
+  /**
+   * The wall-clock time at which this process instance starts, in milliseconds since 2024. The generation may be ahead
+   * of this time.
+   */
   readonly wallMs: number;
   readonly version: number;
   readonly formerMembers: readonly KeptMember[];
-  /** The ids of its previous cluster, if known. */
+  /** The ids of the cluster that the peer belonged to before it restarted, if known. */
   readonly clusterIds?: readonly number[] | undefined;
 }
 
@@ -42,10 +45,13 @@ export interface Beginning {
 const HIGHEST_VERSION = 2 ** 30 - 1;
 
 /**
- * Computes a boot's initial state from the clock, or from the snapshot if the clock was set back since. Our record then
- * supersedes what others still hold of the earlier boot, and their records do not seem to come from the future. A saved
- * generation that no peer would accept is ignored, since no peer holds it. The generation is never used as the time of
- * day: a peer that forced an earlier boot's generation up would then set the clock of all later boots.
+ * Computes the initial state of a process instance from the clock, or from the snapshot if the clock has been set back
+ * since the snapshot was saved. Our new record then supersedes the record that other peers hold for the previous
+ * instance, and their records do not appear to come from the future.
+ *
+ * A saved generation that no peer would accept is ignored, since no peer holds it. The generation is never used as the
+ * wall-clock time. Otherwise a peer that forced an earlier instance's generation up would set the clock of all later
+ * instances.
  */
 export function beginningOf(snapshot: Snapshot | undefined, wallClockMs: number): Beginning {
   const generation = startGeneration(wallClockMs);

@@ -1,4 +1,5 @@
-// Choosing the next partner: by the turns that neighbours give, or else by the oldest contact.
+// Tests how the next exchange partner is chosen: by the probe slots ("turns") that neighbours assign, or else by the
+// least recent contact.
 
 import { expect, test } from "vitest";
 import { loneParts } from "../../../../test/support/lone-parts.js";
@@ -15,7 +16,7 @@ const PERIOD_MS = 1_000;
 const TURN_MS = 1.9 * PERIOD_MS;
 const START_MS = 123_456;
 
-/** A peer that was answered by all its neighbours at the start. */
+/** Builds the `ExchangePartner` of a peer whose neighbours all answered at `START_MS`. */
 function contacts(): ExchangePartner {
   const table = new MembershipTable({
     own: nativeRecord(ME),
@@ -28,7 +29,7 @@ function contacts(): ExchangePartner {
   return made;
 }
 
-test("the turns of all watchers are evenly spaced, and other peers get none", () => {
+test("assigns evenly spaced probe slots to all watchers, and no slot to other peers", () => {
   const made = contacts();
   const turns = OTHERS.map((address) => made.turnInMs(address, PERIOD_MS, START_MS) ?? 0);
   const [first = 0, ...rest] = turns.toSorted((one, other) => one - other);
@@ -42,14 +43,17 @@ test.each([
   ["a period for each neighbour, if it names none", undefined, OTHERS.length * PERIOD_MS],
   ["a period at least", 1, PERIOD_MS],
   ["eight turns at most", 2 ** 32 - 1, 8 * TURN_MS],
-])("a neighbour is probed again after %s", (_, turnInMs, afterMs) => {
-  const made = contacts();
-  made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
-  expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
-  expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
-});
+])(
+  "after a neighbour acks an exchange, the delay until its next probe is: %s",
+  (_, turnInMs, afterMs) => {
+    const made = contacts();
+    made.onExchanged(FIRST, turnInMs, PERIOD_MS, START_MS);
+    expect(made.takeTurns(START_MS + afterMs - 1)).toEqual([]);
+    expect(made.takeTurns(START_MS + afterMs)).toEqual([FIRST]);
+  },
+);
 
-test("a neighbour that does not ack its turn is due in every period", () => {
+test("a neighbour that does not ack its scheduled probe becomes eligible for the periodic exchange", () => {
   const made = contacts();
   for (const address of OTHERS)
     made.onExchanged(address, address === FIRST ? 1_000 : 5_000, PERIOD_MS, START_MS);
@@ -58,7 +62,7 @@ test("a neighbour that does not ack its turn is due in every period", () => {
   expect(made.untouchedNeighbour("without-turn", START_MS + 2_000)).toBe(FIRST);
 });
 
-test("the first untouched far member is chosen at random", () => {
+test("picks at random among the non-neighbours that have never been contacted", () => {
   const { table, prober, massJoin } = loneParts();
   const exchangePartner = new ExchangePartner(table, prober.pending, massJoin);
   for (let index = 2; index < 60; index += 1) table.merge(nativeRecord(addressOf(index)));

@@ -1,6 +1,6 @@
-// Picks the partners of exchanges. Each member gives its watchers evenly spaced turns, so that its silence is noticed
-// within one turn. Neighbours without a turn, and now and then other members, are picked by the legacy rule: longest
-// without contact first.
+// Picks the partners of exchanges. Each member assigns its watchers evenly spaced time slots, called turns, in which to
+// probe it, so that its silence is detected within one slot. Neighbours that have assigned us no turn, and occasionally
+// non-neighbours, are picked by the legacy rule: least recently contacted first.
 
 import { hashText } from "../../../base/core/fingerprint.js";
 import { TURN_PERIODS } from "../../../base/core/native-timing.js";
@@ -10,14 +10,19 @@ import type { MassJoin } from "../overlay/mass-join.js";
 import type { MembershipTable } from "../table/membership-table.js";
 import { RING_COUNT } from "../table/rings.js";
 
-/** The latest exchanges, by member. */
+/**
+ * Tracks the last contact with each member and the next scheduled probe of each neighbour, to pick exchange partners.
+ */
 export class ExchangePartner {
   readonly #table: MembershipTable;
   readonly #probes: PendingProbes;
   readonly #massJoin: MassJoin;
-  /** When each member last answered us, or had its turn. */
+  /** When each member last answered us, or was last picked as a partner. */
   readonly #contacts = new Map<string, number>();
-  /** When it is our turn to probe each neighbour. A neighbour that has not acked its latest exchange has no entry. */
+  /**
+   * The time that each neighbour has assigned for our next probe. A neighbour that has not acked our latest exchange
+   * has no entry.
+   */
   readonly #turns = new Map<string, number>();
 
   constructor(table: MembershipTable, probes: PendingProbes, massJoin: MassJoin) {
@@ -26,12 +31,15 @@ export class ExchangePartner {
     this.#probes = probes;
   }
 
-  /** The member answered us, or was picked. */
+  /** Records a contact: the member answered us, or was picked as a partner. */
   touch(address: string, now: number): void {
     this.#contacts.set(address, now);
   }
 
-  /** The time until a watcher's next turn to probe us; undefined for other peers. Only our own clock matters. */
+  /**
+   * The delay until a watcher's next slot for probing us, or undefined if the peer is not our watcher. The schedule
+   * depends only on our own clock.
+   */
   turnInMs(watcher: string, pingPeriodMs: number, now: number): number | undefined {
     const watchers = [...this.#table.neighbours()];
     const rank = watchers.indexOf(watcher);
@@ -43,7 +51,10 @@ export class ExchangePartner {
     return Math.ceil(roundMs - (sinceMs % roundMs));
   }
 
-  /** A member acked our exchange. Earlier releases name no turn, and a liar may name any. */
+  /**
+   * Schedules our next probe of a neighbour that acked our exchange. Earlier releases send no `turnInMs`. The value is
+   * clamped, because a malicious peer could send any number.
+   */
   onExchanged(
     address: string,
     turnInMs: number | undefined,
@@ -63,7 +74,7 @@ export class ExchangePartner {
     return nextAtMs;
   }
 
-  /** Removes the turns that have come, and returns the neighbours to probe. */
+  /** Removes the scheduled probes that are due, and returns the neighbours to probe. */
   takeTurns(now: number): string[] {
     const due: string[] = [];
     for (const [address, atMs] of this.#turns) {
@@ -77,14 +88,15 @@ export class ExchangePartner {
 
   /** Forgets addresses that are no longer members. */
   prune(): void {
-    // In time all members are in here, and a scan in every period would cost more than the exchange.
+    // The map eventually contains every member, and scanning it in every period would cost more than the exchange
+    // itself.
     if (this.#contacts.size <= this.#table.liveCount) return;
     for (const address of this.#contacts.keys()) {
       if (this.#table.get(address) === undefined) this.#contacts.delete(address);
     }
   }
 
-  /** The least recently contacted neighbour among `all`, or among those that have given us no turn. */
+  /** The least recently contacted neighbour, among all neighbours or only those that have assigned us no probe slot. */
   untouchedNeighbour(among: "all" | "without-turn", now: number): string | undefined {
     return this.#longestUntouched(this.#table.neighbours(), (address) => {
       const hasTurn = among === "without-turn" && this.#turns.has(address);
@@ -97,14 +109,14 @@ export class ExchangePartner {
     return this.#contacts.get(address) ?? Number.NEGATIVE_INFINITY;
   }
 
-  /** The least recently contacted non-neighbour, so that in time all members meet. */
+  /** The least recently contacted non-neighbour. Picking it ensures that every pair of members eventually exchanges. */
   untouchedFar(random: Random): string | undefined {
     // Start at a random member, so that peers do not all dial the uncontacted ones in the same order.
     const others = this.#farFrom(randomIndex(this.#table.liveCount, random));
     return this.#longestUntouched(others, (address) => this.#contactMs(address));
   }
 
-  /** Yields from `start` on, and wraps around. It is lazy, since there may be thousands. */
+  /** Yields the live non-neighbours from index `start`, wrapping around. It is lazy, because there may be thousands. */
   *#farFrom(start: number): Generator<string> {
     let place = 0;
     for (const address of this.#far()) {

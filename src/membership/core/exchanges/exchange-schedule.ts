@@ -1,5 +1,5 @@
-// When a peer begins an exchange: at the turns that its neighbours give it, once a ping period while a turn is
-// missing, and four more times in its first period.
+// Decides when a peer starts an exchange: in the time slots (turns) that its neighbours assign to it, once per ping
+// period while some neighbour has assigned no slot, and four extra times during its first period.
 
 import { FAR_EXCHANGE_PERIODS, FIRST_CATCH_UP_PERIODS } from "../../../base/core/native-timing.js";
 import { randomIndex } from "../../../base/core/random.js";
@@ -8,17 +8,16 @@ import type { MassJoin } from "../overlay/mass-join.js";
 import type { ExchangePartner } from "./exchange-partner.js";
 import type { Exchanges } from "./exchanges.js";
 
-/** The dependencies of {@link ExchangeSchedule}. */
 export interface ExchangeScheduleContext extends ModuleContext {
   readonly exchangePartner: ExchangePartner;
   readonly massJoin: MassJoin;
   readonly exchanges: Exchanges;
 }
 
-/** The exchanges that one peer begins. */
+/** Starts this peer's exchanges on schedule. */
 export class ExchangeSchedule implements Module {
   readonly #context: ExchangeScheduleContext;
-  /** The next extra exchange of a newcomer, and the pause before it. */
+  /** When a newly started peer makes its next extra exchange, and the length of the pause before that exchange. */
   #catchUp: { atMs: number; waitMs: number };
   #periods: number;
 
@@ -55,7 +54,7 @@ export class ExchangeSchedule implements Module {
     return Math.min(this.#catchUp.atMs, this.#context.exchangePartner.nextTurnAtMs());
   }
 
-  /** Exchanges with a neighbour that has given us no turn, and now and then with a member outside the overlay. */
+  /** Starts an exchange with a neighbour that has assigned us no probe slot, or occasionally with a non-neighbour. */
   #onPeriod(now: number): void {
     const { exchangePartner, massJoin, exchanges, random } = this.#context;
     exchangePartner.prune();
@@ -78,8 +77,8 @@ export class ExchangeSchedule implements Module {
   }
 
   /**
-   * A newcomer's first list lacks the peers that started with it. It is nobody's neighbour yet, so rumors miss it too.
-   * It asks again, with growing pauses.
+   * Runs the extra exchanges of a newly started peer, with growing pauses. The first list that it receives lacks the
+   * peers that started at the same time, and it is nobody's neighbour yet, so it also misses their rumors.
    */
   #catchUpIfDue(now: number): void {
     if (now < this.#catchUp.atMs) return;

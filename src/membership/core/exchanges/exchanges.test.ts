@@ -1,5 +1,5 @@
-// After an exchange both peers hold the same list, with no more messages than needed. A peer that is asked for too many
-// lists suggests others.
+// Tests that an exchange leaves both peers with the same list, using no more messages than necessary, and that a peer
+// that receives too many requests for its list redirects them to other members.
 
 import { describe, expect, test, vi } from "vitest";
 import { ExchangePair, ExchangeSide } from "../../../../test/support/exchange-pair.js";
@@ -28,7 +28,7 @@ function fill({ table }: ExchangeSide, members: number): void {
   for (let index = 2; index < members; index += 1) table.merge(nativeRecord(addressOf(index)));
 }
 
-/** Changes `count` members on one side, on the other, or differently on both. */
+/** Changes the records of `count` members. Each record changes on one side only, or differently on both sides. */
 function differ({ one, two }: ExchangePair, count: number, random: Random): void {
   const indexes = new Set<number>();
   while (indexes.size < count) indexes.add(2 + randomIndex(MEMBERS - 2, random));
@@ -101,7 +101,7 @@ describe("one exchange makes two lists equal", () => {
     }
   });
 
-  test("or the next one does, if records change during the exchange", () => {
+  test("or, if records change during the exchange, the next exchange makes them equal", () => {
     const pair = newPair();
     fill(pair.one, 50);
     fill(pair.two, 50);
@@ -122,7 +122,7 @@ describe("one exchange makes two lists equal", () => {
 });
 
 describe("an exchange uses the fewest messages", () => {
-  test("it ends with the answer if the lists are equal or the probe has no fingerprint", () => {
+  test("the exchange ends with the probe's answer if the lists are equal or the probe has no fingerprint", () => {
     const pair = newPair();
     fill(pair.one, MEMBERS);
     fill(pair.two, MEMBERS);
@@ -179,7 +179,7 @@ describe("a record that the responder lacked when it answered", () => {
     );
   }
 
-  test("is sent, unless the responder's own copy has changed since", () => {
+  test("is sent to the responder, unless the responder's copy of that member's record has changed since", () => {
     expect(answered(false)).toEqual([addressOf(5)]);
     expect(answered(true)).toEqual([]);
   });
@@ -203,7 +203,7 @@ describe("a busy peer", () => {
       if (answer?.type !== "probe-answer") throw new Error("a probe is answered");
       return answer;
     };
-    // 200,000 records at once: ten of these lists.
+    // The burst limit is 200,000 records, which is ten lists of this size.
     const types = Array.from({ length: 11 }, () => ask(NOW).comparison.type);
     expect(types).toEqual([...Array(10).fill("whole-list"), "busy"]);
     pair.one.receive(ask(NOW), NOW);
@@ -216,7 +216,7 @@ describe("a busy peer", () => {
     expect(ask(NOW + 1_000).comparison.type).toBe("whole-list");
   });
 
-  test("serves 200 newcomers at once if records hold only capabilities", () => {
+  test("sends its list to 200 newcomers in one burst if the records' only metadata is their capabilities", () => {
     const { two } = newPair();
     const metadata = { "gossip.caps": "2047" };
     for (let index = 2; index < 202; index += 1) {
@@ -280,7 +280,7 @@ describe("a link carries one exchange at a time", () => {
   });
 });
 
-test("any number of forged symbols causes at worst a request for the whole list", () => {
+test("a huge number of forged sketch symbols causes, at worst, a request for the whole list", () => {
   const { one } = newPair();
   fill(one, 50);
   const forged = Array.from({ length: 100_000 }, (_, index) => ({
@@ -301,7 +301,7 @@ test("any number of forged symbols causes at worst a request for the whole list"
   expect(Math.max(...symbols.mock.calls.map(([length]) => length))).toBeLessThanOrEqual(512);
 });
 
-test("an answer that shows a difference is counted", () => {
+test("counts a probe answer that reports a difference in differencesFound", () => {
   const parts = loneParts();
   const link = linkedMember(parts, ALICE);
   const symbols = loneParts().table.symbols(8);

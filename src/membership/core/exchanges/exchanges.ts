@@ -27,22 +27,26 @@ import { hashOf, KEY_COST_BYTES } from "../table/record-hash.js";
 import { type CodedSymbol, type Difference, differenceOf } from "../table/sketch.js";
 import { KEPT_SYMBOLS } from "../table/table-digest.js";
 
-/** The length of a second sketch, for when the first is too short. */
+/**
+ * The number of symbols in the second sketch, which is requested if the first is too short to decode the difference.
+ */
 const MORE_SYMBOLS = 512;
 /** Maximum number of records per frame. */
 const RECORDS_PER_FRAME = 256;
 /** If the record counts differ by more than this, the whole list is sent instead of a sketch. */
 const MAX_COUNT_DIFFERENCE = 64;
-/** The rate limit on records sent in whole lists. Beyond it we suggest other members. */
+/** The rate limit on records sent in whole lists. Above it, we redirect the requester to other members. */
 const LIST_RECORDS_PER_SECOND = 50_000;
-/** Hundreds of peers may join at once. Each that is turned away costs a dial and a second list. */
+/**
+ * The burst limit on those records. It is generous because hundreds of peers may join at once, and each redirected peer
+ * costs another dial and a second list.
+ */
 const LIST_RECORDS_AT_ONCE = 4 * LIST_RECORDS_PER_SECOND;
-/** The rate limit on their metadata bytes, which are compressed at about ten megabytes per second. */
+/** The rate limit on metadata bytes sent in whole lists. Compression handles about ten megabytes per second. */
 const LIST_BYTES_PER_SECOND = 2_097_152;
 /** The number of other members that a busy peer suggests. */
 const NAMED_OTHERS = 8;
 
-/** The dependencies of {@link Exchanges}. */
 export interface ExchangesContext extends ModuleContext<"table" | "views" | "dials"> {
   readonly control: LinkControl;
   readonly prober: Prober;
@@ -56,17 +60,17 @@ interface Session {
   /** The records received from the other side, by hash and by address. */
   readonly received: Set<number>;
   readonly receivedOf: Set<string>;
-  /** The records that only we hold, once that is known. */
+  /** The hashes of the records that only we hold. Undefined until the difference has been decoded. */
   ours: readonly RecordHash[] | undefined;
   /** The number of records that we requested from the other side. */
   asked: number;
   hasAskedForMore: boolean;
 }
 
-/** The exchanges of one peer. */
+/** Runs both sides of this peer's anti-entropy exchanges. */
 export class Exchanges implements Module {
   readonly #context: ExchangesContext;
-  /** By link: one at a time. */
+  /** The exchanges in progress, by link ID. Each link has at most one. */
   readonly #sessions = new Map<number, Session>();
   readonly #listRate: RateLimit;
   readonly #listByteRate: RateLimit;
@@ -89,10 +93,10 @@ export class Exchanges implements Module {
     this.#listByteRate = new RateLimit(LIST_BYTES_PER_SECOND, now);
   }
 
-  /** Probes a member, with an exchange unless one is running. */
+  /** Probes a member. The probe also starts an exchange, unless one is already running on the link. */
   begin(address: string, now: number): void {
     const { control, prober } = this.#context;
-    // An overloaded peer begins exchanges no faster than they end.
+    // Backpressure: an overloaded peer starts exchanges no faster than they complete.
     if (prober.pending.isHeldUp) return;
     const link = control.linkTo(address, now);
     if (link !== undefined) prober.probeOver(link, address, !this.isBusy(link, now), now);
@@ -105,7 +109,9 @@ export class Exchanges implements Module {
     if (!isUnderWay) prober.probeOver(link, address, true, now);
   }
 
-  /** Answers a probe. */
+  /**
+   * Answers a probe with the result of comparing fingerprints, followed by our whole list if the answer promises it.
+   */
   onProbe(link: LinkState, probe: Probe, now: number, turnInMs?: number): void {
     const { table, counters, control } = this.#context;
     counters.probesServed += 1;
@@ -118,7 +124,7 @@ export class Exchanges implements Module {
     if (comparison.type === "whole-list") this.#sendWholeList(link, seq);
   }
 
-  /** Goes on with an exchange of ours whose probe was answered. */
+  /** Continues an exchange that we started, now that its probe has been answered. */
   onProbeAnswer(link: LinkState, { seq, comparison }: ProbeAnswer, now: number): void {
     if (this.#context.absence.isLong(now)) return;
     switch (comparison.type) {
@@ -152,7 +158,7 @@ export class Exchanges implements Module {
 
   onRecordsRequest(link: LinkState, { seq, hashes, all }: RecordsRequest, now: number): void {
     if (all) {
-      // A peer that is refused now asks again in its next exchange.
+      // A rate-limited requester gets no records, and retries in its next exchange.
       if (this.#takeListRate(now)) this.#sendWholeList(link, seq);
       else this.#sendRecords(link, seq, []);
       return;
@@ -160,7 +166,10 @@ export class Exchanges implements Module {
     this.#sendRecords(link, seq, this.#find(hashes));
   }
 
-  /** Notes records that arrived. The caller must have merged them. */
+  /**
+   * Tracks the records received in an exchange, and finishes it after the last batch. The caller must already have
+   * merged them.
+   */
   onRecords(link: LinkState, { seq, records, last }: Records): void {
     const session = this.#sessions.get(link.id);
     if (session?.seq !== seq) return;
@@ -176,7 +185,7 @@ export class Exchanges implements Module {
     this.#sessions.delete(link.id);
   }
 
-  /** True while a difference is being settled on that link. */
+  /** Whether an exchange is still resolving a difference on this link. */
   isBusy(link: LinkState, now: number): boolean {
     const session = this.#sessions.get(link.id);
     if (session === undefined) return false;
@@ -189,7 +198,8 @@ export class Exchanges implements Module {
   #onBusy(link: LinkState, addresses: readonly string[], now: number): void {
     const usable = addresses.filter((address) => parseAddress(address) !== undefined);
     const { address: own, table, dials, random, control } = this.#context;
-    // In a mass join only the seed spreads new members, so it needs our record although we get its list elsewhere.
+    // In a mass join only the seed announces new members, so the seed needs our record even though we fetch the list
+    // from another member.
     if (usable.length > 0) control.sendRecord(link, table.own);
     const address = usable[randomIndex(usable.length, random)] ?? own;
     if (address !== own && !table.live(address)) dials.suggest(address, now);
@@ -213,17 +223,21 @@ export class Exchanges implements Module {
     return { type: "busy", addresses };
   }
 
-  /** Whether a whole list may be sent now. If so, charges for it. */
+  /** Returns whether the rate limits allow sending a whole list now, and if so deducts its cost. */
   #takeListRate(now: number): boolean {
     const { fingerprint, payloadBytes } = this.#context.table;
     if (this.#listRate.left(now) < 1 || this.#listByteRate.left(now) < 1) return false;
     this.#listRate.use(fingerprint.count, now);
-    // Every record has one key, for its capabilities, which the rate of records covers.
+    // Every record has one metadata key for its capabilities. The record rate limit already covers that key, so its
+    // bytes are not charged.
     this.#listByteRate.use(Math.max(0, payloadBytes - fingerprint.count * KEY_COST_BYTES), now);
     return true;
   }
 
-  /** The answer is the same for every peer that differs, so it is cached until our table changes. */
+  /**
+   * Returns the "different" answer with our sketch. It is identical for all requesters, so it is cached until our table
+   * changes.
+   */
   #differenceFrom(fingerprint: Fingerprint): Comparison {
     if (this.#difference?.fingerprint !== fingerprint) {
       const symbols = this.#context.table.symbols(KEPT_SYMBOLS);
@@ -270,18 +284,20 @@ export class Exchanges implements Module {
     }
   }
 
-  /** Sends the other side the records that it lacks, now that we have all of its own. */
+  /** Ends the exchange by sending the responder the records that it lacks. We have received its records by now. */
   #finish(link: LinkState, session: Session): void {
     this.#sessions.delete(link.id);
     const { ours, asked, received, receivedOf } = session;
-    // All the records that we requested have changed since it answered, so it has probably also learnt what it lacked.
-    // On a slow connection, sending that would delay our answers to others. The next exchange will tell.
+    // Every record that we requested has changed at the responder since it answered, so it has probably also received
+    // the records that it lacked. On a slow connection, sending them would delay our answers to other peers. The next
+    // exchange repairs any remaining difference.
     if (asked > 0 && received.size === 0) return;
     const wanted = ours === undefined ? undefined : namesOf(ours);
     const lacking = this.#context.table.records().filter((record) => {
       const name = nameOf(record);
       if (received.has(name)) return false;
-      // For a member that it sent, each side may be newer in one respect, and then it lacks the merged record.
+      // If the responder sent a record for this member, each side may have had a newer part of it. The responder then
+      // lacks the merged record.
       return wanted === undefined || wanted.has(name) || receivedOf.has(record.address);
     });
     if (lacking.length > 0) this.#sendRecords(link, 0, lacking);
@@ -298,7 +314,8 @@ export class Exchanges implements Module {
     this.#context.counters.wholeListsSent += 1;
     const { table, random } = this.#context;
     const records = table.records();
-    // Start at a random record, so that a receiver without room for all of them gets different ones next time.
+    // Start at a random record, so that a receiver that lacks capacity for all of them gets a different subset next
+    // time.
     const first = randomIndex(records.length, random);
     this.#sendRecords(link, seq, [...records.slice(first), ...records.slice(0, first)]);
   }
@@ -322,7 +339,10 @@ function namesOf(hashes: readonly RecordHash[]): Set<number> {
   return new Set(hashes.map(nameOfHash));
 }
 
-/** The 53 bits of a hash that fit in a number. Strings for all records would cost milliseconds. */
+/**
+ * Packs 53 bits of a hash into a number, for use as a set key. Building string keys for all records would take
+ * milliseconds.
+ */
 function nameOfHash({ high, low }: RecordHash): number {
   return (high >>> 0) * 2 ** 21 + (low >>> 11);
 }

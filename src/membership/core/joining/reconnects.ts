@@ -1,4 +1,4 @@
-// Heals partitions: a peer dials failed members now and then, and the members that its previous boot knew.
+// Heals partitions by periodically dialling failed members, and the members that this peer knew before it restarted.
 
 import { randomIndex } from "../../../base/core/random.js";
 import { CANDIDATE_BACKOFF, DEAD_BACKOFF } from "../../../base/core/shared-timing.js";
@@ -9,10 +9,11 @@ import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import { isMember } from "../table/member-views.js";
 import { FULL_MESH_MEMBERS, NeighbourSearch } from "../table/rings.js";
 
-/** The most recently lost members are dialled in every period: after a split they are the other side. */
+/**
+ * How many of the most recently failed members are dialled in every period. After a split, they are on the other side.
+ */
 const RECENTLY_LOST = 4;
 
-/** The dependencies of {@link Reconnects}. */
 export interface ReconnectsContext
   extends ModuleContext<"table" | "wallClock" | "peerStatistics" | "dials" | "former" | "links"> {
   readonly control: LinkControl;
@@ -44,7 +45,8 @@ export class Reconnects implements Module {
   nextAtMs(now: number): number {
     const { table, former, dials } = this.#context;
     const dialAtMs = dials.nextAtMs(now) ?? Number.POSITIVE_INFINITY;
-    // When the first member dies, the time may be long past, which must not look like a stall.
+    // `#atMs` may be long past when the first member dies. Clamp it to `now`, so that the overdue timer is not mistaken
+    // for a stall.
     return table.deadCount + former.size > 0
       ? Math.min(dialAtMs, Math.max(now, this.#atMs))
       : dialAtMs;
@@ -55,17 +57,20 @@ export class Reconnects implements Module {
     this.#dial(now);
   }
 
-  /** Drops expired tombstones, and may queue dials of a random failed member and of the latest ones. */
+  /**
+   * Drops expired tombstones, and may queue dials to a random failed member and to the most recently failed members.
+   */
   #onReconnectPeriod(now: number): void {
     const { table, wallClock, dials, random, timing, health, control } = this.#context;
     this.#atMs = now + timing.reconnectPeriodMs;
     table.forgetExpired(wallClock.minutes(now));
-    // A slow member has a link, and returns by itself.
+    // Skip slow members: they still have a link, and will rejoin without being dialled.
     const failed = table.failed().filter((address) => !control.congestion.isSlow(address));
-    // Always the same few peers dial a member, so they know of the dials that it has yet to answer.
+    // Only a member's would-be watchers dial it. They are always the same few peers, so they can track the dials that
+    // it has not answered yet.
     const watched = this.#watchedOf(failed);
     const address = watched[randomIndex(watched.length, random)];
-    // An overloaded peer leaves it to the others.
+    // An overloaded peer dials less often, and relies on the member's other watchers.
     if (address !== undefined && random() < watched.length / health.factor)
       dials.suggest(address, now);
     if (failed.length > RECENTLY_LOST) {
@@ -96,17 +101,17 @@ export class Reconnects implements Module {
       .map(({ address }) => address);
   }
 
-  /** Makes the dials that the queue allows now. */
+  /** Starts as many queued dials as the queue's limits allow now. */
   #dial(now: number): void {
     const { control, dials, links, exchanges } = this.#context;
     for (let address = dials.take(now); address !== undefined; address = dials.take(now)) {
       if (links.readyTo(address) === undefined) {
-        // An address that must wait is dropped. A later period or exchange suggests it again.
+        // Drop an address whose next dial is not allowed yet. A later period or exchange queues it again.
         if (now < control.congestion.dialAtMs(address, now)) dials.end(address);
         else control.open(address, { type: "dial" }, true, now);
         continue;
       }
-      // It reaches us. Its ack tells whether we reach it.
+      // A link exists, so the member can reach us. Its ack to this exchange shows whether we can reach it.
       dials.end(address);
       exchanges.begin(address, now);
     }

@@ -1,4 +1,4 @@
-// Dials the seeds over links, and decides when one has answered.
+// Opens links to the seeds, and decides when a seed counts as answered.
 
 import type { Prober } from "../detection/prober.js";
 import { SeedDials } from "../discovery/seed-dials.js";
@@ -8,7 +8,6 @@ import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "../links/module.js";
 
-/** The dependencies of {@link SeedLinks}. */
 export interface SeedLinksContext extends ModuleContext<"table" | "seedSchedule" | "links"> {
   readonly control: LinkControl;
   readonly prober: Prober;
@@ -63,7 +62,9 @@ export class SeedLinks implements Module {
     this.dials.onTimeout(now);
   }
 
-  /** A seed counts as answered once the exchange with it is over, because it is listed by then. */
+  /**
+   * Marks a seed as answered once the exchange with it has completed, because by then the seed is in our member list.
+   */
   #onHeard(link: LinkState, now: number): void {
     if (link.purpose?.type !== "seed" || !link.isReady) return;
     const { prober, exchanges, control } = this.#context;

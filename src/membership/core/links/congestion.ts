@@ -1,8 +1,8 @@
-// Keeps healthy members from keeping an overloaded machine overloaded. A missed ack causes dials, and a dial costs its
-// target as much as many frames.
+// Detects congestion and throttles dials, so that healthy members do not keep an overloaded machine overloaded. A
+// missed ack triggers dials, and one dial costs its target as much as many frames.
 //
-// Only answers show congestion, so a member that has crashed, vanished or paused is never taken for it. After a pause
-// a member answers late once, and its next ack clears it.
+// Only late answers count as evidence, so a member that has crashed, vanished or paused is never mistaken for
+// congestion. After a pause a member answers late once, and its next timely ack clears its slow mark.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { LATE_ACK_MS } from "../../../base/core/native-timing.js";
@@ -11,37 +11,49 @@ import type { BackoffRange } from "../../../base/core/shared-timing.js";
 import type { LinkState } from "./link-table.js";
 import type { ModuleContext } from "./module.js";
 
-/** One slow member says nothing about the others. */
+/** How many members must be slow before we assume congestion. A single slow member is no evidence about the rest. */
 const SLOW_MEMBERS = 2;
 const PATIENCE_FACTOR = 6;
-/** The limit on open dials after a short delay, and its duration. Without it, dials pile up before a congestion shows. */
+/**
+ * For `STRAINED_MS` after a slightly late answer, at most this many dials may be in flight. Otherwise dials would pile
+ * up before congestion is detected.
+ */
 const STRAINED_DIALS = 4;
 const STRAINED_MS = 10_000;
-/** The pause before a second dial beside an overdue one, by the number of dials that are overdue. */
+/**
+ * Backoff before dialling an address again while an earlier dial to it is overdue. It grows with the number of overdue
+ * dials.
+ */
 const OVERDUE_BACKOFF: BackoffRange = { baseMs: 5_000, maxMs: 60_000 };
 
 /** The latest answer of a slow member. */
 interface SlowAnswer {
   atMs: number;
   readonly tookMs: number;
-  /** The member has been slow ever since it was held as failed. */
+  /** The member has been slow ever since a time when we had it marked as failed. */
   readonly isReturning: boolean;
 }
 
-/** What one peer sees of congestion, and the dials that it may make. */
+/** Tracks the congestion that this peer observes, and decides when it may dial. */
 export class Congestion {
   readonly #context: ModuleContext<"table" | "links" | "peerStatistics">;
-  /** The dials that wait for their hello. */
+  /** The dials that are waiting for the other side's hello. */
   readonly #opening = new Set<LinkState>();
-  /** Those that the target's kernel has accepted, and whose time is up. */
+  /** The dials that the target's kernel has accepted, but whose hello has not arrived within the timeout. */
   readonly #overdue = new Set<LinkState>();
   /** The latest answer of each slow member, oldest first. */
   readonly #slow = new Map<string, SlowAnswer>();
-  /** When an answer last came late, but within a link timeout. */
+  /** When the last slightly late answer arrived: after the probe timeout, but within the link timeout. */
   #shortDelayAtMs = Number.NEGATIVE_INFINITY;
-  /** Short delays expire with the latest long one, or distant members would prolong a congestion for ever. */
+  /**
+   * When the last answer that took at least a link timeout arrived. Slightly late answers expire relative to this time,
+   * because otherwise distant members would prolong congestion indefinitely.
+   */
   #longDelayAtMs = Number.NEGATIVE_INFINITY;
-  /** After a stall, our own machine may be the overloaded one, until an ack comes promptly. */
+  /**
+   * After a stall, our own machine may be the overloaded one, so we dial sparingly until this time or until an ack
+   * arrives promptly.
+   */
   #waryUntilMs = Number.NEGATIVE_INFINITY;
   #catchesUpUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -49,12 +61,12 @@ export class Congestion {
     this.#context = context;
   }
 
-  /** The members that answer slowly, the latest last. */
+  /** The members that answer slowly, ordered by their latest slow answer, oldest first. */
   get slowMembers(): string[] {
     return [...this.#slow.keys()];
   }
 
-  /** When an answer last came late. */
+  /** When the last late answer arrived. */
   get lateAtMs(): number {
     return Math.max(this.#shortDelayAtMs, this.#longDelayAtMs);
   }
@@ -65,20 +77,28 @@ export class Congestion {
 
   get isSeen(): boolean {
     if (this.#slow.size < SLOW_MEMBERS) return false;
-    // A peer that has failed without a stall has a bad line, which patience would hide.
+    // If we were declared failed without having stalled, our own network connection is bad. Treating that as congestion
+    // would hide it.
     return !this.#context.table.isDeclaredFailed || Number.isFinite(this.#waryUntilMs);
   }
 
-  /** How long a silent member may merely be slow. One that has shown no sign of overload gets no patience. */
+  /**
+   * How long to keep waiting for a silent member because it may only be slow, in milliseconds. Returns 0 for a member
+   * that has shown no sign of overload.
+   */
   patienceWith(address: string): number {
-    // One that returns slowly needs patience even alone, or its backlog would fail it again.
+    // A member that is slowly recovering from a failure gets extra time even without general congestion. Otherwise its
+    // backlog would get it declared failed again.
     const isOverloaded = this.isSeen
       ? this.isSlow(address) || this.#hasJustRefuted(address)
       : this.#slow.get(address)?.isReturning;
     return isOverloaded ? this.#patienceMs : 0;
   }
 
-  /** Such a member has been slow to answer others, if not yet us. */
+  /**
+   * Whether the member recently refuted a failure. If so, it has been slow to answer other peers, even if it has not
+   * yet been slow to answer us.
+   */
   #hasJustRefuted(address: string): boolean {
     const { table, peerStatistics } = this.#context;
     const incarnation = table.get(address)?.record.incarnation ?? 0;
@@ -86,7 +106,9 @@ export class Congestion {
     return incarnation > 0 && this.#longDelayAtMs - changedAtMs < LATE_ACK_MS;
   }
 
-  /** It grows with the delays, so a mild congestion holds up no failover. */
+  /**
+   * The extra wait for slow members. It grows with the observed delays, so mild congestion does not hold up a failover.
+   */
   get #patienceMs(): number {
     const tookMs = Math.max(...Array.from(this.#slow.values(), (answer) => answer.tookMs));
     return Math.min(PATIENCE_FACTOR * tookMs, LATE_ACK_MS);
@@ -97,7 +119,7 @@ export class Congestion {
     return now < this.#catchesUpUntilMs;
   }
 
-  /** For the peer's health. */
+  /** The warnings to include in the peer's health report. */
   get warnings(): string[] {
     if (!this.isSeen) return [];
     const late = this.slowMembers.slice(-SLOW_MEMBERS).join(" and ");
@@ -106,11 +128,12 @@ export class Congestion {
     ];
   }
 
-  /** `now` if the address may be dialled, and otherwise the time to ask again. */
+  /** Returns `now` if the address may be dialled immediately, and otherwise the time at which to check again. */
   dialAtMs(address: string, now: number): number {
     const { table, links, timing } = this.#context;
     const againAtMs = now + timing.probeTimeoutMs;
-    // A dial that outlasts our patience probably leads to a paused member, and must not hold up the others.
+    // A dial that has been pending for longer than we wait for slow members probably leads to a paused member, and must
+    // not block other dials.
     const sinceMs = now - (this.isSeen ? this.#patienceMs : LATE_ACK_MS);
     const isSparing = this.isSeen || now < this.#waryUntilMs;
     if (isSparing && this.#dialsSince(sinceMs) > 0) return againAtMs;
@@ -120,7 +143,8 @@ export class Congestion {
     if (dials.some((link) => !this.#overdue.has(link))) return againAtMs;
     const latest = dials.at(-1);
     if (latest === undefined) return now;
-    // All watchers of a failed member dial it, and it has about as many as we do.
+    // All watchers of a failed member dial it, so count their dials too. It has about as many watchers as we have
+    // neighbours.
     const ofOthers = table.live(address) === undefined ? table.neighbours().size : 0;
     const pauseMs = backoffMs(this.#overdue.size + ofOthers, OVERDUE_BACKOFF);
     return now < latest.openedAtMs + pauseMs ? againAtMs : now;
@@ -138,18 +162,21 @@ export class Congestion {
     this.#overdue.add(link);
   }
 
-  /** The link has its hello, or has ended. */
+  /** Stops tracking a dial, because the link has received its hello or has closed. */
   onDialEnded(link: LinkState): void {
     this.#opening.delete(link);
     this.#overdue.delete(link);
   }
 
-  /** A member has answered a probe or a dial. Short delays begin no congestion, because packet loss causes them too. */
+  /**
+   * Records how long a member took to answer a probe or a dial. Slightly late answers do not start a congestion period,
+   * because packet loss causes them too.
+   */
   onAnswer(address: string, tookMs: number, now: number): void {
     const { table, timing, limits } = this.#context;
     if (tookMs <= timing.probeTimeoutMs) {
       this.#waryUntilMs = Number.NEGATIVE_INFINITY;
-      // One by one: if all peers resumed their dials at once, the overload would return.
+      // Clear only this member. If all peers resumed all their dials at once, the overload would return.
       this.#slow.delete(address);
       return;
     }
@@ -163,7 +190,10 @@ export class Congestion {
     setLatest(this.#slow, address, answer, limits.maxLinks);
   }
 
-  /** A peer that stalls hears of nothing meanwhile. */
+  /**
+   * Shifts the recorded times by the length of the stall, because no answer could be received during it. A long stall
+   * also throttles our dials.
+   */
   onStall(durationMs: number, now: number): void {
     const { probeTimeoutMs, linkTimeoutMs } = this.#context.timing;
     this.#longDelayAtMs += durationMs;
@@ -172,7 +202,10 @@ export class Congestion {
     if (durationMs >= linkTimeoutMs) this.#catchesUpUntilMs = now + probeTimeoutMs;
   }
 
-  /** Forgets old answers, and the members that have no link on which to show that they are prompt again. */
+  /**
+   * Forgets slow members whose last answer is old, or that have no link on which they could show that they have
+   * recovered.
+   */
   prune(now: number): void {
     for (const [address, { atMs, tookMs }] of this.#slow) {
       const isLinked = this.#context.links.to(address) !== undefined;

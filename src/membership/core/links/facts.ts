@@ -1,4 +1,4 @@
-// The facts and commands that modules report, in place of calls to higher modules.
+// The facts (events and commands) that a module reports instead of calling a higher module directly.
 
 import type { ProbeAnswer } from "../replication/exchange-frames.js";
 import type { MemberRecord } from "../table/member-record.js";
@@ -7,14 +7,17 @@ import type { Frame, Hello } from "./frames.js";
 import type { LinkPurpose, LinkState } from "./link-table.js";
 import type { LinkEndType } from "./node-io.js";
 
-/** A link has ended. */
+/** A link has closed or broken. */
 export interface LinkEnded {
   readonly type: "link-ended";
   readonly link: LinkState;
-  /** `goodbye`: one side closed it on purpose. `rejected`: we refused an inbound link. */
+  /**
+   * How the link ended. `goodbye` means that one side closed it deliberately, and `rejected` that we refused an inbound
+   * link.
+   */
   readonly end: LinkEndType | "goodbye" | "rejected";
   readonly reason: string;
-  /** No other link to that peer is left. */
+  /** True if no other link to the same peer remains. */
   readonly isLast: boolean;
 }
 
@@ -23,7 +26,10 @@ export interface DialEnded {
   readonly type: "dial-ended";
   readonly address: string;
   readonly purpose: LinkPurpose;
-  /** `legacy`: the other side does not speak the native protocol. `self`: it is this process. */
+  /**
+   * `legacy` means that the other side does not speak the native protocol, and `self` that we dialled this very
+   * process.
+   */
   readonly outcome: "served" | "self" | "failed" | "legacy";
   readonly reason: string;
 }
@@ -39,32 +45,32 @@ export interface ProbeAnswered {
   readonly isTimely: boolean;
 }
 
-/** Something that has happened, or that a higher module must do. */
+/** An event that has happened, or a command for a higher module. */
 export type Fact =
   /** A ping period has passed. */
   | { readonly type: "period" }
-  /** An input and all its facts are handled. */
+  /** An input, and all the facts that it caused, have been handled. */
   | { readonly type: "settled" }
   /** The driver has read the input that was pending at an `await-input` effect. */
   | { readonly type: "input-read" }
   /** This process did not run for this duration. */
   | { readonly type: "stalled"; readonly durationMs: number }
-  /** The wall clock jumped against the monotonic clock. Somebody set it, or the machine slept. */
+  /** The wall clock jumped relative to the monotonic clock, because it was set or the machine slept. */
   | { readonly type: "clock-stepped"; readonly byMs: number }
-  /** We are alone at our address again. */
+  /** The address conflict is over: no other process uses our address. */
   | { readonly type: "resumed" }
   /** Another member's entry changed. */
   | { readonly type: "member-changed"; readonly change: TableChange }
-  /** A frame arrived, and is handled next. */
+  /** A frame has arrived. Its own handlers run after this fact. */
   | { readonly type: "heard"; readonly link: LinkState; readonly frame: Frame }
-  /** We accepted a hello. A link carries another one when its content changes. */
+  /** We accepted a hello. A peer resends its hello on the same link when the content changes. */
   | {
       readonly type: "linked";
       readonly link: LinkState;
       readonly hello: Hello;
       readonly isFirst: boolean;
     }
-  /** A hello claimed our address. `isOurs`: it came from this process. */
+  /** A hello claimed our own address. `isOurs` is true if this process sent it. */
   | {
       readonly type: "own-address-claimed";
       readonly link: LinkState;
@@ -72,7 +78,10 @@ export type Fact =
       readonly isOurs: boolean;
     }
   | LinkEnded
-  /** The last link to a peer broke, another program answers at its port, or a peer of another cluster claims its address. */
+  /**
+   * A peer may be gone: its last link broke (`broken`), another program answers at its port (`replaced`), or a peer of
+   * another cluster claims its address (`claimed`).
+   */
   | {
       readonly type: "peer-lost";
       readonly address: string;
@@ -82,7 +91,9 @@ export type Fact =
   | DialEnded
   | ProbeAnswered
   | { readonly type: "probe-missed"; readonly address: string; readonly sentAtMs: number }
-  /** A probe went down with its link. `isLinked`: it can be repeated over a link. */
+  /**
+   * A pending probe was lost because its link ended. `isLinked` is true if a link is available on which to retry it.
+   */
   | {
       readonly type: "probe-lost";
       readonly address: string;
@@ -96,5 +107,8 @@ export type Fact =
     }
   /** Begin an exchange on this link. */
   | { readonly type: "exchange"; readonly link: LinkState; readonly address: string }
-  /** Spread a declaration of ours that most watchers have not agreed on. */
+  /**
+   * Spread a failure report: our declaration that a member has failed, which a majority of its watchers has not
+   * confirmed.
+   */
   | { readonly type: "report-failure"; readonly record: MemberRecord; readonly reason: string };

@@ -1,5 +1,5 @@
-// The messages of the native protocol, as the core sees them; src/membership/codec/native-dialect.ts has them as
-// bytes, and proto/gossip/v1/gossip.proto says what each field means.
+// The frames of the native protocol, as the core sees them. src/membership/codec/native-dialect.ts encodes and decodes
+// them, and proto/gossip/v1/gossip.proto documents each field.
 
 import type { ExchangeFrame } from "../replication/exchange-frames.js";
 import type { ProbeResult } from "../table/history.js";
@@ -18,35 +18,39 @@ export interface Hello {
   readonly originals: readonly string[];
   /** The sender's time of day, in milliseconds since 2024; 0 if not sent. */
   readonly clock: number;
-  /** A random number drawn by each process; 0 from versions without cluster ids. */
+  /** A random ID that each process picks. It is 0 from releases without cluster ids. */
   readonly process: number;
-  /** The ids of its cluster, the current one first; empty if it was never part of one. */
+  /**
+   * The ids of the sender's cluster, with the current id first. Empty if the sender has never been part of a cluster.
+   */
   readonly clusterIds: readonly number[];
   /** Whether this link merges two clusters. */
   readonly isMerging: boolean;
-  /** What it supports beside membership: a sum of {@link CAPABILITIES}. */
+  /** The features that the sender supports besides membership, as a sum of {@link CAPABILITIES} flags. */
   readonly capabilities: number;
 }
 
-/** Changes on their way through the cluster. */
+/** Membership changes that are being gossiped through the cluster. */
 export interface Rumors {
   readonly type: "rumors";
   readonly records: readonly SentRecord[];
   /** True if the rumors originate at the sender. */
   readonly first: boolean;
-  /** True if the declarations are unconfirmed, and wait for their subjects to refute them. */
+  /** True if the failure declarations are unconfirmed, so the accused members still have time to refute them. */
   readonly unconfirmed: boolean;
   /** The age of each rumor when it was sent, if known. */
   readonly agesMs?: readonly (number | undefined)[] | undefined;
 }
 
-/** Asks a watcher what it knows of a member that did not answer the asker. */
+/** Asks a watcher about a member that did not answer the sender's own probe. */
 export interface IndirectProbe {
   readonly type: "indirect-probe";
   readonly seq: number;
   readonly address: string;
   readonly generation: number;
-  /** The number of probes that the watcher must make before it answers; 0 for a single probe. */
+  /**
+   * For a quality check, the number of probes that the watcher must send before it replies. 0 requests a single probe.
+   */
   readonly qualityCheck: number;
 }
 
@@ -84,7 +88,7 @@ interface Goodbye {
   readonly reason: string;
 }
 
-/** A piece of the application message stream; see core/messages. */
+/** A chunk of the application message stream; see core/messages. */
 export interface Messages {
   readonly type: "messages";
   readonly data: Uint8Array;

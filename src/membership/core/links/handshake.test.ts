@@ -1,4 +1,4 @@
-// How a hello is answered, and which peers are refused.
+// Tests how a hello is answered, and which peers are refused.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -6,14 +6,14 @@ import { ALICE, framesOn, loneParts, readyLink } from "../../../../test/support/
 import { olderHello } from "../../../../test/support/older-hello.js";
 import { WARNING_SETTLES_MS } from "../../../base/core/native-timing.js";
 
-test("a peer that dials itself as a seed answers, so that the dialling end detects the loop", () => {
+test("a peer that dials itself as a seed replies with a hello, so that the dialling end detects the loop", () => {
   const parts = loneParts();
   const link = parts.links.addInbound(-1, 0);
   parts.dispatcher.onFrame(link, { ...parts.control.hello(link, 0), isMerging: true }, 0);
   expect(framesOn(parts, link)).toMatchObject([{ type: "hello" }, { type: "goodbye" }]);
 });
 
-test("a peer of no cluster or of another is refused, with a warning that says how to join it", () => {
+test("refuses a peer that has no cluster or belongs to another cluster, with a warning that explains how to join it", () => {
   for (const clusterIds of [[], [8]]) {
     const parts = loneParts();
     parts.identity.clusterIds.merge([7]);
@@ -31,12 +31,12 @@ test("a peer of no cluster or of another is refused, with a warning that says ho
   }
 });
 
-test("a peer configured with no legacy peers names none in its hello", () => {
+test("a peer without legacy peers lists none in its hello", () => {
   const parts = loneParts();
   expect(parts.control.hello(readyLink(parts, ALICE), 0).originals).toEqual([]);
 });
 
-test("a peer yields its address only to a process that answers at that address", () => {
+test("a peer yields its address only to a rival process that it reached by dialling that address", () => {
   const parts = loneParts();
   const hello = { ...olderHello(parts.address, GENERATION + 1), process: 2 };
   parts.dispatcher.onFrame(parts.links.addOutbound(ALICE, 0), hello, 0);
@@ -45,7 +45,7 @@ test("a peer yields its address only to a process that answers at that address",
   expect(parts.state.hasYielded).toBe(true);
 });
 
-test("a peer whose members are all out of reach adopts the first clock that it dials", () => {
+test("a peer whose members are all unreachable adopts the clock of the first peer that it dials", () => {
   const parts = loneParts();
   parts.table.merge(forged(ALICE));
   parts.table.setUnreachable(ALICE, true);

@@ -1,4 +1,4 @@
-// Handles the other side's hello: decides whether to accept the link, and records what the hello says.
+// Handles the other side's hello: decides whether to accept the link, and records the hello's contents.
 
 import { ECHO } from "../../../base/core/errors.js";
 import type { Hello } from "./frames.js";
@@ -7,7 +7,6 @@ import type { LinkControl } from "./link-control.js";
 import type { LinkState } from "./link-table.js";
 import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./module.js";
 
-/** The dependencies of {@link Handshake}. */
 export interface HandshakeContext
   extends ModuleContext<"identity" | "table" | "capabilities" | "warnings" | "links"> {
   readonly uniqueId: () => number;
@@ -22,7 +21,7 @@ export class Handshake implements Module {
 
   readonly facts: FactHandlers = {
     period: (_, now) => this.#dialUnclassed(now),
-    // A hello usually arrives before the record.
+    // A member's hello usually arrives before its record, so apply the hello's capabilities again now.
     "member-changed": ({ change: { address } }) => {
       const capabilities = this.#context.links.to(address)?.capabilities;
       if (capabilities !== undefined) this.#context.capabilities.onHello(address, capabilities);
@@ -42,7 +41,8 @@ export class Handshake implements Module {
     // Our hello to a seed has `isMerging` set and our reply never does, so this is an echo of our own hello.
     if (isOurs && link.isOutbound && hello.isMerging) return control.refuse(link, ECHO);
     if (address === this.#context.address) {
-      // It is this process, perhaps through an alias as a seed, or a rival. The dialling end must find out too.
+      // The sender is either this process, perhaps dialled through a seed alias, or a rival for our address. Reply, so
+      // that the dialling end detects this too.
       this.#reply(link, now);
       control.serve(link, isOurs);
       control.close(link, "linked to itself");
@@ -76,7 +76,8 @@ export class Handshake implements Module {
     if (originals.length > 0) outbox.emit({ type: "originals", addresses: originals });
     const held = table.get(address);
     if (held !== undefined && held.record.generation !== generation) {
-      // The peer must know of another boot at its address, but does not need that boot's metadata.
+      // The peer must be informed that we hold a record of another process instance at its address, but it does not
+      // need that record's metadata.
       control.sendRecord(link, { ...held.record, metadata: new Map() });
     } else if (held !== undefined && held.record.status !== "live") {
       control.sendRecord(link, held.record, held.isDoubted);
@@ -86,10 +87,13 @@ export class Handshake implements Module {
     if (link.purpose?.type !== "seed") control.serve(link);
   }
 
-  /** Whether the other side is in our cluster, or merges into it now. Otherwise it is refused, with the reason. */
+  /**
+   * Returns whether the other side belongs to our cluster, or is merging with it now. If not, refuses the link with a
+   * reason.
+   */
   #isOfOneCluster(link: LinkState, hello: Hello, now: number): boolean {
     const { clusterIds, isMerging, process } = hello;
-    // A version without cluster ids.
+    // The sender runs a release without cluster ids.
     if (process === 0) return true;
     const ids = this.#context.identity.clusterIds;
     if (!ids.knowsOneOf(clusterIds)) {
@@ -102,14 +106,15 @@ export class Handshake implements Module {
     }
     this.#context.warnings.clear("other-cluster", hello.address);
     if (!ids.merge(clusterIds)) return true;
-    // Our linked peers must learn the new ids before they hear of any member of the other cluster.
+    // Our linked peers must receive the new ids before they receive any member of the other cluster.
     this.#context.control.resendHello(now);
     return true;
   }
 
   /**
-   * True for a peer that shares no id with us and is of our cluster all the same: a process that we list, as when
-   * both joined through members that know no ids; or, in a named cluster, a member that restarted without its ids.
+   * Whether a peer that shares no cluster id with us nevertheless belongs to our cluster. That is the case if we
+   * already list its process, as when both peers joined through members that have no ids. In a named cluster it is also
+   * the case if exactly one side has no ids, as after a restart that lost them.
    */
   #belongsHere({ address, generation, clusterIds }: Hello): boolean {
     const { table, identity } = this.#context;
@@ -133,7 +138,9 @@ export class Handshake implements Module {
     this.#refuseOther(link, address, "the peer belongs to another cluster");
   }
 
-  /** If one of our members was at this address, its process has ended. */
+  /**
+   * Refuses the link. If one of our members had this address, its process must have ended, so it is reported as lost.
+   */
   #refuseOther(link: LinkState, address: string, reason: string): void {
     const { links, control, outbox } = this.#context;
     control.refuse(link, reason);
@@ -141,7 +148,10 @@ export class Handshake implements Module {
       outbox.report({ type: "peer-lost", address, reason, cause: "claimed" });
   }
 
-  /** Dials the members whose capabilities only a hello can tell. The link closes in the next period. */
+  /**
+   * Dials the members whose capabilities can be determined only from a hello. A link opened just for this is closed in
+   * the next period.
+   */
   #dialUnclassed(now: number): void {
     const { capabilities, control, links } = this.#context;
     for (const address of capabilities.takeUnclassed()) {

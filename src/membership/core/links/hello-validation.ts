@@ -6,7 +6,7 @@ import type { Hello } from "./frames.js";
 /** The protocol version that this peer speaks. */
 export const PROTOCOL_VERSION = 1;
 
-/** Why we refuse a peer with this hello; undefined if we accept it. */
+/** Returns the reason for refusing a peer that sent this hello, or undefined if the hello is acceptable. */
 export function helloFault(hello: Hello, ownCluster: string): string | undefined {
   const { cluster, minVersion, maxVersion, address } = hello;
   if (cluster !== ownCluster) {

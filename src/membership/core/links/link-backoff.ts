@@ -1,10 +1,10 @@
-// Spaces out the attempts to link to a member that could not be linked.
+// Backoff for dialling members to which a link could not be opened.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { LINK_BACKOFF } from "../../../base/core/native-timing.js";
 import { backoffMs, type Random } from "../../../base/core/random.js";
 
-/** The failed attempts, by member. */
+/** Tracks failed dials and the resulting backoff for each member. */
 export class LinkBackoff {
   readonly #failures = new Map<string, { attempts: number; untilMs: number }>();
   readonly #limit: number;
@@ -16,7 +16,7 @@ export class LinkBackoff {
     this.#random = random;
   }
 
-  /** When the member may be tried again. */
+  /** The earliest time at which the member may be dialled again. */
   untilMs(address: string): number {
     return this.#failures.get(address)?.untilMs ?? Number.NEGATIVE_INFINITY;
   }
@@ -27,7 +27,7 @@ export class LinkBackoff {
     setLatest(this.#failures, address, { attempts, untilMs }, this.#limit);
   }
 
-  /** Lets the member be tried at once. */
+  /** Clears the member's backoff, so that it can be dialled immediately. */
   reset(address: string): void {
     this.#failures.delete(address);
   }

@@ -1,4 +1,4 @@
-// When a second link is opened, and what happens when a link ends.
+// Tests when a second link is opened, and what happens when a link ends.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -19,7 +19,7 @@ test("a second link is opened only after the first missed an answer", () => {
   expect(parts.control.openBeside(ALICE, 0)).toBeDefined();
 });
 
-test("a silent link gets only the probes that still matter, once it is heard from", () => {
+test("holds back probes on a silent link, and sends only the unexpired ones when a frame arrives on it", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   link.missed = 1;
@@ -29,7 +29,7 @@ test("a silent link gets only the probes that still matter, once it is heard fro
   expect(framesOn(parts, link)).toMatchObject([{ type: "probe", seq: 3 }]);
 });
 
-test("a member whose dial must wait is not reported as silent", () => {
+test("does not report a member as silent if its probe was never sent because dials were throttled", () => {
   const parts = loneParts();
   const asker = linkedMember(parts, ALICE);
   parts.table.merge(forged(BOB));
@@ -46,7 +46,7 @@ test("a member whose dial must wait is not reported as silent", () => {
   expect(framesOn(parts, asker)).toEqual([]);
 });
 
-test("a slow watcher is not asked about a silent member", () => {
+test("does not send an indirect probe request to a slow watcher", () => {
   const parts = loneParts();
   const watcher = linkedMember(parts, ALICE);
   linkedMember(parts, BOB);
@@ -56,7 +56,7 @@ test("a slow watcher is not asked about a silent member", () => {
   expect(framesOn(parts, watcher).map(({ type }) => type)).not.toContain("indirect-probe");
 });
 
-test("an overdue dial does not hide the break of the working link", () => {
+test("probes a member's port when its working link breaks, even if an overdue dial to it is still open", () => {
   const parts = loneParts();
   parts.control.onOverdue(parts.control.openOther(BOB, 0).id, 2_000);
   parts.control.onEnded(linkedMember(parts, BOB).id, "broken", "reset", 3_000);
@@ -64,7 +64,7 @@ test("an overdue dial does not hide the break of the working link", () => {
   expect(parts.effects).toContainEqual(expect.objectContaining({ type: "port-probe" }));
 });
 
-test("in congestion, a member gets patience once it has had to refute a failure", () => {
+test("during congestion, waits longer for a member that has recently refuted a failure", () => {
   const parts = loneParts();
   const { congestion } = parts.control;
   linkedMember(parts, BOB);
@@ -85,7 +85,7 @@ test("every stalled link to a failed member is closed, so that its backlog never
   expect(parts.links.allTo(BOB)).toEqual([sound]);
 });
 
-test("closing a link without pending probes repeats no probe", () => {
+test("closing a link that has no pending probes does not resend any probe", () => {
   const parts = loneParts();
   linkedMember(parts, BOB);
   parts.dispatcher.onFrame(
@@ -110,7 +110,7 @@ test("a leaving peer dials a member again only when the last link to it is lost"
   expect(hasDialled).toEqual([false, true]);
 });
 
-test("a goodbye repeats one probe, however many were pending on the link", () => {
+test("a goodbye causes a single probe retry, regardless of how many probes were pending on the link", () => {
   const parts = loneParts();
   const link = linkedMember(parts, BOB);
   const ask = {

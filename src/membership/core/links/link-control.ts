@@ -17,15 +17,14 @@ import type { FactHandlers, FrameHandlers, Module, ModuleContext } from "./modul
 import type { LinkEndType } from "./node-io.js";
 import { RequestRates } from "./request-rates.js";
 
-/** Why a peer that has yielded its address keeps no links. */
+/** The reason given for refusing or closing links after this peer has yielded its address to another process. */
 export const YIELDED_REASON = "another process uses this peer's address, so this peer stays silent";
 
-/** The dependencies of {@link LinkControl}. */
 export type LinkControlContext = ModuleContext<
   "identity" | "table" | "links" | "wallClock" | "former" | "seedSchedule" | "peerStatistics"
 >;
 
-/** A question that waits until its link is heard from. */
+/** A request frame that is held back until its silent link receives a frame again. */
 interface HeldQuestion {
   readonly frame: Frame;
   readonly untilMs: number;
@@ -81,7 +80,7 @@ export class LinkControl implements Module {
     counters.linksOpened += 1;
     const timeoutMs = purpose.type === "seed" ? timing.seedTimeoutMs : timing.linkTimeoutMs;
     const foundBy = purpose.type === "seed" ? parseAddress(purpose.seed)?.host : undefined;
-    // The other purposes have callers that wait for the outcome.
+    // Links opened for other purposes get no grace period, because a caller is waiting for the outcome.
     const graceMs =
       purpose.type === "other" || purpose.type === "dial" ? HELLO_GRACE_MS : undefined;
     this.congestion.onDial(link);
@@ -92,14 +91,16 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Links to seeds merge clusters, and so do links to addresses from legacy peers, which know no clusters. Links to
-   * remembered addresses do not. A peer with members but no id has met only versions without ids.
+   * Whether a link opened for this purpose may merge two clusters. Links to seeds may, and so may links to addresses
+   * reported by legacy peers, which have no concept of clusters. Links to remembered addresses may not. A peer that has
+   * members but no cluster id has met only releases without ids, so its links may merge too.
    */
   #mergesBy(purpose: LinkPurpose, address: string): boolean {
     const { identity, former, table } = this.#context;
     if (purpose.type === "seed") return true;
     if (purpose.type === "dialect" && !purpose.isRemembered) return true;
-    // Groups that restart apart from a snapshot without ids each draw one.
+    // Groups that restart separately from snapshots without cluster ids each generate their own id, and must still be
+    // able to merge.
     if (identity.isMemoryWithoutIds && former.has(address)) return true;
     return identity.clusterIds.isEmpty && (table.liveCount > 1 || identity.isMemoryWithoutIds);
   }
@@ -129,7 +130,10 @@ export class LinkControl implements Module {
     }
   }
 
-  /** The link to a member, opened if there is none. A suspect is dialled in spite of its backoff. */
+  /**
+   * Returns the link to a member, and opens one if none exists or the existing link hangs. A suspected member is
+   * dialled despite its backoff.
+   */
   linkTo(address: string, now: number): LinkState | undefined {
     const { links, table } = this.#context;
     const held = links.to(address);
@@ -139,7 +143,10 @@ export class LinkControl implements Module {
     return this.openOther(address, now) ?? held;
   }
 
-  /** The same for messages and for settling a closed port. A first link never waits for other dials, or a failover would. */
+  /**
+   * Like `linkTo`, for sending messages and for confirming a closed port. The first link to a member bypasses the dial
+   * throttle, which would otherwise delay a failover.
+   */
   urgentLinkTo(address: string, now: number): LinkState | undefined {
     const link = this.linkTo(address, now);
     if (link !== undefined || this.#context.links.isFull) return link;
@@ -147,7 +154,7 @@ export class LinkControl implements Module {
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** A second link to a member whose link brought no answer. */
+  /** Opens a second link to a member whose current link has missed an answer. */
   openBeside(address: string, now: number): LinkState | undefined {
     const { links } = this.#context;
     const held = links.to(address);
@@ -155,21 +162,24 @@ export class LinkControl implements Module {
     return isInDoubt ? this.openOther(address, now) : undefined;
   }
 
-  /** Opens a new link, unless the link limit is reached or the dial must wait for others. */
+  /** Opens a new link, unless the link limit is reached or dials are being throttled. */
   openOther(address: string, now: number): LinkState | undefined {
     if (this.#context.links.isFull || now < this.congestion.dialAtMs(address, now))
       return undefined;
     return this.open(address, { type: "other" }, false, now);
   }
 
-  /** Keeps a link open between rare messages. */
+  /** Keeps a link to a non-neighbour open for messages, even if they are infrequent. */
   keepForMessages(link: LinkState): void {
     if (link.isForMessages || this.#context.table.neighbours().has(link.address ?? "")) return;
     link.isForMessages = true;
     this.askToKeep(link);
   }
 
-  /** An empty piece of the message stream asks the other end to keep the link too, if its hello has any capability. */
+  /**
+   * Asks the other end to keep the link open too, by sending an empty chunk of the message stream. Skipped if the other
+   * end's hello lists no capabilities.
+   */
   askToKeep(link: LinkState): void {
     if (link.isForMessages && (link.capabilities ?? 0) !== 0)
       this.send(link, { type: "messages", data: new Uint8Array() });
@@ -180,8 +190,9 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Sends a frame that asks for an answer. On a silent link it waits here, for at most `timeoutMs`. Otherwise a member
-   * that wakes from a pause would have to answer a pile of questions whose askers have stopped waiting.
+   * Sends a request frame. If the link is silent, the frame is held back until the link receives something, and dropped
+   * after `timeoutMs`. Otherwise a member that resumes after a pause would have to answer a backlog of requests that
+   * have already timed out.
    */
   ask(link: LinkState, frame: Frame, timeoutMs: number, now: number): void {
     const isSilent = link.missed > 0 || (!link.isReady && now > link.openedAtMs);
@@ -196,7 +207,10 @@ export class LinkControl implements Module {
     return held.filter(({ untilMs }) => now < untilMs);
   }
 
-  /** Sends one peer a record: its own, so that it can refute it, or another member's. */
+  /**
+   * Sends a single record to one peer. It is either that peer's own record, so that the peer can refute it, or another
+   * member's.
+   */
   sendRecord(link: LinkState, record: MemberRecord, unconfirmed = false): void {
     this.send(link, { type: "rumors", records: [wholeRecord(record)], first: false, unconfirmed });
   }
@@ -224,7 +238,9 @@ export class LinkControl implements Module {
     if (ready.every(isHung)) for (const link of ready) this.close(link, "nothing comes over it");
   }
 
-  /** Closes links to earlier boots at this address. A machine that vanishes does not close its links. */
+  /**
+   * Closes the links to earlier process instances at this address. A machine that vanishes does not close its links.
+   */
   closeBefore(address: string, generation: number): void {
     for (const link of this.#context.links.readyBefore(address, generation)) {
       this.close(link, "its process has ended");
@@ -243,7 +259,7 @@ export class LinkControl implements Module {
     } else links.addInbound(linkId, now);
   }
 
-  /** Whether a frame may be handled. Drops a request beyond the link's rate. */
+  /** Whether a frame may be handled. A request above the link's rate limit is dropped. */
   admits(link: LinkState, { type }: Frame, now: number): boolean {
     if (type === "hello") return true;
     if (!link.isReady) {
@@ -259,7 +275,10 @@ export class LinkControl implements Module {
     return false;
   }
 
-  /** An overdue link stays, but counts as a failed attempt, so that it takes no place among `maxDials`. */
+  /**
+   * Keeps an overdue link open but counts it as a failed attempt, so that it does not occupy one of the `maxDials`
+   * slots.
+   */
   onOverdue(linkId: number, now: number): void {
     const link = this.#context.links.get(linkId);
     if (link?.address === undefined || link.isReady) return;
@@ -269,7 +288,7 @@ export class LinkControl implements Module {
     this.#endDial(link, "failed", "no hello came in time");
   }
 
-  /** The transport reports the end of a link. */
+  /** Handles the transport's report that a link has ended. */
   onEnded(linkId: number, end: LinkEndType, reason: string, now: number): void {
     const { links, former, state, outbox } = this.#context;
     const link = links.get(linkId);
@@ -280,11 +299,11 @@ export class LinkControl implements Module {
     if (!link.isReady) this.backoff.onFailed(address, now);
     const isReplaced = end === "unserved";
     if (isReplaced) {
-      // From now on the legacy protocol looks for this member.
+      // From here on, the legacy protocol is responsible for finding this member.
       former.delete(address);
       outbox.emit({ type: "dialect", address, dialect: "seed" });
     }
-    // A link that hangs may lead to an earlier boot, so it is no sign of life.
+    // A hung link may lead to an earlier process instance, so it is no evidence that the member is alive.
     const isLinked = links.allTo(address).some((other) => !isHung(other));
     if (isLinked || end === "timed-out" || end === "refused") return;
     outbox.report({
@@ -317,7 +336,7 @@ export class LinkControl implements Module {
   #closeIdle(now: number): void {
     const { links, table, timing } = this.#context;
     const context = { links, neighbours: table.neighbours(), pingPeriodMs: timing.pingPeriodMs };
-    // A slow member still has answers to send.
+    // Keep the links to slow members open, because their answers are still to arrive.
     for (const address of this.congestion.slowMembers) {
       const link = links.to(address);
       if (link !== undefined) link.usedAtMs = now;
@@ -330,9 +349,12 @@ export class LinkControl implements Module {
   }
 
   /**
-   * Tells a member that is no longer listed, and closes the links that we opened or that have stalled. If the member
-   * comes back, nothing waits behind their backlog, and the outdated declarations in it never arrive. A member that
-   * leaves closes its own links. A dial stays, because a paused member pays for it anyway, and can return over it.
+   * When a member is removed from the list, sends it its record, and closes the links to it that we opened or that have
+   * stalled. If the member returns, new frames then do not queue behind the backlog of those links, and the stale
+   * declarations in that backlog never arrive.
+   *
+   * A member that leaves closes its own links. A dial in progress is kept, because a paused member bears its cost
+   * anyway and can rejoin over it.
    */
   #onMemberChanged({ address, after, wasListed, isListed }: TableChange): void {
     if (after === undefined || !wasListed || isListed || after.status === "left") return;

@@ -10,7 +10,7 @@ export interface LinkDetail {
   readonly address: string;
   /** Whether the reporting peer opened the link. */
   readonly isOutbound: boolean;
-  /** Whether the two are neighbours in the overlay, and watch each other. */
+  /** Whether the two peers are neighbours in the overlay, and so watch each other for failure. */
   readonly isNeighbour: boolean;
   /** The latest round-trip time to the other end; undefined before the first answer. */
   readonly roundTripMs: number | undefined;
@@ -20,7 +20,7 @@ export interface LinkDetail {
   readonly isLatestProbeTimely: boolean | undefined;
 }
 
-/** The links that are ready, by address. */
+/** Describes the links that are ready, sorted by address. */
 export function linkDetails(
   links: LinkTable,
   table: MembershipTable,
@@ -48,7 +48,7 @@ export function linkDetails(
 export interface ReadyLink {
   readonly linkId: number;
   readonly address: string;
-  /** The random number of the remote process. */
+  /** The random ID of the remote process. */
   readonly process: number;
   readonly capabilities: number;
 }

@@ -1,4 +1,4 @@
-// Link inquiries between one core and forged peers: their rate, their concurrency, and their timeouts.
+// Tests link inquiries between one core and forged peers: their rate limit, concurrency and timeouts.
 
 import { describe, expect, test } from "vitest";
 import { type ForgedPeer, forged, LoneNode } from "../../../../test/support/lone-node.js";
@@ -91,7 +91,7 @@ describe("a peer that sends inquiries", () => {
     ]);
   });
 
-  test("stays within the rate at which the other peer answers", () => {
+  test("delays a repeated inquiry, to stay within the other peer's rate limit", () => {
     const { lone, peers } = linkedTo(1);
     const [one] = peers;
     ask(lone, 1, one?.address ?? "");

@@ -16,7 +16,6 @@ const INQUIRY_LINKS_PER_SECOND = 20;
 /** Maximum number of links in one answer. Links to neighbours come first. */
 export const MAX_LINKS_TOLD = 256;
 
-/** The dependencies of {@link LinkInquiries}. */
 export interface LinkInquiriesContext extends ModuleContext<"table" | "links" | "peerStatistics"> {
   readonly control: LinkControl;
 }
@@ -26,7 +25,7 @@ interface Inquiry {
   readonly address: string;
   /** Each caller's deadline, by id. */
   readonly deadlines: Map<number, number>;
-  /** What was sent; undefined while it waits for its turn. */
+  /** The request that was sent, or undefined while the inquiry is still queued. */
   sent: SentInquiry | undefined;
 }
 
@@ -38,11 +37,11 @@ interface SentInquiry {
   readonly atMs: number;
 }
 
-/** Asks others for their links, and answers them. */
+/** Asks other peers for their links, and answers their inquiries about our links. */
 export class LinkInquiries implements Module {
   readonly #context: LinkInquiriesContext;
   readonly #rate: RateLimit;
-  /** At most one for each member. */
+  /** The pending inquiries, by address. Each member has at most one. */
   readonly #inquiries = new Map<string, Inquiry>();
   #turnAtMs = Number.POSITIVE_INFINITY;
   #lastSeq = 0;
@@ -127,7 +126,7 @@ export class LinkInquiries implements Module {
     return nextAtMs;
   }
 
-  /** Sends the inquiries that may go now. */
+  /** Sends as many queued inquiries as the concurrency and rate limits allow. */
   #takeTurns(now: number): void {
     this.#turnAtMs = Number.POSITIVE_INFINITY;
     let asked = 0;

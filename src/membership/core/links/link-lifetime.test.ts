@@ -1,4 +1,4 @@
-// Which links are closed, and by which side: at each time limit, and one millisecond past it.
+// Tests which links are closed and by which side, exactly at each time limit and one millisecond after it.
 
 import { describe, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
@@ -7,7 +7,7 @@ import { lifetimeOf } from "./link-lifetime.js";
 import { type LinkState, LinkTable } from "./link-table.js";
 
 const [OWN, BOB] = [addressOf(1), addressOf(2)];
-/** An address that sorts before ours: of two links between us, the one that it opened is kept. */
+/** An address that sorts before ours. If both sides open a link, the link opened by this address is kept. */
 const ABEL = addressOf(0);
 const KEEP = { type: "keep" };
 
@@ -58,7 +58,7 @@ describe("a link", () => {
     expect(lifetimeOf(link, context(links), IDLE_LINK_MS + 1).type).toBe("refuse");
   });
 
-  test("that is a duplicate is closed, unless a seed has yet to answer on it", () => {
+  test("that is a duplicate is closed, unless it is still waiting for a seed's answer", () => {
     const { links, link } = tableWith(ABEL, true);
     links.setReady(links.addInbound(-1, 0), ABEL, 1);
     const at = context(links, [ABEL]);
@@ -69,7 +69,7 @@ describe("a link", () => {
     expect(lifetimeOf(link, at, LINK_PATIENCE_MS + 1)).toEqual(KEEP);
   });
 
-  test("that was replaced is closed once it is silent, even if the other side opened it", () => {
+  test("that was replaced by a newer link is closed after the idle timeout, even if the other side opened it", () => {
     const { links, link } = tableWith(BOB, false);
     links.setReady(links.addInbound(-2, 1), BOB, 1);
     const at = context(links, [BOB]);

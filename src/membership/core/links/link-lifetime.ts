@@ -10,13 +10,13 @@ import {
 } from "../../../base/core/native-timing.js";
 import { isHung, type LinkState, type LinkTable } from "./link-table.js";
 
-/** The decision about a link. */
+/** Whether to keep, close or refuse a link. */
 export type LinkLifetime =
   | { readonly type: "keep" }
   | { readonly type: "close"; readonly reason: string }
   | { readonly type: "refuse"; readonly reason: string };
 
-/** The other inputs of the decision. */
+/** The inputs of `lifetimeOf`, besides the link and the time. */
 export interface LinkLifetimeContext {
   readonly links: LinkTable;
   readonly neighbours: ReadonlySet<string>;
@@ -32,7 +32,7 @@ export function lifetimeOf(
   now: number,
 ): LinkLifetime {
   const { links, neighbours, pingPeriodMs } = context;
-  // The transport times a dial out.
+  // The transport enforces the timeout of a dial.
   if (link.isOutbound && !link.isReady) return KEEP;
   const isNeighbour = neighbours.has(link.address ?? "");
   const isKept = link.isForMessages && !isNeighbour && links.hasSpareRoom;
@@ -41,8 +41,8 @@ export function lifetimeOf(
     STALE_LINK_PERIODS * pingPeriodMs,
   );
   const silentMs = now - link.heardAtMs;
-  // The opener of a second link soon closes it. If we missed that close, the dead link would hide a break of the other
-  // one.
+  // The peer that opened a duplicate link soon closes it. If we missed that close, the dead duplicate would hide a
+  // break of the working link.
   const isReplaced = (isHung(link) || silentMs > IDLE_LINK_MS) && links.isSuperfluous(link);
   if (isReplaced || silentMs > staleMs) {
     return { type: "close", reason: "nothing comes over it" };

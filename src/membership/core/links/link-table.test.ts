@@ -1,4 +1,4 @@
-// Links are found by remote address, and if a pair has two, both ends use the same one.
+// Tests that links are found by remote address, and that two peers with several links both pick the same link.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -32,7 +32,7 @@ describe("a link", () => {
     expect(links.readyTo(BOB)).toBe(link);
   });
 
-  test("takes the address in the hello, not the alias that was dialled", () => {
+  test("is indexed by the address in the hello, not by the alias that was dialled", () => {
     const links = new LinkTable(OWN, 16);
     const link = links.addOutbound("seed.example:7946", 5);
     links.setReady(link, BOB, 1);
@@ -54,7 +54,7 @@ describe("a link", () => {
 });
 
 describe("among several links to one member", () => {
-  test("the links to an earlier process can be listed", () => {
+  test("readyBefore returns only the ready links to an earlier generation of the member", () => {
     const links = new LinkTable(OWN, 16);
     const [former, opening] = [links.addInbound(-1, 5), links.addOutbound(BOB, 6)];
     const other = links.addInbound(-2, 7);
@@ -66,27 +66,27 @@ describe("among several links to one member", () => {
     expect(links.readyBefore(BOB, 2)).toEqual([former]);
   });
 
-  test("a ready link is preferred, then the one that the smaller address opened", () => {
+  test("a ready link is preferred, and then the link opened by the peer with the smaller address", () => {
     const links = new LinkTable(OWN, 16);
     const opened = links.addOutbound(BOB, 5);
     const accepted = links.addInbound(-1, 6);
     links.setReady(accepted, BOB, 1);
     expect(links.to(BOB)).toBe(accepted);
     expect(links.isSuperfluous(accepted)).toBe(false);
-    // Not ready yet: it may still fail.
+    // Our own link is not ready yet, and may still fail.
     expect(links.isSuperfluous(opened)).toBe(false);
     links.setReady(opened, BOB, 1);
     expect(links.to(BOB)).toBe(opened);
     expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, true]);
   });
 
-  test("the newest link that one side opened is used, because older ones may be dead", () => {
+  test("the newest of the links that the same side opened is used, because older links may be dead", () => {
     const links = new LinkTable(OWN, 16);
     for (const openedAtMs of [5, 9, 7]) links.setReady(links.addOutbound(BOB, openedAtMs), BOB, 1);
     expect(links.to(BOB)?.openedAtMs).toBe(9);
   });
 
-  test("links to other members do not count", () => {
+  test("a link to a different member does not make a link superfluous", () => {
     const links = new LinkTable(OWN, 16);
     const [toBob, toCarol] = [links.addOutbound(BOB, 5), links.addOutbound(CAROL, 5)];
     links.setReady(toBob, BOB, 1);
@@ -95,7 +95,7 @@ describe("among several links to one member", () => {
   });
 });
 
-test("a link that missed two probes in a row counts as hanging, and another is used", () => {
+test("a link that missed two probes in a row counts as hung, and another link is preferred", () => {
   const links = new LinkTable(OWN, 16);
   const [opened, accepted] = [links.addOutbound(BOB, 5), links.addInbound(-1, 6)];
   links.setReady(opened, BOB, 1);
@@ -106,7 +106,7 @@ test("a link that missed two probes in a row counts as hanging, and another is u
   accepted.missed = 2;
   expect(links.to(BOB)).toBe(opened);
   expect(links.readyTo(BOB)).toBeUndefined();
-  // A link is never closed in favour of one that hangs too.
+  // A link is never closed in favour of another link that is also hung.
   expect([links.isSuperfluous(opened), links.isSuperfluous(accepted)]).toEqual([false, false]);
 });
 

@@ -1,5 +1,5 @@
-// A peer's inbound and outbound links, by remote peer. One link between two peers is enough; if there are two, they use
-// the one that the smaller address opened.
+// A peer's inbound and outbound links, indexed by remote peer. Two peers need only one link. If they have two, both use
+// the link opened by the peer with the smaller address.
 
 import { bareIp, parseAddress } from "../../../base/core/address.js";
 
@@ -7,9 +7,9 @@ import { bareIp, parseAddress } from "../../../base/core/address.js";
 export type LinkPurpose =
   | { readonly type: "seed"; readonly seed: string }
   | { readonly type: "dial" }
-  /** To find out which dialect is spoken there. */
+  /** To find out which protocol dialect the peer at that address speaks. */
   | { readonly type: "dialect"; readonly isRemembered: boolean }
-  /** To find out whether our own address is ours. */
+  /** To check whether our advertised address leads to this process. */
   | { readonly type: "own-address" }
   | { readonly type: "other" };
 
@@ -17,40 +17,40 @@ export type LinkPurpose =
 export interface LinkState {
   readonly id: number;
   readonly isOutbound: boolean;
-  /** Why we opened it; undefined once that is served, and for an inbound link. */
+  /** Why we opened the link. Undefined for an inbound link, and after the purpose has been fulfilled. */
   purpose: LinkPurpose | undefined;
   /** The remote peer: the address that we dialled, or the one in its hello. */
   address: string | undefined;
   /** The remote host: its IP address if known, or else the host of the dialled or announced address. */
   host: string | undefined;
-  /** The other side has said hello. */
+  /** The other side's hello has been accepted. */
   isReady: boolean;
   /** We dialled the address that the other side announces, which proves that the address is real. */
   isReached: boolean;
-  /** The remote process's start time, from its hello; 0 before that. */
+  /** The remote process's start time, from its hello. 0 until the hello arrives. */
   generation: number;
-  /** The capabilities in its hello; undefined before that. */
+  /** The capabilities in the other side's hello. Undefined until the hello arrives. */
   capabilities: number | undefined;
   readonly openedAtMs: number;
   /** For an outbound link, whether it merges two clusters. */
   isMerging: boolean;
-  /** One end may be joining through it. Known once the link is ready. */
+  /** True if either end may be joining the cluster through this link. Valid once the link is ready. */
   isForJoining: boolean;
-  /** A feature has asked for it, at either end. */
+  /** True if a feature at either end has asked to keep the link open for messages. */
   isForMessages: boolean;
-  /** When it was last used for real work. */
+  /** When the link was last used for real work. The idle timeout counts from this time. */
   usedAtMs: number;
-  /** When it last received a frame. */
+  /** When the link last received a frame. */
   heardAtMs: number;
-  /** When it last received a large piece of the message stream. */
+  /** When the link last received a large chunk of the message stream. */
   bulkAtMs: number;
   /** Consecutive probes that went unanswered, with nothing received since they were sent. */
   missed: number;
-  /** When a new link to the same process became ready while this one brought no answer. */
+  /** When a new link to the same process became ready while this link was missing answers. */
   bypassedAtMs: number;
-  /** When we last answered a link inquiry on it. */
+  /** When we last answered a link inquiry on this link. */
   linksToldAtMs: number;
-  /** When we last sent a link inquiry on it. */
+  /** When we last sent a link inquiry on this link. */
   linksAskedAtMs: number;
   /** The time of day in the other side's hello, minus the core's time; undefined if it sent none. */
   clockOffsetMs: number | undefined;
@@ -64,7 +64,7 @@ export function isHung({ missed }: LinkState): boolean {
   return missed >= HUNG_PROBES;
 }
 
-/** All links, those still being opened included. */
+/** Holds all of a peer's links, including those that are still opening. */
 export class LinkTable {
   readonly #own: string;
   readonly #limit: number;
@@ -82,7 +82,7 @@ export class LinkTable {
     return this.#links.size >= this.#limit;
   }
 
-  /** True while links may stay open in case they are needed again. */
+  /** True while at most half of the link limit is used, so that idle links may stay open for reuse. */
   get hasSpareRoom(): boolean {
     return this.#links.size <= this.#limit / 2;
   }
@@ -118,7 +118,8 @@ export class LinkTable {
 
   /** Records the address and generation in the other side's hello. */
   setReady(link: LinkState, address: string, generation: number): void {
-    // One port could claim many addresses.
+    // Trust the announced address only if it is the address that we dialled, because a single port could claim many
+    // addresses.
     link.isReached = link.isOutbound && link.address === address;
     if (link.address !== address) {
       this.#unindex(link);
@@ -138,14 +139,17 @@ export class LinkTable {
     }
   }
 
-  /** Marks the member's links that have stalled since `sinceMs`, now that a new one is ready. */
+  /**
+   * Called when a new link becomes ready. Marks as bypassed the member's other links that are missing answers but were
+   * still receiving frames after `sinceMs`.
+   */
   noteBypass({ address = "" }: LinkState, sinceMs: number, now: number): void {
     for (const link of this.#byAddress.get(address) ?? []) {
       if (link.isReady && link.missed > 0 && link.heardAtMs > sinceMs) link.bypassedAtMs = now;
     }
   }
 
-  /** The ready links to boots at this address that are older than `generation`. */
+  /** The ready links to process instances at this address that are older than `generation`. */
   readyBefore(address: string, generation: number): LinkState[] {
     return this.allTo(address).filter((link) => link.isReady && link.generation < generation);
   }
@@ -205,7 +209,7 @@ export class LinkTable {
     return false;
   }
 
-  /** True when another link to the same member makes this one superfluous. */
+  /** True if a better, working link to the same member exists, so that this link can be closed. */
   isSuperfluous(link: LinkState): boolean {
     if (link.address === undefined || !link.isReady) return false;
     const best = this.to(link.address);

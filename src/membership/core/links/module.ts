@@ -1,5 +1,6 @@
-// What a module of the core is. A module calls the lower modules that it is given. It never calls upward: it
-// reports a fact, which waits in one queue and then reaches every module that handles it.
+// Defines the modules that make up the core. A module may call the lower modules that it is given, but never a higher
+// module. To reach a higher module it reports a fact, which is queued and then delivered to every module that handles
+// it.
 
 import type { Limits } from "../../../base/core/limits.js";
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
@@ -35,28 +36,28 @@ export type FactHandlers = {
   readonly [Each in Fact as Each["type"]]?: (fact: Each, now: number) => void;
 };
 
-/** One entry in a node's list of modules. */
+/** A part of the core that handles frames, facts and timers. */
 export interface Module {
   readonly frames?: FrameHandlers;
   readonly facts?: FactHandlers;
-  /** When {@link onTimeout} has something to do; Infinity for never. */
+  /** When {@link onTimeout} must next be called, or Infinity if nothing is scheduled. */
   nextAtMs?(now: number): number;
-  /** Does what is due, if anything. */
+  /** Runs any work that is due. */
   onTimeout?(now: number): void;
 }
 
-/** What this peer says of itself in each hello. */
+/** The identity that this peer announces in each hello. */
 export interface Identity {
   readonly cluster: string;
   readonly process: number;
   readonly clusterIds: ClusterIds;
-  /** Former members were saved without their cluster's ids, as an earlier version did. */
+  /** True if the snapshot has former members but no cluster ids, because an earlier release saved it. */
   readonly isMemoryWithoutIds: boolean;
   /** A sample of the members that speak only the legacy protocol. */
   readonly legacyPeers: () => readonly string[];
 }
 
-/** The data that modules share. None of it calls a module. */
+/** The state that modules share. None of these objects calls a module. */
 interface Tables {
   readonly identity: Identity;
   readonly table: MembershipTable;
@@ -74,7 +75,10 @@ interface Tables {
   readonly links: LinkTable;
 }
 
-/** What a module gets beside its lower modules: the tables that it names, and what all get. */
+/**
+ * A module's dependencies other than lower modules: the shared tables named in `Used`, plus the fields that every
+ * module receives.
+ */
 export type ModuleContext<Used extends keyof Tables = never> = Pick<Tables, Used> & Common;
 
 interface Common {
@@ -85,7 +89,7 @@ interface Common {
   readonly random: Random;
   readonly counters: NodeCounters;
   readonly rejections: RejectionCounter;
-  /** This peer's own condition. The modules in `self/` set it. */
+  /** This peer's own state. The modules in `self/` set it. */
   readonly state: {
     isLeaving: boolean;
     /** We stay quiet because another process uses our address. */
@@ -94,7 +98,7 @@ interface Common {
   readonly outbox: Outbox;
 }
 
-/** What modules hand up: facts for other modules, and effects for the driver. */
+/** Collects the output of modules: facts for other modules, and effects for the driver. */
 export class Outbox {
   readonly facts = new LinkedQueue<Fact>();
   effects: NodeEffect[] = [];

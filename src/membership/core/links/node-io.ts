@@ -11,7 +11,7 @@ import type { LinkDetail } from "./link-details.js";
 /** How a link ended. `unserved` means that the other side does not speak the native protocol. */
 export type LinkEndType = "closed" | "refused" | "unserved" | "broken" | "timed-out";
 
-/** Which dialect an address speaks; `unreachable` when nobody could be asked. */
+/** The protocol dialect spoken at an address, or `unreachable` if the address could not be contacted. */
 export type Dialect = "native" | "seed" | "unreachable";
 
 /** The native core's inputs. */
@@ -31,7 +31,7 @@ export type NodeInput =
       readonly end: LinkEndType;
       readonly reason: string;
     }
-  /** A link of ours has connected, but no hello has come in time. It goes on waiting. */
+  /** An outbound link has connected, but its hello has not arrived in time. The link stays open and keeps waiting. */
   | { readonly type: "link-overdue"; readonly linkId: number }
   /** The result of a port probe. */
   | {
@@ -48,7 +48,7 @@ interface LinkReady {
   readonly linkId: number;
   /** The remote peer. */
   readonly address: string;
-  /** The random number of the remote process. A different one at the same address means a restart. */
+  /** The random ID of the remote process. A different ID at the same address means a restart. */
   readonly process: number;
   readonly capabilities: number;
 }
@@ -71,7 +71,7 @@ export type NodeEffect =
       readonly linkId: number;
       readonly address: string;
       readonly timeoutMs: number;
-      /** How much longer an overdue link waits. */
+      /** How much longer the link waits for a hello after it has become overdue. */
       readonly graceMs?: number | undefined;
       /** The host of the seed that resolved to this address. */
       readonly foundBy?: string | undefined;
@@ -88,18 +88,18 @@ export type NodeEffect =
   | SeedLookup
   | NodeNotice;
 
-/** The core's reports. */
+/** The effects that only notify the driver of an event. */
 type NodeNotice =
   /** The dialect of an address is now known. */
   | { readonly type: "dialect"; readonly address: string; readonly dialect: Dialect }
   /** Another peer reported members that speak only the legacy protocol. */
   | { readonly type: "originals"; readonly addresses: readonly string[] }
-  /** Another peer reported that one of them did not answer it. */
+  /** Another peer reported that a legacy-only member did not answer it. */
   | { readonly type: "silent-original"; readonly address: string }
   | LinkReady
   /** A link has ended. Reported only for links that were ready. */
   | { readonly type: "link-over"; readonly linkId: number }
-  /** A piece of a member's application message stream arrived on a ready link. */
+  /** A chunk of a member's application message stream arrived on a ready link. */
   | { readonly type: "messages"; readonly linkId: number; readonly data: Uint8Array }
   | { readonly type: "event"; readonly event: MemberEvent }
   /** A member in a crash loop has crashed again. */

@@ -1,4 +1,4 @@
-// The request rate of one link.
+// Tests the per-link rate limit on requests.
 
 import { expect, test } from "vitest";
 import { RequestRates } from "./request-rates.js";

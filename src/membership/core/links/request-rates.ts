@@ -6,7 +6,7 @@ import { RateLimit } from "../../../base/core/rate-limit.js";
 /** A pass over this many records costs as much as one check of a member. */
 const RECORDS_EACH = 100;
 
-/** The rates of all links. */
+/** Holds the request rate limit of each link. */
 export class RequestRates {
   readonly #perSecond: number;
   readonly #rates = new Map<number, RateLimit>();

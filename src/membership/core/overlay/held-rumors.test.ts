@@ -3,7 +3,7 @@ import { addressOf, nativeRecord } from "../../../../test/support/native-records
 import { wholeRecord } from "../table/own-member.js";
 import { HeldRumors } from "./held-rumors.js";
 
-/** The rumors for one neighbour, which has missed a probe. */
+/** Builds `HeldRumors` for a single neighbour that has missed a probe. */
 function silentNeighbour() {
   const link = { address: addressOf(1), isReady: true, missed: 1 };
   const held = new HeldRumors({
@@ -22,7 +22,7 @@ function silentNeighbour() {
 }
 
 test.each([true, false])(
-  "a held failure is sent once, as it came (unconfirmed: %s)",
+  "a held failure rumor is sent once when the neighbour answers again, with its flags unchanged (unconfirmed: %s)",
   (unconfirmed) => {
     const { link, hold, take } = silentNeighbour();
     expect(hold({ status: "failed" }, { unconfirmed })).toBe(true);
@@ -33,7 +33,7 @@ test.each([true, false])(
   },
 );
 
-test("a refutation replaces the held failure", () => {
+test("a refutation replaces the failure rumor that is held for the same member", () => {
   const { link, hold, take } = silentNeighbour();
   hold({ status: "failed" });
   hold({ incarnation: 1 });
@@ -45,6 +45,6 @@ test.each([
   ["a join", {}, {}],
   ["a leave", { status: "left" }, {}],
   ["this member's own declaration", { status: "failed" }, { first: true }],
-])("%s is not held", (_, fields, kind) => {
+])("%s is not held back for a silent neighbour", (_, fields, kind) => {
   expect(silentNeighbour().hold(fields, kind)).toBe(false);
 });

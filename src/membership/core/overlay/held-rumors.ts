@@ -1,5 +1,5 @@
-// Collects forwarded failures and refutations for neighbours that are silent or slow. They come in numbers when a
-// machine stalls, and a frame costs its receiver far more than a record in it.
+// Holds back and batches the failure and refutation rumors that we forward to silent or slow neighbours. Such rumors
+// come in bursts when a machine stalls, and an extra frame costs its receiver far more than an extra record.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
@@ -7,12 +7,11 @@ import type { ModuleContext } from "../links/module.js";
 import { type RumorBatch, RumorQueue } from "../replication/rumor-queue.js";
 import type { SentRecord } from "../table/member-record.js";
 
-/** The dependencies of {@link HeldRumors}. */
 export interface HeldRumorsContext extends ModuleContext<"table" | "links"> {
   readonly control: LinkControl;
 }
 
-/** The rumors that wait for each neighbour, the newest of each member. */
+/** The rumors that are held back for each neighbour. Only the newest rumor about each member is kept. */
 export class HeldRumors {
   readonly #context: HeldRumorsContext;
   readonly #queues = new Map<string, RumorQueue>();
@@ -25,7 +24,7 @@ export class HeldRumors {
     return this.#queues.size === 0;
   }
 
-  /** Returns false if the batch must be sent now. */
+  /** Holds the batch back if possible. Returns false if it must be sent now. */
   hold(link: LinkState, { records, first, unconfirmed }: RumorBatch, now: number): boolean {
     const { address: own, limits, state } = this.#context;
     if (first || state.isLeaving || this.#isPrompt(link) || !records.every(mayWait)) return false;
@@ -36,7 +35,10 @@ export class HeldRumors {
     return true;
   }
 
-  /** Yields the batches of the prompt neighbours, or of all that answer. Those of lost ones are left to the exchanges. */
+  /**
+   * Yields the held batches for the neighbours that answer promptly, or for all that answer at all. Rumors held for
+   * lost neighbours are dropped, and exchanges repair the loss.
+   */
   *take(to: "prompt" | "answering", now: number): Generator<[LinkState, RumorBatch]> {
     const { table, links } = this.#context;
     for (const [address, queue] of this.#queues) {
@@ -58,7 +60,10 @@ function isAnswering({ isReady, missed }: LinkState): boolean {
   return isReady && missed === 0;
 }
 
-/** Joins and leaves are urgent, and one delta cannot replace another. */
+/**
+ * Whether a rumor may be held back. Joins and leaves may not, because they are urgent. Deltas may not, because a newer
+ * delta cannot replace an older one.
+ */
 function mayWait({ status, incarnation, sinceVersion }: SentRecord): boolean {
   return status === "failed" || (status === "live" && incarnation > 0 && sinceVersion === 0);
 }

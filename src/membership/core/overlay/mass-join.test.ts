@@ -1,4 +1,4 @@
-// When a peer sees a mass join, and what it does then.
+// Tests when a peer detects a mass join, and how it reacts.
 
 import { expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -26,14 +26,14 @@ test.each([
   ["half of a hundred", 50, 49, 250, 750],
   ["a thousand", 999, 0, 500, 1_500],
 ])(
-  "the pause and the postponement depend on how many members start: %s",
+  "the rumor batching pause and the delay of neighbour links depend on how many members are starting: %s",
   (_, young, old, pauseMs, untilMs) => {
     const { massJoin } = told(young, old);
     expect([massJoin.pauseMs(0), massJoin.postponedUntilMs(0)]).toEqual([pauseMs, untilMs]);
   },
 );
 
-test("a postponement ends when the link to the seed is lost or the peer is no longer new", () => {
+test("stops postponing neighbour links when the link to the seed is lost or the peer is no longer new", () => {
   const { massJoin, links, link } = told(99);
   links.delete(link.id);
   expect(massJoin.postponedUntilMs(0)).toBeUndefined();
@@ -41,7 +41,7 @@ test("a postponement ends when the link to the seed is lost or the peer is no lo
   expect(told(99, 0, now).massJoin.postponedUntilMs(now)).toBe(MASS_JOIN_MS);
 });
 
-test("a peer leaves about half of the dials to others, for a while", () => {
+test("during a mass join, a peer waits for about half of the other members to dial it, for a limited time", () => {
   const { massJoin, table } = told(999);
   const awaited = (now: number) =>
     table.records().filter(({ address }) => massJoin.awaitsDial(address, now)).length;
@@ -49,7 +49,7 @@ test("a peer leaves about half of the dials to others, for a while", () => {
   expect(awaited(4 * NEWCOMER_MS + 1)).toBe(0);
 });
 
-test("rumors also go to non-neighbours, within a byte budget", () => {
+test("during a mass join, rumors also go to linked non-neighbours, within a byte budget", () => {
   const { massJoin } = told(99);
   const record = forged(ALICE, { name: "x".repeat(1_000) });
   const half = Array(Math.ceil(MASS_JOIN_BURST_BYTES / mostBytesOf(record) / 2)).fill(record);
@@ -57,7 +57,7 @@ test("rumors also go to non-neighbours, within a byte budget", () => {
   expect(receivers).toEqual([[ALICE], [ALICE], [], [ALICE]]);
 });
 
-test("a stall extends the postponement, but a report from a member other than the seed does not", () => {
+test("a stall extends the delay of neighbour links, but a new member reported by a peer other than the seed does not", () => {
   const { massJoin } = told(99);
   massJoin.onNewMember(forged(BOB), BOB, 100);
   expect(massJoin.postponedUntilMs(100)).toBe(750);
@@ -65,7 +65,7 @@ test("a stall extends the postponement, but a report from a member other than th
   expect(massJoin.postponedUntilMs(9_100)).toBe(9_750);
 });
 
-test("a seed of hundreds keeps passing newcomers on through a slow start with long gaps", () => {
+test("a seed with hundreds of members keeps forwarding rumors to non-neighbours when members start slowly, with long gaps", () => {
   const { massJoin } = told(499);
   for (let now = 0; now <= 3 * MASS_JOIN_MS; now += 2 * NEWCOMER_MS) {
     massJoin.onNewMember(forged(BOB, { generation: GENERATION }), BOB, now);
@@ -73,7 +73,7 @@ test("a seed of hundreds keeps passing newcomers on through a slow start with lo
   }
 });
 
-test("a peer that stalls in a mass join keeps its link to the seed, and waits longer for the others", () => {
+test("a peer that stalls during a mass join keeps its link to the seed, and postpones its neighbour links for longer", () => {
   const { massJoin, link } = told(499);
   massJoin.delayBy(11_000, 11_000);
   expect([link.usedAtMs, massJoin.postponedUntilMs(11_000)]).toEqual([11_000, 17_000]);
@@ -92,7 +92,7 @@ test.each([
   [20, true, [ALICE]],
   [99, false, [ALICE]],
 ])(
-  "among %i, rumors take a feature's link only if a newcomer may need it (seed: %s)",
+  "in a mass join of %i members, rumors use a link kept for messages only if a newcomer may need it (join link: %s)",
   (count, isForJoining, receivers) => {
     const { massJoin, link } = told(count);
     Object.assign(link, { isForMessages: true, isForJoining });

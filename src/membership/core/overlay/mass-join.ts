@@ -1,5 +1,6 @@
-// A mass join: most members are starting right now. Ring neighbours change with each of them, so links to neighbours would be
-// opened only to be closed. Until the list stops growing, new members travel in batches over the links to the seeds.
+// Detects a mass join, in which most members are starting at the same time. Every new member changes the ring
+// neighbours, so links to neighbours would be opened only to be closed again. Until the list stops growing, new members
+// are therefore announced in batches over the links to the seeds.
 
 import { hashText } from "../../../base/core/fingerprint.js";
 import {
@@ -17,33 +18,47 @@ import { MAX_DIRECT_MEMBERS } from "../table/member-capabilities.js";
 import type { MemberRecord } from "../table/member-record.js";
 import { FULL_MESH_MEMBERS } from "../table/rings.js";
 
-/** The budget for rumors to non-neighbours. Beyond it they see no growth, and link to their neighbours. */
+/**
+ * The byte budget for rumors to non-neighbours. Once it is spent, those peers see the list stop growing, and link to
+ * their neighbours.
+ */
 const MASS_JOIN_BYTES_PER_SECOND = 16_777_216;
-/** A busy seed sends seldom, and then much. A peer that misses one batch has to fetch a whole list. */
+/**
+ * The burst size of that budget. A busy seed sends rarely but in large batches, and a peer that misses a batch has to
+ * fetch the whole list.
+ */
 export const MASS_JOIN_BURST_BYTES = 4 * MASS_JOIN_BYTES_PER_SECOND;
-/** A join takes longer with more members, so beyond this many its time limits grow, up to {@link MAX_STRETCH} times. */
+/**
+ * A join takes longer with more members, so above this cluster size its time limits scale up, by at most
+ * {@link MAX_STRETCH} times.
+ */
 const STRETCH_MEMBERS = 125;
 const MAX_STRETCH = 4;
-/** The charge for a frame on top of its records. */
+/** The fixed cost that each frame is charged, in addition to the size of its records. */
 const FRAME_COST_BYTES = 2_048;
 
-/** The dependencies of {@link MassJoin}. */
 export type MassJoinContext = ModuleContext<"table" | "links" | "wallClock">;
 
-/** What one peer sees of a mass join. */
+/** Tracks whether this peer is seeing a mass join. */
 export class MassJoin implements Module {
   readonly #context: MassJoinContext;
   #startedAtMs: number;
   readonly #budget: RateLimit;
-  /** Members that have just started, in a series without a long gap. A series ends, or steady churn would add up to one. */
+  /**
+   * The number of newly started members in the current series, which is a run of joins without a long gap. A series
+   * also has a maximum duration, because otherwise steady churn would add up to a mass join.
+   */
   #count = 0;
   #seriesAtMs = 0;
   #grownAtMs = Number.NEGATIVE_INFINITY;
-  /** The peer that reported the first of them, and so is expected to report the rest. */
+  /** The peer that reported the first member of the series, and is therefore expected to report the rest. */
   #source = "";
-  /** When that peer last reported one. No other peer can delay our links to neighbours. */
+  /** When `#source` last reported a new member. Reports from other peers cannot postpone our links to neighbours. */
   #toldAtMs = 0;
-  /** On crowded machines, members start with long gaps. */
+  /**
+   * Whether this process stalled during the join. If so, we wait longer, because members on overloaded machines start
+   * with long gaps.
+   */
   #hasStalled = false;
 
   readonly facts: FactHandlers = {
@@ -56,7 +71,7 @@ export class MassJoin implements Module {
     this.#budget = new RateLimit(MASS_JOIN_BYTES_PER_SECOND, now, MASS_JOIN_BURST_BYTES);
   }
 
-  /** `from` told us of a live member that we had never heard of. */
+  /** Records that `from` reported a live member that was unknown to us. */
   onNewMember({ generation }: MemberRecord, from: string, now: number): void {
     if (this.#context.wallClock.wallMs(now) - generation > this.#stretched(MASS_JOIN_MS)) return;
     const isNewSeries =
@@ -75,7 +90,10 @@ export class MassJoin implements Module {
     if (link !== undefined && this.postponedUntilMs(now) !== undefined) link.usedAtMs = now;
   }
 
-  /** Discounts a stall of this process: hearing of no members during it does not mean that the list stopped growing. */
+  /**
+   * Discounts a stall of this process. Receiving no new members during a stall does not mean that the list has stopped
+   * growing.
+   */
   delayBy(durationMs: number, now: number): void {
     if (!this.#isLarge(now - durationMs)) return;
     this.#startedAtMs += durationMs;
@@ -104,7 +122,10 @@ export class MassJoin implements Module {
     );
   }
 
-  /** Until when this peer postpones its neighbour links and exchanges; undefined if it does not. */
+  /**
+   * The time until which this peer postpones its neighbour links and exchanges, or undefined if it is not postponing
+   * them.
+   */
   postponedUntilMs(now: number): number | undefined {
     if (!this.#isLarge(now) || this.#context.links.readyTo(this.#source) === undefined)
       return undefined;
@@ -115,8 +136,8 @@ export class MassJoin implements Module {
   }
 
   /**
-   * True if we wait for this neighbour to dial us. All peers start at once and would link each pair twice, so each
-   * dials about half of its neighbours.
+   * Whether we wait for this neighbour to dial us. All peers start at once, and would otherwise open two links per
+   * pair, so each peer dials only about half of its neighbours.
    */
   awaitsDial(address: string, now: number): boolean {
     const { table, links } = this.#context;
@@ -129,7 +150,7 @@ export class MassJoin implements Module {
     return isSmallerDialling === address < own;
   }
 
-  /** The linked peers that get these rumors beside the neighbours, as many as the budget allows. */
+  /** The linked non-neighbours that also receive these rumors during a mass join, as many as the byte budget allows. */
   extraReceivers(records: Iterable<MemberRecord>, now: number): readonly string[] {
     if (!this.#isOn(now)) return [];
     const { table, links } = this.#context;
@@ -141,7 +162,11 @@ export class MassJoin implements Module {
       .filter(() => this.#budget.take(now, bytes));
   }
 
-  /** Features link all pairs of a small cluster. In a large one, a busy seed's newcomers may join through any link. */
+  /**
+   * Whether this link serves only application messages, and so needs no rumors. In a small cluster, features link every
+   * pair of members. In a large cluster every link counts, because newcomers that a busy seed redirects may join
+   * through any link.
+   */
   #isOnlyForMessages(address: string): boolean {
     const { table, links } = this.#context;
     const link = links.readyTo(address);
@@ -155,7 +180,10 @@ export class MassJoin implements Module {
     return durationMs * Math.min(Math.max(1, stretch), MAX_STRETCH);
   }
 
-  /** A full mesh needs no special handling, because none of its links is wasted. */
+  /**
+   * Whether a mass join is under way in a cluster that is larger than a full mesh. A full mesh needs no special
+   * handling, because none of its links is wasted.
+   */
   #isLarge(now: number): boolean {
     return this.#context.table.liveCount > FULL_MESH_MEMBERS && this.#isOn(now);
   }

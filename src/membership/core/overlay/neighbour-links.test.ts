@@ -1,4 +1,4 @@
-// The rate at which links to neighbours are opened, and which links count against it.
+// Tests the rate at which links to neighbours are opened, and which links count against that rate.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { forged, GENERATION } from "../../../../test/support/lone-node.js";
@@ -52,7 +52,7 @@ beforeEach(() => {
   maintain(START_MS);
 });
 
-/** The one link that was opened since the last call. */
+/** Asserts that exactly one link was opened since the last call, and returns its address. */
 function theOpened(): string {
   const [address, ...others] = opened.splice(0);
   expect(others).toEqual([]);
@@ -60,8 +60,8 @@ function theOpened(): string {
   return address;
 }
 
-describe("the limit of one link per second", () => {
-  test("holds however many links are missing", () => {
+describe("the limit of one new neighbour link per second", () => {
+  test("applies even if several links are missing", () => {
     theOpened();
     maintain(START_MS + 999);
     expect(opened).toEqual([]);
@@ -69,7 +69,7 @@ describe("the limit of one link per second", () => {
     theOpened();
   });
 
-  test("does not count a link to a member that is then suspected or fails", () => {
+  test("does not count a dial to a member that is then suspected or fails", () => {
     table.setSuspected(theOpened(), true);
     maintain(START_MS + 1);
     table.merge(nativeRecord(theOpened(), { status: "failed", expiresAt: 10_000 }));
@@ -77,7 +77,7 @@ describe("the limit of one link per second", () => {
     theOpened();
   });
 
-  test("counts an established link, whatever happens to its member", () => {
+  test("counts a link that was established, even if its member is suspected afterwards", () => {
     const address = theOpened();
     overlay.facts.linked({ hello: { address } });
     table.setSuspected(address, true);
@@ -86,7 +86,7 @@ describe("the limit of one link per second", () => {
   });
 });
 
-test("a neighbour's back-off ends exactly when its link is due", () => {
+test("the timer for redialling a neighbour is due exactly when its back-off ends", () => {
   const parts = loneParts();
   parts.table.merge(forged(ALICE));
   parts.control.backoff.onFailed(ALICE, 0);

@@ -13,14 +13,13 @@ import { isHung } from "../links/link-table.js";
 import type { FactHandlers, Module, ModuleContext } from "../links/module.js";
 import type { MassJoin } from "./mass-join.js";
 
-/** The dependencies of {@link NeighbourLinks}. */
 export interface NeighbourLinksContext
   extends ModuleContext<"table" | "links" | "wallClock" | "warnings"> {
   readonly control: LinkControl;
   readonly massJoin: MassJoin;
 }
 
-/** Keeps the links to the neighbours. */
+/** Opens and maintains the links to overlay neighbours. */
 export class NeighbourLinks implements Module {
   readonly #context: NeighbourLinksContext;
   readonly #startedAtMs: number;
@@ -78,8 +77,8 @@ export class NeighbourLinks implements Module {
   }
 
   /**
-   * Refunds attempts at members that turned out not to answer, which cost almost nothing. After most of a cluster is
-   * lost, many must be tried before one answers.
+   * Refunds the rate limit for dials to members that turned out not to answer, because such dials cost almost nothing.
+   * After most of a cluster is lost, many members must be tried before one answers.
    */
   #giveBack(): void {
     const { table } = this.#context;
@@ -112,7 +111,10 @@ export class NeighbourLinks implements Module {
     } else this.#dueAtMs = Math.min(this.#dueAtMs, this.#rate.nextAtMs(now));
   }
 
-  /** A newcomer dials first. If two peers learn of each other at the same time, the smaller address does. */
+  /**
+   * How long to wait for a neighbour to dial us before we dial it. A newcomer dials first. If two peers discover each
+   * other at the same time, the peer with the smaller address dials first.
+   */
   #patienceMs(address: string, now: number): number {
     if (this.#context.massJoin.awaitsDial(address, now)) return NEWCOMER_MS;
     if (now - this.#startedAtMs < NEWCOMER_MS) return 0;

@@ -7,7 +7,7 @@ interface Claim {
 
 const NONE: readonly string[] = [];
 
-/** Claims about addresses: one per address, all with the same lifetime. */
+/** Holds at most one claim per address. All claims have the same lifetime. */
 export class NewcomerClaims {
   readonly #lastingMs: number;
   /** In order of expiry. */

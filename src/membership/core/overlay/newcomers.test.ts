@@ -1,4 +1,5 @@
-// Members that others report: which are listed at once, which must answer first, and which cannot be displaced.
+// Tests the admission of members that other peers report: which are listed immediately, which must answer a dial first,
+// and which existing members cannot be displaced.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -35,56 +36,76 @@ const ANY_INTRODUCTION = fc.record({
   silent: fc.nat(20_000),
 });
 
-describe("a new member is listed or made a candidate", () => {
+describe("whether a new member is listed immediately or must first answer as a candidate", () => {
   test.each([
-    ["as its reporter's first report", {}, "listed"],
-    ["within the share of its reporter", { told: CLUSTER / 2 - 1 }, "listed"],
-    ["beyond the share of its reporter", { told: CLUSTER / 2 }, "candidate"],
-    ["when it introduces itself", { told: CLUSTER, isFirstHand: true }, "listed"],
+    ["lists the first member that a reporter introduces", {}, "listed"],
+    ["lists a member that is within its reporter's share", { told: CLUSTER / 2 - 1 }, "listed"],
+    [
+      "makes a member a candidate if it exceeds its reporter's share",
+      { told: CLUSTER / 2 },
+      "candidate",
+    ],
+    [
+      "lists a member that introduces itself, regardless of shares",
+      { told: CLUSTER, isFirstHand: true },
+      "listed",
+    ],
     ["while we join", { told: CLUSTER, isJoining: true }, "listed"],
     [
-      "when the wait was cancelled before, even while we join",
+      "makes a recently dead member a candidate, even while we are joining",
       { isGivenUp: true, isJoining: true },
       "candidate",
     ],
     [
-      "when the wait was cancelled before, but introduces itself",
+      "lists a recently dead member if it introduces itself",
       { isGivenUp: true, isFirstHand: true },
       "listed",
     ],
     [
-      "within the minimum share, in a small cluster",
+      "lists a member that is within the minimum share, in a small cluster",
       { listed: 3, told: FEW_NEWCOMERS - 1 },
       "listed",
     ],
     [
-      "beyond the minimum share, in a small cluster",
+      "makes a member a candidate if it exceeds the minimum share, in a small cluster",
       { listed: 3, told: FEW_NEWCOMERS },
       "candidate",
     ],
     [
-      "with fewer than four newcomers per established member",
+      "lists a member while there are fewer than four newcomers per established member",
       { newcomers: 79, told: 10 },
       "listed",
     ],
-    ["with four newcomers per established member", { newcomers: 80, told: 10 }, "candidate"],
     [
-      "with four newcomers per established member, if its reporter reported few",
+      "makes a member a candidate once there are four newcomers per established member",
+      { newcomers: 80, told: 10 },
+      "candidate",
+    ],
+    [
+      "lists a member despite four newcomers per established member, if its reporter has introduced only a few",
       { newcomers: 80, told: 1 },
       "listed",
     ],
-    ["after many silent newcomers", { silent: CLUSTER / 4, told: FEW_NEWCOMERS }, "candidate"],
     [
-      "after many silent newcomers, if its reporter reported few",
+      "makes a member a candidate after many newcomers have turned out to be silent",
+      { silent: CLUSTER / 4, told: FEW_NEWCOMERS },
+      "candidate",
+    ],
+    [
+      "lists a member despite many silent newcomers, if its reporter has introduced only a few",
       { silent: CLUSTER / 4, told: 1 },
       "listed",
     ],
-    ["after a few silent newcomers", { silent: CLUSTER / 8, told: FEW_NEWCOMERS }, "listed"],
+    [
+      "lists a member if only a few newcomers have turned out to be silent",
+      { silent: CLUSTER / 8, told: FEW_NEWCOMERS },
+      "listed",
+    ],
   ] as const)("%s", (_, what, place) => {
     expect(placeOf(introduction(what))).toBe(place);
   });
 
-  test("and stays listed with fewer earlier reports or fewer silent newcomers", () => {
+  test("a member that is listed would also be listed with fewer earlier reports or fewer silent newcomers", () => {
     fc.assert(
       fc.property(ANY_INTRODUCTION, fc.nat(100), fc.nat(100), (known, told, silent) => {
         const more = { ...known, told: known.told + told, silent: known.silent + silent };
@@ -93,7 +114,7 @@ describe("a new member is listed or made a candidate", () => {
     );
   });
 
-  test("so that one reporter fills at most half of the list, beyond its minimum share", () => {
+  test("one reporter can fill at most half of the list, or its minimum share if that is larger", () => {
     fc.assert(
       fc.property(fc.nat(2_000), fc.nat(2_000), (honest, tries) => {
         let told = 0;
@@ -107,7 +128,10 @@ describe("a new member is listed or made a candidate", () => {
   });
 });
 
-/** A peer that lists some members that introduced themselves, one of which lies. */
+/**
+ * Builds a peer that lists several members that introduced themselves. One of them then reports `invented` members that
+ * do not exist.
+ */
 function attacked(invented: number) {
   const lone = new LoneNode();
   const honest = Array.from({ length: 5 }, (_, index) => `10.0.1.${index}:7946`);
@@ -134,13 +158,13 @@ describe("a reporter that invents members", () => {
     expect([...lone.core.neighbours.keys()]).toEqual(expect.arrayContaining(honest));
   });
 
-  test("has none of them listed after a minute", () => {
+  test("has none of its invented members listed after a minute", () => {
     const { lone, honest } = attacked(1_000);
     lone.advance(MINUTE_MS);
     expect(lone.core.liveCount).toBeLessThanOrEqual(2 + honest.length);
   });
 
-  test("cannot get them listed again through members that missed their removal", () => {
+  test("cannot get an invented member listed again through a peer that missed its removal", () => {
     const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const liar = lone.meets("10.0.2.1:7946");
     const other = lone.meets("10.0.2.2:7946");
@@ -155,7 +179,7 @@ describe("a reporter that invents members", () => {
   });
 });
 
-test("during a join, a reporter other than the first member reached fills at most half of the list", () => {
+test("while a peer is joining, a reporter other than the member it joins through can fill at most half of the list", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const first = lone.joins("10.0.2.1:7946");
   first.tells(forged(first.address));
@@ -163,7 +187,7 @@ test("during a join, a reporter other than the first member reached fills at mos
   liar.tells(forged(liar.address));
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.1.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
-  // Once it has joined, the members learnt during the join do not raise a reporter's share.
+  // After the peer has joined, the members added during the join do not raise a reporter's share.
   lone.advance(6_000);
   for (let index = 0; index < 200; index += 1) liar.tells(forged(`10.3.0.${index}:7946`));
   expect(lone.core.liveCount).toBeLessThanOrEqual(2 + 100 / 2 + 1);
@@ -171,7 +195,7 @@ test("during a join, a reporter other than the first member reached fills at mos
   expect(lone.core.lists("10.2.0.1:7946")).toBe(true);
 });
 
-test("a joining peer that others reach first asks its busy seed again, and lists all its members", () => {
+test("a joining peer that other members reach first retries its busy seed, and then lists all the seed's members", () => {
   const lone = new LoneNode({ limits: { maxMembers: 100 } });
   const others = Array.from({ length: 98 }, (_, index) => forged(`10.1.0.${index}:7946`));
   const early = lone.meets("10.1.0.0:7946");
@@ -182,7 +206,7 @@ test("a joining peer that others reach first asks its busy seed again, and lists
   early.exchanges(...others);
   expect(lone.core.liveCount).toBeLessThan(60);
   const isExchange = (frame: Frame) => frame.type === "probe" && frame.fingerprint !== undefined;
-  // Lists that agree would end the join.
+  // Keep `early` from answering, because a matching list would end the join.
   early.onFrame = () => {};
   lone.advance(1_000);
   expect(seed.received.filter(isExchange)).toHaveLength(1);
@@ -190,7 +214,7 @@ test("a joining peer that others reach first asks its busy seed again, and lists
   expect(lone.core.liveCount).toBe(100);
 });
 
-describe("a member that left and whose tombstone is gone", () => {
+describe("a member that left and whose tombstone has been evicted", () => {
   function withoutTombstone() {
     const lone = new LoneNode({ limits: { maxDeadMembers: 0 } });
     const reporter = lone.meets("10.0.2.1:7946");
@@ -227,7 +251,7 @@ describe("a member that left and whose tombstone is gone", () => {
   });
 });
 
-test("a joining peer learns from the first member reached until their lists agree or a timeout passes", () => {
+test("a peer is joining through the first member it reached until its list matches another peer's or a timeout passes", () => {
   const parts = loneParts();
   const { newcomers } = parts;
   newcomers.onLinked(readyLink(parts, ALICE), ALICE, 0);
@@ -241,7 +265,7 @@ test.each([
   [30, true],
   [50, false],
 ])(
-  "after a reporter supplied %i of at most 100 members during the join, its next is admitted: %s",
+  "after a reporter introduced %i members during the join (limit 100), its next member is admitted: %s",
   (count, isBelieved) => {
     const parts = loneParts({ maxMembers: 100 });
     const { newcomers, table } = parts;

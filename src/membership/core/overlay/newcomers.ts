@@ -1,7 +1,9 @@
-// Admits members that are new to us. Records are unsigned, so a reporter may have invented one. We still list
-// it at once, or a join would need every peer to dial every other. But each reporter has a share; a member
-// beyond it is a candidate, which we dial and list once it answers. A listed member that has not answered us
-// displaces no neighbour (see `MembershipTable.neighbours`).
+// Decides whether to admit members that are new to us. Records are unsigned, so a reporter may have invented a member.
+// We still list a new member immediately, because otherwise a join would require every peer to dial every other peer.
+//
+// However, each reporter has a quota, called its share. A member beyond that share becomes a candidate: we dial it, and
+// list it once it answers. A listed member that has not answered us displaces no neighbour (see
+// `MembershipTable.neighbours`).
 
 import { CANDIDATE_REDIAL_MS, NEWCOMER_MS } from "../../../base/core/native-timing.js";
 import type { LinkControl } from "../links/link-control.js";
@@ -14,17 +16,27 @@ import { NewcomerClaims } from "./newcomer-claims.js";
 
 /** The number of unproven members that any reporter may introduce. */
 export const FEW_NEWCOMERS = 8;
-/** A reporter may instead introduce up to this fraction of the list, which mass joins need. */
+/**
+ * A reporter's share grows to this fraction of the list if that is more than `FEW_NEWCOMERS`. Mass joins need the
+ * larger share.
+ */
 const MOST_OF_LIST = 1 / 2;
 /**
- * The larger share ends at this many newcomers per established member, or reporters would raise each other's shares.
+ * The larger share is withdrawn once there are this many newcomers per established member. Otherwise reporters could
+ * inflate each other's shares.
  */
 const MOST_OF_OTHERS = 4;
-/** It also ends if more than this fraction of the list turned out to be silent newcomers. */
+/**
+ * The larger share is also withdrawn if more than this fraction of the list turned out to be newcomers that never
+ * answered.
+ */
 const SILENT_OF_LIST = 1 / 8;
-/** The account for members reported while we were joining. Afterwards they count against no reporter's share. */
+/**
+ * The pseudo-reporter to which members reported during our own join are charged. After the join they count against no
+ * reporter's share.
+ */
 const JOINED_WITH_US = "joined with us";
-/** The part of all candidates that one reporter may bring. */
+/** The fraction of all candidate slots that one reporter may fill. */
 const CANDIDATES_OF_ALL = 1 / 8;
 
 /** What we know when a reporter introduces a member that is new to us. */
@@ -33,15 +45,15 @@ export interface Introduction {
   readonly isFirstHand: boolean;
   /** The member died recently, though its tombstone may have been evicted. Others may not know that yet. */
   readonly isGivenUp: boolean;
-  /** We are joining through this reporter. */
+  /** We are joining the cluster through this reporter. */
   readonly isJoining: boolean;
-  /** Members that we list, or recently listed, on this reporter's word alone. */
+  /** The number of members that we list, or recently listed, only because this reporter introduced them. */
   readonly told: number;
-  /** Members that we list. */
+  /** The number of members that we list. */
   readonly listed: number;
-  /** Listed members that are newcomers from any reporter since we joined. */
+  /** The number of listed members that any reporter has introduced since we joined, and that are still newcomers. */
   readonly newcomers: number;
-  /** Recent newcomers that were given up without ever having answered us. */
+  /** The number of recent newcomers that were removed without ever having answered us. */
   readonly silent: number;
 }
 
@@ -57,7 +69,6 @@ export function placeOf(introduction: Introduction): "listed" | "candidate" {
   return told < Math.max(FEW_NEWCOMERS, share) ? "listed" : "candidate";
 }
 
-/** The dependencies of {@link Newcomers}. */
 export interface NewcomersContext extends ModuleContext<"table" | "links" | "dials"> {
   readonly control: LinkControl;
 }
@@ -66,26 +77,29 @@ interface Dialled extends Boot {
   readonly atMs: number;
 }
 
-/** The members that have not answered us yet, by reporter. */
+/** Tracks the members that have not answered us yet, and which reporter introduced each of them. */
 export class Newcomers implements Module {
   readonly #context: NewcomersContext;
-  /** Introduced members, whether still listed or given up since. */
+  /** The recently introduced members with their reporters, including members that have been removed since. */
   readonly #told: NewcomerClaims;
   /** The introduced members that are still listed. */
   readonly #listed = new Set<string>();
   readonly #candidates: NewcomerClaims;
-  /** The boot for which each candidate was last dialled at once, and when. */
+  /** For each candidate, the process instance for which we last dialled it without backoff, and when. */
   readonly #dialled = new Map<string, Dialled>();
-  /** Members given up without an answer. */
+  /** The introduced members that were removed without ever having answered. */
   readonly #silent: NewcomerClaims;
   readonly #dead: RecentlyDead;
   /** When we began to join; undefined if we are not joining. */
   #joiningSinceMs: number | undefined;
-  /** The member that we reached while alone, or else our first seed. Any later peer could merely claim to be a member. */
+  /**
+   * The member that we join through: the member that we reached while alone, or else our first seed. Only this member's
+   * list is trusted, because any later peer could merely claim to be a member.
+   */
   #joinedBy = "";
-  /** Whether our list has matched another peer's since then. */
+  /** Whether our list has matched another peer's since we began to join. */
   #hasAgreed = false;
-  /** That member, if it was too busy to send its list in this period. */
+  /** The address of the member that we join through, if it was too busy to send its list in this period. */
   #busy = "";
 
   readonly facts: FactHandlers = {
@@ -110,8 +124,8 @@ export class Newcomers implements Module {
   }
 
   /**
-   * Our list matches another peer's, so further changes arrive one by one. But among peers that start together,
-   * a few soon agree while they still know no others.
+   * Called when our list matches another peer's, after which further changes arrive individually. The join still lasts
+   * a minimum time, because a few peers that start together soon agree while they know nobody else.
    */
   onAgreed(now: number): void {
     this.#hasAgreed = true;
@@ -120,13 +134,16 @@ export class Newcomers implements Module {
     if (now - sinceMs > leastMs) this.#joiningSinceMs = undefined;
   }
 
-  /** The member from which we learn the list; undefined once we have it. It is busy when many join at once. */
+  /**
+   * The member from which we are fetching the list, or undefined once we have the list. That member is busy when many
+   * peers join at once.
+   */
   joiningThrough(now: number): string | undefined {
     const isLearning = !this.#hasAgreed && this.#isJoiningBy(this.#joinedBy, now);
     return isLearning ? this.#joinedBy : undefined;
   }
 
-  /** Whether a member that `from` reports may be listed. If not, it is dialled. */
+  /** Whether a member that `from` reports may be listed. If not, the member becomes a candidate and is dialled. */
   admits(record: MemberRecord, from: string, now: number): boolean {
     const { table, links } = this.#context;
     const { address } = record;
@@ -134,11 +151,11 @@ export class Newcomers implements Module {
     const held = table.get(address)?.record;
     if (held !== undefined && !isSaidAfter(record, held)) return true;
     this.#tellOfLeave(record, from);
-    // A member with its own link speaks for itself, and needs no dial.
+    // A member that has a ready link to us is evidently not silent, and needs no dial.
     const isSilent = this.#silent.has(address) && links.readyTo(address) === undefined;
     const isDead = isSilent || this.#dead.isBeforeEnd(record);
     const isGivenUp = isDead && table.live(address) === undefined;
-    // A member that was reported dead meanwhile, and is already counted.
+    // The member was reported dead after its introduction, and already counts against a reporter's share.
     if (this.#told.has(address) && !isGivenUp) return true;
     const joinedWithUs = this.#told.of(JOINED_WITH_US);
     const isJoining = this.#isJoiningBy(this.#joinedBy, now);
@@ -156,7 +173,10 @@ export class Newcomers implements Module {
     return place === "listed";
   }
 
-  /** A peer that missed a leave learns of it from no exchange once the tombstone is forgotten. */
+  /**
+   * Sends the `left` record to a reporter that still considers the member live. After the tombstone is evicted, no
+   * exchange would inform a peer that missed the leave.
+   */
   #tellOfLeave(record: MemberRecord, reporter: string): void {
     const left = this.leftLately(record.address);
     if (left === undefined || isSaidAfter(record, left)) return;
@@ -164,7 +184,7 @@ export class Newcomers implements Module {
     if (link !== undefined) this.#context.control.sendRecord(link, left);
   }
 
-  /** The table has merged a new member's record on the word of `from`. */
+  /** Called after the table has merged a new member's record that `from` reported. */
   onMerged({ address, status }: MemberRecord, from: string, now: number): void {
     if (status === "live") this.#onListed(address, from, now);
     else this.#context.table.setUnproven(address, true);
@@ -181,14 +201,17 @@ export class Newcomers implements Module {
     if (!isFirstHand) this.#context.table.setUnproven(address, true);
   }
 
-  /** A linked peer claims this address. Only if we dialled it do we know that it is not one peer posing as many. */
+  /**
+   * Called when a linked peer claims this address. The claim is fully trusted only if we dialled the address, because
+   * otherwise one peer could pose as many.
+   */
   onLinked({ isReached, purpose }: LinkState, address: string, now: number): void {
     this.#context.table.setUnproven(address, false);
     if (isReached) this.#onReached(address, purpose?.type === "seed", now);
   }
 
   #onReached(address: string, isSeed: boolean, now: number): void {
-    // Members that still dial our previous boot may reach us before we reach a seed.
+    // Members that are still dialling our previous process instance may reach us before we reach a seed.
     if (this.#context.table.liveCount === 1 || (isSeed && this.#joinedBy === "")) {
       this.#joiningSinceMs = now;
       this.#joinedBy = address;
@@ -199,13 +222,16 @@ export class Newcomers implements Module {
     this.#silent.delete(address);
   }
 
-  /** The record of a member that left a short while ago, though its tombstone may be forgotten. */
+  /** The record of a member that left recently, even if its tombstone has been evicted. */
   leftLately(address: string): MemberRecord | undefined {
     const dead = this.#dead.get(address);
     return dead?.status === "left" ? dead : undefined;
   }
 
-  /** The member is no longer listed. Its introduction still counts, or a liar could start again at once. */
+  /**
+   * Called when a member is removed from the list. It still counts against its reporter's share, because otherwise a
+   * malicious reporter could immediately invent more members.
+   */
   #onDead(record: MemberRecord, now: number): void {
     const { address, status } = record;
     this.#dead.add(record, now);
@@ -228,7 +254,10 @@ export class Newcomers implements Module {
     this.#dead.forgetDue(now);
   }
 
-  /** Other members may fill only half of the table, so a large list must come from the member that we join through. */
+  /**
+   * Retries the exchange with the member that we join through, if it was busy. Other members may fill only half of the
+   * table, so a large list must come from that member.
+   */
   #askForListAgain(now: number): void {
     const address = this.#busy;
     this.#busy = "";
@@ -250,7 +279,8 @@ export class Newcomers implements Module {
     const dialled = this.#dialled.get(address);
     if (dialled !== undefined) {
       const isNews = isSaidAfter(record, dialled) && now - dialled.atMs >= CANDIDATE_REDIAL_MS;
-      // That dial may have been dropped in a congestion. If it has failed, the queue's back-off applies.
+      // The earlier dial may have been dropped because of congestion, so queue it again. If it failed, the queue's
+      // back-off applies.
       if (!isNews) return void dials.suggest(address, now);
     } else if (this.#candidates.of(reporter) >= most) {
       return rejections.add("candidates-full", address);
@@ -263,8 +293,9 @@ export class Newcomers implements Module {
   }
 
   /**
-   * In a mass join, newcomers hear of each other sooner than from older members, and cannot all dial each
-   * other. A peer that invents members then still cannot fill the list.
+   * Whether members from any reporter are admitted because we are still joining. In a mass join, newcomers receive each
+   * other's records before older members report them, and cannot all dial each other. The limit in `#areFew` still
+   * keeps a peer that invents members from filling the list.
    */
   #isWelcome(now: number): boolean {
     return this.#isJoiningBy(this.#joinedBy, now) && this.#areFew;
@@ -275,14 +306,17 @@ export class Newcomers implements Module {
     return this.#listed.size < this.#context.limits.maxMembers / 2;
   }
 
-  /** True while we learn the list from that member. */
+  /** True while we are joining through that member. */
   #isJoiningBy(from: string, now: number): boolean {
     const { provingMs } = this.#context.timing;
     if (this.#joiningSinceMs === undefined || from !== this.#joinedBy) return false;
     return now - this.#joiningSinceMs < provingMs;
   }
 
-  /** Newcomers and unlisted peers share one account, since one peer may pose as many. */
+  /**
+   * The reporter whose share is charged. All newcomers and unlisted peers have one share in common, because one peer
+   * may pose as many.
+   */
   #reporter(from: string): string {
     const isKnown = this.#context.table.live(from) !== undefined && !this.#told.has(from);
     return isKnown ? from : "";

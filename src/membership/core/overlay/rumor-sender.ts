@@ -1,6 +1,6 @@
-// Sends the queued rumors over the overlay, and starts those that originate here. A lone rumor goes ahead to two
-// neighbours, which is enough to reach all members. Its other copies guard against loss: they wait until the pending
-// input is read, which may show that a neighbour has it.
+// Sends the queued rumors over the overlay, and starts the rumors that originate here. A lone rumor is first sent to
+// just two neighbours, which is enough to reach all members. The copies for the other neighbours only guard against
+// loss. They wait until the pending input has been read, which may show that a neighbour already has the rumor.
 
 import type { LinkControl } from "../links/link-control.js";
 import type { LinkState } from "../links/link-table.js";
@@ -12,13 +12,11 @@ import { wholeRecord } from "../table/own-member.js";
 import { HeldRumors } from "./held-rumors.js";
 import type { MassJoin } from "./mass-join.js";
 
-/** The dependencies of {@link RumorSender}. */
 export interface RumorSenderContext extends ModuleContext<"table" | "rumors" | "links"> {
   readonly control: LinkControl;
   readonly massJoin: MassJoin;
 }
 
-/** Sends rumors. */
 export class RumorSender implements Module {
   readonly #context: RumorSenderContext;
   readonly #held: HeldRumors;
@@ -42,7 +40,7 @@ export class RumorSender implements Module {
     this.#held = new HeldRumors(context);
   }
 
-  /** Merges a record that originates here, and tells the others. */
+  /** Merges a record that originates here, and queues it as a rumor. */
   announce(record: MemberRecord, now: number, reason = ""): void {
     const { table, rumors } = this.#context;
     const merged = table.merge(record, reason);

@@ -18,13 +18,13 @@ export interface Probe {
   readonly fingerprint: Fingerprint | undefined;
 }
 
-/** How an answerer's list compares to the prober's. */
+/** How the responder's list compares to the prober's. */
 export type Comparison =
   | { readonly type: "same" }
   | { readonly type: "different"; readonly symbols: readonly CodedSymbol[] }
   /** The whole list follows. */
   | { readonly type: "whole-list" }
-  /** The answerer is too busy, and suggests other members. */
+  /** The responder is too busy to send its list, and suggests other members. */
   | { readonly type: "busy"; readonly addresses: readonly string[] };
 
 /** The answer to a probe. */
@@ -32,7 +32,10 @@ export interface ProbeAnswer {
   readonly type: "probe-answer";
   readonly seq: number;
   readonly comparison: Comparison;
-  /** The time until the prober's next turn, if it is one of the sender's watchers. */
+  /**
+   * The delay after which the prober should probe the sender again. Set only if the prober is one of the sender's
+   * watchers.
+   */
   readonly turnInMs?: number | undefined;
 }
 
@@ -44,7 +47,7 @@ export interface SymbolsRequest {
   readonly count: number;
 }
 
-/** More coded symbols. */
+/** The answer to a `SymbolsRequest`. */
 export interface Symbols {
   readonly type: "symbols";
   readonly seq: number;
@@ -65,7 +68,7 @@ export interface Records {
   readonly type: "records";
   readonly seq: number;
   readonly records: readonly MemberRecord[];
-  /** True in the last message of this seq. */
+  /** True in the last frame with this `seq`. */
   readonly last: boolean;
 }
 

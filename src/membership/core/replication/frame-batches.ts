@@ -5,20 +5,20 @@ import { MAX_OWN_VALUE_BYTES, OWN_KEYS } from "../table/availability.js";
 import type { MemberRecord } from "../table/member-record.js";
 
 /**
- * The bytes of records in one frame, unless a single record is larger. Every receiver accepts more (see
- * `linkMessageBytes`), and small frames let other frames go in between.
+ * The maximum bytes of records in one frame, unless a single record is larger. Every receiver accepts more (see
+ * `linkMessageBytes`), but small frames let other frames be interleaved.
  */
 export const FRAME_BYTES = 32_768;
-/** What a receiver with the capability `longFrames` accepts. */
+/** The frame size that a receiver with the `longFrames` capability accepts. */
 export const LONG_FRAME_BYTES = 65_536;
 
-/** A stretch of a list that goes in one frame. */
+/** The index range of the records that go in one frame. */
 export interface FrameBatch {
   readonly begin: number;
   readonly end: number;
 }
 
-/** Cuts a list into frames; an empty list is one empty frame. */
+/** Splits a list into frames. An empty list yields one empty frame. */
 export function* frameBatches(
   records: readonly MemberRecord[],
   mostRecords: number,
@@ -43,7 +43,7 @@ const NOTE_BYTES = 8;
 const KEY_BYTES = 16;
 /** The size of a record with the longest address and the package's reserved keys, but no name or other metadata. */
 const LONGEST_HEAD_BYTES = 512 + OWN_KEYS.size * MAX_OWN_VALUE_BYTES;
-/** The most UTF-8 bytes per UTF-16 unit. */
+/** The maximum number of UTF-8 bytes per UTF-16 code unit. */
 const MOST_UNIT_BYTES = 3;
 
 /** An upper bound on a record's size on the wire. */

@@ -1,5 +1,5 @@
-// The newest rumor of each member goes once to each neighbour that has not sent it to us: at once when idle, and in
-// batches under load.
+// Tests that the newest rumor about each member is sent once to each neighbour that did not send it to us: immediately
+// when idle, and in batches under load.
 
 import { describe, expect, test } from "vitest";
 import { addressOf, nativeRecord } from "../../../../test/support/native-records.js";
@@ -15,7 +15,9 @@ function rumor(index: number, version = 1): SentRecord {
   return wholeRecord(nativeRecord(addressOf(index), { version }));
 }
 
-/** The rumors sent to each neighbour, as member and version, marked if they originate here. */
+/**
+ * Flushes the queue, and returns each neighbour's rumors as "address version". A `*` marks rumors that originate here.
+ */
 function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string, string[]> {
   const taken: Record<string, string[]> = {};
   for (const [neighbour, { records, first }] of queue.take(neighbours, now)) {
@@ -27,7 +29,7 @@ function take(queue: RumorQueue, neighbours: string[], now = NOW): Record<string
   return taken;
 }
 
-test("a lone rumor goes ahead to two neighbours, and later only to those that still lack it", () => {
+test("a lone rumor is first sent to two neighbours, and later only to the neighbours that still lack it", () => {
   const queue = new RumorQueue(10);
   const neighbours = [ALICE, BOB, CAROL, "dave", "erin"];
   queue.add(rumor(1), ALICE, false, NOW);
@@ -38,7 +40,7 @@ test("a lone rumor goes ahead to two neighbours, and later only to those that st
   expect(Object.keys(take(queue, neighbours))).toEqual(["erin"]);
 });
 
-test("a rumor is not lone if it originates here, is queued with others, or follows another closely", () => {
+test("a rumor does not count as lone if it originates here, is queued with other rumors, or closely follows a flush", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), undefined, false, NOW);
   expect(queue.isLone(NOW)).toBe(false);
@@ -61,7 +63,7 @@ test("a rumor is sent once to every neighbour except its sender", () => {
   expect(take(queue, [ALICE, BOB])).toEqual({});
 });
 
-test("a queued rumor is not sent to a neighbour that has meanwhile sent it to us", () => {
+test("a queued rumor is not sent to a neighbour that sends us the same rumor before the flush", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1), ALICE, false, NOW);
   queue.noteKnown(addressOf(1), BOB);
@@ -69,7 +71,7 @@ test("a queued rumor is not sent to a neighbour that has meanwhile sent it to us
   expect(Object.keys(take(queue, [ALICE, BOB, CAROL]))).toEqual([CAROL]);
 });
 
-test("an update replaces the member's queued rumor, and also goes to neighbours that knew the old one", () => {
+test("a newer rumor replaces the queued rumor about the same member, and also goes to neighbours that had the old rumor", () => {
   const queue = new RumorQueue(10);
   queue.add(rumor(1, 1), ALICE, false, NOW);
   expect(queue.waiting(addressOf(1))?.version).toBe(1);
@@ -79,7 +81,7 @@ test("an update replaces the member's queued rumor, and also goes to neighbours 
   expect(take(queue, [ALICE, BOB])).toEqual({ [ALICE]: [`${addressOf(1)} 2`] });
 });
 
-test("a full queue drops its oldest rumor and leaves it to the exchanges", () => {
+test("a full queue drops its oldest rumor", () => {
   const queue = new RumorQueue(3);
   for (const index of [1, 2, 3]) queue.add(rumor(index), undefined, false, NOW);
   // An update makes a rumor the newest.
@@ -103,7 +105,7 @@ test("failure reports are sent in a separate batch", () => {
   ]);
 });
 
-describe("a flush", () => {
+describe("a flush of the rumor queue", () => {
   test("is due at once if nothing was sent recently", () => {
     const queue = new RumorQueue(10);
     expect(queue.flushAtMs).toBeUndefined();
@@ -111,7 +113,7 @@ describe("a flush", () => {
     expect(queue.flushAtMs).toBe(NOW);
   });
 
-  test("is due 2 ms after the previous one, and new rumors do not postpone it", () => {
+  test("is due 2 ms after the previous flush, and new rumors do not postpone it", () => {
     const queue = new RumorQueue(10);
     queue.add(rumor(1), undefined, false, NOW);
     take(queue, [ALICE], NOW);

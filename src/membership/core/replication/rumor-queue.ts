@@ -1,19 +1,22 @@
-// Queues outgoing rumors. Each goes once over every overlay link except those that brought it. Rumors leave on
-// the next turn when idle, and within two milliseconds under load. That lets several share a frame, and skips a
-// link that brings the same rumor meanwhile.
+// Queues outgoing rumors. Each rumor is sent once over every overlay link, except the links on which it arrived. When
+// the peer is idle, rumors are sent in the next event-loop iteration, and under load within two milliseconds. The delay
+// lets several rumors share a frame, and lets us skip a link on which the same rumor arrives in the meantime.
 
 import { setLatest } from "../../../base/core/latest-entries.js";
 import { RUMOR_FLUSH_MS, RUMOR_QUIET_MS } from "../../../base/core/native-timing.js";
 import type { SentRecord } from "../table/member-record.js";
 
-/** How many neighbours get a lone rumor ahead of the others. With one, it would travel around a ring. */
+/**
+ * How many neighbours receive a lone rumor before the rest do. With only one, the rumor would travel around a ring hop
+ * by hop.
+ */
 const AHEAD_COUNT = 2;
 
 /** Only rumors of the same kind share a frame. */
 export interface RumorKind {
   /** The rumors originate here. */
   readonly first: boolean;
-  /** The declarations are unconfirmed, and wait for their subjects to refute them. */
+  /** The failure declarations are unconfirmed, so the accused members still have time to refute them. */
   readonly unconfirmed: boolean;
 }
 
@@ -26,10 +29,10 @@ const KINDS: readonly RumorKind[] = [
 
 interface Rumor extends RumorKind {
   readonly record: SentRecord;
-  /** The neighbours that sent it to us. */
+  /** The neighbours that are known to have the rumor already. */
   readonly knownBy: Set<string>;
   readonly addedAtMs: number;
-  /** Its age when it was added, if known. */
+  /** The rumor's age when it was queued, if known. */
   ageMs: number | undefined;
 }
 
@@ -40,11 +43,11 @@ export interface RumorBatch extends RumorKind {
   readonly agesMs: readonly (number | undefined)[];
 }
 
-/** Rumors that wait to be sent, the newest of each member. */
+/** The rumors that are waiting to be sent. Only the newest rumor about each member is kept. */
 export class RumorQueue {
   readonly #rumors = new Map<string, Rumor>();
   readonly #limit: number;
-  /** When they are to be sent; undefined when there are none. */
+  /** When the next flush is due, or undefined if none is scheduled. */
   flushAtMs: number | undefined;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -57,8 +60,9 @@ export class RumorQueue {
   }
 
   /**
-   * Adds a change that came from the neighbour `from`, or originated here. If the queue is full, the oldest rumor is
-   * left to the exchanges. The rumor is sent `pauseMs` after the last flush, or with a more urgent one.
+   * Queues a change that came from the neighbour `from`, or originated here if `from` is undefined. If the queue is
+   * full, the oldest rumor is dropped, and exchanges repair the loss. The rumor is sent `pauseMs` after the last flush,
+   * or earlier together with a more urgent rumor.
    */
   add(
     record: SentRecord,
@@ -93,19 +97,25 @@ export class RumorQueue {
     if (rumor !== undefined) rumor.ageMs = ageMs;
   }
 
-  /** A neighbour sent us a rumor that we were about to send to it. */
+  /** Records that neighbour `by` already has the queued rumor about `address`, so that we do not send it there. */
   noteKnown(address: string, by: string): void {
     this.#rumors.get(address)?.knownBy.add(by);
   }
 
-  /** True if one forwarded rumor is due after a quiet time. Under load, sharing frames saves more than going ahead. */
+  /**
+   * True if the queue holds a single forwarded rumor that is due now, after a quiet period. Only such a rumor is sent
+   * ahead: under load, batching rumors into frames saves more.
+   */
   isLone(now: number): boolean {
     if (this.flushAtMs !== now || this.#rumors.size > 1) return false;
     const [rumor] = this.#rumors.values();
     return rumor?.first === false && now - this.#flushedAtMs >= RUMOR_QUIET_MS;
   }
 
-  /** Yields the lone rumor for the first neighbours that lack it. It stays queued for the others, without a deadline. */
+  /**
+   * Yields the lone rumor for the first `AHEAD_COUNT` neighbours that lack it. The rumor stays queued for the remaining
+   * neighbours, with no flush scheduled.
+   */
   *takeAhead(neighbours: Iterable<string>, now: number): Generator<[string, RumorBatch]> {
     const rumors = [...this.#rumors.values()];
     this.flushAtMs = undefined;

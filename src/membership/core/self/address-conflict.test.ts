@@ -1,5 +1,5 @@
-// Two processes at one address: the one that is reached there keeps it, and the other stays quiet. If both are reached,
-// their refutations are rate limited.
+// Tests conflicts between two processes with the same address. The process that is reachable at the address keeps it,
+// and the other goes quiet. If each reaches itself there, their refutations are rate limited.
 
 import { beforeEach, describe, expect, test } from "vitest";
 import { nativeRecord } from "../../../../test/support/native-records.js";
@@ -35,7 +35,7 @@ function claim(generation: number): MemberRecord {
   return nativeRecord(ADDRESS, { generation });
 }
 
-/** Runs what is due up to a time. */
+/** Runs the timers that are due up to `endMs`, and returns the times at which they ran. */
 function runUntil(endMs: number): number[] {
   const atMs: number[] = [];
   for (let next = own.nextAtMs(); next <= endMs; next = own.nextAtMs()) {
@@ -46,14 +46,14 @@ function runUntil(endMs: number): number[] {
   return atMs;
 }
 
-test("a superseded peer refutes at once, and dials its own address", () => {
+test("a peer whose record is superseded refutes it immediately, and dials its own address", () => {
   own.onOutdone(claim(5), 0);
   expect(happened).toEqual(["dial", "rise 5"]);
   own.onAnswer(SELF, true, 1);
   expect(own.hasYielded).toBe(false);
 });
 
-test("a peer yields if another process answers at its address, and reports both start times", () => {
+test("a peer yields its address if another process answers there, and reports both start times", () => {
   own.onOutdone(claim(5), 0);
   own.onAnswer(OTHER, true, 1);
   expect(own.hasYielded).toBe(true);
@@ -71,14 +71,14 @@ test("a peer dialled by another process with its address reports the conflict an
   expect(own.hasYielded).toBe(false);
 });
 
-describe("a peer that has yielded", () => {
+describe("a peer that has yielded its address", () => {
   beforeEach(() => {
     own.onOutdone(claim(5), 0);
     own.onAnswer(OTHER, true, 0);
     happened = [];
   });
 
-  test("checks again after 30 s, and backs off to 5 min", () => {
+  test("checks the address again after 30 s, and backs off to 5 min", () => {
     const looks: number[] = [];
     for (let now = 0; looks.length < 7; ) {
       const [at = 0] = runUntil(own.nextAtMs());
@@ -93,7 +93,7 @@ describe("a peer that has yielded", () => {
   test.each([
     ["nobody answers", () => own.onNoAnswer(30_001)],
     ["it answers itself", () => own.onAnswer(SELF, true, 30_001)],
-  ])("resumes once %s", (_, end) => {
+  ])("resumes when it dials the address again and %s", (_, end) => {
     runUntil(30_000);
     end();
     expect(happened).toEqual(["dial", "resume"]);
@@ -118,7 +118,7 @@ test("two processes that both reach themselves refute at most twice a second, an
   expect(happened.some((what) => what.startsWith("conflict"))).toBe(true);
 });
 
-test("the conflict report handles any start time that the other process claims", () => {
+test("the conflict report clamps a claimed start time that is beyond the range of Date", () => {
   own.onAnswer({ isOurs: false, generation: Number.MAX_SAFE_INTEGER }, false, 0);
   expect(happened[0]).toContain("it was started at +275760-09-13T00:00:00.000Z by its clock");
 });

@@ -1,8 +1,10 @@
-// Detects two processes at one address. They would refute each other's records for ever, and every refutation
-// goes to all peers. So a peer whose record is superseded dials its own address. If another process answers,
-// that one keeps the address, since all others reach it; this peer stays quiet until nothing answers there. If
-// both reach themselves, as behind two gateways, each refutes the other at most twice a second. They do not
-// slow down further, since the rival may be a lying member.
+// Detects two processes that use the same address. They would refute each other's records indefinitely, and every
+// refutation goes to all peers.
+//
+// A peer whose record is superseded therefore dials its own address. If another process answers, that process keeps the
+// address, because all other peers reach it there. This peer then stays quiet until the other process stops answering.
+// If each process reaches itself, as can happen behind two gateways, each refutes the other at most twice a second.
+// They do not back off further, because the rival may be a malicious member.
 
 import {
   CONFLICT_SERIES_MS,
@@ -16,25 +18,28 @@ import type { MemberRecord } from "../table/member-record.js";
 /** Being superseded this many times in a row cannot be explained by a clock that was set back. */
 const OFTEN = 4;
 
-/** What a peer does about a conflict. */
+/** The callbacks through which `AddressConflict` acts. */
 export interface ConflictActions {
-  /** Opens a link to our own address; ends with {@link AddressConflict.onAnswer} or {@link AddressConflict.onNoAnswer}. */
+  /**
+   * Opens a link to our own address. The outcome must be reported to {@link AddressConflict.onAnswer} or
+   * {@link AddressConflict.onNoAnswer}.
+   */
   dialOwnAddress(now: number): void;
-  /** Raises our record above the claim. */
+  /** Refutes the claim by writing a record of ours that supersedes it. */
   riseAbove(claim: MemberRecord, now: number): void;
   /** Another process answers at our address, so this peer must go quiet. */
   onYield(now: number): void;
-  /** The other process no longer answers there. */
+  /** The other process has stopped answering at our address, so this peer may resume. */
   onResume(now: number): void;
   onConflict(message: string, now: number): void;
 }
 
 /** The sender of a hello that claims our address. */
 export interface Answer {
-  /** It was this process itself. */
+  /** True if this process sent the hello itself. */
   readonly isOurs: boolean;
   readonly generation: number;
-  /** The IP address that it called from; undefined if we dialled it. */
+  /** The IP address that the sender connected from. Undefined if we dialled it. */
   readonly ip?: string | undefined;
 }
 
@@ -48,10 +53,10 @@ export class AddressConflict {
   #timesInARow = 0;
   /** A claim that we have not refuted yet, and when we will. */
   #held: { readonly claim: MemberRecord; readonly dueAtMs: number } | undefined;
-  /** While we stay quiet: the time of the next check, and the pause after it. */
+  /** Set while we have yielded: when to check the address next, and the current interval between checks. */
   #still: { readonly lookAtMs: number; readonly waitMs: number } | undefined;
 
-  /** `startedAt`: when this process began, in milliseconds since 2024. */
+  /** `startedAt` is this process's start time, in milliseconds since 2024. */
   constructor(address: string, startedAt: number, context: ConflictActions) {
     this.#address = address;
     this.#startedAt = startedAt;
@@ -63,12 +68,12 @@ export class AddressConflict {
     return this.#still !== undefined;
   }
 
-  /** When {@link onTimeout} has something to do. */
+  /** When {@link onTimeout} must next be called. */
   nextAtMs(): number {
     return this.#still?.lookAtMs ?? this.#held?.dueAtMs ?? Number.POSITIVE_INFINITY;
   }
 
-  /** A live record at our address supersedes ours, and we did not write it. */
+  /** Handles a live record for our address that supersedes ours and that we did not write. */
   onOutdone(claim: MemberRecord, now: number): void {
     if (this.hasYielded) return;
     this.#look(now);

@@ -1,4 +1,4 @@
-// Which peers' clocks count.
+// Tests which peers get a vote when clocks are compared.
 
 import { beforeEach, expect, test } from "vitest";
 import { addressOf } from "../../../../test/support/native-records.js";
@@ -60,21 +60,21 @@ function tellsFrom(address: string, leadMs: number, isOutbound = true, now = 0, 
   care.onTold(link, START + leadMs + now, now);
 }
 
-test("inbound links get no vote, however many addresses they claim", () => {
+test("inbound links get no vote on the time, however many addresses they claim", () => {
   for (let index = 2; index < 40; index += 1) tells(index, 3 * DAY_MS, false, 0);
   isAlone = true;
   tells(50, 3 * DAY_MS, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("an inbound link counts if the system clock agrees with it", () => {
+test("the time from an inbound link is adopted if the system clock agrees with it", () => {
   wallClock = new WallClock(START + 3 * DAY_MS, START, DAY_MS, 0);
   care = newComparison();
   tells(2, 0, false, 0);
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("if inbound links report another time, the peer dials more members and warns", () => {
+test("if inbound links report a different time, the peer dials more members to compare clocks, and warns", () => {
   tells(2, 0, false, 0);
   care.onPeriod(0);
   expect([dialled, doubtsMs]).toEqual([0, [undefined]]);
@@ -87,7 +87,7 @@ test("if inbound links report another time, the peer dials more members and warn
   expect(dialled).toBe(3 + 2);
 });
 
-test("one host has one vote, however many members it claims", () => {
+test("one host has one vote on the time, however many members it claims", () => {
   for (let port = 1; port <= 30; port += 1) tellsFrom(`10.0.0.66:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START);
   tells(2, 0, true, 0);
@@ -96,7 +96,7 @@ test("one host has one vote, however many members it claims", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("names that resolve to one IP address have one vote", () => {
+test("host names that resolve to the same IP address share one vote on the time", () => {
   for (let index = 1; index <= 30; index += 1) {
     const link = links.addOutbound(`m${index}.example:7946`, 0);
     links.setRemoteIp(link.id, "::ffff:10.0.0.66");
@@ -114,7 +114,7 @@ test("other hosts outvote the members on our own host, which share our clock", (
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
 
-test("if all members are on one host, each address has a vote", () => {
+test("if all members are on one host, each address has its own vote on the time", () => {
   for (const port of [1, 2, 3]) tellsFrom(`127.0.0.1:${port}`, 3 * DAY_MS);
   expect(wallClock.wallMs(0)).toBe(START + 3 * DAY_MS);
 });
@@ -127,7 +127,7 @@ test("a member that reports no time is ignored", () => {
   expect(wallClock.wallMs(0)).toBe(START);
 });
 
-test("after a sleep, a link's earlier time counts only once the link carries traffic again", () => {
+test("after a possible sleep, the time that a link reported earlier counts only once the link carries traffic again", () => {
   for (const index of [2, 3, 4]) tells(index, 0, true, 0);
   care.onStep(2 * DAY_MS, 10_000);
   care.onPeriod(12_000);
