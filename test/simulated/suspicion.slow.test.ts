@@ -1,4 +1,4 @@
-// How a peer suspects others and answers suspicion. Its watchers are scripted.
+// Tests how a peer suspects other members and reacts to being suspected. In most tests its watchers are scripted.
 
 import { MEASURED_COSTS } from "../../src/simulator/world/costs.js";
 import { HEARD_MS, LINKED_MS, SECOND_MS } from "./support/durations.js";
@@ -20,7 +20,10 @@ scenario("a suspected member stops being a watcher", { peers: 24 }, (stage) => {
   );
 });
 
-/** Eight members, of which the first has fallen silent and is now suspected. */
+/**
+ * Links eight forged members, silences the first, and waits until the subject suspects it. The members answer indirect
+ * probes with `finds`.
+ */
 function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"]): ForgedLink[] {
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);
@@ -32,7 +35,7 @@ function suspected({ stage, subject, forger }: Scene, finds?: ForgedLink["finds"
   return links;
 }
 
-/** These watchers report the subject as failed. */
+/** Sends the subject a rumor over each of `links` that declares the subject itself failed. */
 function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void {
   const { incarnation = 0 } = subject.native?.own ?? {};
   const status = forged(subject.address, {
@@ -46,54 +49,63 @@ function condemn({ stage, subject }: Scene, links: readonly ForgedLink[]): void 
   for (const link of links) link.tells([status]);
 }
 
-alone("gives a member one ping period when all its watchers find it silent", (scene) => {
-  const { stage, subject } = scene;
-  const { address } = nth(suspected(scene, "silent"), 0);
-  stage.pass(800);
-  stage.check("the member stays listed for a ping period", lists(subject, address));
-  stage.until("the member is removed after that period", () => !lists(subject, address), 1_000);
-});
-
-alone("asks all watchers before it reports a member that one finds silent", (scene) => {
-  const { stage, subject } = scene;
-  const links = suspected(scene);
-  const { address } = nth(links, 0);
-  const [one, ...others] = links.slice(1);
-  if (one !== undefined) one.finds = "silent";
-  for (const { seq } of one?.got("indirect-probe") ?? []) {
-    one?.sends({ type: "indirect-result", seq, result: "silent", late: 0 });
-  }
-  stage.pass(400);
-  stage.check(
-    "all watchers are asked",
-    others.every((link) => link.got("indirect-probe").length > 0),
-  );
-  stage.pass(4 * SECOND_MS);
-  stage.check("the member stays listed for a while", lists(subject, address));
-  const isLookedAt = (link: ForgedLink) =>
-    link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
-  stage.check("the silent watchers are probed", others.some(isLookedAt));
-  const isDeclaredFailed = () =>
-    others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
-  stage.until("all watchers receive the failure report", isDeclaredFailed, 18 * SECOND_MS);
-  stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
-});
-
-alone("opens a fresh link to a member whose link is silent", ({ stage, subject, forger }) => {
-  forger.members(subject, 6);
-  const { address } = forger.peer;
-  const link = forger.links(subject, address);
-  link.tells([forged(address)]);
-  stage.pass(2 * SECOND_MS);
-  const before = forger.accepted.length;
-  link.answers = false;
-  const isSuspected = () => subject.peer.detail(address)?.isSuspected === true;
-  stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
-  stage.until("a fresh link is opened", () => forger.accepted.length > before, 800);
-});
+alone(
+  "a member that all its watchers find silent stays listed for about one more ping period, and is then removed",
+  (scene) => {
+    const { stage, subject } = scene;
+    const { address } = nth(suspected(scene, "silent"), 0);
+    stage.pass(800);
+    stage.check("the member stays listed for a ping period", lists(subject, address));
+    stage.until("the member is removed after that period", () => !lists(subject, address), 1_000);
+  },
+);
 
 alone(
-  "reports a member failed only after all watchers had time to answer",
+  "a peer asks all watchers to probe a member before it reports a failure that only one watcher has confirmed",
+  (scene) => {
+    const { stage, subject } = scene;
+    const links = suspected(scene);
+    const { address } = nth(links, 0);
+    const [one, ...others] = links.slice(1);
+    if (one !== undefined) one.finds = "silent";
+    for (const { seq } of one?.got("indirect-probe") ?? []) {
+      one?.sends({ type: "indirect-result", seq, result: "silent", late: 0 });
+    }
+    stage.pass(400);
+    stage.check(
+      "all watchers are asked",
+      others.every((link) => link.got("indirect-probe").length > 0),
+    );
+    stage.pass(4 * SECOND_MS);
+    stage.check("the member stays listed for a while", lists(subject, address));
+    const isLookedAt = (link: ForgedLink) =>
+      link.got("probe").some(({ fingerprint }) => fingerprint === undefined);
+    stage.check("the silent watchers are probed", others.some(isLookedAt));
+    const isDeclaredFailed = () =>
+      others.some((link) => link.got("rumors").some(({ unconfirmed }) => unconfirmed));
+    stage.until("all watchers receive the failure report", isDeclaredFailed, 18 * SECOND_MS);
+    stage.until("the member is removed", () => !lists(subject, address), 2 * SECOND_MS);
+  },
+);
+
+alone(
+  "a peer opens a new link to a suspected member whose existing link is silent",
+  ({ stage, subject, forger }) => {
+    forger.members(subject, 6);
+    const { address } = forger.peer;
+    const link = forger.links(subject, address);
+    link.tells([forged(address)]);
+    stage.pass(2 * SECOND_MS);
+    const before = forger.accepted.length;
+    link.answers = false;
+    const isSuspected = () => subject.peer.detail(address)?.isSuspected === true;
+    stage.until("the member is suspected", isSuspected, 20 * SECOND_MS);
+    stage.until("a fresh link is opened", () => forger.accepted.length > before, 800);
+  },
+);
+
+alone(
+  "a peer reports a member as failed only after all watchers have had time to answer its indirect probes",
   (scene) => {
     const { stage, forger, subject } = scene;
     const links = forger.members(subject, 8);
@@ -126,13 +138,14 @@ alone(
 );
 
 scenario(
-  "declares no failure while its confirmers are silent too",
+  "a peer declares no failure while the watchers that confirmed the suspicion are silent too",
   {
     peers: 2,
     start: "seeded",
     seedsOf: () => [],
     isChecked: false,
-    // An answer that arrives within a millisecond was already in flight, and proves nothing.
+    // Use a very fast network. An answer that arrives within a millisecond of the suspicion was already in flight, and
+    // does not prove that the network still works.
     network: { latency: { oneWayMs: 0.1, jitterMs: 0 } },
     costs: { ...MEASURED_COSTS, frameSendMs: 0.01, frameReceiveMs: 0.01 },
   },
@@ -175,47 +188,52 @@ scenario(
   },
 );
 
-alone("a late answer from another member delays a failure", (scene) => {
-  const { stage, subject } = scene;
-  const links = suspected(scene);
-  const [silent, late, asker] = [nth(links, 0), nth(links, 1), nth(links, 2)];
-  /** Makes the peer probe other members all the time, so that it knows that its own network works. */
-  const pass = (durationMs: number): void => {
-    for (let ms = 0; ms < durationMs; ms += 250) {
-      const { address } = nth(links, 3);
-      asker.sends({
-        type: "indirect-probe",
-        seq: 1,
-        address,
-        generation: GENERATION,
-        qualityCheck: 0,
-      });
-      stage.pass(250);
-    }
-  };
-  pass(5 * SECOND_MS);
-  late.answers = false;
-  asker.sends({
-    type: "indirect-probe",
-    seq: 2,
-    address: late.address,
-    generation: GENERATION,
-    qualityCheck: 0,
-  });
-  pass(750);
-  late.agrees(late.got("probe").at(-1)?.seq ?? 0);
-  late.answers = true;
-  pass(5 * SECOND_MS);
-  stage.check(
-    "the member stays listed while the fault may be local",
-    lists(subject, silent.address),
-  );
-  // The watchers, which answer no question, are asked once more.
-  pass(7 * SECOND_MS);
-  stage.check("the member is removed eventually", !lists(subject, silent.address));
-});
+alone(
+  "a late probe answer from another member delays the removal of a suspect, because the fault may be local",
+  (scene) => {
+    const { stage, subject } = scene;
+    const links = suspected(scene);
+    const [silent, late, asker] = [nth(links, 0), nth(links, 1), nth(links, 2)];
+    /**
+     * Advances time while making the subject probe another member regularly, so that it knows that its own network works.
+     */
+    const pass = (durationMs: number): void => {
+      for (let ms = 0; ms < durationMs; ms += 250) {
+        const { address } = nth(links, 3);
+        asker.sends({
+          type: "indirect-probe",
+          seq: 1,
+          address,
+          generation: GENERATION,
+          qualityCheck: 0,
+        });
+        stage.pass(250);
+      }
+    };
+    pass(5 * SECOND_MS);
+    late.answers = false;
+    asker.sends({
+      type: "indirect-probe",
+      seq: 2,
+      address: late.address,
+      generation: GENERATION,
+      qualityCheck: 0,
+    });
+    pass(750);
+    late.agrees(late.got("probe").at(-1)?.seq ?? 0);
+    late.answers = true;
+    pass(5 * SECOND_MS);
+    stage.check(
+      "the member stays listed while the fault may be local",
+      lists(subject, silent.address),
+    );
+    // The watchers never answer indirect probes, so the subject asks them once more before it removes the member.
+    pass(7 * SECOND_MS);
+    stage.check("the member is removed eventually", !lists(subject, silent.address));
+  },
+);
 
-alone("bounds the number of suspects", ({ stage, subject, forger }) => {
+alone("a peer suspects at most 64 members at a time", ({ stage, subject, forger }) => {
   const links = forger.members(subject, 90);
   stage.pass(SECOND_MS);
   const asker = nth(links, 0);
@@ -238,21 +256,24 @@ alone("bounds the number of suspects", ({ stage, subject, forger }) => {
   stage.check("many members are suspected", most > 40);
 });
 
-alone("reports no failure when all others fall silent", ({ stage, subject, forger }) => {
-  const links = forger.members(subject, 2);
-  stage.pass(2 * SECOND_MS);
-  for (const link of links) link.answers = false;
-  stage.until("the peer lists only itself", () => subject.listSize === 1, 20 * SECOND_MS);
-  stage.pass(HEARD_MS);
-  const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
-  stage.check(
-    "no failure is reported",
-    records.every(({ status }) => status === "live"),
-  );
-});
+alone(
+  "a peer sends no failure report when all other members fall silent",
+  ({ stage, subject, forger }) => {
+    const links = forger.members(subject, 2);
+    stage.pass(2 * SECOND_MS);
+    for (const link of links) link.answers = false;
+    stage.until("the peer lists only itself", () => subject.listSize === 1, 20 * SECOND_MS);
+    stage.pass(HEARD_MS);
+    const records = links.flatMap((link) => link.got("rumors").flatMap((each) => each.records));
+    stage.check(
+      "no failure is reported",
+      records.every(({ status }) => status === "live"),
+    );
+  },
+);
 
 alone(
-  "waits for news of a leave before it removes the last other member",
+  "a peer waits briefly for a possible leave announcement before it removes the last other member",
   ({ stage, subject, forger }) => {
     const leaver = nth(forger.members(subject, 1), 0);
     const { address } = forger.peer;
@@ -281,7 +302,7 @@ function outage({ stage }: Scene, links: readonly ForgedLink[]): void {
   stage.pass(SECOND_MS);
 }
 
-alone("a peer that is held as failed reports no other", (scene) => {
+alone("a peer that is itself declared failed does not report other members as failed", (scene) => {
   const { stage, subject, forger } = scene;
   const links = forger.members(subject, 8);
   stage.pass(2 * SECOND_MS);

@@ -1,4 +1,4 @@
-// How long dead members are remembered, and how often they are dialled.
+// Tests how long dead members are remembered, and how often they are dialled.
 
 import type { SimPeer, Simulator } from "../../src/simulator/index.js";
 import { DAY_MINUTES, forged, GENERATION, nowhere } from "./support/forger.js";
@@ -6,15 +6,18 @@ import { alone, tell, twoOf } from "./support/scene.js";
 import { CALM_MS, scenario } from "./support/stage.js";
 
 const NOW_MINUTES = GENERATION / 60_000;
-alone("passes on a tombstone again only for a much later expiry", (scene) => {
-  const [reporter, other] = twoOf(scene, 2);
-  for (const days of [1, 3, 2]) {
-    const expiresAt = NOW_MINUTES + (days * DAY_MINUTES) / 4;
-    tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt }));
-  }
-  const passedOn = other.heardOf(nowhere(9)).map(({ expiresAt }) => expiresAt - NOW_MINUTES);
-  scene.stage.equal("expiries passed on, in minutes", passedOn, [360, 1_080]);
-});
+alone(
+  "a peer forwards a known tombstone again only if its expiry has become much later",
+  (scene) => {
+    const [reporter, other] = twoOf(scene, 2);
+    for (const days of [1, 3, 2]) {
+      const expiresAt = NOW_MINUTES + (days * DAY_MINUTES) / 4;
+      tell(scene, reporter, forged(nowhere(9), { status: "left", expiresAt }));
+    }
+    const passedOn = other.heardOf(nowhere(9)).map(({ expiresAt }) => expiresAt - NOW_MINUTES);
+    scene.stage.equal("expiries passed on, in minutes", passedOn, [360, 1_080]);
+  },
+);
 
 function dialsOf({ running }: Simulator): number {
   return running.reduce((sum, { host }) => sum + host.counters.dials, 0);
@@ -65,10 +68,10 @@ scenario("a failed member is dialled at a bounded rate", { peers: 24 }, (stage) 
 });
 
 scenario(
-  "a full table of tombstones causes no churn",
+  "peers whose tombstone table is full exchange no further updates while the cluster is idle",
   {
     peers: 12,
-    // One peer keeps all tombstones, and could resend them to the others for ever.
+    // Peer 0 keeps all tombstones, and could keep resending those that the other peers have evicted.
     optionsOf: (index) => (index === 0 ? undefined : { limits: { maxDeadMembers: 2 } }),
     isChecked: false,
   },

@@ -1,4 +1,4 @@
-// Old or second-hand records do not revive a dead member, even after it is forgotten.
+// Checks that stale or relayed records do not revive a dead member, even after it is forgotten.
 
 import { describe, expect, test } from "vitest";
 import { NativeRules } from "../../src/simulator/checkers/native-rules.js";
@@ -9,7 +9,7 @@ import { isListedByAll, isListedByNone, ListWatch } from "./support/removals.js"
 
 const [SUBJECT, OTHER] = ["10.0.0.9:7946", "10.0.0.2:7946"];
 
-test("details keep the metadata of a member that failed", () => {
+test("detail() still returns the metadata of a member that has failed", () => {
   const sim = cluster(1, 3);
   sim.peer(2).peer.update({ metadata: { role: "api", "gossip.own": "x" } });
   sim.runFor(2_000);
@@ -22,7 +22,7 @@ test("details keep the metadata of a member that failed", () => {
 });
 
 describe("an anti-entropy round", () => {
-  test("delivers the declaration to peers that slept through it, and revives the member on no list", () => {
+  test("informs peers that were paused while a member was declared failed, and does not revive that member on any list", () => {
     const sim = new Simulator({ seed: 1, peers: 20, start: "converged" });
     sim.runFor(5_000);
     const dead = sim.peer(10);
@@ -41,7 +41,7 @@ describe("an anti-entropy round", () => {
 });
 
 describe("a tombstone", () => {
-  test("is forgotten by all peers together despite clock skew, and returns to no list", () => {
+  test("expires at all peers at the same time despite clock skew, and its member is not listed again", () => {
     const minuteMs = 60_000;
     const sim = new Simulator({
       seed: 1,
@@ -71,8 +71,8 @@ describe("a tombstone", () => {
   });
 });
 
-describe("second-hand records of a dead peer", () => {
-  test("let a newcomer list it only until the declaration arrives", () => {
+describe("stale records of a dead peer that other members relay", () => {
+  test("make a newcomer list the dead peer only until it is declared failed", () => {
     const sim = new Simulator({ seed: 1, peers: 8, start: "stopped" });
     const [late, dead] = [sim.peer(7), sim.peer(5)];
     for (const peer of sim.peers.slice(0, 7)) sim.restart(peer);
@@ -91,7 +91,7 @@ describe("second-hand records of a dead peer", () => {
   });
 
   test.each(["cut off", "paused"] as const)(
-    "do not revive it when they come from a peer that was %s until it was forgotten",
+    "do not revive the dead peer when they come from a peer that was %s until the tombstone had expired",
     (how) => {
       const options = { deadRetentionMs: 60_000 };
       const sim = new Simulator({ seed: 1, peers: 10, start: "converged", options });
@@ -125,29 +125,32 @@ function knows(peer: SimPeer, { address }: SimPeer): boolean {
   return peer.peer.detail(address) !== undefined;
 }
 
-describe("a member that is forgotten", () => {
-  test.each(["failed", "left"] as const)("after it %s soon disappears from all lists", (how) => {
-    const { sim, checker } = newCluster(20);
-    const dead = sim.peer(7);
-    if (how === "failed") sim.killHost(dead);
-    else sim.leave(dead);
-    sim.expectAgreement({ withinMs: 20_000 });
-    sim.runUntil(() => isListedByNone(sim.running, dead), { withinMs: 20_000 });
-    expect(sim.running.every((peer) => knows(peer, dead))).toBe(true);
-    expect(sim.peer(3).peer.detail(dead.address)?.status).toBe(how);
+describe("a member that is removed with forget()", () => {
+  test.each(["failed", "left"] as const)(
+    "after it %s disappears from the details of all peers within a second",
+    (how) => {
+      const { sim, checker } = newCluster(20);
+      const dead = sim.peer(7);
+      if (how === "failed") sim.killHost(dead);
+      else sim.leave(dead);
+      sim.expectAgreement({ withinMs: 20_000 });
+      sim.runUntil(() => isListedByNone(sim.running, dead), { withinMs: 20_000 });
+      expect(sim.running.every((peer) => knows(peer, dead))).toBe(true);
+      expect(sim.peer(3).peer.detail(dead.address)?.status).toBe(how);
 
-    sim.peer(3).peer.forget(dead.address);
-    expect(knows(sim.peer(3), dead)).toBe(false);
-    const tookMs = sim.runUntil(() => !sim.running.some((peer) => knows(peer, dead)), {
-      withinMs: 1_000,
-    });
-    expect(tookMs).toBeDefined();
-    expect(sim.peer(3).peer.details()).toHaveLength(19);
-    sim.runFor(60_000);
-    expect(sim.running.filter((peer) => knows(peer, dead))).toEqual([]);
-    expect(sim.agrees).toBe(true);
-    expect(checker.violations).toEqual([]);
-  });
+      sim.peer(3).peer.forget(dead.address);
+      expect(knows(sim.peer(3), dead)).toBe(false);
+      const tookMs = sim.runUntil(() => !sim.running.some((peer) => knows(peer, dead)), {
+        withinMs: 1_000,
+      });
+      expect(tookMs).toBeDefined();
+      expect(sim.peer(3).peer.details()).toHaveLength(19);
+      sim.runFor(60_000);
+      expect(sim.running.filter((peer) => knows(peer, dead))).toEqual([]);
+      expect(sim.agrees).toBe(true);
+      expect(checker.violations).toEqual([]);
+    },
+  );
 
   test("stays forgotten when a peer that missed the removal returns", () => {
     const { sim, checker } = newCluster(12);
@@ -164,7 +167,7 @@ describe("a member that is forgotten", () => {
     expect(checker.violations).toEqual([]);
   });
 
-  test("rejoins when it restarts, and is known since then", () => {
+  test("rejoins when it restarts, with a new knownSinceMs", () => {
     const { sim, checker } = newCluster(8);
     const dead = sim.peer(5);
     const knownSinceMs = sim.peer(0).peer.detail(dead.address)?.knownSinceMs ?? Number.NaN;
@@ -210,8 +213,8 @@ test("the survivor of two peers can forget the other, although no member can con
   expect(knows(survivor, dead)).toBe(false);
 });
 
-describe("a single core", () => {
-  test("announces a member that it forgets, and ignores old records of it", () => {
+describe("a single membership core", () => {
+  test("announces that it has forgotten a member, and ignores stale records of that member", () => {
     const lone = new LoneNode();
     const other = lone.meets(OTHER);
     other.tells(forged(OTHER), forged(SUBJECT, { status: "failed" }));

@@ -1,4 +1,5 @@
-// The two orders of topics without retention.
+// Tests the two ordering guarantees of topics without retention: messages stay in order across topics, and do not
+// overtake their sender's subscriptions.
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
@@ -21,7 +22,10 @@ function read({ peer }, pattern, onValue = (_value) => {}) {
   return got;
 }
 
-/** Two peers read all rooms, and the first publishes the numbers up to `count` on 50 of them in one turn. */
+/**
+ * Starts two peers that subscribe to `room.*`. The first peer then synchronously publishes `count` consecutive numbers,
+ * round-robin on 50 topics.
+ */
 async function burst(count, limits) {
   const network = { bytesPerMs: 1_000 };
   const sim = new Simulator({
@@ -38,24 +42,24 @@ async function burst(count, limits) {
   return { sim, got, sent };
 }
 
-test("a pattern gets a burst in order across topics, also if the link breaks in its middle", async () => {
-  // With a batch for each message, the burst would not fit this queue.
+test("a pattern subscription receives a burst in order across topics, even if the link breaks during the burst", async () => {
+  // If each message were sent in its own batch, the burst would not fit in this queue.
   const { sim, got, sent } = await burst(20_000, { maxPublishQueueBytes: 1_048_576 });
   await sim.runForAsync(100);
   sim.resetConnections(sim.peer(0));
   await sim.runForAsync(3_000);
-  // The readers need more promises than the simulator settles.
+  // The readers need more microtask ticks than the simulator runs, so wait for the next event-loop iteration.
   await nextTurn();
   expect(got.map((values) => values.join() === sent.join())).toEqual([true, true]);
 });
 
-test("a pattern whose queue overflows keeps the latest messages in order", async () => {
+test("a pattern subscription whose queue overflows reports gaps, and keeps the latest messages in order", async () => {
   const { sim, got, sent } = await burst(120, { maxQueuedMessages: 20 });
   await sim.runForAsync(100);
   expect(got[1]).toEqual([...Array(50).fill("gap of 2"), ...sent.slice(100)]);
 });
 
-test("neither a message nor a relayed question overtakes its sender's subscription", async () => {
+test("neither a message nor a relayed question arrives before a subscription that its sender made earlier", async () => {
   const sim = new Simulator({ seed: 1, peers: 24, start: "converged" });
   const [asker, ...others] = sim.peers;
   for (const other of others) {
@@ -73,7 +77,7 @@ test("neither a message nor a relayed question overtakes its sender's subscripti
   expect(got.map(({ length }) => length)).toEqual([23, 23]);
 });
 
-test("a subscription that came ahead survives older changes, and yields to later ones", () => {
+test("a subscription sent ahead of the registry's ordered changes survives older changes, and is overridden by later changes", () => {
   const net = new MessagesNet(2);
   const [{ address: owner, generation }, { core }] = net.nodes;
   const deliver = (type, seq, value, key = "a") => {
@@ -95,24 +99,27 @@ test("a subscription that came ahead survives older changes, and yields to later
 test.each([
   [1, "a current member", OWN_CAPABILITIES],
   [0, "an older release", OWN_CAPABILITIES & ~CAPABILITIES.topicOrder],
-])("a subscription goes ahead %i times to %s", (count, _, capabilities) => {
-  const net = new MessagesNet(1);
-  net.link(0, net.add(), capabilities);
-  net.subscribe(0);
-  const [{ core, pipes }] = net.nodes;
-  core.registry.sendAhead(pipes.get(1).linkId);
-  core.registry.sendAhead(pipes.get(1).linkId);
-  net.run(10);
-  expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(count);
-});
+])(
+  "a subscription is sent ahead of the registry's ordered changes %i time(s) to %s",
+  (count, _, capabilities) => {
+    const net = new MessagesNet(1);
+    net.link(0, net.add(), capabilities);
+    net.subscribe(0);
+    const [{ core, pipes }] = net.nodes;
+    core.registry.sendAhead(pipes.get(1).linkId);
+    core.registry.sendAhead(pipes.get(1).linkId);
+    net.run(10);
+    expect(net.frames.filter(({ type }) => type === "registry-ahead")).toHaveLength(count);
+  },
+);
 
-test("a prompt pattern reader loses nothing of a burst beyond its queue", async () => {
+test("a pattern subscriber that keeps reading loses no message of a burst that is larger than its queue", async () => {
   const { sim, got } = await burst(20_000, { maxQueuedMessages: 12_000 });
   for (let step = 0; step < 40; step += 1) await sim.runForAsync(10).then(() => nextTurn());
   expect(got[1].filter(Number.isInteger).length).toBe(20_000);
 });
 
-test("a topic with large messages keeps its order, and does not split the batches of others", async () => {
+test("large messages on one topic keep their order among other topics' messages, which still fit in a small publish queue", async () => {
   const { sim, got } = await burst(0, { maxPublishQueueBytes: 1_048_576 });
   const sent = Array.from({ length: 4_000 }, (_, index) =>
     index % 200 === 0 ? "x".repeat(40_000) : index,

@@ -1,4 +1,5 @@
-// What a subscriber gets after a restart, a split or a flood, and what that costs.
+// Tests what a subscriber receives after a restart, a split or a flood of messages, and how much traffic and memory
+// that costs.
 
 import type { Limits } from "../../src/base/core/limits.js";
 import type { SimPeer } from "../../src/simulator/index.js";
@@ -7,7 +8,7 @@ import { type Stage, scenario } from "./support/stage.js";
 
 const TOPIC = "news";
 
-/** What a subscriber gets: the first byte of each message, and each gap with its count. */
+/** Subscribes, and returns an array that collects the first byte of each message, and each gap with its count. */
 function read({ peer }: SimPeer, from = "now"): (number | string)[] {
   const got: (number | string)[] = [];
   void (async () => {
@@ -27,7 +28,7 @@ function publish(
   for (const value of values) peer.topic(TOPIC, options).publish(new Uint8Array(bytes).fill(value));
 }
 
-/** A few linked peers. The limits apply to the subscriber. */
+/** Declares a scenario with four linked peers. `limits` applies only to peer 0, which is passed to `play` first. */
 function few(
   name: string,
   play: (stage: Stage, subscriber: SimPeer, publisher: SimPeer) => Promise<void>,
@@ -59,7 +60,7 @@ few(
 );
 
 few(
-  "large messages travel once, and survive an immediate leave",
+  "a large message reaches a subscriber in a single copy, and large messages are delivered even if the publisher leaves immediately",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
     publish(publisher, [1], 60_000);
@@ -73,7 +74,7 @@ few(
 );
 
 few(
-  "a rare message is flooded, and a steady load travels about once",
+  "an occasional message is flooded over all links, while under steady load each message arrives about once",
   async (stage, subscriber, publisher) => {
     const got = read(subscriber);
     const copiesOf = async (count: number): Promise<number> => {
@@ -92,7 +93,7 @@ few(
 );
 
 few(
-  "retains no more than the limit, and still delivers every message",
+  "a peer retains no more than maxRetainedBytes, and still delivers every message",
   async (stage, subscriber) => {
     const got = read(subscriber);
     for (let round = 0; round < 8; round += 1) {

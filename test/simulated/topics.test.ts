@@ -1,4 +1,4 @@
-// Topics with a clock that was wrong for a while, or with little bandwidth.
+// Tests topics under adverse conditions, such as a temporarily wrong clock or low bandwidth.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -33,7 +33,7 @@ test("a newcomer receives later messages of a publisher whose clock was days beh
   expect(told).toEqual(["after"]);
 });
 
-test("a burst far beyond the retention arrives complete, even if it takes many seconds", async () => {
+test("a burst that far exceeds the topic's retention is delivered completely, even if that takes many seconds", async () => {
   const sim = new Simulator({
     seed: 1,
     peers: 2,
@@ -55,7 +55,7 @@ test("a burst far beyond the retention arrives complete, even if it takes many s
   expect(seen).toEqual({ messages: 3_000, missed: 0 });
 });
 
-/** The values and gaps that a process gets from now on. */
+/** Subscribes to `pattern`, and returns an array that collects the first byte of each message, and each gap. */
 function read({ peer }, pattern) {
   const [events, got] = [peer.subscribe(pattern), []];
   void (async () => {
@@ -70,7 +70,7 @@ test.each([
   ["left", false, true],
   ["started and left", true, true],
 ])(
-  "a paused subscriber gets a gap from a publisher that %s meanwhile",
+  "a paused subscriber gets a gap for the messages of a publisher that %s during the pause",
   async (_, starts, leaves) => {
     const sim = new Simulator({ seed: 1, peers: 4, start: "converged" });
     const [healthy, publisher, paused] = sim.peers;
@@ -93,7 +93,7 @@ test.each([
   },
 );
 
-test("a subscriber that takes nothing holds up only its busy topic", async () => {
+test("a subscriber that stops reading applies backpressure only to the busy topic that it subscribes to", async () => {
   const options = { limits: { maxPublishQueueBytes: 1_048_576 } };
   const sim = new Simulator({ seed: 1, peers: 3, start: "converged", options });
   const [publisher, healthy, slow] = sim.peers;
@@ -118,7 +118,7 @@ test("a subscriber that takes nothing holds up only its busy topic", async () =>
   expect([sent, chat]).toEqual([{ feed: 11, bulk: 40, chat: 1 }, [0]]);
 });
 
-test("a position that is read late gives no gap for a message from before the subscription", async () => {
+test("a subscriber that processes a publisher's position late reports no gap for a message published before it subscribed", async () => {
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged" });
   const [publisher, subscriber] = sim.peers;
   await sim.runForAsync(6_000);
@@ -135,7 +135,7 @@ test("a position that is read late gives no gap for a message from before the su
 });
 
 test.each([2, 3])(
-  "a retained burst among %i peers survives a reset of slow links",
+  "a burst of retained messages among %i peers is delivered completely although their slow links are reset",
   async (peers) => {
     const network = { bytesPerMs: 200 };
     const sim = new Simulator({ seed: 1, peers, start: "converged", network });
@@ -154,7 +154,7 @@ test.each([2, 3])(
   },
 );
 
-test("a publisher is within its retained bytes again once a burst is confirmed", async () => {
+test("a publisher's retained bytes fall below maxRetainedBytes again after a burst is acknowledged", async () => {
   const options = { limits: { maxRetainedBytes: 1_048_576 } };
   const sim = new Simulator({ seed: 1, peers: 2, start: "converged", options });
   const { peer } = sim.peer(0);

@@ -1,4 +1,4 @@
-// Bulk transfers over a round trip of 40 ms, in virtual time.
+// Tests bulk transfers over a network with a round-trip time of 40 ms, in virtual time.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../src/simulator/index.js";
@@ -6,7 +6,7 @@ import { Simulator } from "../../src/simulator/index.js";
 const VALUE = Buffer.alloc(100, 1);
 const STEP_MS = 20;
 
-/** A running member, and a function that starts a second one. */
+/** Starts one member, and returns it with a `join` function that starts a second member. */
 async function pair() {
   const network = { latency: { oneWayMs: 20, jitterMs: 1 } };
   const sim = new Simulator({ seed: 1, peers: 2, start: "stopped", network });
@@ -18,7 +18,7 @@ async function pair() {
     await sim.runForAsync(1);
     return fresh.peer;
   };
-  /** Returns the time that it took. */
+  /** Runs the simulation until `isReached` returns true, and returns the elapsed virtual time. */
   const until = async (isReached, withinMs) => {
     let tookMs = 0;
     for (; tookMs < withinMs && !isReached(); tookMs += STEP_MS) await sim.runForAsync(STEP_MS);
@@ -33,7 +33,7 @@ async function pair() {
   return { sim, old, join, until, settled };
 }
 
-test("a newcomer has 100,000 presence entries within 3 s", async ({ annotate }) => {
+test("a newcomer receives 100,000 presence entries within 3 s", async ({ annotate }) => {
   const { old, join, settled } = await pair();
   const online = old.peer.presence("online");
   for (let user = 0; user < 100_000; user += 1) online.set(`user-${user}`, VALUE);
@@ -43,7 +43,7 @@ test("a newcomer has 100,000 presence entries within 3 s", async ({ annotate }) 
 });
 
 test.for([1, 10_000])(
-  "a newcomer that awaits %i of 10,000 maps has all within 3 s",
+  "a newcomer that awaits ready() on %i of 10,000 maps receives all the maps within 3 s",
   async (count, { annotate }) => {
     const { old, join, settled } = await pair();
     for (let map = 0; map < 10_000; map += 1) old.peer.map(`map-${map}`).set("key", VALUE);
@@ -54,12 +54,12 @@ test.for([1, 10_000])(
   },
 );
 
-test("a newcomer catches up with entries that change by megabytes during its snapshot", async () => {
+test("a newcomer catches up although megabytes of presence entries change while its snapshot is transferred", async () => {
   const { sim, old, join, until } = await pair();
   const online = old.peer.presence("online");
   const value = Buffer.alloc(10_000);
   for (let user = 0; user < 1_000; user += 1) online.set(`user-${user}`, value);
-  // The snapshot takes 5 s, in which 2.5 MB change.
+  // At this bandwidth the snapshot takes 5 s, during which 2.5 MB of entries change.
   sim.narrow(old, 2_000);
   let turn = 0;
   (function churn() {
@@ -78,7 +78,7 @@ test("a newcomer catches up with entries that change by megabytes during its sna
 test.for([
   ["one large map", 1],
   ["many maps", 1_000],
-])("leave() hands over %s on a slow line, beyond leaveTimeoutMs", async ([, count]) => {
+])("leave() waits past leaveTimeoutMs to hand over %s on a slow link", async ([, count]) => {
   const { sim, old, join, until, settled } = await pair();
   const peer = await join();
   await settled(peer.ready(), 3_000);
@@ -90,7 +90,7 @@ test.for([
   expect(peer.stats().mapKeys).toBe(1_000);
 });
 
-test("a shard of 8 MB moves whole within 2.5 s", async () => {
+test("a shard with 8 MB of state moves intact within 2.5 s", async () => {
   const { old, join, until } = await pair();
   const state = Buffer.alloc(8_000_000, "abcdefg");
   let received: Uint8Array | undefined;

@@ -1,4 +1,4 @@
-// How an update spreads, what it costs, and how a missed one is repaired.
+// Tests how a member's update spreads, how much traffic it causes, and how a missed update is repaired.
 
 import { expect, test } from "vitest";
 import type { SimPeer } from "../../src/simulator/index.js";
@@ -8,10 +8,10 @@ import { forged, GENERATION, nowhere } from "./support/forger.js";
 import { alone, nth, type Scene, tell, twoOf } from "./support/scene.js";
 import { CALM_MS, type Stage, scenario } from "./support/stage.js";
 
-/** By then the subject has probed each neighbour. */
+/** Long enough for the subject to probe each neighbour. */
 const PROBED_MS = 12_000;
 
-test("a loss of 25 % on every path delays hardly any update", () => {
+test("25 % packet loss on every path delays only a few updates", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 60,
@@ -24,7 +24,7 @@ test("a loss of 25 % on every path delays hardly any update", () => {
     peer.updateInfo({ name });
     const knowAll = (): boolean =>
       sim.peers.every((each) => each.peer.members().get(peer.address)?.info.name === name);
-    // Sooner than what was lost is sent again.
+    // 150 ms is shorter than the time after which lost data is retransmitted.
     const tookMs = sim.runUntil(knowAll, { withinMs: 150 });
     sim.runFor(2_000);
     return tookMs === undefined;
@@ -32,42 +32,50 @@ test("a loss of 25 % on every path delays hardly any update", () => {
   expect(late.length).toBeLessThan(5);
 });
 
-scenario("agrees after repeated updates by all members at once", { peers: 12 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  for (let round = 0; round < 20; round += 1) {
-    for (const { peer, name } of sim.peers) {
-      const metadata =
-        round % 3 === 0 ? { b: `${round}` } : { a: `${round}`, [`key-${round}`]: "x" };
-      peer.updateInfo({ name: `${name}-${round}`, metadata });
+scenario(
+  "all peers converge after all members update their info repeatedly at the same time",
+  { peers: 12 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    for (let round = 0; round < 20; round += 1) {
+      for (const { peer, name } of sim.peers) {
+        const metadata =
+          round % 3 === 0 ? { b: `${round}` } : { a: `${round}`, [`key-${round}`]: "x" };
+        peer.updateInfo({ name: `${name}-${round}`, metadata });
+      }
+      stage.pass(7);
     }
-    stage.pass(7);
-  }
-  stage.untilAgreed(60);
-  stage.checkers.checkAtRest();
-});
+    stage.untilAgreed(60);
+    stage.checkers.checkAtRest();
+  },
+);
 
-scenario("repairs a missed metadata update when the next one arrives", { peers: 8 }, (stage) => {
-  const { sim } = stage;
-  stage.pass(CALM_MS);
-  const [writer, lone] = [sim.peer(2), sim.peer(5)];
-  const others = sim.peers.filter((peer) => peer !== lone);
-  for (let round = 0; round < 6; round += 1) {
-    sim.partition(others, [lone]);
-    writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", x: `${round}` } });
-    stage.pass(20);
-    sim.resetConnections(lone);
-    sim.heal();
-    stage.pass(30 + 20 * round);
-    writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", y: `${round}` } });
-    stage.pass(150);
-    stage.check("all peers agree soon", sim.agrees);
-    stage.pass(4_000);
-  }
-  stage.checkers.checkAtRest();
-});
+scenario(
+  "a peer repairs a missed metadata update when the next update arrives",
+  { peers: 8 },
+  (stage) => {
+    const { sim } = stage;
+    stage.pass(CALM_MS);
+    const [writer, lone] = [sim.peer(2), sim.peer(5)];
+    const others = sim.peers.filter((peer) => peer !== lone);
+    for (let round = 0; round < 6; round += 1) {
+      sim.partition(others, [lone]);
+      writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", x: `${round}` } });
+      stage.pass(20);
+      sim.resetConnections(lone);
+      sim.heal();
+      stage.pass(30 + 20 * round);
+      writer.peer.updateInfo({ name: "writer", metadata: { [`a${round}`]: "1", y: `${round}` } });
+      stage.pass(150);
+      stage.check("all peers agree soon", sim.agrees);
+      stage.pass(4_000);
+    }
+    stage.checkers.checkAtRest();
+  },
+);
 
-/** Records of failed members. */
+/** Builds `count` records of failed members. */
 function tombstones(count: number, from = 1_000) {
   return Array.from({ length: count }, (_, index) =>
     forged(nowhere(from + index), { status: "failed" }),
@@ -75,7 +83,7 @@ function tombstones(count: number, from = 1_000) {
 }
 
 alone(
-  "asks for the whole record when an update builds on a missed one",
+  "a peer requests the full record when it receives a delta against a version that it has missed",
   ({ stage, subject, forger }) => {
     const member = nth(forger.members(subject, 2), 0);
     stage.pass(3_000);
@@ -93,7 +101,7 @@ alone(
 );
 
 alone(
-  "relays an update without inventing its age, and passes on a leave",
+  "a peer relays an update of unknown age without an age, forwards a leave, and answers an indirect probe of the leaver with that leave",
   ({ stage, subject, forger }) => {
     const links = forger.members(subject, 3);
     const [reporter, listener, third] = [nth(links, 0), nth(links, 1), nth(links, 2)];
@@ -127,26 +135,31 @@ alone(
   },
 );
 
-alone("reports how long its own update was delayed", ({ stage, subject, forger }) => {
-  const link = nth(forger.members(subject, 1), 0);
-  stage.pass(LINKED_MS);
-  subject.peer.updateInfo({ name: "one" });
-  stage.pass(0.5);
-  subject.peer.updateInfo({ name: "two" });
-  stage.pass(0.1);
-  stage.sim.pause(subject);
-  stage.pass(400);
-  stage.sim.resume(subject);
-  stage.pass(HEARD_MS);
-  const last = link.got("rumors").findLast(({ records }) => records[0]?.name === "two");
-  stage.check("the rumor carries its delay", (last?.agesMs?.[0] ?? 0) > 300);
-});
+alone(
+  "a peer includes in the rumor of its own update how long sending it was delayed",
+  ({ stage, subject, forger }) => {
+    const link = nth(forger.members(subject, 1), 0);
+    stage.pass(LINKED_MS);
+    subject.peer.updateInfo({ name: "one" });
+    stage.pass(0.5);
+    subject.peer.updateInfo({ name: "two" });
+    stage.pass(0.1);
+    stage.sim.pause(subject);
+    stage.pass(400);
+    stage.sim.resume(subject);
+    stage.pass(HEARD_MS);
+    const last = link.got("rumors").findLast(({ records }) => records[0]?.name === "two");
+    stage.check("the rumor carries its delay", (last?.agesMs?.[0] ?? 0) > 300);
+  },
+);
 
 function nameOf({ subject }: Scene, address: string): string | undefined {
   return subject.peer.members().get(address)?.info.name;
 }
 
-/** The neighbour that was probed just now, and another. */
+/**
+ * Waits until the subject probes one neighbour, and returns that neighbour's link and the link of a second neighbour.
+ */
 function justProbed(scene: Scene, count: number) {
   const [member, other] = twoOf(scene, count);
   const before = member.got("probe").length;
@@ -155,23 +168,29 @@ function justProbed(scene: Scene, count: number) {
   return [member, other] as const;
 }
 
-alone("in a large cluster, a relayed name is taken at once", (scene) => {
-  const [member, other] = justProbed(scene, 24);
-  tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
-  scene.stage.equal("the member's name", nameOf(scene, member.address), "renamed");
-});
+alone(
+  "in a large cluster, a name change relayed by another member is accepted immediately",
+  (scene) => {
+    const [member, other] = justProbed(scene, 24);
+    tell(scene, other, forged(member.address, { version: 6, name: "renamed" }));
+    scene.stage.equal("the member's name", nameOf(scene, member.address), "renamed");
+  },
+);
 
-alone("keeps a member's own name after it has refuted false ones three times", (scene) => {
-  const [member, liar] = twoOf(scene, 24);
-  for (const version of [6, 8, 10]) {
-    tell(scene, liar, forged(member.address, { version, name: `lie ${version}` }));
-    tell(scene, member, forged(member.address, { version: version + 1 }));
-  }
-  tell(scene, liar, forged(member.address, { version: 12, name: "lie" }));
-  scene.stage.equal("the member's name", nameOf(scene, member.address), "forged");
-});
+alone(
+  "a peer ignores relayed name changes of a member that has refuted three false names",
+  (scene) => {
+    const [member, liar] = twoOf(scene, 24);
+    for (const version of [6, 8, 10]) {
+      tell(scene, liar, forged(member.address, { version, name: `lie ${version}` }));
+      tell(scene, member, forged(member.address, { version: version + 1 }));
+    }
+    tell(scene, liar, forged(member.address, { version: 12, name: "lie" }));
+    scene.stage.equal("the member's name", nameOf(scene, member.address), "forged");
+  },
+);
 
-alone("limits the rate of large updates, and takes the latest", (scene) => {
+alone("a peer rate-limits a member's large updates, and eventually accepts the latest", (scene) => {
   const [member] = twoOf(scene, 2);
   const taken = new Set<string | undefined>();
   for (let version = 6; version < 16; version += 1) {

@@ -1,4 +1,4 @@
-// How peers measure the delay of an update and estimate its size.
+// Tests how peers measure the propagation delay of an update and estimate its encoded size.
 
 import { expect, test } from "vitest";
 import { ByteWriter } from "../../src/base/protobuf/byte-writer.js";
@@ -29,7 +29,7 @@ function arrivalsAt(peers: readonly SimPeer[]): Arrivals {
   return { sumMs, count };
 }
 
-test("the reported arrival time of an update matches the true time, even with wrong clocks", () => {
+test("the propagation delay that peers report for an update is close to the true delay, even with wrong clocks", () => {
   const sim = new Simulator({
     seed: 1,
     peers: 40,
@@ -40,7 +40,7 @@ test("the reported arrival time of an update matches the true time, even with wr
   if (owner === undefined) return expect.fail("there is no first peer");
   // Some clocks are wrong by hours.
   for (const [index, peer] of others.entries()) sim.jumpClock(peer, (index % 5) * 3_600_000);
-  // By then a probe has been answered on every link, so all round-trip times are known.
+  // Run until a probe has been answered on every link, so that all round-trip times are known.
   sim.runFor(60_000);
   const before = arrivalsAt(others);
 
@@ -64,7 +64,7 @@ test("the reported arrival time of an update matches the true time, even with wr
   expect(saidMs).toBeLessThan(1.3 * trueMs);
 });
 
-test("no arrival time is recorded without a known round-trip time", () => {
+test("a peer records no propagation delay for an update if it does not know the link's round-trip time", () => {
   const sim = new Simulator({ seed: 1, peers: 12, start: "converged" });
   // No probe has been answered yet, so no round-trip time is known.
   sim.peer(0).peer.updateInfo({ name: "news" });
@@ -76,7 +76,7 @@ test("no arrival time is recorded without a known round-trip time", () => {
   expect(arrivalsAt(sim.peers).count).toBeLessThan(heard.length);
 });
 
-/** The delta of a member that deleted `count` long keys from its metadata. */
+/** Builds the delta record of a member that deleted `count` long keys from its metadata. */
 function withoutKeys(index: number, count: number): SentRecord {
   const deletedKeys = Array.from({ length: count }, (_, key) => `${key}`.padEnd(200, "ü"));
   return { ...nativeRecord(addressOf(index), { version: 3 }), sinceVersion: 2, deletedKeys };

@@ -5,7 +5,7 @@ import { eventually } from "../support/eventually.js";
 import { hasIpv6Loopback, portOf } from "../support/hosts.js";
 import { expectAllSeeAll, forEachFailureDetection, startPeer } from "../support/peers.js";
 
-/** Only what this machine can listen on. */
+/** Empty if this machine has no IPv6 loopback address. */
 const ipv6Hosts = hasIpv6Loopback() ? ["[::1]"] : [];
 
 forEachFailureDetection(() => {
@@ -19,7 +19,7 @@ forEachFailureDetection(() => {
   ] as [string, string][];
 
   test.each(everywhere)(
-    "listening on %s, a peer is known by its advertiseAddress on %s",
+    "a peer that listens on %s is known by its advertiseAddress on %s",
     async (address, host) => {
       const options = { address, advertiseAddress: `${host}:0` };
       const peer0 = await startPeer({ ...options, name: "peer0" });
@@ -30,7 +30,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("peers of all kinds of addresses form one cluster", async () => {
+  test("peers with IPv4 addresses, IPv6 addresses and host names form one cluster", async () => {
     const first = await startPeer({ name: "first" });
     const hosts = ["127.0.0.1", "localhost", ...ipv6Hosts];
     const others = await Promise.all(
@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("by the legacy rule, a peer whose advertised address nobody can reach is not listed, and sees the others", async () => {
+test("with legacy failure detection, a peer whose advertised address is unreachable is not listed, but still lists the other members", async () => {
   const peer0 = await startPeer({ name: "peer0", failureDetection: "immediate" });
   const hidden = await startPeer({
     name: "hidden",
@@ -49,15 +49,18 @@ test("by the legacy rule, a peer whose advertised address nobody can reach is no
     seeds: [peer0.address],
   });
   await eventually(() => expect(hidden.members().has(peer0.address)).toBe(true));
-  // It was dialled, in vain.
+  // Wait until peer0 has tried and failed to reach the advertised address.
   await eventually(() => expect(peer0.stats().exchangesFailed).toBeGreaterThan(0));
   expectAllSeeAll([peer0]);
 });
 
-test.each(ipv6Hosts)("a seed that names this peer by its address %s is this peer", async (host) => {
-  const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
-  await peer.addSeed(`${host}:${portOf(peer.address)}`);
-  expect(peer.health().stage).toBe("seeking");
-  await peer.map("flags").ready();
-  expect(peer.health().stage).toBe("alone");
-});
+test.each(ipv6Hosts)(
+  "a peer recognises a seed at its own alternative address %s as itself",
+  async (host) => {
+    const peer = await startPeer({ address: "[::]:0", advertiseAddress: "127.0.0.1:0" });
+    await peer.addSeed(`${host}:${portOf(peer.address)}`);
+    expect(peer.health().stage).toBe("seeking");
+    await peer.map("flags").ready();
+    expect(peer.health().stage).toBe("alone");
+  },
+);

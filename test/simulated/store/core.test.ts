@@ -21,7 +21,7 @@ function store(holders, rules?) {
   return { net, caller, holder, backup, spare };
 }
 
-describe("a write", () => {
+describe("a write to a store", () => {
   test("is neither answered nor read until the backup has it", () => {
     const { net, caller, holder } = store(2);
     const write = caller.call("set", "k", { value: 2 });
@@ -52,7 +52,7 @@ describe("a write", () => {
     ]);
   });
 
-  test("waits at a holder that has stood still, and so does a read", () => {
+  test("waits while the holder is marked as paused, as does a read, and both complete afterwards", () => {
     const { net, caller, holder } = store(2);
     holder.isPaused = true;
     const calls = [caller.call("get", "k"), caller.call("set", "k", { value: 2 })];
@@ -63,7 +63,7 @@ describe("a write", () => {
     expect(resultsOf(calls)).toEqual(["1", "done"]);
   });
 
-  test("goes to another backup once the first has been silent for 500 ms", () => {
+  test("is replicated to a new backup after the first backup has been silent for 500 ms", () => {
     const { net, caller, backup, spare } = store(3);
     backup.isStalled = true;
     const write = caller.call("set", "k", { value: 2 });
@@ -73,7 +73,7 @@ describe("a write", () => {
     expect([write.result.outcome, valueAt(spare, "k")]).toEqual(["done", "2"]);
   });
 
-  test("that has timed out at a lone member never takes effect", () => {
+  test("that times out while its holder has no backup and may not write alone is never applied later", () => {
     const { net, caller, holder, backup } = store(2, { timeoutMs: 1_000 });
     holder.mayWriteAlone = false;
     net.crash(backup);
@@ -84,7 +84,7 @@ describe("a write", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("that has come twice and is undone is still seen by the read after it", () => {
+  test("that arrives twice and is rolled back when the backup crashes is still visible to the read that follows it", () => {
     const { net, caller, holder, backup } = store(2);
     backup.isStalled = true;
     const calls = [caller.call("set", "k", { value: 2 })];
@@ -99,7 +99,7 @@ describe("a write", () => {
     expect(resultsOf(calls)).toEqual(["done", "2", "2", "absent"]);
   });
 
-  test("gets a higher version although the clock stands still", () => {
+  test("gets a higher version than the previous write even if the clock has not advanced", () => {
     const { net, holder } = store(1);
     const calls = range(3).map(() => holder.call("increment", "k", { value: 1 }));
     net.settle();
@@ -107,8 +107,11 @@ describe("a write", () => {
   });
 });
 
-describe("a move", () => {
-  /** The next backup has begun to get the shard. */
+describe("moving a shard", () => {
+  /**
+   * Returns a store in the middle of a backup change: the new backup has received all of the resync except its last
+   * page.
+   */
   function copying() {
     const world = store(3);
     world.backup.setWeight(0);
@@ -116,7 +119,7 @@ describe("a move", () => {
     return world;
   }
 
-  test("acknowledges a write only once the old and the next backup have it", () => {
+  test("acknowledges a write only after both the old and the new backup have it", () => {
     const { net, holder, backup, spare } = copying();
     const write = holder.call("set", "k", { value: 2 });
     net.runFor(100, (_, { to }) => to !== spare);
@@ -129,7 +132,7 @@ describe("a move", () => {
     ]);
   });
 
-  test("that is given up leaves the old backup as the most recent copy", () => {
+  test("keeps the old backup as the most recent copy if the move to a new backup is abandoned", () => {
     const { net, holder, backup, spare } = copying();
     const { round } = spare.core.copies.all.get(0);
     const write = holder.call("set", "k", { value: 2 });
@@ -140,7 +143,7 @@ describe("a move", () => {
     expect(dropped.isCurrent).toBe(false);
   });
 
-  test("releases the old copies only once the new backup is full", () => {
+  test("releases the old copies only after the new backup has a complete copy", () => {
     const { net, holder, backup, spare } = store(4);
     for (const member of [holder, backup]) member.setWeight(0);
     net.moveTo(spare);
@@ -155,7 +158,7 @@ describe("a move", () => {
     ]);
   });
 
-  test("serves nothing until a copy has arrived, however long it is silent", () => {
+  test("serves nothing until a copy has arrived at the new holder, even if the transfer stalls for seconds", () => {
     const { net, caller, spare } = store(3);
     net.moveTo(spare);
     const read = caller.call("get", "k");
@@ -163,7 +166,7 @@ describe("a move", () => {
     expect(read.result).toBeUndefined();
   });
 
-  test("does not wait for a silent backup, whose undone write never appears", () => {
+  test("does not wait for a silent backup, and a rolled-back write that only this backup has never becomes visible", () => {
     const { net, caller, backup, spare } = store(3, { timeoutMs: 300 });
     caller.call("set", "k", { value: 2 });
     net.runFor(400, without("ack"));
@@ -181,26 +184,29 @@ describe.each([
   ["a new link", ({ net, caller }) => net.relink(caller)],
   ["a crash of the holder", ({ net, holder }) => net.crash(holder)],
   ["a move", ({ net, spare }) => net.moveTo(spare)],
-])("calls that are repeated after %s", (_, incident) => {
-  test.each(["answers", "ack"])("give the same results if the %s were lost", (lost) => {
-    const world = store(3, { maxBytes: 300 });
-    const { net, caller } = world;
-    const calls = [
-      caller.call("get", "k"),
-      caller.call("get", "k"),
-      caller.call("set", "k", { value: 5, ifVersion: 0 }),
-      caller.call("set", "large", { value: "x".repeat(150) }),
-      caller.call("increment", "k", { value: 1 }),
-      caller.call("take", "k"),
-      caller.call("get", "k"),
-    ];
-    net.runFor(200, without(lost));
-    incident(world);
-    net.settle();
-    expect(resultsOf(calls)).toEqual(["1", "1", "other-version", "full", "2", "2", "absent"]);
-  });
+])("calls that are retried after %s", (_, incident) => {
+  test.each(["answers", "ack"])(
+    "return the results of their first attempt if the %s frames were lost",
+    (lost) => {
+      const world = store(3, { maxBytes: 300 });
+      const { net, caller } = world;
+      const calls = [
+        caller.call("get", "k"),
+        caller.call("get", "k"),
+        caller.call("set", "k", { value: 5, ifVersion: 0 }),
+        caller.call("set", "large", { value: "x".repeat(150) }),
+        caller.call("increment", "k", { value: 1 }),
+        caller.call("take", "k"),
+        caller.call("get", "k"),
+      ];
+      net.runFor(200, without(lost));
+      incident(world);
+      net.settle();
+      expect(resultsOf(calls)).toEqual(["1", "1", "other-version", "full", "2", "2", "absent"]);
+    },
+  );
 
-  test("count once, however many they are", () => {
+  test("count once, however many they are: each of 18,000 increments is applied exactly once", () => {
     const world = store(3);
     for (const _ of range(18_000)) world.caller.call("increment", "k", { value: 1 });
     world.net.runFor(1_000, without("answers"));
@@ -209,8 +215,8 @@ describe.each([
   });
 });
 
-describe("receipts", () => {
-  test("keep a read before its write when the holder rolls both back, and merges the write", () => {
+describe("receipts (stored results that deduplicate retries)", () => {
+  test("preserve the result of a read that precedes a write, when the holder rolls both back and then merges the write from its backup", () => {
     const { net, holder, backup } = store(2);
     const calls = [
       holder.call("set", "k", { value: 2 }),
@@ -225,7 +231,7 @@ describe("receipts", () => {
     expect(resultsOf(calls)).toEqual(["done", "2", "done"]);
   });
 
-  test("stop a call that comes over a hung link long after its repeat", () => {
+  test("deduplicate a call that arrives over a hung link two minutes after its retry", () => {
     const { net, caller } = store(2);
     caller.call("increment", "k", { value: 1 });
     const hung = [...net.ways];
@@ -236,7 +242,7 @@ describe("receipts", () => {
     expect(caller.run("get", "k")).toBe("2");
   });
 
-  test("make callers wait when they take too much room, until they are released", () => {
+  test("apply backpressure to callers when they exceed their memory limit, until the receipts are released", () => {
     const { net, caller, holder } = store(1);
     const value = "x".repeat(1_000_000);
     for (const key of range(80)) caller.run("set", `${key}`, { value });
@@ -249,8 +255,11 @@ describe("receipts", () => {
   });
 });
 
-describe("forgetting", () => {
-  /** The holder and its backup are on different sides. */
+describe("garbage collection of tombstones and expired keys", () => {
+  /**
+   * Returns a store whose holder and backup are partitioned from each other. `healed` heals the partition and reads the
+   * given keys.
+   */
   function split(rules?) {
     const world = store(2, rules);
     world.net.split([world.backup]);
@@ -270,7 +279,7 @@ describe("forgetting", () => {
       expect(core.usage).toMatchObject({ recordBytes: 103, receiptBytes: 0 });
   });
 
-  test("keeps a delete for ten minutes", () => {
+  test("keeps the tombstone of a deleted key for ten minutes", () => {
     const { net, caller, holder } = store(2);
     caller.run("delete", "k");
     net.skip(9 * MINUTE_MS);
@@ -279,7 +288,7 @@ describe("forgetting", () => {
     expect(holder.copy.records.size).toBe(0);
   });
 
-  test("keeps the latest deletes of a full store for weeks while a holder is missing", () => {
+  test("keeps the latest tombstones for weeks while a holder is missing, even if the store is full", () => {
     const { net, caller, backup, healed } = split({ maxBytes: 350 });
     for (const key of ["deleted", "kept"]) backup.run("set", key, { value: 1 });
     caller.run("delete", "deleted");
@@ -288,7 +297,7 @@ describe("forgetting", () => {
     expect(healed("deleted", "kept", "b")).toEqual([undefined, "1", "1"]);
   });
 
-  test("keeps more deletes than those for a day", () => {
+  test("keeps all tombstones for a day while a holder is missing, and then drops some if there are thousands", () => {
     const { net, holder } = split();
     for (const key of range(5_000)) holder.call("delete", `${key}`.padEnd(1_000));
     net.runFor(3_000);
@@ -298,7 +307,7 @@ describe("forgetting", () => {
     expect(holder.copy.records.size).toBeLessThan(4_000);
   });
 
-  test("goes on keeping deletes at a holder that started during the split", () => {
+  test("also retains tombstones at a holder that started during the split", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     net.moveTo(net.start());
@@ -307,7 +316,7 @@ describe("forgetting", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("prefers a reported miss to a revived key once a delete is forgotten", () => {
+  test("drops a key and reports the loss, rather than resurrect it, if its tombstone was collected during a long split", () => {
     const { net, caller, holder, backup, healed } = split();
     caller.run("delete", "k");
     backup.run("touch", "k");
@@ -317,7 +326,7 @@ describe("forgetting", () => {
     expect(holder.reports).toEqual([expect.stringMatching(/^STATE_LOST: 1 keys/)]);
   });
 
-  test("costs the other side nothing for keys that expired", () => {
+  test("does not lose keys of the other side of a split because an expired key was collected", () => {
     const { net, caller, backup, healed } = split();
     backup.run("set", "kept", { value: 1 });
     caller.run("set", "k", { value: 2, ttlMs: 100 });
@@ -325,7 +334,7 @@ describe("forgetting", () => {
     expect(healed("k", "kept")).toEqual([undefined, "1"]);
   });
 
-  test("lets no process that ran as its own cluster empty the one that it joins", () => {
+  test("does not let a process that ran as a separate cluster, and collected tombstones there, erase the keys of the cluster that it joins", () => {
     const { net, caller } = store(2);
     const stranger = net.start({ side: 1 });
     net.moveTo(stranger);
@@ -335,7 +344,7 @@ describe("forgetting", () => {
     expect(caller.run("get", "k")).toBe("1");
   });
 
-  test("bounds the terms, and still tells an old file's deleted keys from its live ones", () => {
+  test("limits the number of terms in the version vector, and still distinguishes deleted from live keys in an old file", () => {
     const { net, caller, holder } = store(1);
     caller.run("set", "kept", { value: 1 });
     const file = holder.save();
@@ -360,7 +369,7 @@ test("take and deleteIf are not sent while a holder runs release 0.3.0", () => {
   expect(calls.map(({ result }) => result.outcome)).toEqual(["unsupported", "unsupported"]);
 });
 
-test("a holder that has given its copy to an heir does not take it back", () => {
+test("a holder that has handed its last copy to an heir does not fetch the copy back", () => {
   const { net, caller, holder } = store(1);
   holder.directory.copiesOf = () => new Map([[caller.address, { holderEpoch: 1 }]]);
   holder.core.handOffLastCopies([caller.address], () => {});
@@ -368,7 +377,7 @@ test("a holder that has given its copy to an heir does not take it back", () => 
   expect([holder.core.handoff.heirCount, valueAt(caller, "k")]).toEqual([1, "1"]);
 });
 
-test("an heir that has refused a page does not take its copy for whole", () => {
+test("an heir that has refused a page of a hand-off does not treat its copy as complete", () => {
   const { net, caller: heir, holder } = store(1);
   for (const key of range(3)) holder.run("set", `${key}`, { value: "x".repeat(FRAME_BYTES) });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -382,7 +391,7 @@ test("an heir that has refused a page does not take its copy for whole", () => {
   expect([holder.core.handoff.heirCount, heir.copy.versions.isComplete]).toEqual([0, false]);
 });
 
-test("an heir frees the keys that expire, and keeps the others", () => {
+test("an heir frees expired keys, and keeps the keys that have not expired", () => {
   const { net, caller: heir, holder } = store(1);
   heir.run("set", "brief", { value: "x".repeat(1_000), ttlMs: MINUTE_MS });
   holder.core.handOffLastCopies([heir.address], () => {});
@@ -394,7 +403,7 @@ test("an heir frees the keys that expire, and keeps the others", () => {
   expect(heir.core.usage.receiptBytes).toBe(0);
 });
 
-test("with a short heap, writes wait for a slow backup before they run, and resume at its answer", () => {
+test("when the heap is nearly full, writes are queued while the backup is slow, and resume as soon as it acknowledges", () => {
   const { net, caller, holder } = store(2);
   const { guard } = holder.core.usage;
   Object.assign(guard, { isHeapShort: true, onGrown: () => {} });
@@ -404,7 +413,7 @@ test("with a short heap, writes wait for a slow backup before they run, and resu
   );
   net.runFor(400, without("ack"));
   expect(holder.core.holder.budget.pendingBytes).toBeLessThan(2_300_000);
-  // Less time than the holder's next tick needs.
+  // Advance by less than the holder's tick interval, so that only the acknowledgements can resume the writes.
   for (const _ of range(20)) {
     while (net.deliver());
     net.skip(1);
@@ -412,7 +421,7 @@ test("with a short heap, writes wait for a slow backup before they run, and resu
   expect(calls.filter(({ result }) => result?.outcome === "done")).toHaveLength(40);
 });
 
-test("a stale copy that returns with a high epoch does not outrank silent newer ones", () => {
+test("a stale copy that returns from a split with a higher epoch is not served while the members with newer copies are silent", () => {
   const leads = range(6).map((seed) => {
     const net = new StoreNet(4, {}, seed);
     const { caller, holder, backup: stale } = net;

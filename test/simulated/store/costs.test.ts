@@ -1,4 +1,4 @@
-// What a store costs when it is old, idle or large.
+// Tests the resource use of a store that is long-running, idle or large.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { MeshCore } from "../../../src/mesh/core/mesh-core.js";
@@ -19,7 +19,7 @@ async function largeStore(options = {}) {
   return { sim, run, store, core, tables };
 }
 
-/** Notes each number of emptied shards that a step of the mesh leaves behind. */
+/** Returns a set that records how many shards are empty after each step of the mesh core. */
 function watchEmptied(tables) {
   const counts = new Set([0]);
   const { nextTimeoutMs } = MeshCore.prototype;
@@ -31,7 +31,7 @@ function watchEmptied(tables) {
 }
 
 test.each([{}, { dataDir: "disk" }])(
-  "receipts end after a minute, however often their shards move, with %o",
+  "receipts expire after a minute, however often their shards move, with the peer options %o",
   async (peerOptions) => {
     const { sim, store, run, open } = await cluster(3, { peerOptions });
     await run(Promise.all(range(50).map((key) => store.set(`${key}`, 1))));
@@ -52,19 +52,22 @@ test.each([{}, { dataDir: "disk" }])(
 test.each([
   [1, 1],
   [3, 4],
-])("the idle stores of %i members share %i wake-ups a second at each", async (members, wakeUps) => {
-  const { sim } = await cluster(members);
-  for (const name of ["second", "third"]) {
-    await sim.runForAsync(130);
-    for (const { peer } of sim.peers) peer.runtime.features.stores.open(name, {}, SHARDS);
-  }
-  await sim.runForAsync(70_000);
-  const onTimeout = vi.spyOn(MeshCore.prototype, "onTimeout");
-  await sim.runForAsync(20_000);
-  expect(onTimeout.mock.calls.length / 20 / sim.peers.length).toBeCloseTo(wakeUps, 0);
-});
+])(
+  "in a cluster of size %i, all idle stores of a member share its timer wake-ups: %i per second",
+  async (members, wakeUps) => {
+    const { sim } = await cluster(members);
+    for (const name of ["second", "third"]) {
+      await sim.runForAsync(130);
+      for (const { peer } of sim.peers) peer.runtime.features.stores.open(name, {}, SHARDS);
+    }
+    await sim.runForAsync(70_000);
+    const onTimeout = vi.spyOn(MeshCore.prototype, "onTimeout");
+    await sim.runForAsync(20_000);
+    expect(onTimeout.mock.calls.length / 20 / sim.peers.length).toBeCloseTo(wakeUps, 0);
+  },
+);
 
-test("a clear takes one large shard at a time, and later writes stay behind it", async () => {
+test("clear() empties one large shard per step, and writes issued after it are not erased", async () => {
   const { run, store, core, tables } = await largeStore();
   const emptied = watchEmptied(tables);
   await run(store.clear());
@@ -73,14 +76,14 @@ test("a clear takes one large shard at a time, and later writes stay behind it",
   expect(core.holder.keyCount).toBe(20);
 });
 
-test("values expire in one large shard at a time", async () => {
+test("expiry empties one large shard per step", async () => {
   const { sim, tables } = await largeStore({ ttlMs: 5_000 });
   const emptied = watchEmptied(tables);
   await sim.runForAsync(8_000);
   expect([...emptied]).toEqual([0, 1, 2, 3]);
 });
 
-test("a write to a store full of deletes drops those of one shard", async () => {
+test("a write to a store that is full of tombstones drops the tombstones of only one shard", async () => {
   const { run, store, tables } = await largeStore({ maxBytes: 5_000_000 });
   await run(store.clear());
   const sizes = tables.map(({ size }) => size);

@@ -12,7 +12,7 @@ import { range, SHARDS } from "./cluster.js";
 
 const MIB = 2 ** 20;
 
-/** Starts the old replicas, and fills their store. It is too large to be balanced at once. */
+/** Starts the old replicas and fills their store with too much data to be rebalanced immediately. */
 async function platform(size, keyCount = 128) {
   const keys = range(keyCount).map(String);
   const warnings = [];
@@ -54,14 +54,17 @@ test.each([
   [2, "old"],
   [3, "old"],
   [3, "new"],
-])("once %i new replicas are ready, killing all %s ones loses no key", async (size, killed) => {
-  const { releases, warnings, start, keysLostByKilling } = await platform(size);
-  await start(releases[1]);
-  expect(await keysLostByKilling(releases[killed === "old" ? 0 : 1])).toEqual([]);
-  expect(warnings).toEqual([]);
-});
+])(
+  "after %i new replicas are ready, killing all %s replicas loses no key",
+  async (size, killed) => {
+    const { releases, warnings, start, keysLostByKilling } = await platform(size);
+    await start(releases[1]);
+    expect(await keysLostByKilling(releases[killed === "old" ? 0 : 1])).toEqual([]);
+    expect(warnings).toEqual([]);
+  },
+);
 
-test("a second deploy is protected while the replicas of the first are still on probation", async () => {
+test("a second deploy loses no key even if the replicas of the first deploy are still on probation", async () => {
   const { releases, start, keysLostByKilling } = await platform(3);
   await start(releases[1], 12_000);
   await keysLostByKilling(releases[0]);
@@ -69,7 +72,7 @@ test("a second deploy is protected while the replicas of the first are still on 
   expect(await keysLostByKilling(releases[1])).toEqual([]);
 });
 
-test("a rolling deploy leaves the copies of its first new replicas where they are", async () => {
+test("a rolling deploy does not move copies away from the replicas that it started first", async () => {
   const { sim, releases, start } = await platform(4);
   for (const [index, replica] of releases[1].entries()) {
     await start([replica], 11_000);
@@ -81,7 +84,7 @@ test("a rolling deploy leaves the copies of its first new replicas where they ar
   expect(second.peer.storeStats()[0].own.bytes).toBeGreaterThan(0);
 });
 
-test("ready() warns and resolves if the new replicas have no room for the copies", async () => {
+test("ready() warns and resolves if the new replicas lack the memory for the copies", async () => {
   const { sim, releases, warnings } = await platform(2, 1_000);
   const readiness = releases[1].map((replica) => {
     sim.restart(replica, { seeds: [sim.peer(0).address] });
@@ -105,7 +108,7 @@ test("ready() warns if the new replicas have taken copies that exceed their maxB
   expect(warnings[0]).toMatch(/the new replicas lack room/);
 });
 
-test("ready() warns and resolves after a minute of slow copies", async () => {
+test("ready() warns and resolves after a minute if the copies transfer too slowly", async () => {
   const { sim, releases, warnings, start } = await platform(2, 2_800);
   for (const replica of releases[0]) sim.narrow(replica, 200);
   const startMs = sim.nowMs;
@@ -114,7 +117,7 @@ test("ready() warns and resolves after a minute of slow copies", async () => {
   expect(warnings[0]).toMatch(/the copies did not arrive in time/);
 });
 
-test("ready() waits for holders that have not planned yet, and resolves with a warning at its timeout", async () => {
+test("ready() waits for old holders that have not planned any moves yet, and resolves with a warning at its timeout", async () => {
   const { sim, releases, warnings, start } = await platform(2);
   for (const { peer } of releases[0])
     peer.runtime.features.stores.members.get("s").core.holder.mover.update = () => {};
@@ -124,7 +127,7 @@ test("ready() waits for holders that have not planned yet, and resolves with a w
   expect(warnings[0]).toMatch(/16 of 16 shards would have copies only at older replicas/);
 });
 
-test("ready() goes on waiting while the old holders find the new replicas silent", async () => {
+test("ready() keeps waiting while the old holders consider the new replicas silent", async () => {
   const { sim, releases, warnings, start, keysLostByKilling } = await platform(2);
   const newAddresses = releases[1].map(({ address }) => address);
   const endMs = sim.nowMs + 3_000;
@@ -138,7 +141,7 @@ test("ready() goes on waiting while the old holders find the new replicas silent
   expect(warnings).toEqual([]);
 });
 
-test("holders place copies as release 0.6.0 does while one of them runs that release", () => {
+test("deploy protection is the only store feature that is disabled while a holder runs release 0.6.0", () => {
   const capabilities = Object.values(CAPABILITIES).filter((bit) => bit <= 131_072);
   const dialect = dialectOf(capabilities.reduce((sum, bit) => sum | bit));
   expect(dialect).toEqual({ ...OWN_DIALECT, protectsDeploys: false });

@@ -1,4 +1,5 @@
-// What survives when several members fail together: the journal, the recovery gate, probation and heirs.
+// Tests which data survives when several members fail together. Covers the journal, the recovery gate, probation and
+// heirs.
 
 import { describe, expect, test, vi } from "vitest";
 import { SHUTDOWN_REASON } from "../../../src/routing/core/working-members.js";
@@ -7,7 +8,7 @@ import { settle } from "../support/settle.js";
 
 const KEYS = Array.from({ length: 60 }, (_, index) => `k${index}`);
 
-/** The first `running` members have opened one store, and have given each key the value 1. */
+/** Returns a cluster in which the first `running` members have opened one store, and every key has the value 1. */
 async function cluster(peers, { running = peers, dataDir = "disk", shards = 8, ...options } = {}) {
   const sim = new Simulator({
     seed: peers,
@@ -42,7 +43,10 @@ async function cluster(peers, { running = peers, dataDir = "disk", shards = 8, .
   return { sim, errors, stores, run, open, boot, start, write, read, crashAll, shareOf };
 }
 
-/** Member 0 has the value 1 in its journal, the others have 2, and all are down. */
+/**
+ * Returns a cluster whose members have all crashed. Member 0 has the stale value 1 in its journal, and members 1 and 2
+ * have the value 2.
+ */
 async function afterCrashes(peers = 3) {
   const world = await cluster(peers, { running: 3 });
   world.sim.crash(world.sim.peer(0));
@@ -51,7 +55,7 @@ async function afterCrashes(peers = 3) {
   return world;
 }
 
-test("a boot with a fast clock ends no key at the next one", async () => {
+test("a start with a clock that is ahead does not make keys expire at the next start with a correct clock", async () => {
   const { sim, stores, run, start, crashAll, read } = await cluster(3);
   await run(Promise.all(KEYS.map((key) => stores[0].touch(key, 3_600_000))));
   crashAll();
@@ -64,7 +68,7 @@ test("a boot with a fast clock ends no key at the next one", async () => {
   expect(await run(read(0))).toEqual([1]);
 });
 
-test("an unacknowledged write in a late journal undoes no later write", async () => {
+test("an unacknowledged write in the journal of a member that returns late does not overwrite a later write", async () => {
   const { sim, stores, run, start, crashAll, write, read } = await cluster(3);
   const writeUntilCrash = (key, index) =>
     stores[index % 3].set(key, 2).then(
@@ -83,7 +87,7 @@ test("an unacknowledged write in a late journal undoes no later write", async ()
 });
 
 describe("the journal", () => {
-  test("keeps values, deletes and lifetimes, and a lone holder waits for nobody", async () => {
+  test("persists values, deletes and TTLs, and a sole holder restarts without waiting for other members", async () => {
     const { sim, stores, run, start, crashAll, errors } = await cluster(1);
     await run(
       Promise.all([
@@ -105,15 +109,18 @@ describe("the journal", () => {
     expect(errors).toEqual([]);
   });
 
-  test.each([0, 1])("has each acknowledged write twice, so disk %i may be lost", async (lost) => {
-    const { run, start, read, crashAll } = await cluster(2);
-    crashAll();
-    start(1 - lost);
-    expect(await run(read(1 - lost))).toEqual([1]);
-  });
+  test.each([0, 1])(
+    "stores each acknowledged write on two disks, so losing disk %i loses no data",
+    async (lost) => {
+      const { run, start, read, crashAll } = await cluster(2);
+      crashAll();
+      start(1 - lost);
+      expect(await run(read(1 - lost))).toEqual([1]);
+    },
+  );
 
   test.each([1, 2])(
-    "keeps receipts, so a repeat after a crash of %i counts once",
+    "persists receipts, so a retried increment is applied once after all holders crash (holders: %i)",
     async (running) => {
       const { sim, run, start, read } = await cluster(3, { running });
       const [caller, holders] = [start(2, { hold: false }), sim.peers.slice(0, running)];
@@ -129,7 +136,7 @@ describe("the journal", () => {
     },
   );
 
-  test("loses only the last two seconds in a power cut", async () => {
+  test("loses no write older than two seconds in a power cut", async () => {
     const { sim, run, start, write, read } = await cluster(1);
     await sim.runForAsync(5_000);
     await write(0, 2);
@@ -139,7 +146,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("keeps a moved copy until its new holder has synced it", async () => {
+  test("keeps a moved copy until the new holder has synced it to disk", async () => {
     const { sim, run, start, read } = await cluster(6, { running: 2 });
     await sim.runForAsync(2_000);
     for (const index of [2, 3, 4, 5]) {
@@ -152,7 +159,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("stays within its bound, and survives a crash in the middle of a compaction", async () => {
+  test("stays within its size limit, and survives a crash in the middle of a compaction", async () => {
     const { sim, run, start, write, read, crashAll } = await cluster(1);
     const { files } = sim.peer(0);
     let value = "";
@@ -171,7 +178,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([value]);
   });
 
-  test("fails no call on a full disk, reports it, and works again within a minute", async () => {
+  test("reports a full disk without failing any call, and resumes within a minute after space is freed", async () => {
     const { sim, run, start, write, read, crashAll, errors, shareOf } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
@@ -188,7 +195,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("stays as an old copy once it is stale, which is reported", async () => {
+  test("that went stale on a full disk is loaded as an old copy after a crash, and this is reported", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1);
     sim.fillDisk(sim.peer(0));
     await write(0, 2);
@@ -199,22 +206,25 @@ describe("the journal", () => {
     expect(errors.join()).toMatch(/journal was stale.*from old copies/);
   });
 
-  test.each(["crash", "leave"])("that has filled its disk makes room before a %s", async (end) => {
-    const { sim, run, stores, start, write, shareOf } = await cluster(1);
-    const { files, peer } = sim.peer(0);
-    const isFull = vi.fn(() => files.bytes > 1_000_000);
-    Object.defineProperty(files, "isFull", { get: isFull });
-    await write(0, "".padEnd(8_000));
-    while (shareOf(0).journal === "working") await run(stores[0].set("k0", "".padEnd(50_000)));
-    await run(stores[0].set("k0", 2));
-    // The next file does not fit beside the old ones.
-    isFull.mockReturnValueOnce(true);
-    if (end === "leave") await run(peer.leave());
-    else await sim.runForAsync(3_000).then(() => sim.crash(sim.peer(0)));
-    expect(await run(start(0).get("k0"))).toBe(2);
-  });
+  test.each(["crash", "leave"])(
+    "that has filled its disk frees space, so that the latest write survives a %s",
+    async (end) => {
+      const { sim, run, stores, start, write, shareOf } = await cluster(1);
+      const { files, peer } = sim.peer(0);
+      const isFull = vi.fn(() => files.bytes > 1_000_000);
+      Object.defineProperty(files, "isFull", { get: isFull });
+      await write(0, "".padEnd(8_000));
+      while (shareOf(0).journal === "working") await run(stores[0].set("k0", "".padEnd(50_000)));
+      await run(stores[0].set("k0", 2));
+      // Simulate that the next journal file does not fit on the disk next to the old files.
+      isFull.mockReturnValueOnce(true);
+      if (end === "leave") await run(peer.leave());
+      else await sim.runForAsync(3_000).then(() => sim.crash(sim.peer(0)));
+      expect(await run(start(0).get("k0"))).toBe(2);
+    },
+  );
 
-  test("keeps even large old files if freed space cannot be used", async () => {
+  test("keeps its old files, even large ones, if the disk stays full whatever is deleted", async () => {
     const { sim, run, start, write, read, crashAll } = await cluster(1);
     for (const value of ["".padEnd(20_000), 2]) await write(0, value);
     sim.fillDisk(sim.peer(0));
@@ -225,7 +235,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([2]);
   });
 
-  test("leaves the file of the last stop as an old copy while it cannot be written", async () => {
+  test("keeps the file saved at the last stop as an old copy for as long as the journal cannot be written", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(1, { journal: false });
     await run(sim.peer(0).peer.leave());
     sim.fillDisk(sim.peer(0));
@@ -240,7 +250,7 @@ describe("the journal", () => {
     expect([...sim.peer(0).files.files.keys()].join()).not.toMatch(/\.(bin|old)/);
   });
 
-  test("expires nothing for a step of the clock before the crash", async () => {
+  test("expires no key after a restart because the wall clock jumped forward before the crash", async () => {
     const { sim, run, start, read, crashAll } = await cluster(1, { ttlMs: 600_000 });
     sim.jumpClock(sim.peer(0), 7_200_000);
     await sim.runForAsync(3_000);
@@ -249,7 +259,7 @@ describe("the journal", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("takes its lifetimes from running members after a start with a wrong clock", async () => {
+  test("is corrected with the TTLs of the running members when its member restarts with a wrong clock", async () => {
     const { sim, run, start, read } = await cluster(2, { ttlMs: 600_000 });
     sim.crash(sim.peer(1));
     sim.jumpClock(sim.peer(1), 7_200_000);
@@ -259,7 +269,7 @@ describe("the journal", () => {
     expect(await run(read(1))).toEqual([1]);
   });
 
-  test("reports a slow disk, which holds up no move", async () => {
+  test("warns about a slow disk, and does not delay shard moves for it", async () => {
     const { sim, stores, run, start, errors } = await cluster(3, { running: 2 });
     sim.slowDisk(sim.peer(2), 600_000);
     await run(start(2).ready());
@@ -275,14 +285,14 @@ describe("the journal", () => {
     [{ journal: false }, "off"],
     [{ whenFull: "evict" }, "off"],
     [{ whenFull: "evict", journal: true }, "working"],
-  ])("with %o is %s", async (options, state) => {
+  ])("has, with the store options %o, the state %s", async (options, state) => {
     const { sim, shareOf } = await cluster(1, options);
     expect([shareOf(0).journal, sim.peer(0).files.bytes > 0]).toEqual([state, state !== "off"]);
   });
 });
 
 describe("an old copy", () => {
-  test("stays on a leaver's disk, and its guesses yield to the changes that it has missed", async () => {
+  test("stays on the disk of a member that leaves, and writes based on its stale values lose to the changes that it missed", async () => {
     const { sim, run, stores, start, errors } = await cluster(3, { running: 2, shards: 2 });
     await run(sim.peer(0).peer.leave());
     await run(
@@ -302,7 +312,7 @@ describe("an old copy", () => {
     expect(errors.join()).toMatch(/may be missing or old.*lost their latest writes/);
   });
 
-  test("guesses for ten minutes from when it first serves, across a move and a restart", async () => {
+  test("lets its writes lose to missed changes only for ten minutes after it first serves, even across a move and a restart", async () => {
     const { sim, run, stores, start, write } = await cluster(3, { running: 2, shards: 1 });
     await run(sim.peer(0).peer.leave());
     await write(1, "missed");
@@ -329,7 +339,7 @@ describe("an old copy", () => {
     expect(errors).toEqual([expect.stringMatching(/60 keys were added from an old copy/)]);
   });
 
-  test("is in no file that an earlier release would load it from", async () => {
+  test("is not saved in a .bin file, which an earlier release would load", async () => {
     const { sim, run, start, read } = await cluster(2, { shards: 2 });
     for (const { peer } of sim.peers) await run(peer.leave());
     start(0);
@@ -340,7 +350,7 @@ describe("an old copy", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("finds the latest deletes remembered, although nobody has counted as missing", async () => {
+  test("can be merged safely because the latest tombstones are kept beyond ten minutes, even if no holder is missing", async () => {
     const { sim, run, stores, shareOf } = await cluster(1, { shards: 1 });
     await run(stores[0].clear());
     await sim.runForAsync(700_000);
@@ -349,7 +359,7 @@ describe("an old copy", () => {
 });
 
 describe("a data directory", () => {
-  test("that is emptied under a running member is written again", async () => {
+  test("that is emptied while its member runs is rewritten", async () => {
     const { sim, run, start, read, crashAll } = await cluster(1);
     sim.peer(0).files.files.clear();
     await sim.runForAsync(10_000);
@@ -361,7 +371,7 @@ describe("a data directory", () => {
   test.each([
     ["journal", /lacks its newest file/],
     ["directory-id", /does not have the id/],
-  ])("that has lost its %s is reported", async (ending, message) => {
+  ])("that has lost its %s file is reported", async (ending, message) => {
     const { sim, run, start, crashAll, errors } = await cluster(1);
     crashAll();
     const { files } = sim.peer(0).files;
@@ -373,21 +383,24 @@ describe("a data directory", () => {
   test.each([
     ["opens it", /./, 1, /a backup has been copied/],
     ["reports one of an earlier release", /\.bin$/, 2, /older than the journal/],
-  ])("over which a backup is copied %s", async (_, copied, value, message) => {
-    const { sim, run, start, write, read, errors } = await cluster(1);
-    const stop = () => run(sim.peer(0).peer.leave());
-    await stop();
-    const backup = sim.peer(0).files.clone();
-    start(0);
-    await write(0, 2);
-    await stop();
-    for (const [name, file] of backup.files)
-      if (copied.test(name)) sim.peer(0).files.files.set(name, file);
-    start(0);
-    expect([await run(read(0)), errors]).toEqual([[value], [expect.stringMatching(message)]]);
-  });
+  ])(
+    "is overwritten with the files of a backup: the store %s",
+    async (_, copied, value, message) => {
+      const { sim, run, start, write, read, errors } = await cluster(1);
+      const stop = () => run(sim.peer(0).peer.leave());
+      await stop();
+      const backup = sim.peer(0).files.clone();
+      start(0);
+      await write(0, 2);
+      await stop();
+      for (const [name, file] of backup.files)
+        if (copied.test(name)) sim.peer(0).files.files.set(name, file);
+      start(0);
+      expect([await run(read(0)), errors]).toEqual([[value], [expect.stringMatching(message)]]);
+    },
+  );
 
-  test("and its clone wait for each other", async () => {
+  test("and its clone count as separate journals, so recovery waits for both", async () => {
     const { sim, run, start, write, read, crashAll, errors } = await cluster(2, { running: 1 });
     start(1, {}, sim.peer(0));
     await sim.runForAsync(3_000);
@@ -405,20 +418,23 @@ describe("a wrong clock", () => {
     [3, 7_200_000, /^$/],
     [3, -7_200_000, /^$/],
     [2, 7_200_000, /different clocks/],
-  ])("at one of %i members, by %i ms, changes no lifetime", async (count, errorMs, reports) => {
-    const { sim, run, start, read, crashAll, errors } = await cluster(count, { ttlMs: 600_000 });
-    crashAll();
-    await sim.runForAsync(580_000);
-    sim.jumpClock(sim.peer(1), errorMs);
-    for (const { index } of sim.peers) start(index);
-    expect(await run(read(0))).toEqual([1]);
-    await sim.runForAsync(21_000);
-    expect(await run(read(0))).toEqual([undefined]);
-    expect(errors.join()).toMatch(reports);
-  });
+  ])(
+    "at one of %i restarted members, off by %i ms, does not change when keys expire",
+    async (count, errorMs, reports) => {
+      const { sim, run, start, read, crashAll, errors } = await cluster(count, { ttlMs: 600_000 });
+      crashAll();
+      await sim.runForAsync(580_000);
+      sim.jumpClock(sim.peer(1), errorMs);
+      for (const { index } of sim.peers) start(index);
+      expect(await run(read(0))).toEqual([1]);
+      await sim.runForAsync(21_000);
+      expect(await run(read(0))).toEqual([undefined]);
+      expect(errors.join()).toMatch(reports);
+    },
+  );
 
   test.each([true, false])(
-    "that is behind lengthens no lifetime (journal: %s)",
+    "that is behind at a restart does not extend TTLs (journal: %s)",
     async (journal) => {
       const { sim, run, start, read } = await cluster(1, { ttlMs: 10_000, journal });
       await run(sim.peer(0).peer.leave());
@@ -430,7 +446,7 @@ describe("a wrong clock", () => {
     },
   );
 
-  test("that was ahead does not outrank later writes to a shard that opened empty", async () => {
+  test("that was ahead does not let old writes win over later writes to a shard that opened empty", async () => {
     const { sim, run, start, write, read } = await cluster(3, { running: 2 });
     sim.jumpClock(sim.peer(2), 7_200_000);
     start(2);
@@ -444,8 +460,8 @@ describe("a wrong clock", () => {
   });
 });
 
-describe("the recovery gate", () => {
-  test("holds reads back until the members with later journals have returned", async () => {
+describe("the recovery gate (the wait for journals after a crash)", () => {
+  test("blocks reads until the members with newer journals have returned", async () => {
     const { sim, run, start, read, errors, shareOf } = await afterCrashes();
     start(0);
     const values = read(0);
@@ -458,7 +474,7 @@ describe("the recovery gate", () => {
     expect(errors).toEqual([]);
   });
 
-  test("knows a journal at a new address", async () => {
+  test("recognises a journal whose member returns at a new address", async () => {
     const { sim, run, start, read, crashAll, errors } = await cluster(4, { running: 2 });
     crashAll();
     for (const index of [2, 3]) start(index, {}, sim.peer(index - 2));
@@ -479,7 +495,7 @@ describe("the recovery gate", () => {
     expect([new Set(values), errors]).toEqual([new Set([1]), []]);
   });
 
-  test("counts a survivor's wait from the first start, also of a member without its disk", async () => {
+  test("starts a survivor's wait when the first crashed member restarts, even if that member has lost its disk", async () => {
     const { sim, run, start, read } = await cluster(3, { shards: 24 });
     for (const peer of sim.peers.slice(1)) sim.crash(peer);
     await sim.runForAsync(6_000);
@@ -502,13 +518,13 @@ describe("the recovery gate", () => {
     expect(errors[0]).toMatch(/keys may be missing or old/);
   });
 
-  test("makes no call and no ready() fail at its default", async () => {
+  test("does not make calls or ready() time out when recoveryMs has its default", async () => {
     const { run, start, read } = await afterCrashes();
     await run(start(0, { timeoutMs: 900 }).ready({ timeoutMs: 4_000 }));
     expect(await run(read(0))).toContain(1);
   });
 
-  test("is not opened by calls that have spent their time during the outage", async () => {
+  test("does not open early for calls that used up most of their timeout during the outage", async () => {
     const { sim, run, start, read } = await afterCrashes(4);
     start(3, { hold: false });
     read(3).catch(() => {});
@@ -520,13 +536,13 @@ describe("the recovery gate", () => {
     expect(await run(values)).toEqual([2]);
   });
 
-  test("waits in full for a given recoveryMs", async () => {
+  test("stays closed for an explicit recoveryMs, even if calls time out as a result", async () => {
     const { run, start, read } = await afterCrashes();
     start(0, { recoveryMs: 60_000 });
     await expect(run(read(0))).rejects.toThrow(/waits for members to return/);
   });
 
-  test("waits for the member that left last, which waits for nobody", async () => {
+  test("waits for the member that left last, while that member restarts without waiting", async () => {
     const { sim, run, start, write, read, errors } = await cluster(2);
     await run(sim.peer(0).peer.leave());
     await write(1, 2);
@@ -543,7 +559,7 @@ describe("the recovery gate", () => {
   test.each([
     ["opens for the last holder", 0, [1]],
     ["stays closed for an earlier one", 1, "NOT_READY"],
-  ])("%s if no seed answers", async (_, index, result) => {
+  ])("%s to crash, if no seed answers when that holder restarts", async (_, index, result) => {
     const { sim, run, open, read } = await cluster(2, { shards: 2 });
     for (const peer of sim.peers.toReversed()) {
       sim.crash(peer);
@@ -556,7 +572,7 @@ describe("the recovery gate", () => {
     expect(await run(outcome.catch(({ code }) => code))).toEqual(result);
   });
 
-  test("gets the journal that an heir has written", async () => {
+  test("recovers keys from the journal that an heir has written", async () => {
     const { sim, run, boot, start, read, crashAll } = await cluster(2, { running: 1, shards: 64 });
     boot(1);
     await sim.runForAsync(3_000);
@@ -567,7 +583,7 @@ describe("the recovery gate", () => {
     expect(await run(read(1))).toEqual([1]);
   });
 
-  test("gets the journals of members that have not opened the store yet", async () => {
+  test("recovers keys from the journals of members that have not opened the store yet", async () => {
     const { run, boot, start, read, errors } = await afterCrashes();
     for (const index of [1, 2]) boot(index);
     start(0);
@@ -575,8 +591,8 @@ describe("the recovery gate", () => {
   });
 });
 
-describe("without a disk", () => {
-  test("new members that crash together lose nothing beside older ones", async () => {
+describe("a store without a data directory", () => {
+  test("loses nothing if all newly joined members crash together while older members survive", async () => {
     const { sim, run, start, read } = await cluster(5, { running: 2, dataDir: "" });
     await sim.runForAsync(15_000);
     for (const index of [2, 3, 4]) start(index);
@@ -588,23 +604,26 @@ describe("without a disk", () => {
   test.each([
     ["the new members crash", [1, 2], 0],
     ["its machine fails", [0, 1], 2],
-  ])("with one older member, nothing is lost if %s", async (_, crashing, survivor) => {
-    const { sim, run, boot, open, read } = await cluster(3, {
-      running: 1,
-      dataDir: "",
-      shards: 16,
-    });
-    await sim.runForAsync(15_000);
-    for (const index of [1, 2]) boot(index);
-    const machine = sim.peer(0).address.split(":")[0];
-    sim.peer(1).peer.updateInfo({ name: "", metadata: { machine } });
-    for (const index of [1, 2]) open(index);
-    await sim.runForAsync(3_000);
-    for (const index of crashing) sim.crash(sim.peer(index));
-    expect(await run(read(survivor))).toEqual([1]);
-  });
+  ])(
+    "with one older member and two new members, loses nothing if %s",
+    async (_, crashing, survivor) => {
+      const { sim, run, boot, open, read } = await cluster(3, {
+        running: 1,
+        dataDir: "",
+        shards: 16,
+      });
+      await sim.runForAsync(15_000);
+      for (const index of [1, 2]) boot(index);
+      const machine = sim.peer(0).address.split(":")[0];
+      sim.peer(1).peer.updateInfo({ name: "", metadata: { machine } });
+      for (const index of [1, 2]) open(index);
+      await sim.runForAsync(3_000);
+      for (const index of crashing) sim.crash(sim.peer(index));
+      expect(await run(read(survivor))).toEqual([1]);
+    },
+  );
 
-  test("members that name the same machine are not each other's backups", async () => {
+  test("does not place both copies of a shard on members whose metadata names the same machine", async () => {
     const { sim, run, boot, open, read } = await cluster(4, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3]) {
       boot(index);
@@ -616,7 +635,7 @@ describe("without a disk", () => {
     expect(await run(read(0))).toEqual([1]);
   });
 
-  test("a store that an operator has looked into is no longer listed once its holders have gone", async () => {
+  test("is not listed after its holders have gone by a member that only inspected it for an operator", async () => {
     const { sim, run, boot } = await cluster(2, { running: 1, dataDir: "" });
     boot(1);
     await sim.runForAsync(3_000);
@@ -627,7 +646,7 @@ describe("without a disk", () => {
     expect(peer.storeStats()).toEqual([]);
   });
 
-  test("members keep and pass on the last holder's copies, without becoming holders", async () => {
+  test("is handed from member to member after its last holder leaves, without making these members holders", async () => {
     const { sim, run, boot, start, read, shareOf, errors } = await cluster(4, {
       running: 1,
       dataDir: "",
@@ -643,7 +662,7 @@ describe("without a disk", () => {
     expect([await run(read(3)), shareOf(2), errors]).toEqual([[1], undefined, []]);
   });
 
-  test("two members keep the last holder's copies, and none that takes no work", async () => {
+  test("is handed to two members when its last holder leaves, and never to a cordoned member", async () => {
     const { sim, run, boot, shareOf } = await cluster(5, { running: 1, dataDir: "" });
     for (const index of [1, 2, 3, 4]) boot(index);
     void sim.peer(1).peer.cordon("repairs");
@@ -656,16 +675,19 @@ describe("without a disk", () => {
   test.each([
     ["is cordoned", "new disks", [expect.stringMatching(/are lost/)]],
     ["shuts down too", SHUTDOWN_REASON, []],
-  ])("a loss is reported only if a member stays: the other %s", async (_, reason, reports) => {
-    const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
-    boot(1);
-    await sim.runForAsync(1_000);
-    await run(sim.peer(1).peer.cordon(reason));
-    await run(sim.peer(0).peer.leave());
-    expect(errors).toEqual(reports);
-  });
+  ])(
+    "reports lost keys at its last holder's leave only if another member stays running: the other member %s",
+    async (_, reason, reports) => {
+      const { sim, run, boot, errors } = await cluster(2, { running: 1, dataDir: "" });
+      boot(1);
+      await sim.runForAsync(1_000);
+      await run(sim.peer(1).peer.cordon(reason));
+      await run(sim.peer(0).peer.leave());
+      expect(errors).toEqual(reports);
+    },
+  );
 
-  test("a member with hold: false keeps nothing, and the loss is reported", async () => {
+  test("is not handed to a member with hold: false, and the loss of its keys is reported", async () => {
     const { sim, run, start, errors, shareOf } = await cluster(2, { running: 1, dataDir: "" });
     await run(start(1, { hold: false }).ready());
     await run(sim.peer(0).peer.leave());

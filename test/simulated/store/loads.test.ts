@@ -1,4 +1,4 @@
-// `getOrSet`, and what reads from a member's own memory must not change.
+// Tests `getOrSet`, and the guarantees that must still hold when a member answers reads from its own memory.
 
 import { expect, test, vi } from "vitest";
 import { cluster, range } from "./cluster.js";
@@ -6,7 +6,7 @@ import { cluster, range } from "./cluster.js";
 const after = (sim, ms, value) => new Promise((resolve) => sim.after(ms, () => resolve(value)));
 const hang = () => new Promise(() => {});
 
-test("a thousand calls at five members load once", async () => {
+test("1,000 concurrent getOrSet calls on five members run the loader once", async () => {
   const { sim, stores, store, run } = await cluster(5);
   const load = vi.fn(() => after(sim, 300, "tea"));
   const calls = range(1_000).map((index) =>
@@ -39,7 +39,7 @@ test.each([
   ["delete", "k"],
   ["clear", {}],
 ])(
-  "a %s during a load keeps its value from the store, and from later calls",
+  "a %s during a load prevents the loaded value from being stored or returned to later calls",
   async (name, argument) => {
     const { sim, stores, store, run } = await cluster(2);
     const early = store.getOrSet("k", () => after(sim, 1_000, "old"));
@@ -52,7 +52,7 @@ test.each([
   },
 );
 
-/** A loader that fails after 100 ms. */
+/** Returns a loader that fails after 100 ms, and counters of how many of its loads run concurrently. */
 function failing(sim) {
   const loads = { running: 0, most: 0 };
   const load = async () => {
@@ -66,7 +66,7 @@ function failing(sim) {
 }
 
 test.each([1, 8])(
-  "a database that fails for a second gets one load at a time from %i members",
+  "while a loader fails for one second, loads of a key run one at a time (members: %i)",
   async (count) => {
     const { sim, stores, run } = await cluster(count);
     const { loads, load } = failing(sim);
@@ -79,7 +79,7 @@ test.each([1, 8])(
   },
 );
 
-test("loads that keep failing run in parallel up to a bound, and a key that has recovered loads once", async () => {
+test("loads that keep failing run in parallel up to a limit, and the key is loaded only once after the loader recovers", async () => {
   const { sim, stores, run } = await cluster(3);
   const { loads, load } = failing(sim);
   const burst = (loader) => range(450).map((index) => stores[index % 3].getOrSet("k", loader));
@@ -91,7 +91,7 @@ test("loads that keep failing run in parallel up to a bound, and a key that has 
   expect(healthy).toHaveBeenCalledOnce();
 });
 
-test("after a failure, one other member gets the next turn", async () => {
+test("after a load fails, exactly one other member runs the next load", async () => {
   const { sim, stores, store, run } = await cluster(3);
   const [sick, healthy] = [vi.fn(failing(sim).load), vi.fn(() => after(sim, 100, 1))];
   const calls = range(5).map(() => store.getOrSet("k", sick));
@@ -101,7 +101,7 @@ test("after a failure, one other member gets the next turn", async () => {
   expect([sick.mock.calls.length, healthy.mock.calls.length]).toEqual([1, 1]);
 });
 
-test("a healthy member does not wait for one whose loads keep hanging", async () => {
+test("a healthy member's getOrSet does not wait for a member whose loads keep hanging", async () => {
   const { sim, stores, store, run } = await cluster(2);
   const onFailed = vi.fn();
   for (const _ of range(9)) store.getOrSet("k", hang, { loadTimeoutMs: 500 }).catch(onFailed);
@@ -110,7 +110,7 @@ test("a healthy member does not wait for one whose loads keep hanging", async ()
   expect(onFailed).toHaveBeenCalledTimes(2);
 });
 
-test("once a key has its value, no call waits for a parallel load that hangs", async () => {
+test("after a key has been loaded, no call waits for a parallel load that hangs", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1 });
   const call = (loader) => stores[1].getOrSet("k", loader).catch(() => {});
   const { load } = failing(sim);
@@ -118,7 +118,7 @@ test("once a key has its value, no call waits for a parallel load that hangs", a
   await sim.runForAsync(3_000);
   const recover = async () => {
     await after(sim, 50);
-    // Some of these miss just before the value is stored.
+    // Some of these calls miss the key just before its value is stored.
     for (const index of range(10)) sim.after(index / 10, () => call(hang).then(onLateCall));
     return after(sim, 0.6, 1);
   };
@@ -128,7 +128,7 @@ test("once a key has its value, no call waits for a parallel load that hangs", a
   expect(onLateCall).toHaveBeenCalledTimes(10);
 });
 
-test("a full store refuses the calls that share a load together", async () => {
+test("a full store rejects all calls that share a load together, without loading again for each call", async () => {
   const { sim, stores, run } = await cluster(2, { maxBytes: 1_000 });
   const load = vi.fn(() => after(sim, 100, "x".repeat(2_000)));
   const call = (index) => stores[index % 2].getOrSet("k", load).catch(({ code }) => code);
@@ -136,7 +136,7 @@ test("a full store refuses the calls that share a load together", async () => {
   expect(load).toHaveBeenCalledTimes(2);
 });
 
-test("the loads of a member that dies are passed on at once", async () => {
+test("another member takes over the pending loads of a crashed member within a second", async () => {
   const { sim, stores, store, run } = await cluster(3);
   for (const index of range(9)) stores[2].getOrSet(`k${index}`, hang);
   await sim.runForAsync(100);
@@ -146,7 +146,7 @@ test("the loads of a member that dies are passed on at once", async () => {
   expect(sim.nowMs - startMs).toBeLessThan(1_000);
 });
 
-test("a loop that polls a key lets timers run, and each read gets an object of its own", async () => {
+test("a loop that polls a key does not starve timers, and each read returns a separate object", async () => {
   const { sim, store, run } = await cluster(1);
   await run(store.set("k", { isDone: false }));
   sim.after(3, () => store.delete("k"));
@@ -158,7 +158,7 @@ test("a loop that polls a key lets timers run, and each read gets an object of i
   expect(seen[0]).not.toBe(seen[1]);
 });
 
-test("a write with a short timeout waits for no reader", async () => {
+test("a write with a short timeout does not wait for a paused reader's near cache", async () => {
   const { sim, run } = await cluster(2);
   const reader = sim.peer(0).peer.store("other", { hold: false });
   const writer = sim.peer(1).peer.store("other", { timeoutMs: 100 });

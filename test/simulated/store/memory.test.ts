@@ -1,4 +1,4 @@
-// What stores do when `maxBytes`, the heap or the container runs short.
+// Tests how stores behave near `maxBytes`, the heap limit or the container's memory limit.
 
 import { describe, expect, test } from "vitest";
 import { limitMemory } from "../../support/limited-memory.js";
@@ -8,7 +8,7 @@ const MIB = 2 ** 20;
 const PAGE = "x".repeat(100_000);
 const shareOf = ({ peer }) => peer.storeStats().at(-1).own;
 
-/** Returns the keys that were stored. */
+/** Writes `count` keys, and returns those that were accepted. Any other write must fail with STORE_FULL. */
 async function fill({ run, store }, prefix, count, value = PAGE) {
   const stored = [];
   const write = (key) =>
@@ -26,8 +26,8 @@ async function missing({ run, store }, keys) {
   return keys.filter((_, index) => values[index] === undefined);
 }
 
-describe("near the container's limit", () => {
-  test("a cache gives way to sessions, also when a member dies", async () => {
+describe("near the container's memory limit", () => {
+  test("a cache evicts keys to free memory for a session store, even when a member crashes", async () => {
     const all = await cluster(3);
     const containers = all.sim.peers.map(({ peer }) => limitMemory(peer, 36 * MIB));
     const [cache] = all.sim.peers.map(({ peer }) =>
@@ -42,7 +42,7 @@ describe("near the container's limit", () => {
     expect(all.errors).toEqual([]);
   });
 
-  test("writes are refused for a backup too, until it has room again", async () => {
+  test("writes are refused while the backup is short of memory, and accepted again when it has enough", async () => {
     const all = await cluster(2);
     const container = limitMemory(all.sim.peer(1).peer, 22 * MIB);
     const stored = await fill(all, "a", 150);
@@ -54,7 +54,7 @@ describe("near the container's limit", () => {
     expect(await fill(all, "b", 20)).toHaveLength(20);
   });
 
-  test("a member without room leaves the shards to those that have them", async () => {
+  test("a restarted member that lacks memory leaves the shards at their current holders until it has enough", async () => {
     const all = await cluster(2);
     const stored = await fill(all, "a", 400);
     all.sim.crash(all.sim.peer(1));
@@ -78,15 +78,18 @@ test.each([
     { whenFull: "evict", peerOptions: { memoryLimitBytes: 1e9 } },
     false,
   ],
-])("a shared limit that is reached %s, and refuses nothing", async (_, options, evicts) => {
-  const all = await cluster(2, options);
-  for (const { peer } of all.sim.peers)
-    peer.runtime.setup.environment.memory.shared = () => [{ usedBytes: 1e9, limitBytes: 1e9 }];
-  expect(await fill(all, "a", 60)).toHaveLength(60);
-  expect([all.sum("evictions") > 0, all.errors]).toEqual([evicts, []]);
-});
+])(
+  "reaching a memory limit that is shared with other processes %s, and no write is refused",
+  async (_, options, evicts) => {
+    const all = await cluster(2, options);
+    for (const { peer } of all.sim.peers)
+      peer.runtime.setup.environment.memory.shared = () => [{ usedBytes: 1e9, limitBytes: 1e9 }];
+    expect(await fill(all, "a", 60)).toHaveLength(60);
+    expect([all.sum("evictions") > 0, all.errors]).toEqual([evicts, []]);
+  },
+);
 
-test("near the heap's limit, calls are refused only while many others wait", async () => {
+test("near the heap limit, calls are refused only while many other calls are pending", async () => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;
   memory.heap = () => ({ usedBytes: 90, youngBytes: 0, limitBytes: 100 });
@@ -98,7 +101,7 @@ test("near the heap's limit, calls are refused only while many others wait", asy
 test.each([
   ["is accepted if the heap has room to end it", 0, true],
   ["is refused if the young generation may need that room", 4 * MIB, "STORE_FULL"],
-])("a burst %s", async (_, youngBytes, last) => {
+])("a burst of writes near the heap limit %s", async (_, youngBytes, last) => {
   const { sim, store, run } = await cluster(2);
   const { memory } = sim.peer(0).peer.runtime.setup.environment;
   memory.heap = () => ({ usedBytes: 36 * MIB, youngBytes, limitBytes: 40 * MIB });
@@ -106,7 +109,7 @@ test.each([
   expect((await run(Promise.all(range(50).map(write)))).at(-1)).toBe(last);
 });
 
-test("a small store meets no limit in a large process that is nearly full", async () => {
+test("a small store is not restricted in a large process that is near its memory limits", async () => {
   const { sim, store, run } = await cluster(2);
   const { peer } = sim.peer(0);
   limitMemory(peer, 4_096 * MIB).otherBytes = 3_900 * MIB;
@@ -119,7 +122,7 @@ test("a small store meets no limit in a large process that is nearly full", asyn
   expect(shareOf({ peer }).isShortOfMemory).toBe(false);
 });
 
-test("a store keeps its room while one of its holders is away", async () => {
+test("a store keeps its total capacity while one of its holders is away", async () => {
   const all = await cluster(8, { maxBytes: 100_000 });
   const roomOf = () =>
     all.sim.running.reduce(
@@ -133,7 +136,7 @@ test("a store keeps its room while one of its holders is away", async () => {
   expect(roomOf() / room).toBeCloseTo(1, 2);
 });
 
-test("a lower maxBytes drops no key of a store that refuses", async () => {
+test("lowering maxBytes drops no key from a store that refuses writes when full", async () => {
   const all = await cluster(2);
   const stored = await fill(all, "a", 120);
   for (const peer of all.sim.peers) {
@@ -145,16 +148,19 @@ test("a lower maxBytes drops no key of a store that refuses", async () => {
   expect(await missing(all, stored)).toEqual([]);
 });
 
-test.each(["crash", "leave"])("the order of use outlasts a %s", async (end) => {
-  const all = await cluster(3, { whenFull: "evict", maxBytes: 300_000 });
-  const value = "x".repeat(400);
-  const popular = (await fill(all, "old", 450, value)).slice(0, 60);
-  await all.sim.runForAsync(3_000);
-  await missing(all, popular);
-  await all.sim.runForAsync(3_000);
-  all.sim[end](all.sim.peer(2));
-  await all.sim.runForAsync(3_000);
-  await fill(all, "new", 350, value);
-  expect(all.sum("evictions")).toBeGreaterThan(150);
-  expect(await missing(all, popular)).toEqual([]);
-});
+test.each(["crash", "leave"])(
+  "the least-recently-used order for eviction survives a holder's %s",
+  async (end) => {
+    const all = await cluster(3, { whenFull: "evict", maxBytes: 300_000 });
+    const value = "x".repeat(400);
+    const popular = (await fill(all, "old", 450, value)).slice(0, 60);
+    await all.sim.runForAsync(3_000);
+    await missing(all, popular);
+    await all.sim.runForAsync(3_000);
+    all.sim[end](all.sim.peer(2));
+    await all.sim.runForAsync(3_000);
+    await fill(all, "new", 350, value);
+    expect(all.sum("evictions")).toBeGreaterThan(150);
+    expect(await missing(all, popular)).toEqual([]);
+  },
+);

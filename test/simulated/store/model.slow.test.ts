@@ -1,4 +1,5 @@
-// The store's pure core against a reference that never forgets. STORE_MODEL_RUNS asks for more histories.
+// Checks the store's pure core against a reference model that never discards tombstones. Set STORE_MODEL_RUNS to run
+// more histories.
 
 import { ifError } from "node:assert";
 import fc from "fast-check";
@@ -12,18 +13,24 @@ import { StoreReference } from "../../support/store/reference.js";
 
 const RUNS = Number(process.env.STORE_MODEL_RUNS ?? 150);
 const KEYS = ["a1", "a2", "a3", "b1", "b2"];
-/** Longer than a tombstone lives. Lifetimes end in the middle of such a step, so that no call races with an expiry. */
+/**
+ * The time by which an `age` step advances the clock, which is longer than a tombstone is kept. TTLs expire in the
+ * middle of such a step, so that no call races with an expiry.
+ */
 const AGE_MS = 3_600_000;
-/** Each takes a page, and five fill a transfer's window. */
+/** Pads a value so that it takes one page of a transfer. Five such values fill the transfer's window. */
 const PADDING = "x".repeat(120_000);
 
 const pick = (items, index) => items[index % items.length];
 
-/** One history. Each step does what the manual says the store survives, or nothing if that is not possible now. */
+/**
+ * One generated history of calls and faults. Each step injects only a fault that the manual says the store survives,
+ * and is a no-op if the current state does not allow that.
+ */
 class History {
   calls = [];
   files = [[]];
-  /** A second crash is survived only once the backups are whole again. */
+  /** False after a crash or split. The store survives another crash only after its backups are complete again. */
   mayCrash = true;
 
   constructor(rules, seed) {
@@ -31,7 +38,8 @@ class History {
     this.callers = [this.net.caller, this.net.start({ hold: false })];
     this.references = [new StoreReference(KEYS, rules.whenFull === "evict")];
     this.isTight = rules.maxBytes !== undefined;
-    // With these in front, the pages of the keys are made only after the first acknowledgements.
+    // These large keys fill the first pages of a transfer, so the pages with the tested keys are built only after the
+    // first acknowledgements.
     for (let count = 0; count < 4 && !this.isTight && seed % 2 === 0; count += 1)
       this.net.caller.run("set", `z${count}`, { value: PADDING });
   }
@@ -46,7 +54,7 @@ class History {
 
   call(index, { name, key, ages, isLarge, condition }) {
     const isScan = name === "clear" || name === "keys";
-    // A full store keeps no tombstones of expired or evicted keys, so only one side may write each key.
+    // A full store keeps no tombstones of expired or evicted keys, so only one side of a split may write each key.
     const side = (this.isTight ? KEYS.indexOf(key) : index) % this.references.length;
     if (isScan || this.calls[0]?.side !== side) this.answer();
     const latest = [0, ...this.references[0].versions.keys()].at(-1);
@@ -64,7 +72,10 @@ class History {
     if (isScan) this.answer();
   }
 
-  /** A second caller reads a key until it has cached it. The reference checks its later reads too. */
+  /**
+   * Makes the second caller read a key until it is in that caller's near cache. The reference model also checks that
+   * caller's later reads.
+   */
   cache(index) {
     if (this.isSplit) return;
     this.answer();
@@ -93,7 +104,10 @@ class History {
     this.net.moveTo(this.holderAt(index));
   }
 
-  /** The old holder goes on with the calls that are under way, until it is told. */
+  /**
+   * Moves the shard without notifying the old holder at first, so that it keeps processing the calls in flight for a
+   * few frames.
+   */
   takeOver(index) {
     const [old, next] = [this.net.holder, pick(this.net.holdersOn(0), index)];
     if (old === next) return;
@@ -120,7 +134,7 @@ class History {
     if (!this.isSplit) this.files.push(pick([this.net.holder, this.net.backup], index).save());
   }
 
-  /** Its successor starts empty, or with an old file. */
+  /** Crashes a holder, and starts a replacement that is either empty or loads a previously saved file. */
   crash(index) {
     if (!this.mayCrash) return;
     this.mayCrash = false;
@@ -151,7 +165,10 @@ class History {
     this.settle();
   }
 
-  /** Waits for the calls, but not for the transfers. */
+  /**
+   * Runs until all pending calls have results, and checks the results against the reference model. Does not wait for
+   * transfers.
+   */
   answer() {
     for (let ticks = 0; this.calls.some(({ call }) => call.result === undefined); ) {
       if (this.net.deliver()) continue;
@@ -213,7 +230,7 @@ function stepsOf(names, conditions) {
   return fc.noBias(fc.array(step, { maxLength: 120, size: "max" }));
 }
 
-/** Their results do not depend on what has been evicted. */
+/** The operations to use with a store that evicts. Their results do not depend on which keys have been evicted. */
 const PLAIN = ["get", "get", "set", "set", "set", "set", "touch", "delete", "take", "clear"];
 const ALL = [...PLAIN, "increment", "increment", "increment", "deleteIf", "keys"];
 const CONDITIONS = ["none", "none", "absent", "latest"];
@@ -223,7 +240,7 @@ test.each([
   ["refuses when it is full", { maxBytes: 240_500 }, stepsOf(ALL, CONDITIONS)],
   ["evicts", { maxBytes: 240_500, whenFull: "evict" }, stepsOf(PLAIN, ["none"])],
 ])(
-  "a store that %s answers as one that never forgets",
+  "a store that %s returns the same results as a reference model that never discards tombstones",
   (_, rules, steps) => {
     const holds = fc.property(fc.nat(999), steps, (seed, all) =>
       new History(rules, seed).play(all),
@@ -233,7 +250,7 @@ test.each([
   16_000 * RUNS,
 );
 
-test("a copy that is merged late is adopted anew before it replaces a backup", () => {
+test("a member whose copy is merged late is adopted again before it replaces the shard's backup", () => {
   const history = new History({ maxBytes: 240_500, whenFull: "evict" }, 821);
   const steps = [
     ["move", 70],

@@ -1,11 +1,11 @@
-// Moves of shards that take much longer than a call may wait.
+// Tests shard moves that take much longer than a call's timeout.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
 import { settle } from "../support/settle.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-test("calls wait only for a few shards, however long the whole move takes", async () => {
+test("calls do not time out during a slow move of all shards, because only a few shards move at a time", async () => {
   const sim = new Simulator({ seed: 1, peers: 2 });
   const store = sim.peer(0).peer.store("s", { timeoutMs: 5_000 });
   await settle(
@@ -25,7 +25,7 @@ test("calls wait only for a few shards, however long the whole move takes", asyn
 const fill = (store, count) =>
   Promise.all(range(count).map((key) => store.set(`${key}`, new Uint8Array(20_000))));
 
-test("sessions move before caches, so a leave that is cut off keeps them", async () => {
+test("a session store moves before caches do, so its keys survive a crash in the middle of a leave", async () => {
   const { sim, store, open, run, sum } = await cluster(2);
   const [leaver, successor] = sim.peers;
   const openCaches = ({ peer }) =>
@@ -46,7 +46,7 @@ test("sessions move before caches, so a leave that is cut off keeps them", async
   expect(sum("keys")).toBe(300);
 });
 
-test("a leave waits for the release of its copies as long as other copies are filled", async () => {
+test("a leaving member waits past leaveTimeoutMs for its copies to be released while other copies are still being transferred", async () => {
   const { sim, store, open, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [stayer, newcomer, leaver] = sim.peers;
   sim.crash(newcomer);
@@ -64,7 +64,7 @@ test("a leave waits for the release of its copies as long as other copies are fi
   expect(leaver.isRunning).toBe(false);
 });
 
-test("a leave waits for a cache that gives way, for as long as sessions move", async () => {
+test("a leaving member waits past leaveTimeoutMs for a cache whose move is deferred until a session store has moved", async () => {
   const { sim, store, run } = await cluster(3, { peerOptions: { leaveTimeoutMs: 2_000 } });
   const [leaver, ...stayers] = sim.peers;
   const [cache] = sim.peers.map(({ peer }) =>

@@ -1,4 +1,4 @@
-// The rules of the near cache, frame by frame.
+// Tests the rules of the near cache, with control over the delivery of each frame.
 
 import { expect, test } from "vitest";
 import { JSON_MARK } from "../../../src/store/core/copy/operations.js";
@@ -23,7 +23,7 @@ function cached(rules = {}, options = {}) {
   return { net, reader, hit, deliver, avoidsReader };
 }
 
-test("a repeated read asks nobody, unless nearCacheBytes is 0", () => {
+test("a repeated read is answered from the near cache, unless nearCacheBytes is 0", () => {
   expect([cached().hit(), cached({ nearCacheBytes: 0 }).hit()]).toEqual(["1", undefined]);
 });
 
@@ -33,27 +33,27 @@ test.each([
   ["the shard's claims have changed", ({ net }) => net.moveTo(net.backup, net.holder)],
   ["its own write is under way", ({ reader }) => reader.call("touch", "k", { ttlMs: 1 })],
   ["its own clear is under way", ({ reader }) => reader.call("clear", "")],
-])("a reader asks the holder when %s", (_, happen) => {
+])("a reader bypasses its near cache when %s", (_, happen) => {
   const world = cached();
   happen(world);
   expect(world.hit()).toBeUndefined();
 });
 
-test("a read that needs the expiry takes no entry that is older than it allows", () => {
+test("a read that needs a key's expiry time does not use a cached entry older than its expiryLagMs", () => {
   const { net, reader } = cached();
   const isHit = (expiryLagMs) => reader.call("get", "k", { expiryLagMs }).result !== undefined;
   net.skip(20);
   expect([1_000, 20, 0].map(isHit)).toEqual([true, false, false]);
 });
 
-test("an entry ends with its key's lifetime", () => {
+test("a cached entry expires when its key's TTL ends", () => {
   const { net, hit } = cached({}, { ttlMs: 300 });
   expect(hit()).toBe("1");
   net.skip(170);
   expect(hit()).toBeUndefined();
 });
 
-/** `fill` needs an absent key, so it has a test of its own. */
+/** All write operations except `fill`, which needs an absent key and so has a separate test. */
 const WRITES = Object.keys(OPERATIONS).filter(
   (name) => OPERATIONS[name].isWrite && name !== "fill",
 );
@@ -67,7 +67,7 @@ test.each(WRITES)("a reader's own %s drops the key from its cache", (name) => {
 });
 
 test.each(["its own", "another member's"])(
-  "a reader forgets a key's absence at %s fill",
+  "a reader's cached miss for a key is invalidated by %s fill of that key",
   (whose) => {
     const { net, reader, deliver } = cached();
     const writer = whose === "its own" ? reader : net.caller;
@@ -86,7 +86,7 @@ test.each([
   ["shortens a lifetime a little", 60_000, 59_000],
   ["gives the key a lifetime", 0, 60_000],
   ["removes a lifetime", 60_000, 0],
-])("a conditional touch that %s revokes the key", (_, oldTtlMs, ttlMs) => {
+])("a conditional touch that %s invalidates the key in near caches", (_, oldTtlMs, ttlMs) => {
   const { net, hit, deliver } = cached({}, { ttlMs: oldTtlMs });
   const ifVersion = net.holder.copy.records.get("k").stamp;
   const write = net.caller.call("touch", "k", { ttlMs, ifVersion });
@@ -94,16 +94,19 @@ test.each([
   expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
 });
 
-test.each(WRITES)("another member's %s waits until the reader has dropped the key", (name) => {
-  const { net, hit, deliver, avoidsReader } = cached();
-  const write = net.caller.call(name, "k", { value: 2, ttlMs: 1 });
-  deliver(avoidsReader);
-  expect(write.result).toBeUndefined();
-  deliver();
-  expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
-});
+test.each(WRITES)(
+  "another member's %s waits until the reader has dropped the key from its near cache",
+  (name) => {
+    const { net, hit, deliver, avoidsReader } = cached();
+    const write = net.caller.call(name, "k", { value: 2, ttlMs: 1 });
+    deliver(avoidsReader);
+    expect(write.result).toBeUndefined();
+    deliver();
+    expect([write.result.outcome, hit()]).toEqual(["done", undefined]);
+  },
+);
 
-test("a silent reader delays only its key, and only for its lease, although its link breaks", () => {
+test("an unresponsive reader delays only writes to the key that it has cached, until its lease expires, even if its link has broken", () => {
   const { net, reader, deliver, avoidsReader } = cached();
   net.relink(reader);
   const [write, other] = ["k", "other"].map((key) => net.caller.call("set", key, { value: 2 }));
@@ -119,7 +122,7 @@ test.each([
   ["plain touch", undefined, "touch", false],
   ["delete", undefined, "delete", false],
 ])(
-  "after a %s during a lapse, a new lease gives %s",
+  "after a %s while the reader's lease had expired, the near cache returns %s under a new lease",
   (_, value, name, isConditional, ttlMs = 60_000) => {
     const { net, reader, hit, deliver } = cached({}, { ttlMs: 60_000 });
     const ifVersion = isConditional ? net.holder.copy.records.get("k").stamp : undefined;
@@ -131,7 +134,7 @@ test.each([
   },
 );
 
-test("the next holder writes only once a reader that missed the move has lost its lease", () => {
+test("a new holder accepts a write only after the lease of a reader that missed the move has expired", () => {
   const { net, reader, hit, avoidsReader } = cached();
   net.moveTo(net.backup, reader);
   const write = net.caller.call("set", "k", { value: 2 });
@@ -139,7 +142,7 @@ test("the next holder writes only once a reader that missed the move has lost it
   expect(hit()).toBeUndefined();
 });
 
-test("hits keep a key from eviction", () => {
+test("near cache hits count as uses of a key, and protect it from eviction", () => {
   const { net, reader } = cached({ whenFull: "evict", maxBytes: 3_000 });
   for (let index = 0; index < 100; index += 1) {
     net.caller.call("set", `other-${index}`, { value: 0 });
@@ -150,7 +153,7 @@ test("hits keep a key from eviction", () => {
   expect(net.caller.run("get", "k")).toBe("1");
 });
 
-test("a touch goes to the backup without its value, or with it if that has expired there", () => {
+test("a touch is replicated without the value, and resent with the value if the key has expired at the backup", () => {
   const { net, deliver } = cached({}, { ttlMs: 60_000 });
   const sent = new Set();
   const note = ({ records = [] }) => records.every((record) => sent.add(record));
@@ -167,13 +170,16 @@ test("a touch goes to the backup without its value, or with it if that has expir
 test.each([
   [100, true],
   [500, false],
-])("a key whose answers may be 100 ms old is read every %i ms: cached %s", (pauseMs, isCached) => {
-  const { net, reader, deliver } = cached();
-  const read = () => reader.call("get", "other", { expiryLagMs: 100 });
-  for (let left = 2; left > 0; left -= 1) {
-    net.skip(pauseMs);
-    read();
-    deliver();
-  }
-  expect(read().result !== undefined).toBe(isCached);
-});
+])(
+  "a key that is read with an expiryLagMs of 100 is cached only if it is read often enough: every %i ms, cached: %s",
+  (pauseMs, isCached) => {
+    const { net, reader, deliver } = cached();
+    const read = () => reader.call("get", "other", { expiryLagMs: 100 });
+    for (let left = 2; left > 0; left -= 1) {
+      net.skip(pauseMs);
+      read();
+      deliver();
+    }
+    expect(read().result !== undefined).toBe(isCached);
+  },
+);

@@ -1,4 +1,5 @@
-// An operator's run passes, and fails once one of its rules is broken.
+// Checks that simulated runs of operator actions pass, and that they fail when a bug is injected into the store or the
+// maps.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { MapFile } from "../../../src/maps/map-file.js";
@@ -9,27 +10,30 @@ import { playOperatorRun } from "../../../src/verification/workloads/operator-ru
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each([6, 48])("the operator's run of seed %i keeps every promise", async (seed) => {
-  const { violation, story } = await playOperatorRun(seed);
-  expect(violation, story.join("\n")).toBeUndefined();
-});
+test.each([6, 48])(
+  "the run of operator actions with seed %i violates no guarantee",
+  async (seed) => {
+    const { violation, story } = await playOperatorRun(seed);
+    expect(violation, story.join("\n")).toBeUndefined();
+  },
+);
 
-test("it catches a leave that erases the member's disk", async () => {
+test("the run of operator actions detects a leave that erases the member's disk", async () => {
   vi.spyOn(LocalCopies.prototype, "takesWork", "get").mockReturnValue(true);
   expect((await playOperatorRun(6)).violation?.message).toMatch(/not after a planned stop/);
 });
 
-test("it catches a stop that does not save the maps", async () => {
+test("the run of operator actions detects a stop that does not save the maps", async () => {
   vi.spyOn(MapFile.prototype, "close").mockResolvedValue();
   expect((await playOperatorRun(6)).violation?.message).toMatch(/has lost the map key/);
 });
 
-test("it catches a late write that yields to an older value", async () => {
+test("the run of operator actions detects a late write that is overwritten by an older value", async () => {
   vi.spyOn(VersionVector.prototype, "firstServedAt").mockReturnValue(Infinity);
   expect((await playOperatorRun(48)).violation?.message).toMatch(/a late write was undone/);
 });
 
-test("it catches an old value that nobody reports", async () => {
+test("the run of operator actions detects a stale value that is served without a report", async () => {
   vi.spyOn(Losses.prototype, "report").mockReturnValue();
   expect((await playOperatorRun(6)).violation?.message).toMatch(/nobody has reported/);
 });

@@ -1,4 +1,4 @@
-// Where the copies of a running store go, and when.
+// Tests where a running store places its copies, and when it moves them.
 
 import { expect, test } from "vitest";
 import { limitMemory } from "../../support/limited-memory.js";
@@ -10,7 +10,7 @@ const copyCounts = ({ running }) => running.map((peer) => memberOf(peer).core.co
 const fill = (store, count, bytes = 10_000, prefix = "") =>
   Promise.all(range(count).map((key) => store.set(`${prefix}${key}`, new Uint8Array(bytes))));
 
-/** The later members are not running yet. */
+/** Returns a cluster with `running` members. Another `later` members are stopped until the test calls `join`. */
 async function grown(running, later, options) {
   const world = await cluster(running + later, options);
   const { sim, open } = world;
@@ -23,7 +23,7 @@ async function grown(running, later, options) {
   return { ...world, join };
 }
 
-test("a new member gets its share of a large store only after a quiet minute", async () => {
+test("a new member gets its share of a large store only after a minute without membership changes", async () => {
   const { sim, store, run, join } = await grown(2, 1);
   await run(fill(store, 300));
   join(2);
@@ -34,7 +34,7 @@ test("a new member gets its share of a large store only after a quiet minute", a
   expect(memberOf(sim.peer(2)).core.holder.shardCount).toBeGreaterThan(3);
 });
 
-test("a holder does not plan twice for the same news", async () => {
+test("a holder reuses its placement plan if the inputs have not changed", async () => {
   const { sim, join } = await grown(2, 1);
   // A released copy stays listed until its member's answer arrives.
   sim.narrow(sim.peer(1), 2);
@@ -51,7 +51,7 @@ test("a holder does not plan twice for the same news", async () => {
   expect([...wereKept]).toEqual([true]);
 });
 
-test("while a shard is copied, it has its backup, calls go on, and `ready` does not fail", async () => {
+test("while a shard is copied to a new member, it keeps its backup, calls succeed, and `ready` does not fail", async () => {
   const { sim, store, run, join } = await grown(2, 1, { timeoutMs: 2_000 });
   await run(fill(store, 800, 20_000));
   join(2);
@@ -63,7 +63,7 @@ test("while a shard is copied, it has its backup, calls go on, and `ready` does 
   while (!memberOf(sim.peer(0)).directory.isAtRest(SHARDS)) await run(fill(store, 30, 1, "small"));
 });
 
-test("a leaver's copies are sent once, and each shard has two whole copies throughout", async () => {
+test("a leaving member's copies are transferred once, and each shard has two complete copies throughout", async () => {
   const { sim, store, run, join, sum } = await grown(2, 1);
   await run(fill(store, 300));
   await run(join(2).ready());
@@ -84,7 +84,7 @@ test("a leaver's copies are sent once, and each shard has two whole copies throu
   expect(sent / 3e6).toBeCloseTo(1, 0);
 });
 
-test("when all old members go, each hands over only once its shards have a copy at a new one", async () => {
+test("when all old members are cordoned, a holder hands over only after each of its shards has a copy at a new member", async () => {
   const { sim, store, run, join } = await grown(2, 2);
   await run(fill(store, 300));
   await run(Promise.all([join(2).ready(), join(3).ready()]));
@@ -103,7 +103,7 @@ test("when all old members go, each hands over only once its shards have a copy 
   expect(held.filter(isCopied)).toEqual(held);
 });
 
-test("older members give copies to new ones before they would exceed maxBytes", async () => {
+test("older members move copies to new members before they would exceed maxBytes", async () => {
   const { sim, store, run, join } = await grown(1, 7, { maxBytes: 4 * MIB });
   await run(fill(store, 1_000, 3_000));
   await run(Promise.all(range(7).map((index) => join(1 + index).ready())));
@@ -116,7 +116,7 @@ test("older members give copies to new ones before they would exceed maxBytes", 
 });
 
 test.each(["refuse", "evict"])(
-  "a member without memory gives up its copies, and gets them back after a quiet minute (%s)",
+  "a member that runs short of memory sheds its copies, and gets them back a minute after it recovers (whenFull: %s)",
   async (whenFull) => {
     const { sim, store, run, sum } = await cluster(3, { whenFull });
     const container = limitMemory(sim.peer(2).peer, 200 * MIB);
@@ -134,7 +134,7 @@ test.each(["refuse", "evict"])(
   },
 );
 
-test("a holder on a slow line copies to few members at once, so none looks silent", async () => {
+test("a holder with low bandwidth copies to few members at a time, so that it does not mistake any of them for silent", async () => {
   const { sim, store, run, join } = await grown(1, 6);
   await run(fill(store, 300));
   await run(join(1).ready());
@@ -148,7 +148,7 @@ test("a holder on a slow line copies to few members at once, so none looks silen
   }
 });
 
-test("a leave that is cut short reports each shard whose only whole copy it had", async () => {
+test("a leave that is interrupted by stop() reports the shards whose only complete copy the member had", async () => {
   const { sim, store, run, join, errors } = await grown(1, 1);
   await run(fill(store, 300));
   const { peer } = sim.peer(0);

@@ -1,4 +1,4 @@
-// Store runs pass, and fail once the store is broken.
+// Checks that randomized store runs pass, and that they fail when a bug is injected into the store.
 
 import { afterEach, expect, test, vi } from "vitest";
 import { Store } from "../../../src/store/store.js";
@@ -10,24 +10,24 @@ import { playStoreRun } from "../../../src/verification/workloads/store-run.js";
 afterEach(() => void vi.restoreAllMocks());
 
 test.each([1, 2, 3, 4, 20, 34, 36])(
-  "the store run of seed %i keeps every promise",
+  "the randomized store run with seed %i violates no guarantee",
   async (seed) => {
     const { violation, story } = await playStoreRun(seed);
     expect(violation, story.join("\n")).toBeUndefined();
   },
 );
 
-test("the hash of a random run covers its store run", async () => {
+test("the trace hash of a random run changes if its store run behaves differently", async () => {
   const hashOfRun = async () =>
     (await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true })).traceHash;
   const hash = await hashOfRun();
   expect(await hashOfRun()).toBe(hash);
-  // Only the store run takes keys.
+  // Only the store run calls `take`, so this mock affects nothing else.
   vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
   expect(await hashOfRun()).not.toBe(hash);
 });
 
-test("a random run fails with its store run, and tells that story", async () => {
+test("a random run fails if its store run fails, and its story ends with the store's violation", async () => {
   vi.spyOn(Store.prototype, "take").mockImplementation(Store.prototype.get);
   const failed = await tryRandom({ seed: 4, peers: 2, faults: [], hasStoreRun: true });
   expect(failed.violations).toMatchObject([{ invariant: "store" }]);

@@ -1,11 +1,11 @@
-// What an operator sees of a store: one line for each move, and its metrics.
+// Tests what a store reports to an operator: one log line for each move, and its metrics.
 
 import { expect, test } from "vitest";
 import { SILENT_LOGGER } from "../../../src/base/logger.js";
 import { peerMetrics } from "../../../src/metrics/index.js";
 import { cluster, range, SHARDS } from "./cluster.js";
 
-/** Three holders at rest, and the moves that they log. */
+/** Returns three holders with no moves pending, and an array that collects the moves that they log. */
 async function watched(peerOptions = {}) {
   const moves = [];
   const info = (fields, message) => fields.store && moves.push({ ...fields, message });
@@ -24,7 +24,7 @@ test.each([
   ["leave", "hand-over"],
   ["crash", "failover"],
   ["pause", "failover"],
-])("after a %s, each other member logs one %s", async (fault, kind) => {
+])("after a holder's %s, each other member logs one %s", async (fault, kind) => {
   const { sim, store, moves, sum } = await watched();
   const gone = sim.peer(2);
   const { heldShards: shards } = gone.peer.storeStats()[0].own;
@@ -33,14 +33,14 @@ test.each([
   await sim.runForAsync(20_000);
   const move = { kind, failed: kind === "failover" ? [gone.address] : [] };
   expect(moves).toMatchObject([move, move]);
-  // The two that stay even out their shares.
+  // The two remaining holders rebalance, which can move one more shard.
   expect([shards, shards + 1]).toContain(moves[0].shards);
   expect(moves[0].message).toMatch(new RegExp(`^store "s": a ${kind} took [1-9]\\d* ms`));
   expect(sum("movedShards")).toBeGreaterThanOrEqual(shards);
   expect(sum("movedBytes")).toBeGreaterThan(20_000);
 });
 
-test("a crash is a failover even if the member restarts at once", async () => {
+test("a crash is logged as a failover even if the member restarts immediately", async () => {
   const { sim, moves } = await watched();
   sim.crash(sim.peer(2));
   sim.restart(sim.peer(2));
@@ -48,7 +48,7 @@ test("a crash is a failover even if the member restarts at once", async () => {
   expect(moves.map(({ kind }) => kind)).toEqual(["failover", "failover"]);
 });
 
-test("a caller that comes late sees a move that lasts through a time without holders", async () => {
+test("a caller that opened the store late logs a single failover that spans a period without any holder", async () => {
   const { sim, open, moves } = await watched();
   const [holder, caller, successor] = sim.peers;
   for (const peer of [caller, successor]) {
@@ -64,7 +64,7 @@ test("a caller that comes late sees a move that lasts through a time without hol
   expect(moves).toMatchObject([{ kind: "failover", shards: SHARDS }]);
 });
 
-test("the old listings of a member that wakes count as no move", async () => {
+test("the stale registry entries of a member that resumes from a pause are not counted as moved shards", async () => {
   const { sim, moves, sum } = await watched();
   const paused = sim.peer(2);
   sim.pause(paused);
@@ -78,13 +78,13 @@ test("the old listings of a member that wakes count as no move", async () => {
   sim.resume(paused);
   await sim.runForAsync(30_000);
   const returned = sum("movedShards") - before;
-  // Its copies return first, and its shards after its quiet period.
+  // The resumed member gets its copies back first, and its shards only after its quiet period.
   const counted = seen.reduce((total, [shards]) => total + shards, 0);
   expect(counted, JSON.stringify(moves)).toBeLessThanOrEqual(returned);
   expect(seen.at(-1)).toEqual([heldShards(), heldShards()]);
 });
 
-test("a recovery lasts until the last journal is back", async () => {
+test("the logged duration of a recovery extends until the last member with a journal has returned", async () => {
   const { sim, open, moves } = await watched({ dataDir: "disk" });
   for (const peer of sim.peers) sim.crash(peer);
   for (const peer of sim.peers) {

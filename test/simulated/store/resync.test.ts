@@ -1,4 +1,4 @@
-// One resync, from the holder's copy through the codec into the backup's.
+// Tests a single resync, from the holder's copy through the codec into the backup's copy.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -31,7 +31,7 @@ function contentOf({ records, bytes, digest }) {
   return { records: keys.map((key) => records.get(key)), bytes, digest };
 }
 
-/** Two copies that begin with the same keys. */
+/** A holder's copy and a backup's copy that start with the same keys. */
 class Pair {
   holder = new Copy(0, emptyUsage(), undefined);
   backup = new Copy(0, emptyUsage(), undefined);
@@ -59,7 +59,10 @@ class Pair {
     return record(this.#stamp, { key, term: OPEN_TERM, expiresAtMs: IN_AN_HOUR, ...fields });
   }
 
-  /** `afterPage` runs before the next page is made. */
+  /**
+   * Resyncs the backup from the holder. `afterPage` runs after each page is applied, before the holder builds further
+   * pages.
+   */
   resync({ afterPage = () => {}, shiftMs = 0, capabilities = OWN_CAPABILITIES } = {}) {
     const { holder, feed, pages } = this;
     const channel = new Channel("a:1", {
@@ -97,7 +100,7 @@ class Pair {
   }
 }
 
-test("only the last page has the marks of earlier terms", () => {
+test("only the last page of a resync carries the version vector's entries for earlier terms", () => {
   const pair = new Pair(["a"]);
   pair.holder.commit(pair.next("b"));
   pair.resync();
@@ -105,7 +108,7 @@ test("only the last page has the marks of earlier terms", () => {
   expect(terms).toEqual([[OPEN_TERM], undefined, [1, OPEN_TERM]]);
 });
 
-test("a returning member gets only what it has missed, and drops what the holder has dropped", () => {
+test("a returning member receives only the records that it missed, and drops the records that the holder has dropped", () => {
   const pair = new Pair(Array.from({ length: MAX_NAMES + 10 }, (_, index) => `${index}`));
   const { holder, backup } = pair;
   holder.commit(pair.next("new"));
@@ -118,7 +121,7 @@ test("a returning member gets only what it has missed, and drops what the holder
   expect(pair.sentRecords).toBe(3);
 });
 
-test("an unacknowledged write may have replaced a named record", () => {
+test("a resync does not resend or restore a record that an unacknowledged write has replaced at the backup", () => {
   const pair = new Pair(["a", "b"]);
   const pending = pair.next("a");
   pair.feed.onWrite(pending, 0);
@@ -130,14 +133,17 @@ test.each([
   ["an undone write has replaced", (pair) => pair.backup.put(pair.next("a", { term: 2 }))],
   ["its own clock has expired", ({ backup }) => backup.records.expire(IN_AN_HOUR)],
   ["it has dropped", ({ backup }) => backup.forget(backup.records.get("a"))],
-])("a member gets all if %s a record that it has seen", (_, damage) => {
-  const pair = new Pair(["a", "b"]);
-  damage(pair);
-  pair.resync();
-  pair.expectEqual();
-});
+])(
+  "a member falls back to a full resync if %s a record that it had already received",
+  (_, damage) => {
+    const pair = new Pair(["a", "b"]);
+    damage(pair);
+    pair.resync();
+    pair.expectEqual();
+  },
+);
 
-test("a value that expires during the resync does not make it start over", () => {
+test("a value that expires during a resync does not restart the resync", () => {
   const pair = new Pair(["a", "b"]);
   const brief = pair.next("brief", { term: 1, expiresAtMs: clockAt(500) });
   for (const copy of [pair.holder, pair.backup]) copy.commit(brief);
@@ -147,7 +153,7 @@ test("a value that expires during the resync does not make it start over", () =>
 });
 
 test.each(["onLoaded", "onClockStepped"])(
-  "after %s, a copy takes and journals the holder's lifetimes",
+  "after %s, a copy adopts the holder's expiry times in a resync and writes them to its journal",
   (event) => {
     const pair = new Pair(["named"]);
     const journaled = [];
@@ -161,13 +167,13 @@ test.each(["onLoaded", "onClockStepped"])(
   },
 );
 
-test("release 0.4.0 gets every record, unpacked", () => {
+test("a resync to a member of release 0.4.0 sends every record, unpacked", () => {
   const pair = new Pair(["a", "b"]);
   pair.resync({ capabilities: OWN_CAPABILITIES & ~CAPABILITIES.storeMoves });
   expect(pair.pages.flatMap(({ records }) => records)).toHaveLength(2);
 });
 
-test("the copies become equal, whatever changes before and between the pages", () => {
+test("a resync makes the two copies equal, whatever is written before it and between its pages", () => {
   const twins = ["nxre91l", "389wjc4"];
   expect(hashText(twins[0], 1)).toBe(hashText(twins[1], 1));
   const keys = [...twins, "a", "b", "é", "😀", "k".repeat(512), "k".repeat(513)];

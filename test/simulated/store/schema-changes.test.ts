@@ -1,4 +1,4 @@
-// What `getOrSet` does with an entry that was written under another schema.
+// Tests how `getOrSet` handles an entry that was written under a different schema.
 
 import * as v from "valibot";
 import { expect, test, vi } from "vitest";
@@ -8,7 +8,10 @@ const OLD = { name: "tea" };
 const NEW = { name: "tea", cents: 450 };
 const schema = v.object({ name: v.string(), cents: v.number() });
 
-/** `store` has no schema, and has written the entry. Each of `newer` cannot read it. */
+/**
+ * Returns a cache with an entry that `store` wrote without a schema. The handles in `newer` have a schema that rejects
+ * this entry.
+ */
 async function cacheWithOldEntry() {
   const made = await cluster(3, { whenFull: "evict" });
   const { sim, store, open, run } = made;
@@ -19,7 +22,7 @@ async function cacheWithOldEntry() {
   return { ...made, newer, slowly };
 }
 
-test("the calls of all members load the key once, also if their near caches have the entry", async () => {
+test("concurrent getOrSet calls on all members reload an invalid entry once, even if their near caches hold it", async () => {
   const { stores, newer, slowly, run } = await cacheWithOldEntry();
   for (const _ of range(3)) await run(Promise.all(stores.map((store) => store.get("k"))));
   const load = slowly(NEW);
@@ -32,7 +35,7 @@ test("the calls of all members load the key once, also if their near caches have
   });
 });
 
-test("a member reports its replacements once, and get still rejects", async () => {
+test("a member reports only the first invalid entry that getOrSet replaces, and get still rejects an invalid entry", async () => {
   const { store, newer, errors, run } = await cacheWithOldEntry();
   await run(store.set("other", OLD));
   await expect(run(newer[1].get("k"))).rejects.toMatchObject({ code: "INVALID_VALUE" });
@@ -45,52 +48,64 @@ test("a member reports its replacements once, and get still rejects", async () =
 test.each([
   ["set", { name: "coffee" }],
   ["delete", undefined],
-])("a %s during the load stands", async (method, value) => {
-  const { sim, store, newer, slowly, run } = await cacheWithOldEntry();
-  const load = slowly(NEW);
-  const call = newer[1].getOrSet("k", load);
-  await sim.runForAsync(100);
-  await run(store[method]("k", value));
-  expect(await run(call)).toEqual(NEW);
-  expect(load).toHaveBeenCalledOnce();
-  expect(await run(store.get("k"))).toEqual(value);
-});
+])(
+  "a %s during the reload of an invalid entry is not overwritten by the loaded value",
+  async (method, value) => {
+    const { sim, store, newer, slowly, run } = await cacheWithOldEntry();
+    const load = slowly(NEW);
+    const call = newer[1].getOrSet("k", load);
+    await sim.runForAsync(100);
+    await run(store[method]("k", value));
+    expect(await run(call)).toEqual(NEW);
+    expect(load).toHaveBeenCalledOnce();
+    expect(await run(store.get("k"))).toEqual(value);
+  },
+);
 
 test.each([
   ["throws", schema, () => Promise.reject(new Error("busy")), /busy/],
   ["returns the old shape", schema, () => OLD, /does not match/],
   ["has an asynchronous schema", v.objectAsync({}), () => NEW, /must be synchronous/],
-])("a loader that %s fails its call, and leaves the entry", async (_, own, load, message) => {
-  const { sim, store, newer, open, run } = await cacheWithOldEntry();
-  const call = open(sim.peer(1), { schema: own }).getOrSet("k", load);
-  await expect(run(call)).rejects.toThrow(message);
-  expect(await run(store.get("k"))).toEqual(OLD);
-  const startMs = sim.nowMs;
-  expect(await run(newer[2].getOrSet("k", () => NEW))).toEqual(NEW);
-  expect(sim.nowMs - startMs).toBeLessThan(1_000);
-});
+])(
+  "a loader that %s fails its call, and leaves the invalid entry in place",
+  async (_, own, load, message) => {
+    const { sim, store, newer, open, run } = await cacheWithOldEntry();
+    const call = open(sim.peer(1), { schema: own }).getOrSet("k", load);
+    await expect(run(call)).rejects.toThrow(message);
+    expect(await run(store.get("k"))).toEqual(OLD);
+    const startMs = sim.nowMs;
+    expect(await run(newer[2].getOrSet("k", () => NEW))).toEqual(NEW);
+    expect(sim.nowMs - startMs).toBeLessThan(1_000);
+  },
+);
 
-test.each([0, 1])("two incompatible schemas each get their own shape (%i)", async (member) => {
-  const { sim, newer, open, slowly, run } = await cacheWithOldEntry();
-  const older = open(sim.peer(member), { schema: v.strictObject({ name: v.string() }) });
-  const loads = [slowly(OLD), slowly(NEW)];
-  const calls = range(20).map((index) =>
-    [older, newer[0]][index % 2].getOrSet("absent", loads[index % 2]),
-  );
-  expect(await run(Promise.all(calls))).toEqual(range(20).map((index) => [OLD, NEW][index % 2]));
-  for (const load of loads) expect(load).toHaveBeenCalledOnce();
-});
+test.each([0, 1])(
+  "callers with two incompatible schemas each get a value that matches their own schema (older schema at member %i)",
+  async (member) => {
+    const { sim, newer, open, slowly, run } = await cacheWithOldEntry();
+    const older = open(sim.peer(member), { schema: v.strictObject({ name: v.string() }) });
+    const loads = [slowly(OLD), slowly(NEW)];
+    const calls = range(20).map((index) =>
+      [older, newer[0]][index % 2].getOrSet("absent", loads[index % 2]),
+    );
+    expect(await run(Promise.all(calls))).toEqual(range(20).map((index) => [OLD, NEW][index % 2]));
+    for (const load of loads) expect(load).toHaveBeenCalledOnce();
+  },
+);
 
 test.each([
   ["evict", "refuse", NEW],
   ["refuse", "evict", "INVALID_VALUE"],
-])("holders that %s decide for a caller that says %s", async (whenFull, own, result) => {
-  const { sim, run } = await cluster(2);
-  const store = sim.peer(0).peer.store("other", { whenFull });
-  await run(store.set("k", OLD));
-  const cache = sim
-    .peer(1)
-    .peer.store("other", { schema, hold: false, whenFull: own, onError() {} });
-  expect(await run(cache.getOrSet("k", () => NEW).catch(({ code }) => code))).toEqual(result);
-  expect(await run(store.get("k"))).toEqual(whenFull === "evict" ? NEW : OLD);
-});
+])(
+  "the holders' whenFull (%s), not the caller's (%s), decides whether getOrSet replaces an invalid entry",
+  async (whenFull, own, result) => {
+    const { sim, run } = await cluster(2);
+    const store = sim.peer(0).peer.store("other", { whenFull });
+    await run(store.set("k", OLD));
+    const cache = sim
+      .peer(1)
+      .peer.store("other", { schema, hold: false, whenFull: own, onError() {} });
+    expect(await run(cache.getOrSet("k", () => NEW).catch(({ code }) => code))).toEqual(result);
+    expect(await run(store.get("k"))).toEqual(whenFull === "evict" ? NEW : OLD);
+  },
+);

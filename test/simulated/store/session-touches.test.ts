@@ -1,4 +1,4 @@
-// The touches that the session adapter defers, with the calls that express-session makes.
+// Tests how the session adapter defers touches, using the calls that express-session makes.
 
 import session from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -9,7 +9,7 @@ import { settle } from "../support/settle.js";
 const MINUTE_MS = 60_000;
 const dataOf = (maxAge: number | null) => ({ cookie: new session.Cookie({ maxAge }) });
 
-/** Two replicas, and a session that was saved a while ago. */
+/** Returns two replicas and a session that was saved `idleMs` ago. */
 async function replicas({
   maxAge = 2 * MINUTE_MS,
   idleMs = 20_000,
@@ -44,7 +44,7 @@ async function replicas({
   return { sim, peer, here, there, run, load, secondsLeft, onError };
 }
 
-/** Ends a request, and says whether its response had to wait. */
+/** Ends a request by touching its session, and returns whether the response had to wait for the touch. */
 function end(loaded): "at once" | "waits" {
   const callback = vi.fn();
   loaded.req.sessionStore.touch(loaded.id, loaded.touch(), callback);
@@ -52,7 +52,7 @@ function end(loaded): "at once" | "waits" {
 }
 
 test.each([2 * MINUTE_MS, null])(
-  "routine touches with a maxAge of %s share one later write",
+  "routine touches of a session with a maxAge of %s do not delay responses, and are batched into one later write",
   async (maxAge) => {
     const { here, load, secondsLeft } = await replicas({ maxAge });
     const touch = vi.fn(here.store.touch);
@@ -66,7 +66,7 @@ test.each([2 * MINUTE_MS, null])(
 test.each([
   { maxAge: 20_000, idleMs: 8_000 },
   { maxAge: 120_000, idleMs: 70_000 },
-])("a response waits for the touch of a session near its end: %o", async (options) => {
+])("a response waits for the touch if its session is close to expiry: %o", async (options) => {
   const { load, secondsLeft } = await replicas(options);
   expect(end(await load())).toBe("waits");
   expect(await secondsLeft()).toBe(options.maxAge / 1_000);
@@ -77,65 +77,77 @@ test.each([
   ["logout", (store) => store.destroy("id"), undefined],
   ["shorter maxAge", (store) => store.touch("id", dataOf(10_000)), 10],
   ["longer maxAge", (store) => store.touch("id", dataOf(10 * MINUTE_MS)), 600],
-])("a deferred touch yields to a later %s at another replica", async (_, change, seconds) => {
-  const { there, run, load, secondsLeft } = await replicas();
-  expect(end(await load())).toBe("at once");
-  await run(change(there));
-  expect(await secondsLeft()).toBe(seconds);
-});
+])(
+  "a deferred touch does not override a later %s at another replica",
+  async (_, change, seconds) => {
+    const { there, run, load, secondsLeft } = await replicas();
+    expect(end(await load())).toBe("at once");
+    await run(change(there));
+    expect(await secondsLeft()).toBe(seconds);
+  },
+);
 
 test.each([
   ["here", 0, 120],
   ["there", 0, 120],
   ["there", 2_000, 120],
   ["there", 101_000, 20],
-])("a save %s, %i ms after a request, keeps its touch", async (where, delayMs, seconds) => {
-  const all = await replicas();
-  const held = await all.load(all[where]);
-  end(await all.load());
-  await all.sim.runForAsync(delayMs);
-  await all.run(all[where].set("id", Object.assign(held, { isOnline: true })));
-  expect(await all.secondsLeft()).toBe(seconds);
-  expect((await all.load()).isOnline).toBe(true);
-});
+])(
+  "saving a previously loaded session keeps the extension made by another request (replica: %s, %i ms later)",
+  async (where, delayMs, seconds) => {
+    const all = await replicas();
+    const held = await all.load(all[where]);
+    end(await all.load());
+    await all.sim.runForAsync(delayMs);
+    await all.run(all[where].set("id", Object.assign(held, { isOnline: true })));
+    expect(await all.secondsLeft()).toBe(seconds);
+    expect((await all.load()).isOnline).toBe(true);
+  },
+);
 
 test.each([
   ["has been extended", true, (held) => held],
   ["has been extended, and gets a new cookie", true, () => dataOf(MINUTE_MS)],
   ["has ended, and gets a new cookie", false, () => dataOf(MINUTE_MS)],
-])("a save with an expired cookie yields to the next: the session %s", async (_, isUsed, next) => {
-  const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
-  const held = await load();
-  if (isUsed) end(await load());
-  await sim.runForAsync(6_000);
-  const save = (data, count) => here.set("id", Object.assign(data, { count }));
-  await run(Promise.all([save(held, 1), save(next(held), 2)]));
-  expect(await run(here.get("id"))).toMatchObject({ count: 2 });
-});
+])(
+  "a save with an expired cookie does not override the save that follows it, when the session %s",
+  async (_, isUsed, next) => {
+    const { sim, here, run, load } = await replicas({ maxAge: 10_000, idleMs: 5_000 });
+    const held = await load();
+    if (isUsed) end(await load());
+    await sim.runForAsync(6_000);
+    const save = (data, count) => here.set("id", Object.assign(data, { count }));
+    await run(Promise.all([save(held, 1), save(next(held), 2)]));
+    expect(await run(here.get("id"))).toMatchObject({ count: 2 });
+  },
+);
 
 test.each([
   ["skips a touch that adds less", 30_000, 20_000, 100],
   ["sends a touch that adds more", 30_000, 40_000, 120],
   ["skips no touch after half of the lifetime", Infinity, 70_000, 120],
-])("touchAfterMs %s", async (_, touchAfterMs, idleMs, seconds) => {
+])("the touchAfterMs option %s", async (_, touchAfterMs, idleMs, seconds) => {
   const { load, secondsLeft } = await replicas({ touchAfterMs, idleMs });
   end(await load());
   expect(await secondsLeft()).toBe(seconds);
 });
 
-test.each([10, 110])("touchAfterMs skips no change of maxAge to %i s", async (seconds) => {
-  const { load, secondsLeft } = await replicas({ touchAfterMs: MINUTE_MS });
-  const loaded = await load();
-  loaded.cookie.maxAge = 1_000 * seconds;
-  end(loaded);
-  expect(await secondsLeft()).toBe(seconds);
-});
+test.each([10, 110])(
+  "touchAfterMs does not skip a touch that changes maxAge to %i s",
+  async (seconds) => {
+    const { load, secondsLeft } = await replicas({ touchAfterMs: MINUTE_MS });
+    const loaded = await load();
+    loaded.cookie.maxAge = 1_000 * seconds;
+    end(loaded);
+    expect(await secondsLeft()).toBe(seconds);
+  },
+);
 
 test.each([-1, Number.NaN, "5", null])("a touchAfterMs of %o is refused", (touchAfterMs) => {
   expect(() => sessionStore(new Promise(() => {}), { touchAfterMs })).toThrow("0 or more");
 });
 
-test("a save alone extends no session, and overtakes no logout", async () => {
+test("a save without a touch does not extend a session, and does not undo a logout that follows it", async () => {
   const { here, run, load, secondsLeft } = await replicas();
   await run(here.set("id", await load()));
   expect(await secondsLeft()).toBe(100);
@@ -152,7 +164,7 @@ test("a request that has saved its session early still extends it", async () => 
   expect(await secondsLeft()).toBe(120);
 });
 
-test("a long request extends a session that another has saved meanwhile", async () => {
+test("a long request extends its session even if another request saved the session while it ran", async () => {
   const { sim, there, run, load, secondsLeft } = await replicas();
   const loaded = await load();
   await run(there.set("id", dataOf(2 * MINUTE_MS)));
@@ -161,7 +173,7 @@ test("a long request extends a session that another has saved meanwhile", async 
   expect(await secondsLeft()).toBe(120);
 });
 
-test("a leave sends the deferred touches, and defers no more", async () => {
+test("leave() flushes the deferred touches, and later touches are not deferred", async () => {
   const ids = [..."abcdefgh"];
   const { peer, here, run, load, secondsLeft } = await replicas({ ids });
   const sessions = [];

@@ -1,4 +1,4 @@
-// A sick member hurts only its own work.
+// Checks that a degraded member makes only its own calls fail, and not those of other members.
 
 import { expect, test } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
@@ -9,12 +9,18 @@ import { cluster, range } from "./cluster.js";
 const LIGHT_LOAD = { shards: 5, pages: 0, forMs: 4_000, callEveryMs: 130 };
 const KEYS = range(100).map((index) => `k${index}`);
 
-test.each(Object.entries(SICKNESSES))("no call of others fails beside %s", async (_, sickness) => {
-  const { failures } = await callsBeside(sickness, LIGHT_LOAD);
-  expect(failures).toEqual([]);
-});
+test.each(Object.entries(SICKNESSES))(
+  "calls of healthy members do not fail when another member has %s",
+  async (_, sickness) => {
+    const { failures } = await callsBeside(sickness, LIGHT_LOAD);
+    expect(failures).toEqual([]);
+  },
+);
 
-/** One holder, and a reader that has cached all keys, and keeps its lease by reading another. */
+/**
+ * Returns a cluster with one holder, a writer and a reader. The reader has cached all of `KEYS`, and keeps its lease
+ * alive by polling another key.
+ */
 async function withReader() {
   const { sim, stores, run } = await cluster(3, { holderCount: 1 });
   const [, writer, reader] = stores;
@@ -36,7 +42,7 @@ async function withReader() {
 }
 
 test.each([20, 100])(
-  "a reader that works in slices of %i ms loses its cache for a while",
+  "a reader that blocks its event loop for %i ms at a time temporarily loses its near cache, so that writes stay fast",
   async (sliceMs) => {
     const { sim, run, writeInTurn, usesCache } = await withReader();
     workInSlices(sliceMs)({ sim, sick: sim.peer(2) });
@@ -47,7 +53,7 @@ test.each([20, 100])(
   },
 );
 
-test("a reader keeps its cache through one pause, however many writes wait", async () => {
+test("a reader keeps its near cache after a single pause, however many writes waited for it", async () => {
   const { sim, run, writeInTurn, usesCache } = await withReader();
   sim.pause(sim.peer(2));
   sim.after(100, () => sim.resume(sim.peer(2)));
@@ -56,7 +62,7 @@ test("a reader keeps its cache through one pause, however many writes wait", asy
   expect(await usesCache()).toBe(true);
 });
 
-test("a failed holder that still reaches one member reads no deleted value", async () => {
+test("a holder that was declared failed but still reaches one member does not read a deleted value", async () => {
   const shards = 5;
   const sim = new Simulator({ seed: 2, peers: 5, start: "converged" });
   const stores = sim.peers.map(({ peer }) => peer.runtime.features.stores.open("s", {}, shards));
@@ -69,7 +75,7 @@ test("a failed holder that still reaches one member reads no deleted value", asy
   const { directory } = holder.peer.runtime.features.stores.members.get("s");
   const isOwn = (key) => directory.holderOf(shardOf(hashOf(key), shards)) === holder.address;
   const ownKeys = keys.filter(isOwn);
-  // Its reads keep its lease alive.
+  // Keep the holder's read lease alive with regular reads.
   every(sim, 10, () => stores[0].get(ownKeys[0]).catch(() => {}));
   sim.refuse(others, [holder]);
   sim.partition(others, [holder]);
@@ -89,12 +95,15 @@ test("a failed holder that still reaches one member reads no deleted value", asy
 test.each([
   ["crash", false],
   ["killHost", true],
-] as const)("after a %s, the take-over waits for a lease: %s", async (fault, waits) => {
-  const { sim, store, run } = await cluster(3);
-  await sim.runForAsync(3_000);
-  sim[fault](sim.peer(2));
-  sim.runUntil(() => sim.peer(0).listSize < 3, { withinMs: 20_000 });
-  const failedAtMs = sim.nowMs;
-  await run(Promise.all(KEYS.map((key) => store.set(key, 1))));
-  expect(sim.nowMs - failedAtMs > 250).toBe(waits);
-});
+] as const)(
+  "a take-over waits for the old holder's read lease only if that holder may still be running (fault: %s, waits: %s)",
+  async (fault, waits) => {
+    const { sim, store, run } = await cluster(3);
+    await sim.runForAsync(3_000);
+    sim[fault](sim.peer(2));
+    sim.runUntil(() => sim.peer(0).listSize < 3, { withinMs: 20_000 });
+    const failedAtMs = sim.nowMs;
+    await run(Promise.all(KEYS.map((key) => store.set(key, 1))));
+    expect(sim.nowMs - failedAtMs > 250).toBe(waits);
+  },
+);

@@ -1,4 +1,5 @@
-// A call that fails says what it waited for, and is counted under that reason.
+// Checks that the error of a failed call states what the call waited for, and that the failure is counted under that
+// reason.
 
 import { expect, test } from "vitest";
 import { hashOf, shardOf } from "../../../src/store/core/model/store-frames.js";
@@ -9,7 +10,7 @@ const callsAt = ({ peer }) => peer.storeStats()[0].calls;
 const failuresAt = (peer) =>
   Object.fromEntries(Object.entries(callsAt(peer).failures).filter(([, count]) => count > 0));
 
-/** Two holders. The calls of the first end before it declares the second failed. */
+/** Returns two holders. Calls at `own` time out sooner than it can declare `other` failed. */
 async function pair(options = {}) {
   const world = await cluster(2, { timeoutMs: 300, ...options });
   const [own, other] = world.sim.peers;
@@ -21,7 +22,7 @@ async function pair(options = {}) {
   return { ...world, own, other, ownKey: keyAt(own), otherKey: keyAt(other) };
 }
 
-test("a timeout names the silent holder", async () => {
+test("a timeout error names the holder that did not answer", async () => {
   const { sim, run, store, own, other, otherKey } = await pair();
   sim.pause(other);
   await expect(run(store.get(otherKey))).rejects.toThrow(`waited for its holder ${other.address}`);
@@ -29,14 +30,14 @@ test("a timeout names the silent holder", async () => {
   expect(callsAt(own).durations.sumMs).toBeCloseTo(300, -1);
 });
 
-test("a timeout names the silent backup", async () => {
+test("a timeout error names the backup that did not acknowledge", async () => {
   const { sim, run, store, own, other, ownKey } = await pair();
   sim.pause(other);
   await expect(run(store.set(ownKey, 1))).rejects.toThrow(`the backup at ${other.address}`);
   expect(failuresAt(own)).toEqual({ "timeout-backup": 1 });
 });
 
-test("a timeout names minMembers, with a holder and without one", async () => {
+test("a timeout error names minMembers when too few members remain, whether or not the shard has a holder", async () => {
   const { sim, run, store, own, other, ownKey, otherKey } = await pair({
     peerOptions: { minMembers: 2 },
   });
@@ -47,7 +48,7 @@ test("a timeout names minMembers, with a holder and without one", async () => {
   expect(failuresAt(own)).toEqual({ "timeout-members": 1, "timeout-holder": 1 });
 });
 
-test("a timeout names the copy that a new holder waits for", async () => {
+test("a timeout error names the member whose copy a new holder is waiting for", async () => {
   const { sim, run, store, own, other } = await pair();
   memberOf(other).core.copies.onAdopt = () => {};
   sim.leave(other);
@@ -60,13 +61,13 @@ test("a timeout names the copy that a new holder waits for", async () => {
   expect(failuresAt(own)).toEqual({ "timeout-transfer": 1 });
 });
 
-test("a timeout in a lone member's burst blames no other member", async () => {
+test("a timeout during a burst of writes at a sole member is attributed to its queue, not to another member", async () => {
   const { sim, run, store } = await cluster(1, { timeoutMs: 5 });
   await run(Promise.allSettled(range(100).map((key) => store.set(`${key}`, "x".repeat(100_000)))));
   expect(Object.keys(failuresAt(sim.peer(0)))).toEqual(["timeout-queue"]);
 });
 
-test("a full store and a slow load count as failures, and bad input does not", async () => {
+test("a full store and a load timeout are counted as failed calls, but invalid input is not", async () => {
   const { sim, run, store } = await cluster(1, { maxBytes: 1_000 });
   const calls = [
     store.set("large", "x".repeat(2_000)),

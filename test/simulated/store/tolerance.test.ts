@@ -1,4 +1,4 @@
-// Rate limiters with a tolerance, with the calls that their hosts make.
+// Tests the rate limiter adapters with a `tolerance`, using the calls that their host frameworks make.
 
 import { promisify } from "node:util";
 import {
@@ -13,10 +13,10 @@ import { settle } from "../support/settle.js";
 
 const WINDOW_MS = 600_000;
 const LIMIT = 40;
-/** Each of two members has an allowance of four hits. */
+/** With this tolerance, each of the two members may count four hits locally before it must write them to the store. */
 const OPTIONS = { tolerance: 0.2, prefix: "api" };
 
-/** Each returns a function that says whether a hit is admitted. */
+/** A limiter factory for each framework. The limiter records one hit, and resolves to whether the hit is admitted. */
 const HOSTS = {
   express(peer, rule = {}) {
     const store = expressRateLimitStore(peer, OPTIONS);
@@ -49,7 +49,7 @@ async function limiters(host = "express", rule = {}) {
   await run(Promise.all(stores.map((store) => store.ready())));
   const admitted = async (hit, count) => {
     const decisions = Promise.all(Array.from({ length: count }, hit));
-    // Fastify's callbacks need a real tick, which `settle` does not give them.
+    // Fastify's callbacks need a real event-loop tick, which `settle` does not provide.
     await sim.runForAsync(60);
     return (await decisions).filter(Boolean).length;
   };
@@ -62,20 +62,23 @@ test.each([
   ["fastify", {}],
   ["nest", {}],
   ["nest", { blockMs: WINDOW_MS }],
-])("%s %o writes neither a few hits nor a flood, and obeys a reset", async (host, rule) => {
-  const { sim, store, here, there, run, admitted, writes } = await limiters(host, rule);
-  expect(await admitted(there, 4)).toBe(4);
-  expect(writes).toEqual([]);
-  expect(await admitted(here, 50)).toBe(LIMIT);
-  const before = writes.length;
-  const reads = vi.spyOn(Store.prototype, "entry").mock.calls;
-  for (let round = 0; round < 5; round += 1) expect(await admitted(here, 100)).toBe(0);
-  expect(writes.length - before).toBeLessThanOrEqual(2);
-  expect(reads.length).toBeLessThan(10);
-  await run(store.clear());
-  await sim.runForAsync(900);
-  expect(await admitted(here, 50)).toBe(LIMIT);
-});
+])(
+  "the %s limiter with %o counts a few hits locally, rejects a flood with almost no writes, and admits hits again after a reset",
+  async (host, rule) => {
+    const { sim, store, here, there, run, admitted, writes } = await limiters(host, rule);
+    expect(await admitted(there, 4)).toBe(4);
+    expect(writes).toEqual([]);
+    expect(await admitted(here, 50)).toBe(LIMIT);
+    const before = writes.length;
+    const reads = vi.spyOn(Store.prototype, "entry").mock.calls;
+    for (let round = 0; round < 5; round += 1) expect(await admitted(here, 100)).toBe(0);
+    expect(writes.length - before).toBeLessThanOrEqual(2);
+    expect(reads.length).toBeLessThan(10);
+    await run(store.clear());
+    await sim.runForAsync(900);
+    expect(await admitted(here, 50)).toBe(LIMIT);
+  },
+);
 
 test.each([
   ["express", { limit: 9 }],
@@ -88,36 +91,42 @@ test.each([
   ["fastify", { ban: 0 }],
   ["fastify", { continueExceeding: true }],
   ["fastify", { exponentialBackoff: true }],
-])("%s counts exactly with %o", async (host, rule) => {
-  const { here, admitted, writes } = await limiters(host, rule);
-  await admitted(here, 3);
-  expect(writes).toHaveLength(3);
-});
+])(
+  "the %s limiter ignores the tolerance and writes every hit when configured with %o",
+  async (host, rule) => {
+    const { here, admitted, writes } = await limiters(host, rule);
+    await admitted(here, 3);
+    expect(writes).toHaveLength(3);
+  },
+);
 
-test("a client starts afresh after a short block", async () => {
+test("a client's hit count restarts from zero after a short block expires", async () => {
   const { sim, here, admitted } = await limiters("nest", { blockMs: 200 });
   await admitted(here, LIMIT + 1);
   await sim.runForAsync(200);
   expect(await admitted(here, LIMIT)).toBe(LIMIT);
 });
 
-test("limiters with one prefix share one allowance", async () => {
+test("limiters with the same prefix on one member share one allowance of locally counted hits", async () => {
   const { here, twin, admitted, writes } = await limiters();
   await admitted(here, 4);
   await admitted(twin, 1);
   expect(writes.map(([, by]) => by)).toEqual([5]);
 });
 
-test.each(["resetKey", "resetAll"])("get, decrement and %s include local hits", async (reset) => {
-  const { here, run, admitted } = await limiters();
-  await admitted(here, 3);
-  await run(here.store.decrement("ada"));
-  expect(await run(here.store.get("ada"))).toMatchObject({ totalHits: 2 });
-  await run(here.store[reset]("ada"));
-  expect(await run(here.store.get("ada"))).toBeUndefined();
-});
+test.each(["resetKey", "resetAll"])(
+  "get, decrement and %s include hits that have only been counted locally",
+  async (reset) => {
+    const { here, run, admitted } = await limiters();
+    await admitted(here, 3);
+    await run(here.store.decrement("ada"));
+    expect(await run(here.store.get("ada"))).toMatchObject({ totalHits: 2 });
+    await run(here.store[reset]("ada"));
+    expect(await run(here.store.get("ada"))).toBeUndefined();
+  },
+);
 
-test("a peer counts exactly before its join and during its shutdown", async () => {
+test("a limiter does not count hits locally before its peer has joined or while the peer shuts down", async () => {
   const { peer, here, run, writes } = await limiters();
   vi.spyOn(peer.runtime.join, "hasJoined").mockReturnValueOnce(false);
   await run(here());

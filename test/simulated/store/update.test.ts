@@ -3,7 +3,7 @@ import { cluster, range } from "./cluster.js";
 
 const add = (count = 0) => count + 1;
 
-test("each of three members' updates counts once, and updates in a row share a write", async () => {
+test("concurrent updates from three members are each applied once, and consecutive updates are batched into one write", async () => {
   const { stores, store, run, sum } = await cluster(3);
   const results = await run(
     Promise.all(range(300).map((id) => stores[id % 3].update("ids", (ids = []) => [...ids, id]))),
@@ -13,18 +13,21 @@ test("each of three members' updates counts once, and updates in a row share a w
   expect(sum("writes")).toBeLessThan(30);
 });
 
-test.each([0, 1])("holder %i starves no other member by updating all the time", async (index) => {
-  const { stores, run } = await cluster(3, { holderCount: 2, timeoutMs: 1_000 });
-  let isOver = false;
-  const loop = (async () => {
-    while (!isOver) await stores[index].update("count", add);
-  })();
-  for (const _ of range(3)) expect(await run(stores[2].update("count", add))).toBeGreaterThan(0);
-  isOver = true;
-  await run(loop);
-});
+test.each([0, 1])(
+  "holder %i does not starve another member's updates by updating the same key continuously",
+  async (index) => {
+    const { stores, run } = await cluster(3, { holderCount: 2, timeoutMs: 1_000 });
+    let isOver = false;
+    const loop = (async () => {
+      while (!isOver) await stores[index].update("count", add);
+    })();
+    for (const _ of range(3)) expect(await run(stores[2].update("count", add))).toBeGreaterThan(0);
+    isOver = true;
+    await run(loop);
+  },
+);
 
-test("later calls wait behind an update, also through a conflict and a leave", async () => {
+test("later calls for a key run after a pending update, even if the update conflicts and its member is leaving", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   const [, caller] = stores;
   const conflicting = (count) => {
@@ -41,7 +44,7 @@ test("later calls wait behind an update, also through a conflict and a leave", a
   expect(await Promise.all(calls)).toEqual([11, 11, true, 1]);
 });
 
-test("only an absent key gets the lifetime, and a concurrent touch stands", async () => {
+test("an update applies its ttlMs only to an absent key, and does not undo a concurrent touch", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1 });
   await run(store.update("brief", add, { ttlMs: 1_000 }));
   await run(store.update("brief", add, { ttlMs: Infinity }));
@@ -54,7 +57,7 @@ test("only an absent key gets the lifetime, and a concurrent touch stands", asyn
   ]);
 });
 
-test("a bad function fails only its own call, and changes nothing", async () => {
+test("an update whose function throws or returns an invalid value fails only its own call, and changes nothing", async () => {
   const { store, run } = await cluster(1);
   const changes = [
     () => [1],
@@ -78,7 +81,7 @@ test("a bad function fails only its own call, and changes nothing", async () => 
   ]);
 });
 
-test("an update and the calls behind it end within timeoutMs", async () => {
+test("an update and the calls queued behind it fail within timeoutMs if the holder is unresponsive", async () => {
   const { sim, stores, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   const startMs = sim.nowMs;
   sim.pause(sim.peer(0));
@@ -88,7 +91,7 @@ test("an update and the calls behind it end within timeoutMs", async () => {
   expect(sim.nowMs - startMs).toBeLessThan(1_200);
 });
 
-test("an update that does not fit the store fails alone", async () => {
+test("an update whose result does not fit in the store fails without failing the updates batched with it", async () => {
   const { store, run } = await cluster(1, { maxBytes: 200_000 });
   const calls = ["a", "x".repeat(500_000), "b"].map((part) =>
     store.update("key", (text = "") => text + part).catch(({ code }) => code),
@@ -96,7 +99,7 @@ test("an update that does not fit the store fails alone", async () => {
   expect(await run(Promise.all(calls))).toEqual(["a", "STORE_FULL", "ab"]);
 });
 
-test("many small updates share a write, and few large ones", async () => {
+test("one write batches many small updates, but only a few large updates", async () => {
   const { store, run, sum } = await cluster(1);
   await run(Promise.all(range(1_000).map(() => store.update("small", add))));
   expect(sum("writes")).toBe(1);
@@ -104,7 +107,7 @@ test("many small updates share a write, and few large ones", async () => {
   expect(sum("writes")).toBe(3);
 });
 
-test("a timeout names the conflicts, or the silent holder", async () => {
+test("the timeout error of an update names its cause: repeated conflicts, or a holder that did not answer", async () => {
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   const losing = stores[1].update("key", () => store.increment("key") && 0);
   await expect(run(losing)).rejects.toThrow(/lost \d+ of its attempts/);
@@ -114,7 +117,7 @@ test("a timeout names the conflicts, or the silent holder", async () => {
   );
 });
 
-test("a member 300 ms away gets its turn", async () => {
+test("an update from a member with 300 ms of latency succeeds although the holder keeps updating the key", async () => {
   const network = { latency: { oneWayMs: 300, jitterMs: 0 } };
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
   const { environment } = sim.peer(0).peer;
@@ -123,7 +126,7 @@ test("a member 300 ms away gets its turn", async () => {
   expect(await run(stores[1].update("key", add))).toBeGreaterThan(1);
 });
 
-test("an update that times out counts as one failure, and so does a call behind it", async () => {
+test("an update that times out is counted as one failure, as is a call queued behind it", async () => {
   const { sim, stores } = await cluster(2, { holderCount: 1, timeoutMs: 1_000 });
   sim.pause(sim.peer(0));
   void stores[1].update("key", add);
@@ -134,7 +137,7 @@ test("an update that times out counts as one failure, and so does a call behind 
   expect(Object.values(failures).reduce((sum, count) => sum + count)).toBe(2);
 });
 
-test("the memory guard counts a call behind an update once", async () => {
+test("the memory guard counts the bytes of a call queued behind an update only once", async () => {
   const { sim, store, run } = await cluster(1);
   const [{ core }] = sim.peer(0).peer.runtime.features.stores.members.values();
   const countCall = vi.spyOn(core.usage.guard, "countCall");
@@ -155,7 +158,7 @@ test.each([
   const { sim, stores, store, run } = await cluster(2, { holderCount: 1, network });
   await run(stores[1].set("key", "old"));
   const first = stores[1].update("key", () => undefined);
-  // The holder has answered the first update's read, and the answer is on its way.
+  // By now the holder has answered the first update's read, and the answer is in flight.
   await sim.runForAsync(7);
   sim.pause(sim.peer(1));
   await run(store.set("key", "new"));

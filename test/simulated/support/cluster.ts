@@ -1,9 +1,9 @@
-// A cluster at rest, and the wait until all its lists are whole.
+// Helpers that start a stable simulated cluster and wait for its member lists to be complete.
 
 import { expect } from "vitest";
 import { Simulator } from "../../../src/simulator/index.js";
 
-/** Peers without seeds that have listed each other for five seconds. */
+/** Returns a converged cluster of peers without seeds that has run for five seconds. */
 export function cluster(seed: number, peers: number): Simulator {
   const sim = new Simulator({ seed, peers, start: "converged", seedsOf: () => [] });
   sim.runFor(5_000);

@@ -1,5 +1,5 @@
-// Peers made by hand: a process of a simulation that speaks the native protocol frame by frame, under any
-// number of addresses, so that a single peer can be told what no honest cluster would say.
+// Scripted peers. A forger is a simulated process that sends native protocol frames one by one, under any number of
+// addresses, so that a test can send a peer what no honest cluster would send.
 
 import { startGeneration } from "../../../src/base/core/own-record.js";
 import type { Frame, Hello } from "../../../src/membership/core/links/frames.js";
@@ -11,15 +11,18 @@ import { wholeRecord } from "../../../src/membership/core/table/own-member.js";
 import { EPOCH_MS, type SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import { olderHello } from "../../support/older-hello.js";
 
-/** When the forged boots begin, in milliseconds since 2024: with virtual time. */
+/** The generation of forged members: the start of virtual time, in milliseconds since 2024. */
 export const GENERATION = startGeneration(EPOCH_MS);
-/** The same in minutes, and those of a day. */
+/** `GENERATION` in minutes. */
 const GENERATION_MINUTES = GENERATION / 60_000;
 export const DAY_MINUTES = 1_440;
-/** Longer than any scenario waits for a word. */
+/** Longer than any scenario waits for a frame, so forged links never time out. */
 const LINK_TIMEOUT_MS = 100_000;
 
-/** A record as a forger writes it: of a first boot, live, and without a word, unless said otherwise. */
+/**
+ * Builds a member record. By default the member is live, with the generation `GENERATION`, incarnation 0 and no
+ * metadata.
+ */
 export function forged(address: string, what: Partial<MemberRecord> = {}): MemberRecord {
   const isLive = (what.status ?? "live") === "live";
   return {
@@ -35,23 +38,23 @@ export function forged(address: string, what: Partial<MemberRecord> = {}): Membe
   };
 }
 
-/** An address at which there is no machine. */
+/** Returns an address at which the simulation has no machine. */
 export function nowhere(index: number): string {
   return `10.8.${index >> 8}.${index & 255}:7946`;
 }
 
-/** One link of a forger, under one of its names. */
+/** A link on which the forger impersonates one member. */
 export class ForgedLink {
-  /** Whom it goes by on this link. */
+  /** The member address that the forger claims on this link. */
   readonly address: string;
-  /** What came over it, in order. */
+  /** The frames received on this link, in order. */
   readonly received: Frame[] = [];
   isOpen = true;
-  /** Whether it answers probes: that the lists are the same. */
+  /** Whether probes are answered automatically. The answer reports that both member lists are equal. */
   answers = true;
-  /** What it finds where it is asked about another; it does not answer that unless it is said. */
+  /** The result with which indirect probes are answered. If undefined, they get no answer. */
   finds: ProbeResult | undefined;
-  /** How many probes of a quality check it finds late. */
+  /** The number of late probes of a quality check that is reported in the answer to an indirect probe. */
   late = 0;
   readonly #say: (frame: Frame) => void;
 
@@ -64,7 +67,10 @@ export class ForgedLink {
     this.#say(frame);
   }
 
-  /** Passes on what most watchers are said to have agreed on, unless it is a failure report. */
+  /**
+   * Sends records as rumors. They count as confirmed by a majority of watchers, unless `more.unconfirmed` marks them as
+   * a failure report.
+   */
   tells(
     records: readonly MemberRecord[],
     more: { first?: boolean; unconfirmed?: boolean } = {},
@@ -73,31 +79,31 @@ export class ForgedLink {
     this.#say({ type: "rumors", records: whole, first: false, unconfirmed: false, ...more });
   }
 
-  /** Gives records as in an exchange. */
+  /** Sends records as the last frame of an anti-entropy exchange. */
   exchanges(...records: readonly MemberRecord[]): void {
     this.#say({ type: "records", seq: 0, records, last: true });
   }
 
-  /** Answers a probe: the lists are the same. */
+  /** Answers a probe, reporting that both member lists are equal. */
   agrees(seq: number): void {
     this.#say({ type: "probe-answer", seq, comparison: { type: "same" } });
   }
 
-  /** The frames of one kind that came. */
+  /** Returns the received frames of the given type. */
   got<T extends Frame["type"]>(type: T): Extract<Frame, { type: T }>[] {
     return this.received.filter(
       (frame): frame is Extract<Frame, { type: T }> => frame.type === type,
     );
   }
 
-  /** All rumors that came of an address. */
+  /** Returns all records about `address` that were received as rumors. */
   heardOf(address: string): SentRecord[] {
     const records = this.got("rumors").flatMap((rumors) => [...rumors.records]);
     return records.filter((record) => record.address === address);
   }
 }
 
-/** A process that says only what it is told to. */
+/** A simulated process whose frames are scripted by the test. On its own it only answers hellos and probes. */
 export class Forger {
   readonly peer: SimPeer;
   readonly #core: Node;
@@ -105,7 +111,7 @@ export class Forger {
   readonly #effects: NodeEffect[] = [];
   #lastId = 0;
 
-  /** Takes the place of the process that runs there. */
+  /** Replaces the protocol logic of the process that runs at `peer`. */
   constructor(peer: SimPeer) {
     const core = peer.native;
     if (core === undefined) throw new Error("only a native peer can be made by hand");
@@ -118,12 +124,12 @@ export class Forger {
     core.updateInfo = () => {};
   }
 
-  /** The links that others opened to it. */
+  /** The links that other peers opened to the forger. */
   get accepted(): ForgedLink[] {
     return [...this.#links].filter(([id]) => id < 0).map(([, link]) => link);
   }
 
-  /** Opens a link to a peer, and says hello under that name. */
+  /** Opens a link to a peer, and sends a hello that claims to come from `address`. */
   links({ address: to }: SimPeer, address: string, hello: Partial<Hello> = {}): ForgedLink {
     const link = this.#open(to, address);
     link.sends({ ...olderHello(address, GENERATION), ...hello });
@@ -137,12 +143,12 @@ export class Forger {
     return this.#hold(linkId, address);
   }
 
-  /** The driver takes what there is once something is written. */
+  /** Makes the driver collect the queued effects, which it does after any call to `updateInfo`. */
   #utter(): void {
     this.peer.peer.updateInfo({ name: "forger" });
   }
 
-  /** Links of so many members that tell of themselves. */
+  /** Opens links to `to` for `count` forged members, each of which announces its own record. */
   members(to: SimPeer, count: number, from = 0): ForgedLink[] {
     return Array.from({ length: count }, (_, index) => {
       const link = this.links(to, nowhere(from + index));

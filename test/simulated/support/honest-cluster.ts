@@ -1,25 +1,25 @@
-// What honest members of a simulated cluster can do while one of them lies: list each other, hear each
-// other's updates, and notice each other's crashes.
+// Checks that the honest members of a simulated cluster still list each other, receive each other's updates and detect
+// crashes while one member lies.
 
 import { expect } from "vitest";
 import { type SimPeer, Simulator } from "../../../src/simulator/index.js";
 import { HonestWatch } from "../../../src/verification/faults/honest-watch.js";
 import { HostileMember } from "../../../src/verification/faults/hostile-member.js";
 
-/** Members of the cluster: more than a full mesh. */
+/** The default cluster size, which is too large for a full mesh. */
 export const PEERS = 12;
 const WATCHED_MS = 8_000;
-/** Without end: none of these takes a second where nobody lies. */
+/** A generous deadline. Without a liar, spreading an update or detecting a crash takes less than a second. */
 const WITHIN_MS = 20_000;
 
-/** A cluster with a member that went over to the enemy. */
+/** A cluster in which one member has turned hostile. */
 export interface BetrayedCluster {
   readonly sim: Simulator;
   readonly liar: HostileMember;
   readonly honest: readonly SimPeer[];
 }
 
-/** Lets a member of a cluster lie, and expects that it costs the others next to nothing. */
+/** Makes one member of a new cluster lie, and asserts that the honest members are almost unaffected. */
 export function expectUnharmedBy(
   lie: (liar: HostileMember) => void,
   peers = PEERS,

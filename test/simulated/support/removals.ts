@@ -1,15 +1,15 @@
-// What the peers of a simulation strike from their lists, and what they list anew.
+// Helpers that record which members the peers of a simulation remove from their lists and add to them.
 
 import type { SimPeer, Simulator } from "../../../src/simulator/index.js";
 
-/** One peer no longer lists another, or lists it again. */
+/** The peer named `by` removed the member named `of` from its list, or added it. */
 export interface ListChange {
   readonly by: string;
   readonly of: string;
   readonly atMs: number;
 }
 
-/** The changes of all lists from now on. */
+/** Records the changes to all peers' member lists, from its construction on. */
 export class ListWatch {
   readonly removals: ListChange[] = [];
   readonly additions: ListChange[] = [];
@@ -25,12 +25,12 @@ export class ListWatch {
     });
   }
 
-  /** Who was struck from any list, each once. */
+  /** The names of the members that any peer removed, without duplicates. */
   get removed(): string[] {
     return namesOf(this.removals, "of");
   }
 
-  /** Who was struck from the list of one who is not among those. */
+  /** Returns the names of the members that were removed by any peer other than `peers`. */
   removedByOthersThan(...peers: readonly SimPeer[]): string[] {
     const names = new Set(peers.map(({ name }) => name));
     return namesOf(
@@ -39,13 +39,13 @@ export class ListWatch {
     );
   }
 
-  /** The number of times that one of these peers removed another of them. */
+  /** Returns how often one of `peers` removed another of `peers`. */
   removalsAmong(peers: readonly SimPeer[]): number {
     const names = new Set(peers.map(({ name }) => name));
     return this.removals.filter(({ by, of }) => names.has(by) && names.has(of)).length;
   }
 
-  /** Who listed that peer anew, each once. */
+  /** Returns the names of the peers that added `peer` to their lists, without duplicates. */
   relistedBy(peer: SimPeer): string[] {
     return namesOf(
       this.additions.filter(({ of }) => of === peer.name),
@@ -54,17 +54,17 @@ export class ListWatch {
   }
 }
 
-/** The names that a peer lists, its own among them. */
+/** Returns the sorted names in a peer's member list, including its own name. */
 export function namesListedBy(peer: SimPeer): string[] {
   return Array.from(peer.peer.members().values(), ({ info }) => info.name).sort();
 }
 
-/** True when each of these peers lists that one. */
+/** Returns whether all of `peers` list the given member. */
 export function isListedByAll(peers: readonly SimPeer[], { address }: SimPeer): boolean {
   return peers.every(({ peer }) => peer.members().has(address));
 }
 
-/** True when none of these peers lists that one. */
+/** Returns whether none of `peers` lists the given member. */
 export function isListedByNone(peers: readonly SimPeer[], { address }: SimPeer): boolean {
   return peers.every(({ peer }) => !peer.members().has(address));
 }

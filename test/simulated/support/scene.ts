@@ -1,4 +1,4 @@
-// One peer among others that are made by hand: what a scenario with a single honest peer is built of.
+// Helpers for scenarios with a single real peer, the subject, whose fellow members are all scripted by a forger.
 
 import type { Limits } from "../../../src/base/core/limits.js";
 import type { NodeEffect } from "../../../src/membership/core/links/node-io.js";
@@ -9,14 +9,14 @@ import { HEARD_MS, HOUR_MS, LINKED_MS } from "./durations.js";
 import { type ForgedLink, Forger } from "./forger.js";
 import { type Stage, scenario } from "./stage.js";
 
-/** One peer, and the forger that is all others. */
+/** The real peer under test, and the forger that impersonates all other members. */
 export interface Scene {
   readonly stage: Stage;
   readonly subject: SimPeer;
   readonly forger: Forger;
 }
 
-/** A scenario with one peer, which knows nobody. */
+/** Declares a test with one real peer, which starts without seeds or other members. */
 export function alone(
   name: string,
   play: (scene: Scene) => void,
@@ -36,18 +36,17 @@ export function alone(
   });
 }
 
-/** Whether a peer lists that address. */
 export function lists(peer: SimPeer, address: string): boolean {
   return peer.peer.members().has(address);
 }
 
-/** The hours between a peer's time of day and its system clock. */
+/** Returns the difference in hours between the wall-clock time that a peer's core uses and the peer's system clock. */
 export function hoursOff(peer: SimPeer): number {
   const peerTimeMs = peer.native?.wallMs(peer.host.monotonicMs()) ?? Number.NaN;
   return Math.abs(peerTimeMs - peer.wallMs) / HOUR_MS;
 }
 
-/** What a peer's core asks for or tells from now on, of one kind. */
+/** Returns an array that collects all later effects of the given type that a peer's core emits. */
 export function effectsOf<T extends NodeEffect["type"]>(
   { native }: SimPeer,
   type: T,
@@ -64,20 +63,22 @@ export function effectsOf<T extends NodeEffect["type"]>(
   return found;
 }
 
-/** One of those that a scenario needs. */
+/** Returns `items[index]`, and throws if there is no such item. */
 export function nth<T>(items: readonly T[], index: number): T {
   const item = items[index];
   if (item === undefined) throw new Error(`there are only ${items.length}`);
   return item;
 }
 
-/** Sends a record over that link, and waits until the subject has it. */
+/** Sends a record as a rumor over `link`, and advances time until the subject has received it. */
 export function tell({ stage }: Scene, link: ForgedLink, record: MemberRecord): void {
   link.tells([record]);
   stage.pass(HEARD_MS);
 }
 
-/** Two neighbours of the subject among `count` members, after `afterMs`. */
+/**
+ * Links `count` forged members to the subject, waits `afterMs`, and returns the links of two that are its neighbours.
+ */
 export function twoOf({ stage, subject, forger }: Scene, count: number, afterMs = LINKED_MS) {
   const links = forger.members(subject, count);
   stage.pass(afterMs);

@@ -1,10 +1,13 @@
-// What a simulated peer tells its application.
+// Records the membership events that a simulated peer emits to its application.
 
 import { expect } from "vitest";
 import type { PeerEvent } from "../../../src/index.js";
 import type { SimPeer } from "../../../src/simulator/index.js";
 
-/** The events of a simulated peer from now on, with the name of the member. */
+/**
+ * Starts recording a peer's events. The returned function stops the peer, and returns each event as its type and the
+ * member's name.
+ */
 export function eventsOf({ peer }: SimPeer): () => Promise<readonly string[]> {
   const lines: string[] = [];
   const read = async (events: AsyncIterable<PeerEvent>): Promise<void> => {

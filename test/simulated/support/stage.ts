@@ -1,18 +1,21 @@
-// A simulated cluster for one scenario, watched by every checker.
+// Runs a scenario on its own simulated cluster, with all invariant checkers attached.
 
 import { expect, test } from "vitest";
 import { CheckerSet } from "../../../src/simulator/checkers/checker-set.js";
 import { Simulator } from "../../../src/simulator/world/simulator.js";
 import type { SimulatorOptions } from "../../../src/simulator/world/simulator-options.js";
 
-/** Some bounds are close to what the core does with this seed, and do not hold for every seed. */
+/** Some scenarios assert bounds that are close to the results with this seed, and that do not hold for every seed. */
 const SEED = 1;
 
 /** After this long, a cluster that has just started counts as stable. */
 export const CALM_MS = 6_000;
 
 type StageOptions = Omit<SimulatorOptions, "seed"> & {
-  /** Default true. Turn it off where a member lies: the checkers assume honest members. */
+  /**
+   * Whether the invariant checkers run. Default true. Turn it off if a member lies, because the checkers assume honest
+   * members.
+   */
   readonly isChecked?: boolean;
 };
 

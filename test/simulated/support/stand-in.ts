@@ -1,5 +1,4 @@
-// Peers of the legacy protocol that are made by hand: what they answer is written down, and what they are
-// sent can be read.
+// Scripted peers of the legacy protocol. The test supplies their answers, and can inspect what they receive.
 
 import { DEFAULT_LIMITS } from "../../../src/base/core/limits.js";
 import type { PeerRecord } from "../../../src/base/core/record.js";
@@ -14,15 +13,15 @@ import type { SimPeer } from "../../../src/simulator/world/sim-peer.js";
 import type { IncomingCall, Respond } from "../../../src/transport/transport.js";
 
 const CODEC = new LegacyRecordCache(DEFAULT_LIMITS);
-/** A version as peers of our kind have them; those of originals are far below. */
+/** A record version typical of this library's peers. The versions of the original Go program are far lower. */
 export const OUR_VERSION = 63_000_000;
 
-/** A live record, unless more is said. */
+/** Builds a legacy peer record, which is live unless `more` overrides that. */
 export function said(address: string, version: number, more: Partial<PeerRecord> = {}): PeerRecord {
   return { address, version, deleted: false, name: "said", ...more };
 }
 
-/** Somebody calls that peer with these records; gives what it is answered. */
+/** Sends records to a peer in a legacy `ShareData` call, and returns the records in its answer. */
 export function call({ handler }: SimPeer, ...records: readonly PeerRecord[]): PeerRecord[] {
   const answers: Uint8Array[] = [];
   const messages = CODEC.encode(records);
@@ -30,14 +29,17 @@ export function call({ handler }: SimPeer, ...records: readonly PeerRecord[]): P
   return CODEC.decode(answers, new RejectionCounter());
 }
 
-/** Takes the place of the process at a peer's address: it calls nobody, and answers what it is told to. */
+/**
+ * Replaces the process at a peer's address with a scripted legacy peer, which makes no calls and answers as the test
+ * specifies.
+ */
 export class StandIn {
   readonly address: string;
-  /** What it answers; it keeps callers waiting where there is nothing. */
+  /** Produces the answer to each call. If undefined, calls stay pending until `release` answers them. */
   answer: (() => readonly PeerRecord[]) | undefined;
-  /** Whether it answers pings. */
+  /** Whether pings are answered. */
   pongs = true;
-  /** The records of each call, in order. */
+  /** The records received in each call, in order. */
   readonly received: (readonly PeerRecord[])[] = [];
   pings = 0;
   readonly #waiting: Respond[] = [];
@@ -50,18 +52,18 @@ export class StandIn {
     Object.defineProperty(peer, "links", { get: () => undefined });
   }
 
-  /** Answers the call that has waited for longest. */
+  /** Answers the oldest pending call with `records`. */
   release(...records: readonly PeerRecord[]): void {
     this.#waiting.shift()?.(CODEC.encode(records));
   }
 
-  /** From now on nobody is there, as far as others can tell. */
+  /** Stops answering calls and pings, so that the peer appears to be gone. */
   fallSilent(): void {
     this.answer = undefined;
     this.pongs = false;
   }
 
-  /** What it was sent of that address. */
+  /** Returns all received records about `address`. */
   heardOf(address: string): PeerRecord[] {
     return this.received.flatMap((records) => records.filter((each) => each.address === address));
   }

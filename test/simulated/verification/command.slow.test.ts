@@ -1,5 +1,5 @@
-// `gossip simulate` as people use it: the built command as a process of its own, its exit code and
-// what it prints.
+// Tests `gossip simulate` as users run it: starts the built command as a separate process, and checks its exit code and
+// output.
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -26,7 +26,9 @@ function experiment(...flags: string[]): Promise<Ended> {
   return simulate("--experiment", ...flags);
 }
 
-/** The same with a checker that takes every crash for a broken invariant. */
+/**
+ * Runs the command with a patched checker that reports each crash in the first 20 seconds as an invariant violation.
+ */
 function simulateBroken(...flags: string[]): Promise<Ended> {
   return simulateWith(
     `import { CheckerSet } from ${built("simulator/index.js")};
@@ -41,7 +43,10 @@ function simulateBroken(...flags: string[]): Promise<Ended> {
   );
 }
 
-/** The same, where that happens as soon as the run of a seed begins. */
+/**
+ * Runs the command with a patched simulator that executes the statement `happens` as soon as the run with `seed`
+ * starts.
+ */
 function simulateWhere(happens: string, seed: number, ...flags: string[]): Promise<Ended> {
   return simulateWith(
     `import { Simulator } from ${built("simulator/index.js")};
@@ -54,13 +59,13 @@ function simulateWhere(happens: string, seed: number, ...flags: string[]): Promi
   );
 }
 
-/** The same, with a module that is loaded before all others, in the workers too. */
+/** Runs the command with `source` preloaded as a module, in the main process and in its workers. */
 function simulateWith(source: string, ...flags: string[]): Promise<Ended> {
   const preload = `data:text/javascript,${encodeURIComponent(source)}`;
   return runNode(["--import", preload, MAIN, "simulate", ...flags]);
 }
 
-/** A built file, as a literal to import it by. */
+/** Returns the URL of a file in `dist` as a string literal, for use in an import statement. */
 function built(file: string): string {
   return JSON.stringify(new URL(`../../../dist/${file}`, import.meta.url).href);
 }
@@ -76,7 +81,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describe("one random run", () => {
+describe("gossip simulate with a single random run", () => {
   test("prints its events, and the command that repeats it", async () => {
     const first = await simulate("--seed", "1");
     expect(first).toMatchObject({ code: 0, stderr: "" });
@@ -85,7 +90,7 @@ describe("one random run", () => {
     const replay = /replay: gossip simulate (.*)/.exec(first.stdout)?.[1] ?? "";
     expect(replay).toContain("--seed 1 ");
     expect(await simulate(...replay.split(" "))).toEqual(first);
-    // Both are the defaults.
+    // `--seed 1` and `--faults all` are the defaults.
     expect(await simulate()).toEqual(first);
     expect(await simulate("--faults", "all")).toEqual(first);
   });
@@ -102,8 +107,8 @@ describe("one random run", () => {
   });
 });
 
-describe("many random runs", () => {
-  test("sum up how often each kind of fault fired, as text, JSON and a plot", async () => {
+describe("gossip simulate: many random runs", () => {
+  test("sum up how often each kind of fault fired, and output the totals as text, JSON and a plot", async () => {
     const plot = join(folder, "runs.svg");
     const runs = ["--seed", "3", "--runs", "2"];
     const { code, stdout, stderr } = await simulate(...runs, "--json", "--plot", plot);
@@ -121,7 +126,7 @@ describe("many random runs", () => {
     expect(asText.stdout).toMatch(new RegExp(`^  crash +${summary.fired["crash"]}$`, "m"));
   });
 
-  test("add up the doubtful removals", async () => {
+  test("report their total number of doubtful removals", async () => {
     const simulateDoubtful = (...flags: string[]): Promise<Ended> =>
       simulateWith(
         `import { CheckerSet } from ${built("simulator/index.js")};
@@ -134,7 +139,7 @@ describe("many random runs", () => {
   });
 });
 
-describe("workers", () => {
+describe("the worker processes of gossip simulate", () => {
   test("shrink and report a run that throws, and complete the other runs", async () => {
     const { code, stdout, stderr } = await simulateWhere(
       'throw new Error("no such thing")',
@@ -208,17 +213,18 @@ describe("the coverage of random runs", () => {
       expect(text).not.toMatch(/^(import |\/[/*]|\*[ /]|[^\w"'`]*$)|satisfies never/);
     }
     const byName = new Map(files.map((file) => [file.file, file]));
-    // Types alone; what every run needs, but for a few lines; what none calls.
+    // Check three kinds of file: one with only types is omitted, one that every run uses is almost fully covered, and
+    // one that no run calls is mostly uncovered.
     expect(byName.has("src/legacy/core/legacy-io.ts")).toBe(false);
     const partner = byName.get("src/membership/core/exchanges/exchange-partner.ts");
     expect(partner?.unreached.length).toBeLessThan(10);
     const reflection = byName.get("src/transport/services/server-reflection.ts");
     expect(reflection?.unreached.length).toBeGreaterThan(20);
     expect(reflection?.unreached.map(({ functionName }) => functionName)).toContain("writeFailure");
-    // What a worker needs itself is counted from its beginning, too.
+    // A module that the worker itself imports is also measured from the start of the process.
     const thrown = byName.get("src/base/core/thrown.ts");
     expect(thrown?.unreached.map(({ functionName }) => functionName)).toContain("thrownCause");
-    // However many processes there were, each with a part of it.
+    // The result is the same when the runs are divided among several workers.
     expect(await coverageBy("3")).toEqual({ lines, reached, files, percent: expect.anything() });
   });
 
@@ -234,8 +240,8 @@ describe("the coverage of random runs", () => {
   });
 });
 
-describe("runs that fail", () => {
-  /** A few small ones without applications: to shrink one takes many runs. */
+describe("failing runs of gossip simulate", () => {
+  /** Flags for a few small runs without applications, because shrinking a failed run takes many more runs. */
   const FEW = ["--seed", "2028", "--runs", "3", "--peers", "3"];
 
   test("are shrunk, and reported in seed order with the commands that repeat them", async () => {
@@ -255,7 +261,7 @@ describe("runs that fail", () => {
     const replays = found(/replay: gossip simulate (.*)/g);
     expect(replays).toHaveLength(seeds.length);
     const [replay = ""] = replays;
-    // Of all faults of the plan, one crash is enough.
+    // Shrinking leaves a single fault of the plan, because one crash is enough to fail.
     expect(replay).toMatch(/^--seed \d+ --peers \d+ --faults \d+( --faults-for \d+ms)?$/);
     const again = await simulateBroken(...replay.split(" "));
     expect(again.code).toBe(1);
@@ -263,7 +269,7 @@ describe("runs that fail", () => {
     expect(again.stdout).toContain("violated: limits after 1235 ms: somebody crashed");
     expect(again.stdout).toContain(`replay: gossip simulate ${replay}\n`);
     expect(again.stderr).toMatch(/^gossip: the run of seed \d+ failed\n$/);
-    // With the true checker the same run is fine.
+    // With the unpatched checker, the same run passes.
     expect((await simulate(...replay.split(" "))).code).toBe(0);
   });
 
@@ -275,7 +281,7 @@ describe("runs that fail", () => {
   });
 });
 
-describe("experiments", () => {
+describe("the experiments of gossip simulate", () => {
   test("are listed with descriptions", async () => {
     const { code, stdout } = await simulate("--list");
     expect(code).toBe(0);
@@ -302,7 +308,7 @@ describe("experiments", () => {
     ]);
   });
 
-  test("give their rows as JSON and a plot in one command, within the budget", async () => {
+  test("output their rows as JSON and as a plot in one command, and mark what did not finish within the budget", async () => {
     const plot = join(folder, "join.svg");
     const flags = ["join", "--budget", "1s", "--seed", "5"];
     const { code, stdout, stderr } = await experiment(...flags, "--json", "--plot", plot);
@@ -327,7 +333,7 @@ describe("experiments", () => {
   });
 });
 
-describe("bad input", () => {
+describe("invalid flags of gossip simulate", () => {
   const CASES: readonly (readonly [flags: string, message: string])[] = [
     ["--peers -3", "--peers must be a whole number from 1 to 1000 (it is -3)"],
     ["--peers 0", "--peers must be"],
@@ -354,14 +360,14 @@ describe("bad input", () => {
     ["--runs 1 --plot no-such-folder/run.svg", "cannot be written"],
   ];
 
-  test.each(CASES)("%s: one clear line, exit code 2", async (flags, message) => {
+  test.each(CASES)("%s prints one line of error and exits with code 2", async (flags, message) => {
     const { code, stdout, stderr } = await simulate(...flags.split(" "));
     expect(stderr).toContain(message);
     expect(stderr.trimEnd().split("\n")).toHaveLength(1);
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
   });
 
-  test("an unknown flag: exit code 2, no stack trace", async () => {
+  test("an unknown flag exits with code 2 and prints no stack trace", async () => {
     const { code, stdout, stderr } = await simulate("--turbo");
     expect(stderr).toContain("unknown option '--turbo'");
     expect(stderr).not.toContain("    at ");

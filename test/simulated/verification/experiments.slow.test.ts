@@ -1,5 +1,5 @@
-// The experiments: their figures, what they count, how they say that something did not finish, and
-// that each of them runs.
+// Tests the simulator's experiments: their statistics, what they count, how they report unfinished runs, and that each
+// experiment runs.
 
 import { describe, expect, test, vi } from "vitest";
 import { drawSvg } from "../../../src/agent/cli/simulate/chart.js";
@@ -18,7 +18,8 @@ import { quantile, scaleCount } from "../../../src/verification/experiments/stat
 
 type PeerOptions = NonNullable<SimulatorOptions["options"]>;
 
-// To build clusters of 5,000 peers would take minutes. test/simulated/verification/command.slow.test.ts builds large ones.
+// Cap clusters at 64 peers, because building clusters of 5,000 peers would take minutes.
+// test/simulated/verification/command.slow.test.ts builds large clusters.
 vi.mock("../../../src/verification/experiments/cluster.js", async (importOriginal) => {
   const original = await importOriginal<typeof ClusterModule>();
   class SmallCluster extends original.Cluster {
@@ -34,7 +35,7 @@ function endless(): Budget {
   return new Budget(() => 0, 1);
 }
 
-/** A budget that ends after the clock was looked at that often. */
+/** A budget that is used up after its clock has been read `count` times. */
 function looks(count: number): Budget {
   let looked = 0;
   return new Budget(() => looked++, count);
@@ -44,8 +45,8 @@ function converged(peers: number, options: PeerOptions = {}): Cluster {
   return new Cluster({ seed: 1, peers, start: "converged", options });
 }
 
-describe("figures", () => {
-  test("a quantile is a value of the sample that the share does not exceed", () => {
+describe("the statistics of experiments", () => {
+  test("a quantile is the smallest sample value that the given fraction of the sample does not exceed", () => {
     const values = Array.from({ length: 1_000 }, (_, index) => 1_000 - index);
     expect(quantile(values, 0.5)).toBe(500);
     expect(quantile(values, 0.999)).toBe(999);
@@ -53,17 +54,17 @@ describe("figures", () => {
     expect(quantile([], 0.5)).toBeUndefined();
   });
 
-  test("a count is scaled from the runs that it comes from", () => {
+  test("a count from a sample of runs is scaled up to the full number of runs", () => {
     expect(scaleCount(6, 36, 4_320)).toBe(720);
   });
 
-  test("a count of zero is a bound by the rule of three, unless all was run", () => {
+  test("a count of zero in a sample is scaled to an upper bound by the rule of three, and stays zero if all runs were done", () => {
     expect(scaleCount(0, 30, 4_320)).toBe(432);
     expect(scaleCount(0, 4_320, 4_320)).toBe(0);
   });
 });
 
-describe("a sample of a grid", () => {
+describe("a sample of an experiment's grid of runs", () => {
   const strata = [0, 1, 2].map((stratum) =>
     Array.from({ length: 50 }, (_, index) => ({ stratum, index })),
   );
@@ -84,7 +85,7 @@ describe("a sample of a grid", () => {
     expect(drawPart(strata, 10, 1)).not.toEqual(drawPart(strata, 10, 2));
   });
 
-  test("contains every smaller sample", () => {
+  test("starts with the runs of a smaller sample of the same seed", () => {
     expect(drawPart(strata, 20, 1).slice(0, 15)).toEqual(drawPart(strata, 5, 1));
   });
 });
@@ -101,20 +102,22 @@ describe("false positives", () => {
   });
 
   test("are removals of healthy members, with a separate count for healthy observers", () => {
-    // By the native protocol who hears from nobody blames itself first.
+    // Use the legacy failure detection. With the native protocol, a peer that hears from no one suspects its own
+    // network first.
     const cluster = converged(12, { failureDetection: "immediate" });
     const [blocked] = cluster.draw(1, "blocked");
     if (blocked === undefined) throw new Error("nobody was drawn");
     cluster.anomalous.add(blocked);
     cluster.sim.block(blocked);
     cluster.pass(60_000, endless());
-    // Nothing comes back to who is blocked, and it removes the others; they remove it, rightly.
+    // The blocked peer receives nothing and removes the 11 others, which are false positives. Their removals of the
+    // blocked peer are justified.
     const { falsePositives, healthyFalsePositives } = cluster;
     expect(falsePositives).toBe(11);
     expect(healthyFalsePositives).toBe(0);
   });
 
-  test("come from healthy observers too if the network stalls", () => {
+  test("are also counted for healthy observers if the network is partitioned", () => {
     const cluster = converged(12);
     const { peers } = cluster.sim;
     cluster.sim.partition(peers.slice(0, 6), peers.slice(6));
@@ -133,10 +136,10 @@ describe("false positives", () => {
   });
 });
 
-describe("detection and spread", () => {
-  test("the first and the last removal are recorded, and so is completion", () => {
+describe("measuring failure detection and update spread", () => {
+  test("Removals records when the first and the last observer removed a member, and counts the member's returns", () => {
     const cluster = converged(8);
-    // It finds the others again by its seed, which the first peer has not.
+    // Use peer 1, which can rejoin through its seed. Peer 0 has no seed.
     const first = cluster.sim.peer(1);
     const rest = cluster.sim.peers.filter((peer) => peer !== first);
     const removals = new Removals(cluster, [first], rest);
@@ -147,7 +150,7 @@ describe("detection and spread", () => {
     const [allMs = 0] = removals.allMs;
     expect(removals.doneMs).toBe(allMs);
     expect(allMs).toBeGreaterThan(firstMs);
-    // It comes back, and goes again: one return.
+    // The member restarts and is listed again, which counts as one return.
     cluster.sim.restart(first, { seeds: rest.map(({ address }) => address) });
     cluster.wait(() => removals.share === 0, { withinMs: 60_000, budget: endless() });
     expect({ isDone: removals.isDone, returns: removals.mostReturns }).toEqual({
@@ -157,7 +160,7 @@ describe("detection and spread", () => {
     expect(removals.doneMs).toBe(allMs);
   });
 
-  test("an update is done when each other peer has it", () => {
+  test("Spread is done when every other peer has received the update", () => {
     const cluster = converged(8);
     const spread = new Spread(cluster, cluster.sim.peer(2), "new");
     expect(spread.share).toBe(0);
@@ -171,7 +174,7 @@ describe("detection and spread", () => {
 });
 
 describe("budgets", () => {
-  test("end a wait by virtual time, or by CPU time, and say which", () => {
+  test("end a wait when virtual time or CPU time runs out, and report which limit was hit", () => {
     const cluster = converged(5);
     const virtual = cluster.wait(() => false, { withinMs: 500, budget: endless() });
     expect(virtual).toEqual({ isReached: false, tookMs: 500, cut: "virtual time" });
@@ -180,7 +183,7 @@ describe("budgets", () => {
     expect(real.tookMs).toBeLessThan(500_000);
   });
 
-  test("a ladder tries smaller sizes until one finishes, and returns every attempt", () => {
+  test("runLadder tries ever smaller sizes until one finishes, and returns every attempt", () => {
     const tried = runLadder([1_000, 100, 10, 5], endless(), (size) => ({
       size,
       isFinished: size <= 10,
@@ -189,7 +192,7 @@ describe("budgets", () => {
   });
 });
 
-describe("rows", () => {
+describe("the rows of an experiment's report", () => {
   const row: Row = {
     what: "something",
     unit: "ms",
@@ -199,7 +202,7 @@ describe("rows", () => {
     note: "from 3 runs",
   };
 
-  test("show anchor, ours, ratio and goal in readable units", () => {
+  test("show the reference figure, our figure, their ratio and the goal in readable units", () => {
     expect(formatRow(row)).toEqual({
       what: "something",
       anchor: "12.45 s",
@@ -212,7 +215,7 @@ describe("rows", () => {
     expect(formatRow({ ...row, ours: 3_201 }).isMet).toBe("no");
   });
 
-  test("show unfinished runs", () => {
+  test("show an unfinished run as such, and fail its goal only if its lower bound already exceeds the goal", () => {
     expect(formatRow({ ...row, ours: undefined })).toMatchObject({
       ours: "not finished",
       ratio: "–",
@@ -223,7 +226,7 @@ describe("rows", () => {
     expect(formatRow({ ...reached, atLeast: 5 }).isMet).toBe("open");
   });
 
-  test("a goal can be a minimum", () => {
+  test("can have a goal that is a minimum instead of a maximum", () => {
     const least = { ...row, unit: "share", goal: { atLeast: 1 } } as const;
     expect(formatRow({ ...least, ours: 1 })).toMatchObject({ ours: "100 %", isMet: "yes" });
     expect(formatRow({ ...least, ours: 0.99 }).isMet).toBe("no");

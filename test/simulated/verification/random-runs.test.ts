@@ -1,5 +1,5 @@
-// Random clusters under random faults, one for each seed: no invariant is ever broken, and whatever fails is
-// named by one command that repeats it.
+// Runs a random cluster under random faults for each seed. No invariant may be violated, and each run must be
+// reproducible by a single command.
 
 import { describe, expect, test } from "vitest";
 import { runRandom } from "../../../src/verification/random-run.js";
@@ -10,8 +10,8 @@ describe("random runs", () => {
   randomRuns(1, 5);
 });
 
-describe("a run that is named by its command", () => {
-  test("is the same run", async () => {
+describe("the replay command of a random run", () => {
+  test("reproduces the run exactly", async () => {
     for (const seed of [3, 4, 5]) {
       const result = await runRandom({ seed });
       const { peers, faults } = result;
@@ -22,7 +22,7 @@ describe("a run that is named by its command", () => {
     }
   });
 
-  test("may have no faults", async () => {
+  test("uses --faults none for a run without faults", async () => {
     const result = await runRandom({ seed: 3, faults: [] });
     expect(result.fired).toEqual([]);
     expect(replayCommand(result)).toMatch(/ --faults none$/);

@@ -1,4 +1,5 @@
-// `gossip/cron`: of several processes with one schedule, one runs each job, by node-cron itself.
+// Tests `gossip/cron` with the real node-cron: when several processes share a schedule, each job runs in only one of
+// them.
 
 import type { Peer } from "gossip";
 import { runCoordinator } from "gossip/cron";
@@ -10,7 +11,7 @@ import { startCluster } from "../../support/peers.js";
 
 const EACH_SECOND = "* * * * * *";
 
-test("node-cron runs a job at the owner of its name alone, and at the next once that is cordoned", async () => {
+test("node-cron runs a job only at the owner of the job's name, and at the next owner after the first is cordoned", async () => {
   const peers = await startCluster(3);
   const ran: Peer[] = [];
   for (const peer of peers) {
@@ -26,13 +27,13 @@ test("node-cron runs a job at the owner of its name alone, and at the next once 
   expect(ran.at(-1)?.isOwner("report")).toBe(true);
 });
 
-test("where two own a job for a moment, exactly one runs it", async () => {
+test("a job runs exactly once even if two members briefly both consider themselves its owner", async () => {
   const [twoOwners, ranTwice, didNotRun] = (await cronRows(12, 0)).map(({ ours }) => ours);
   expect(twoOwners).toBeGreaterThan(0);
   expect([ranTwice, didNotRun]).toEqual([0, 0]);
 });
 
-test("with where, the members that have the schedule share all jobs", async () => {
+test("with the where option, all jobs are assigned to the members that match it", async () => {
   const [peer] = await startCluster(3);
   const { shouldRun } = runCoordinator(peer, { where: "name=peer0" });
   for (const job of "abcdefghij")

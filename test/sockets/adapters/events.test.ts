@@ -1,4 +1,4 @@
-// `gossip/events`: what one member drops from its `lru-cache`, all drop.
+// Tests `gossip/events`: a key that one member invalidates is dropped from the `lru-cache` of every member.
 
 import type { Peer } from "gossip";
 import { invalidator } from "gossip/events";
@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 
-test("a key that one member drops is gone at all, and no other", async () => {
+test("a key that one member invalidates is dropped from all members' caches, and other keys stay", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   const caches = peers.map(() => new LRUCache<string, string>({ max: 10 }));
   const [drop] = peers.map((peer, index) =>
@@ -23,13 +23,13 @@ test("a key that one member drops is gone at all, and no other", async () => {
   );
 });
 
-test("a topic too many is told to whoever asks for it", async () => {
+test("invalidator throws if its topic would exceed limits.maxTopics", async () => {
   const peer = await startPeer({ limits: { maxTopics: 1 } });
   peer.topic("other").publish(Uint8Array.of(1));
   expect(() => invalidator(peer, "prices", new Map())).toThrow("limits.maxTopics");
 });
 
-test("a cache that fails ends nothing, and gets the next key", async () => {
+test("a cache whose delete throws or rejects still receives later invalidations, and the failures are counted", async () => {
   const [here, there] = (await startCluster(2)) as [Peer, Peer];
   const asked: string[] = [];
   const failing = {

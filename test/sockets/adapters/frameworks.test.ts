@@ -1,4 +1,4 @@
-// The adapters under the frameworks that people use them with: Nest, Connect, Express and Fastify.
+// Tests the adapters with the frameworks that they are commonly used with: Nest, Connect, Express and Fastify.
 
 import { once } from "node:events";
 import { createServer } from "node:http2";
@@ -51,7 +51,7 @@ test("Nest's microservice client calls the Connect servers of all members over H
   });
 });
 
-test("Express and Fastify answer /readyz beside their own routes", async () => {
+test("Express and Fastify serve /readyz alongside their own routes", async () => {
   const peer = await startPeer();
   const health = healthHandler(peer);
   const byExpress = express()

@@ -1,4 +1,4 @@
-// One suite for a static list of addresses and for `gossip/grpc`: a caller must not be able to tell them apart.
+// Runs one suite against both a static address list and `gossip/grpc`, which must behave the same for a caller.
 
 import { once } from "node:events";
 import { promisify } from "node:util";
@@ -10,8 +10,8 @@ import { startCluster } from "../../support/peers.js";
 
 const same = (bytes) => bytes;
 
-describe.each(["a static list", "the gossip resolver"])("with %s", (kind) => {
-  /** Two servers; `handler` also gets the number of its server. */
+describe.each(["a static list", "the gossip resolver"])("a gRPC client with %s", (kind) => {
+  /** Starts two servers and a client. `handler` receives the index of its server as a third argument. */
   async function setUp(handler, { type = "unary", methodConfig = [] } = {}) {
     const peers = await startCluster(2);
     const servers = peers.map(() => new Server());
@@ -51,7 +51,7 @@ describe.each(["a static list", "the gossip resolver"])("with %s", (kind) => {
   }
   const answerIndex = (_, done, index) => done(null, Buffer.from(`${index}`));
 
-  test("calls alternate, go on when one server stops, and fail when both have", async () => {
+  test("alternates between two servers, continues when one stops, and fails when both have stopped", async () => {
     const { call, servers } = await setUp(answerIndex);
     await eventually(async () => expect([await call(), await call()].sort()).toEqual(["0", "1"]));
     servers[0].forceShutdown();
@@ -60,7 +60,7 @@ describe.each(["a static list", "the gossip resolver"])("with %s", (kind) => {
     await eventually(() => expect(call()).rejects.toMatchObject({ code: status.UNAVAILABLE }));
   });
 
-  test("metadata and statuses pass both ways", async () => {
+  test("sends metadata to the server, and receives the server's status", async () => {
     const { call } = await setUp(({ metadata }, done) =>
       done({ code: status.NOT_FOUND, details: `${metadata.get("key")}` }),
     );
@@ -72,14 +72,14 @@ describe.each(["a static list", "the gossip resolver"])("with %s", (kind) => {
     });
   });
 
-  test("a deadline ends a call", async () => {
+  test("fails a call when its deadline passes", async () => {
     const { call } = await setUp(() => {});
     await expect(call({ deadline: Date.now() + 50 })).rejects.toMatchObject({
       code: status.DEADLINE_EXCEEDED,
     });
   });
 
-  test("a retry policy applies", async () => {
+  test("retries a call according to the retry policy", async () => {
     let count = 0;
     const retryPolicy = {
       maxAttempts: 3,
@@ -95,7 +95,7 @@ describe.each(["a static list", "the gossip resolver"])("with %s", (kind) => {
     expect(await call()).toBe("third");
   });
 
-  test("a stream runs both ways", async () => {
+  test("sends and receives on a bidirectional stream", async () => {
     const { client } = await setUp((stream) => stream.pipe(stream), { type: "bidi" });
     const stream = client.makeBidiStreamRequest("/t.T/Do", Buffer.from, String);
     stream.write("a");

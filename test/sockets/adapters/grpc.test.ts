@@ -1,4 +1,4 @@
-// `gossip/grpc`: channels of the real @grpc/grpc-js that find members by themselves.
+// Tests `gossip/grpc` with real @grpc/grpc-js channels, which discover their servers from the member list.
 
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
@@ -13,10 +13,12 @@ import { expectPassedOverAndBack, isSick } from "./sick-member.js";
 const PATH = "/test.Names/Get";
 const same = (bytes: Buffer): Buffer => bytes;
 
-/** By peer: the addresses from which its server was called. */
+/** For each peer, the client addresses from which its server has been called. */
 const CALLERS = new WeakMap<Peer, Set<string>>();
 
-/** Each peer serves its own name. */
+/**
+ * Starts a gRPC server for each peer that answers with the peer's name, and announces its port in the peer's metadata.
+ */
 async function serveNames(peers: readonly Peer[], zone = ""): Promise<Server[]> {
   return Promise.all(
     peers.map(async (peer) => {
@@ -72,7 +74,7 @@ async function namesBy(client: Client): Promise<Set<string>> {
   return names;
 }
 
-test("a channel calls all members that serve in turn, and not those that are cordoned or dead", async () => {
+test("a channel balances calls across all serving members, skips a cordoned member, and prefers its own zone with near", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0]);
@@ -87,7 +89,7 @@ test("a channel calls all members that serve in turn, and not those that are cor
   expect(await namesBy(clientOf("gossip:///?port=grpc&near=zone"))).toEqual(new Set(["peer0"]));
 });
 
-test("without a member that serves a call says so, and the channel does not ask again and again", async () => {
+test("calls fail with an explanation if no member matches, and the channel does not re-resolve for every call", async () => {
   const [peer] = await startCluster(2);
   let looks = 0;
   const members = peer.members.bind(peer);
@@ -107,7 +109,7 @@ test("without a member that serves a call says so, and the channel does not ask 
   await expect(nameBy(client)).rejects.toThrow("none of 2 members");
 });
 
-test("no proxy of the environment is asked, and a name has all of its addresses", async () => {
+test("a channel ignores the http_proxy environment variable, and tries all addresses of a member's host name", async () => {
   const proxied = vi.fn();
   const proxy = createServer((socket) => {
     proxied();
@@ -117,7 +119,7 @@ test("no proxy of the environment is asked, and a name has all of its addresses"
   onTestFinished(() => void proxy.close());
   vi.stubEnv("http_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  // The port alone is real: nothing listens at the first address.
+  // Nothing listens at the first address, so the channel must fall back to the second.
   const lookup = async () => ["127.0.0.77", "127.0.0.1"];
   const peer = await startPeer({ name: "named", lookup, address: "api.test:0" });
   await serveNames([peer]);
@@ -126,7 +128,7 @@ test("no proxy of the environment is asked, and a name has all of its addresses"
   expect(proxied).not.toHaveBeenCalled();
 });
 
-test("a member that answers errors is passed over, and earns its way back", async () => {
+test("a member that answers with errors is avoided, and gets calls again after it recovers", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const calls = peers.slice(0, 2).map((peer) => {
@@ -137,7 +139,7 @@ test("a member that answers errors is passed over, and earns its way back", asyn
   await expectPassedOverAndBack(peers, calls);
 });
 
-test("a hundred channels share one peer, and a channel of a peer that has stopped says so", async () => {
+test("a hundred channels can share one peer, and a new channel fails with an explanation after the peer has stopped", async () => {
   const peer = await startPeer({ name: "one" });
   await serveNames([peer]);
   registerGossipResolver(peer, { scheme: "many" });
@@ -148,7 +150,7 @@ test("a hundred channels share one peer, and a channel of a peer that has stoppe
 });
 
 test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
-  "with the balancer %s, the last member gets no calls once it is cordoned, changes role or leaves",
+  "with the balancer %s, the only matching member gets no calls after it is cordoned, changes its role or leaves",
   async (balancer) => {
     const [caller, member] = (await startCluster(2)) as [Peer, Peer];
     await serveNames([member]);
@@ -173,7 +175,7 @@ test.each([undefined, "pick_first", "round_robin", "gossip_round_robin"])(
   },
 );
 
-test("a change of one member leaves the connections to the others open", async () => {
+test("cordoning and uncordoning one member does not close the connections to other members", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   await serveNames(peers);
   registerGossipResolver(peers[0], { scheme: "kept" });
@@ -188,7 +190,7 @@ test("a change of one member leaves the connections to the others open", async (
   expect(client.getChannel().getTarget()).toBe("kept:///?port=grpc");
 });
 
-test("a request that the caller cannot serialize does not count against the member", async () => {
+test("a request that the caller cannot serialize is not reported as a failure of the member", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   registerGossipResolver(peer, { scheme: "unsent" });

@@ -1,4 +1,4 @@
-// `gossip/http`: what a balancer is told of a process, and how that ends.
+// Tests `gossip/http`: the health endpoints that a load balancer polls, and graceful shutdown.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -19,7 +19,7 @@ async function serve(handler: ReturnType<typeof healthHandler>): Promise<string>
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-test("a process is live while it answers, and ready while its peer takes work", async () => {
+test("/livez answers 200 even for a cordoned peer, and /readyz answers 200 only while the peer takes work", async () => {
   const peer = await startPeer();
   const url = await serve(healthHandler(peer));
   const ask = async (path: string) => {
@@ -37,7 +37,7 @@ test("a process is live while it answers, and ready while its peer takes work", 
   expect(await ask("/readyz")).toMatchObject([503, { status: "not ready" }]);
 });
 
-test("one with seeds that nobody answers at is not ready, and says why", async () => {
+test("a peer whose seeds do not answer is not ready, and the reason mentions the seeds", async () => {
   const peer = await startPeer({ seeds: ["127.0.0.1:1"] });
   expect(readinessOf(peer)).toEqual({
     isReady: false,
@@ -45,7 +45,7 @@ test("one with seeds that nobody answers at is not ready, and says why", async (
   });
 });
 
-test("what is none of its paths goes on to the next handler", async () => {
+test("healthHandler passes requests for other paths to the next handler", async () => {
   const [peer] = await startCluster(2);
   const handler = healthHandler(peer, { readyPath: "/healthy" });
   const server = createServer((request, response) => {
@@ -72,7 +72,7 @@ const HANGING = `
   console.log("started");
 `;
 
-test("a second signal ends the process at once, whatever the first one waits for", async () => {
+test("a second signal ends the process immediately, even if the shutdown for the first signal hangs", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", HANGING];
   await using child = startNode(argv, { cwd: PACKAGE });
@@ -91,9 +91,11 @@ test.each([
   ["a sender that still listens ends the process", 'process.on("SIGTERM", listener); repeat()', ""],
   ["a second repeat ends the process", "repeat(); repeat()", ""],
   ["a signal from outside ends the process", 'execSync("kill " + process.pid)', ""],
-])("beside a framework's listener, %s", async (_, listener, stdout) => {
-  needsPosix("signals");
-  const program = `
+])(
+  "when a framework's listener re-sends SIGTERM during shutdown, %s",
+  async (_, listener, stdout) => {
+    needsPosix("signals");
+    const program = `
     import { execSync } from "node:child_process";
     import { setTimeout as pause } from "node:timers/promises";
     import { Peer } from "gossip";
@@ -103,11 +105,12 @@ test.each([
     const peer = Peer.start({ address: "127.0.0.1:0" });
     shutDownOnSignal(peer, { noticeMs: ${stdout ? 100 : 600_000}, onShutdown: () => console.log("down") });
     repeat();`;
-  await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
-  expect(await child.ended).toMatchObject({ signal: "SIGTERM", stdout, stderr: "" });
-});
+    await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
+    expect(await child.ended).toMatchObject({ signal: "SIGTERM", stdout, stderr: "" });
+  },
+);
 
-test("shutDown waits for the start, takes the steps, and leaves the process running", async () => {
+test("shutDown waits for the peer to start, cordons it, closes the servers, calls onShutdown and stops the peer, without exiting the process", async () => {
   const starting = startPeer();
   const steps: unknown[] = [];
   const close = (onClosed: () => void) => {
@@ -136,7 +139,7 @@ const TWO_PEERS = `
   process.kill(process.pid, "SIGTERM");
 `;
 
-test("of two peers in one process each has its time to end", async () => {
+test("a process with two peers exits only after the shutdowns of both have finished", async () => {
   needsPosix("signals");
   const argv = ["--no-warnings", "--input-type=module", "--eval", TWO_PEERS];
   await using child = startNode(argv, { cwd: PACKAGE });
@@ -146,9 +149,11 @@ test("of two peers in one process each has its time to end", async () => {
 test.each([
   ["nobody", "", "down\n"],
   ["the program", `process.once("SIGINT", () => process.kill(process.pid, "SIGINT"))`, ""],
-])("SIGINT during ready() ends the process quietly when %s listens", async (_, own, stdout) => {
-  needsPosix("signals");
-  const program = `
+])(
+  "SIGINT during ready() ends the process without error output when %s also listens for the signal",
+  async (_, own, stdout) => {
+    needsPosix("signals");
+    const program = `
     import { Peer } from "gossip";
     import { shutDownOnSignal } from "gossip/http";
     const peer = await Peer.start({ address: "127.0.0.1:0", seeds: ["127.0.0.1:1"] });
@@ -156,9 +161,10 @@ test.each([
     shutDownOnSignal(peer, { noticeMs: 1, onShutdown: () => console.log("down") });
     process.kill(process.pid, "SIGINT");
     await peer.ready();`;
-  await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
-  expect(await child.ended).toMatchObject({ signal: "SIGINT", stdout, stderr: "" });
-});
+    await using child = startNode(["--input-type=module", "--eval", program], { cwd: PACKAGE });
+    expect(await child.ended).toMatchObject({ signal: "SIGINT", stdout, stderr: "" });
+  },
+);
 
 const STAYING = `
   import { createServer } from "node:http";
@@ -182,20 +188,23 @@ const STAYING = `
 test.each([
   ["ordinary", { code: null, signal: "SIGTERM" }],
   ["first", { code: 143, signal: null }],
-])("the %s process ends beside another listener and an idle WebSocket", async (kind, end) => {
-  needsPosix("signals");
-  const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
-  await using child = startNode(argv, { cwd: PACKAGE });
-  const port = await child.lines.next();
-  const socket = connect(Number(port), "127.0.0.1").on("error", () => {});
-  socket.write("GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
-  await once(socket, "data");
-  child.kill("SIGTERM");
-  expect(await child.ended).toMatchObject({
-    ...end,
-    stdout: `${port}\nlisteners 2\nonShutdown\nexit\n`,
-  });
-});
+])(
+  "the %s process of a system exits after shutdown, despite another SIGTERM listener and an idle WebSocket",
+  async (kind, end) => {
+    needsPosix("signals");
+    const argv = ["--no-warnings", "--input-type=module", "--eval", STAYING, kind];
+    await using child = startNode(argv, { cwd: PACKAGE });
+    const port = await child.lines.next();
+    const socket = connect(Number(port), "127.0.0.1").on("error", () => {});
+    socket.write("GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n");
+    await once(socket, "data");
+    child.kill("SIGTERM");
+    expect(await child.ended).toMatchObject({
+      ...end,
+      stdout: `${port}\nlisteners 2\nonShutdown\nexit\n`,
+    });
+  },
+);
 
 const SERVER = `
   import { createServer } from "node:http";
@@ -214,7 +223,7 @@ const SERVER = `
   shutDownOnSignal(peer, { servers: [server], noticeMs: 100, onShutdown: () => console.log("the end") });
 `;
 
-test("on SIGTERM a process takes no more work, finishes what it has, leaves, and ends by the signal", async () => {
+test("on SIGTERM a process cordons itself, finishes its running requests, leaves the cluster, and exits by that signal", async () => {
   needsPosix("signals");
   const other = await startPeer();
   const argv = ["--no-warnings", "--input-type=module", "--eval", SERVER, other.address];
@@ -266,7 +275,7 @@ const HIDDEN_SERVER = `
   shutDownOnSignal(peer, { noticeMs: 1, timeoutMs: 600_000 });
 `;
 
-test("without servers, a running request finishes, and the hand-over does not wait for it", async () => {
+test("without the servers option, shutdown lets a running HTTP request finish, and hands over shards without waiting for it", async () => {
   needsPosix("signals");
   const other = await startPeer();
   other.store("orders", { whenFull: "refuse" });
@@ -288,7 +297,7 @@ test("without servers, a running request finishes, and the hand-over does not wa
   await expect(stream.text()).rejects.toThrow();
 });
 
-test("without servers, a request that never ends does not keep the last holder from its heir", async () => {
+test("without the servers option, an HTTP request that never ends does not prevent the last holder from handing its keys to an heir", async () => {
   needsPosix("signals");
   const heir = await startPeer();
   const argv = ["--input-type=module", "--eval", HIDDEN_SERVER, heir.address];
@@ -300,7 +309,7 @@ test("without servers, a request that never ends does not keep the last holder f
   expect(await heir.store("orders").get("ada")).toBe("tea");
 });
 
-test("repeated calls share their listeners, and each call's onShutdown runs", async () => {
+test("repeated shutDownOnSignal calls share one listener per signal, and the onShutdown of each call runs unless it was removed", async () => {
   needsPosix("signals");
   const program = `
     import { Peer } from "gossip";
@@ -324,7 +333,7 @@ test.each([
   ["the promise of such a peer", "true", "", "2\n"],
   ["a shared peer in production", "false", "await", "2\n1\n0\n"],
 ])(
-  "a repeated call replaces the earlier one only in development: %s",
+  "a repeated shutDownOnSignal call replaces the earlier call only in development: %s",
   async (_, dev, wait, stdout) => {
     needsPosix("signals");
     const program = `

@@ -1,4 +1,4 @@
-// What the lease stores send to their servers, which are stand-ins here. test/engines has the real ones.
+// Tests what the lease stores send to their servers, which are mocked here. test/engines uses real servers.
 
 import { EventEmitter } from "node:events";
 import { kubernetesLease } from "gossip/kubernetes";
@@ -29,12 +29,12 @@ test("a write to a Kubernetes Lease keeps its labels, annotations and other fiel
 test.each([
   ["deleted", undefined],
   ["replaced", { metadata: { resourceVersion: "2" } }],
-])("a write to a Kubernetes Lease that was %s fails", async (_, stored) => {
+])("a write fails if the Kubernetes Lease was %s since it was read", async (_, stored) => {
   const { lease, writes } = kubernetes(stored);
   expect([await lease.write("job", RECORD, "1", signal), writes()]).toEqual([undefined, []]);
 });
 
-test("a Kubernetes Lease reads with the duration that its holder wrote", async () => {
+test("reading a Kubernetes Lease returns the duration that its holder wrote", async () => {
   const stored = { metadata: { resourceVersion: "1" }, spec: { leaseDurationSeconds: 40 } };
   const { lease, writes } = kubernetes(stored);
   expect(await lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
@@ -43,7 +43,7 @@ test("a Kubernetes Lease reads with the duration that its holder wrote", async (
   expect(await lease.read("job", signal)).toMatchObject({ durationMs: 2_500 });
 });
 
-/** A real pool of one connection, to a database that has no table yet. */
+/** Returns a real `pg` pool of one connection, to a fake database that has no lease table yet. */
 function postgres() {
   const database = { schema: "first", hasTable: false, statements: [] };
   class Client extends EventEmitter {
@@ -67,11 +67,11 @@ function postgres() {
   return { database, pool, lease, write };
 }
 
-test("a PostgreSQL lease reads with the duration that its holder wrote", async () => {
+test("reading a PostgreSQL lease returns the duration that its holder wrote", async () => {
   expect(await postgres().lease.read("job", signal)).toMatchObject({ durationMs: 40_000 });
 });
 
-test("a PostgreSQL lease creates its table, keeps its schema, and limits its wait for locks", async () => {
+test("a PostgreSQL lease creates its table, keeps using the first schema that it saw, and sets a lock timeout", async () => {
   const { database, write } = postgres();
   await write();
   database.schema = "second";
@@ -81,7 +81,7 @@ test("a PostgreSQL lease creates its table, keeps its schema, and limits its wai
 });
 
 test.each(["busy", "in a transaction"])(
-  "a PostgreSQL lease opens a connection if the pool's is %s",
+  "a PostgreSQL lease opens a separate connection if the pool's only connection is %s",
   async (state) => {
     const { database, pool, write } = postgres();
     database.hasTable = true;

@@ -1,4 +1,4 @@
-// The options of the lease stores. test/engines runs them on real servers.
+// Tests the option validation of the lease stores. test/engines runs the stores against real servers.
 
 import { kubernetesLease } from "gossip/kubernetes";
 import { postgresLease } from "gossip/postgres";
@@ -28,7 +28,7 @@ test.each([
   expect(() => kubernetesLease({ ...own, ...options })).toThrow(message);
 });
 
-test("kubernetesLease names the setting of a pod that has no token", async () => {
+test("kubernetesLease points to automountServiceAccountToken if the pod has no token", async () => {
   const server = `https://${await unusedAddress()}`;
   const lease = kubernetesLease({ server, serviceAccountDir: testFolder() });
   await expect(lease.read("job", new AbortController().signal)).rejects.toThrow(

@@ -1,4 +1,4 @@
-// The adapter beside a stand-in for Next.js. test/packed runs the real one.
+// Tests the Next.js adapter against a stub of Next.js. test/packed uses the real Next.js.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -46,7 +46,7 @@ function cacheOf(peer, changes: Record<string, string> = {}) {
   return new (nextCacheHandler(peer))({ serverDistDir: join(project(changes), ".next/server") });
 }
 
-test("builds with one id share their pages only if their code is equal", async () => {
+test("builds with the same build ID share cached pages only if their code is identical", async () => {
   const peer = await startPeer();
   await cacheOf(peer).set("/", { html: "page" }, {});
   const same = cacheOf(peer, { ".next/server/app/later.html": "" });
@@ -55,7 +55,7 @@ test("builds with one id share their pages only if their code is equal", async (
   expect(await other.get("/", {})).toBe("from disk");
 });
 
-test("Next.js learns the lifetime of a page that another server has rendered", async () => {
+test("the cache handler passes Next.js the cache lifetime of a page that another server has rendered", async () => {
   const peer = await startPeer();
   const cacheControl = { revalidate: 60 };
   await cacheOf(peer).set("/index", {}, { cacheControl });
@@ -67,7 +67,7 @@ test("Next.js learns the lifetime of a page that another server has rendered", a
   expect(Object.fromEntries(cacheControls)).toEqual({ "/": cacheControl, "/index": cacheControl });
 });
 
-test("Next.js 15 and 16 obey each other's revalidations, also of the same tag", async () => {
+test("servers on Next.js 15 and 16 apply each other's tag revalidations, even repeated revalidations of the same tag", async () => {
   const peer = await startPeer();
   const caches = [cacheOf(peer, NEXT_15), cacheOf(peer)];
   for (const sender of [...caches, ...caches]) {
@@ -83,7 +83,7 @@ test.each([
   ["tag manifest", TAGS, "from disk"],
   ["default cache handler", DISK, null],
 ])(
-  "a missing %s causes a warning with the version, and fails no request",
+  "a missing %s causes a warning that names the Next.js version, and fails no request",
   async (name, file, entry) => {
     const warn = vi.fn();
     const peer = await startPeer({ logger: { debug() {}, info() {}, warn, error() {} } });
@@ -102,7 +102,7 @@ test.each([
     /listener of Next.js 16.99.0/,
   ],
 ])(
-  "a server that exits with %s shuts its peer down, or warns",
+  "when the Next.js server exits on a signal with %s, its peer is shut down first or a warning is printed",
   async (_, listener, stdout, stderr) => {
     const program = `
     import { nextPeer } from "gossip/next";

@@ -1,4 +1,4 @@
-// No adapter ignores a value that it cannot use.
+// Checks that the adapters reject invalid option values instead of ignoring them.
 
 import { invalidator } from "gossip/events";
 import { registerGossipResolver } from "gossip/grpc";

@@ -1,20 +1,24 @@
-// What each adapter that routes has to do about a member that answers errors.
+// Shared checks for how the routing adapters handle a member that answers with errors.
 
 import type { Peer } from "gossip";
 import { expect } from "vitest";
 import { eventually } from "../../support/eventually.js";
 
-/** Whether that peer's server is to answer errors. */
+/** Returns whether the peer's test server should answer with errors. */
 export function isSick(peer: Peer): boolean {
   return peer.info.metadata?.["sick"] !== undefined;
 }
 
-/** The last of three falls sick, and gets well. Each of `calls` is that of another peer, and gives who answered. */
+/**
+ * Makes the last of three peers answer with errors and then recover. Asserts that calls avoid it while it is degraded,
+ * and reach it again afterwards. Each function in `calls` makes a call from one of the other peers, and returns the
+ * name of the member that answered.
+ */
 export async function expectPassedOverAndBack(
   [first, , sick]: readonly [Peer, Peer, Peer],
   calls: readonly (() => Promise<string>)[],
 ): Promise<void> {
-  // All of them begin at one moment: of those, one at most is a trial call.
+  // The calls of a round start at the same time, so at most one per caller is a trial call to the degraded member.
   const round = () =>
     Promise.all(calls.flatMap((call) => Array.from({ length: 9 }, () => call().catch(() => ""))));
   const health = () => first.members().get(sick.address)?.health;
@@ -24,7 +28,7 @@ export async function expectPassedOverAndBack(
     expect(health()).toBe("degraded");
     expect(failed.length).toBeLessThanOrEqual(calls.length);
   });
-  // Trial calls go on while it is degraded.
+  // The degraded member still receives trial calls.
   await eventually(async () =>
     expect([health(), (await round()).includes("")]).toEqual(["degraded", true]),
   );

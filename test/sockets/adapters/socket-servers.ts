@@ -14,7 +14,7 @@ export async function startServer(options) {
   return server;
 }
 
-/** Resolves with the client and the server's socket for it. */
+/** Connects a client to `server`, and resolves with the client and its server-side socket. */
 export async function connectTo(server, namespace = "/") {
   const url = `http://127.0.0.1:${server.httpServer.address().port}${namespace}`;
   const client = connect(url, { transports: ["websocket"], forceNew: true, reconnection: false });
@@ -27,7 +27,7 @@ export function heardBy(client, event) {
   return new Promise((resolve) => client.once(event, (...values) => resolve(values)));
 }
 
-/** Resolves with the first value of each event "data" before the event "end". */
+/** Collects the first argument of each "data" event, and resolves with them at the "end" event. */
 export async function dataUntilEnd(client) {
   const values = [];
   client.on("data", (value) => values.push(value));

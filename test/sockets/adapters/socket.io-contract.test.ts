@@ -1,4 +1,5 @@
-// One suite for a single server with socket.io's in-memory adapter, and for two servers with ours.
+// Runs one suite against both a single server with socket.io's in-memory adapter and two servers with the gossip
+// adapter.
 
 import { createAdapter } from "gossip/socket.io";
 import { describe, expect, test } from "vitest";
@@ -6,7 +7,7 @@ import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 import { connectTo, dataUntilEnd, heardBy, startServer } from "./socket-servers.js";
 
-describe.each(["one server in memory", "two servers by gossip"])("with %s", (kind) => {
+describe.each(["one server in memory", "two servers by gossip"])("socket.io with %s", (kind) => {
   /** `near` is a client of `io`, and `far` of `other`. */
   async function setUp(options = {}) {
     const adapters =
@@ -26,7 +27,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     return { io, other, near, far, received };
   }
 
-  test("values arrive as socket.io's parser sends them", async () => {
+  test("clients receive binary and JSON values exactly as socket.io's parser encodes them", async () => {
     const { io, received } = await setUp();
     const bytes = Uint8Array.of(1, 2, 3, 4);
     const pairs = [
@@ -47,7 +48,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     ]);
   });
 
-  test("a burst beyond the publish queue, and one message of 5 MB, arrive in order", async () => {
+  test("a burst larger than the publish queue, including one message of 5 MB, arrives in order", async () => {
     const { io, received } = await setUp();
     const numbers = Array.from({ length: 2_000 }, (_, index) => index);
     const [small, large] = ["x".repeat(18_000), Buffer.alloc(5_000_000)];
@@ -72,7 +73,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     ]);
   });
 
-  test("thousands of broadcasts at once get all their acknowledgements", async () => {
+  test("thousands of concurrent broadcasts receive all their acknowledgements", async () => {
     const { io, near, far } = await setUp();
     for (const { client } of [near, far]) client.on("double", (number, ack) => ack(2 * number));
     const numbers = Array.from({ length: 3_000 }, (_, index) => index);
@@ -86,7 +87,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     await expect(io.timeout(100).emitWithAck("ask")).rejects.toThrow("timed out");
   });
 
-  test("fetchSockets gives every socket, also to many callers at once", async () => {
+  test("fetchSockets returns every socket, even to many concurrent callers", async () => {
     const { io, far } = await setUp();
     far.socket.data = { user: "ada" };
     const lists = await Promise.all(
@@ -100,7 +101,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     await gone;
   });
 
-  test("a client that returns to its server recovers its rooms and what it missed", async () => {
+  test("a client that reconnects to its server recovers its rooms and the events that it missed", async () => {
     const { io, far, received } = await setUp({ connectionStateRecovery: {} });
     far.socket.join("room");
     await received(() => {});
@@ -108,7 +109,7 @@ describe.each(["one server in memory", "two servers by gossip"])("with %s", (kin
     await eventually(() => expect(far.socket.connected).toBe(false));
     io.to("room").emit("data", "missed");
     io.to("other").emit("data", "not for it");
-    // The answer shows that the other server has both events.
+    // The answer to fetchSockets proves that the other server has received both events.
     await io.fetchSockets();
     const values = dataUntilEnd(far.client);
     await heardBy(far.client.connect(), "connect");

@@ -1,4 +1,4 @@
-// `gossip/socket.io`: what socket.io promises of a cluster, with its own servers and clients.
+// Tests that `gossip/socket.io` provides socket.io's cluster features, using real socket.io servers and clients.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -18,7 +18,7 @@ let servers: Server[];
 let clients: ClientSocket[];
 let sockets: Socket[];
 
-/** A server at each of three members, with one client each. */
+/** Starts a server on each of three members, with one client each. */
 beforeEach(async () => {
   [peers, servers, clients, sockets] = [await startCluster(3), [], [], []];
   for (const peer of peers) {
@@ -39,7 +39,7 @@ beforeEach(async () => {
   await eventually(async () => expect(await servers[0]?.of("/").adapter.serverCount()).toBe(3));
 });
 
-test("what a member publishes that is no server changes nothing", async () => {
+test("malformed messages on the adapter's topic are ignored", async () => {
   const topic = peers[0]?.topic("socket.io");
   for (const text of ["", "null", '{"uid":"x","nsp":"/","type":3}'])
     topic?.publish(Buffer.from(text));
@@ -48,7 +48,7 @@ test("what a member publishes that is no server changes nothing", async () => {
   expect(await heard).toEqual([]);
 });
 
-test("a member that is no server cannot say that a client has connected", async () => {
+test("a forged message on the adapter's topic cannot trigger a server's connection event", async () => {
   const connections: unknown[] = [];
   servers[2]?.on("connection", (socket) => connections.push(socket));
   const heard = new Promise((resolve) => servers[2]?.on("news", resolve));
@@ -62,7 +62,7 @@ test("a member that is no server cannot say that a client has connected", async 
   expect(connections).toEqual([]);
 });
 
-test("a server that dies without a word is not waited for", async () => {
+test("fetchSockets does not wait for a server whose peer has stopped without leaving", async () => {
   await peers[2]?.stop();
   const found = await servers[0]?.fetchSockets();
   expect(found?.map(({ id }) => id).sort()).toEqual(
@@ -74,7 +74,7 @@ test("a server that dies without a word is not waited for", async () => {
 });
 
 test.each(["leaves", "crashes", "closes"])(
-  "a server that %s while it is asked is not waited for",
+  "serverSideEmitWithAck does not wait for a server that %s before it answers",
   async (how) => {
     servers[1]?.on("count", (reply) => reply(1));
     const ends = {
@@ -87,19 +87,19 @@ test.each(["leaves", "crashes", "closes"])(
   },
 );
 
-test("a broadcast does not wait for the clients of a server that has crashed", async () => {
+test("a broadcast with acknowledgements does not wait for the clients of a server that has crashed", async () => {
   for (const client of clients) client.on("who", (reply) => reply("me"));
   const stopped = peers[2]?.stop();
   expect(await servers[0]?.timeout(20_000).emitWithAck("who")).toEqual(["me", "me"]);
   await stopped;
 });
 
-test("fetchSockets rejects if a living server cannot answer", async () => {
+test("fetchSockets rejects if a running server cannot answer", async () => {
   Object.assign(sockets[2]?.data, { unsendable: 1n });
   await expect(servers[0]?.timeout(100).fetchSockets()).rejects.toThrow("timeout reached");
 });
 
-test("a member without a server is asked nothing", async () => {
+test("a member without a socket.io server receives no requests or messages from the adapter", async () => {
   const bystander = await startPeer({ seeds: [peers[0]?.address] });
   await peers[0]?.waitFor((members) => members.size === 4);
   const asked = vi.fn();
@@ -108,7 +108,7 @@ test("a member without a server is asked nothing", async () => {
   expect([asked.mock.calls, bystander.topic("socket.io").inspect().publishers]).toEqual([[], []]);
 });
 
-test("a new server knows all sockets at once, and its first client misses nothing", async () => {
+test("a new server can fetch all sockets immediately, and its first client misses no broadcast", async () => {
   const peer = await startPeer({ seeds: [peers[0]?.address] });
   const server = await startServer({ adapter: createAdapter(peer) });
   server.on("connection", () => servers[1]?.emit("news", "first"));
@@ -120,7 +120,7 @@ test("a new server knows all sockets at once, and its first client misses nothin
   expect((await found).length).toBeGreaterThanOrEqual(3);
 });
 
-test("local calls stay at their server, and allRooms spans all", async () => {
+test("calls with the local flag affect only their own server, and allRooms covers all servers", async () => {
   expect(await servers[0]?.local.fetchSockets()).toHaveLength(1);
   clients[0]?.on("who", (reply) => reply(0));
   expect(await servers[0]?.local.timeout(20_000).emitWithAck("who")).toEqual([0]);
@@ -141,7 +141,7 @@ test("clients may open any number of namespaces, with names of any length", asyn
   expect(await servers[0]?.of(`/room-${names[0]}`).adapter.serverCount()).toBe(1);
 });
 
-test("a server whose peer has left goes on by itself", async () => {
+test("a server whose peer has left keeps serving its own clients", async () => {
   await peers[0]?.leave();
   expect(await servers[0]?.serverSideEmitWithAck("count")).toEqual([]);
   const heard = heardBy(clients[0], "news");
@@ -149,7 +149,7 @@ test("a server whose peer has left goes on by itself", async () => {
   expect(await heard).toEqual([1]);
 });
 
-test("a server takes the place of one that was closed at the same peer", async () => {
+test("a peer accepts a second adapter only after its first server has closed", async () => {
   const [peer] = peers;
   if (peer === undefined) throw new Error("there are three peers");
   expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
@@ -164,12 +164,12 @@ test("a server takes the place of one that was closed at the same peer", async (
   expect(await heard).toEqual([1]);
 });
 
-test("a peer of the legacy protocol is refused at once, and not by its first client", async () => {
+test("createAdapter rejects a peer that uses the legacy protocol, before any client connects", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => createAdapter(peer)).toThrow(expect.objectContaining({ code: "INVALID_OPTION" }));
 });
 
-test("what is longer than a payload comes whole, messages and answers", async () => {
+test("broadcasts and answers larger than the payload limit arrive intact", async () => {
   const text = "x".repeat(300_000);
   const heard = heardBy(clients[2], "news");
   servers[0]?.emit("news", text);

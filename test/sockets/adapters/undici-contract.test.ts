@@ -1,4 +1,4 @@
-// One suite for undici's own Agent and for `gossip/undici`: a caller must not be able to tell them apart.
+// Runs one suite against both undici's own Agent and `gossip/undici`, which must behave the same for a caller.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -19,7 +19,7 @@ async function portOf(server) {
   return server.address().port;
 }
 
-test("runs on the version of undici that test/packed/hosts.test.ts has chosen, if any", () => {
+test("the suite uses the version of undici that test/packed/hosts.test.ts selects, if any", () => {
   expect(Agent).toBe(createRequire(import.meta.url)(process.env["UNDICI_PATH"] ?? "undici").Agent);
 });
 
@@ -39,13 +39,13 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     async function fetchFrom(handler, options = {}) {
       const { url, dispatcher, isOurs } = await setUp(handler);
       if (whose === "undici's") return await undici.fetch(url, { dispatcher, ...options });
-      // The Agent of undici 8 needs this for an older fetch, and ours does not.
+      // The Agent of undici 8 needs this wrapper to work with an older fetch. `gossipDispatcher` does not.
       const wrapped =
         isOurs || !Dispatcher1Wrapper ? dispatcher : new Dispatcher1Wrapper(dispatcher);
       return await fetch(url, { dispatcher: wrapped, ...options });
     }
 
-    test("gets repeated headers one by one, after early hints", async () => {
+    test("receives repeated headers as separate values, after an early hints response", async () => {
       const response = await fetchFrom((_, answer) => {
         answer.writeEarlyHints({ link: "</a.css>; rel=preload" });
         answer.setHeader("set-cookie", ["a=1, x", "b=2"]).end("page");
@@ -72,7 +72,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     });
   });
 
-  test("request gets 1xx responses, headers and trailers", async () => {
+  test("request() receives 1xx responses, headers and trailers", async () => {
     const { url, dispatcher } = await setUp((_, answer) => {
       answer.writeProcessing();
       answer.writeEarlyHints({ link: "</a.css>; rel=preload" });
@@ -117,7 +117,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     expect(await response.body.text()).toBe(`ab ${length}`);
   });
 
-  test("rejects with the error of an upload's source", async () => {
+  test("a request rejects with the error of its body stream", async () => {
     const body = new PassThrough();
     const { url, dispatcher } = await setUp(() => body.destroy(new Error("broke")));
     body.write("a");
@@ -133,7 +133,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     expect(await text(socket)).toBe("hello");
   });
 
-  test("takes interceptors", async () => {
+  test("supports interceptors through compose()", async () => {
     let count = 0;
     const { url, dispatcher } = await setUp((_, answer) =>
       answer.writeHead(++count < 2 ? 503 : 200).end(),
@@ -142,7 +142,7 @@ describe.each(["undici's Agent", "gossipDispatcher"])("with %s", (kind) => {
     expect((await request(url, { dispatcher: retrying })).statusCode).toBe(200);
   });
 
-  test("refuses requests once it is closed", async () => {
+  test("the dispatcher rejects requests after it is closed", async () => {
     const { url, dispatcher } = await setUp();
     await dispatcher.close();
     await expect(request(url, { dispatcher })).rejects.toMatchObject({ code: "UND_ERR_DESTROYED" });

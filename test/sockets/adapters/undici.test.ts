@@ -1,4 +1,4 @@
-// `gossip/undici`: requests of the real library to members that serve.
+// Tests `gossip/undici` by sending requests with the real undici to members that serve HTTP.
 
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
@@ -12,7 +12,9 @@ import { eventually } from "../../support/eventually.js";
 import { startCluster, startPeer } from "../../support/peers.js";
 import { expectPassedOverAndBack, isSick } from "./sick-member.js";
 
-/** Has each peer serve its own name, and tell the port; gives the servers. */
+/**
+ * Starts an HTTP server for each peer that answers with the peer's name, and announces its port in the peer's metadata.
+ */
 async function serveNames(peers: readonly Peer[]): Promise<readonly Server[]> {
   return Promise.all(
     peers.map(async (peer) => {
@@ -45,7 +47,7 @@ async function ask9(dispatcher: Dispatcher): Promise<string[]> {
   return names;
 }
 
-test("requests go to all members in turn, or to those that are meant, and not to one that is cordoned", async () => {
+test("requests are balanced across all members, or across those that match where, and skip a cordoned member", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const dispatcher = dispatcherOf(peers[1]);
@@ -56,7 +58,7 @@ test("requests go to all members in turn, or to those that are meant, and not to
   expect(new Set(await ask9(dispatcher))).toEqual(new Set(["peer0", "peer1"]));
 });
 
-test("one that cannot be reached is passed over; without any, the request says so", async () => {
+test("an unreachable member is skipped, and a request fails with CALL_UNREACHABLE if no member matches", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const servers = await serveNames(peers);
   const dispatcher = dispatcherOf(peers[0]);
@@ -70,7 +72,7 @@ test("one that cannot be reached is passed over; without any, the request says s
   });
 });
 
-test("names of members are looked up as the peer does", async () => {
+test("members' host names are resolved with the peer's lookup option", async () => {
   const lookup = async (): Promise<string[]> => ["127.0.0.1"];
   const peer = await startPeer({
     address: "127.0.0.1:0",
@@ -81,7 +83,7 @@ test("names of members are looked up as the peer does", async () => {
   expect(await ask(dispatcherOf(peer))).toBe(peer.info.name);
 });
 
-test("a request that a member has begun with is not sent to another", async () => {
+test("a POST that a member has already received is not retried at another member", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   let asked = 0;
   for (const peer of peers) {
@@ -99,7 +101,7 @@ test("a request that a member has begun with is not sent to another", async () =
   expect(asked).toBe(1);
 });
 
-test("what fetch sends goes to the next member where the first cannot be reached", async () => {
+test("a fetch with a body is retried at the next member if the first is unreachable", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const [server] = await serveNames(peers);
   const dispatcher = dispatcherOf(peers[1]);
@@ -112,7 +114,7 @@ test("what fetch sends goes to the next member where the first cannot be reached
   }
 });
 
-test("without its peer a dispatcher sends nothing", async () => {
+test("a dispatcher rejects requests with STOPPED after its peer has stopped", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   const dispatcher = dispatcherOf(peer);
@@ -120,7 +122,7 @@ test("without its peer a dispatcher sends nothing", async () => {
   await expect(ask(dispatcher)).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("a member that answers errors is passed over, and earns its way back", async () => {
+test("a member that answers with errors is avoided, and gets requests again after it recovers", async () => {
   const peers = (await startCluster(3)) as [Peer, Peer, Peer];
   await serveNames(peers);
   const dispatchers = peers.slice(0, 2).map((peer) => dispatcherOf(peer));
@@ -133,20 +135,23 @@ test("a member that answers errors is passed over, and earns its way back", asyn
 test.each([
   ["AbortError", 0],
   ["TimeoutError", 1],
-])("a request that its caller ends by an %s counts %i against the member", async (name, failed) => {
-  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
-  const [server] = await serveNames([member]);
-  const ender = new AbortController();
-  server
-    ?.removeAllListeners("request")
-    .on("request", () => ender.abort(new DOMException("", name)));
-  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
-  const options = { dispatcher: dispatcherOf(caller), signal: ender.signal };
-  await expect(request("http://members/", options)).rejects.toMatchObject({ name });
-  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
-});
+])(
+  "a request that its caller aborts with %s counts as %i failure(s) of the member",
+  async (name, failed) => {
+    const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+    const [server] = await serveNames([member]);
+    const ender = new AbortController();
+    server
+      ?.removeAllListeners("request")
+      .on("request", () => ender.abort(new DOMException("", name)));
+    await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+    const options = { dispatcher: dispatcherOf(caller), signal: ender.signal };
+    await expect(request("http://members/", options)).rejects.toMatchObject({ name });
+    expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+  },
+);
 
-test("a response that begins well and then breaks is reported once, as failed", async () => {
+test("a response that breaks after its headers is reported once, as a failure", async () => {
   const peer = await startPeer();
   const [server] = await serveNames([peer]);
   server?.removeAllListeners("request").on("request", (_request, response) => response.write("a"));
@@ -166,19 +171,22 @@ test.each([
   ],
   ["its source closes early", (body) => body.destroy(), 0],
   ["the member hangs up", (_, incoming) => incoming.socket.resetAndDestroy(), 1],
-])("an upload that ends because %s counts only if the member broke it", async (_, end, failed) => {
-  const [caller, member] = (await startCluster(2)) as [Peer, Peer];
-  const [server] = await serveNames([member]);
-  const body = new PassThrough();
-  body.write("a");
-  server?.removeAllListeners("request").on("request", (incoming) => end(body, incoming));
-  await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
-  const options = { dispatcher: dispatcherOf(caller), method: "POST", body } as const;
-  await expect(request("http://members/", options)).rejects.toThrow();
-  expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
-});
+])(
+  "an upload that fails because %s counts as the member's failure only if the member caused it",
+  async (_, end, failed) => {
+    const [caller, member] = (await startCluster(2)) as [Peer, Peer];
+    const [server] = await serveNames([member]);
+    const body = new PassThrough();
+    body.write("a");
+    server?.removeAllListeners("request").on("request", (incoming) => end(body, incoming));
+    await caller.waitFor(() => caller.members({ where: "http" }).size === 1);
+    const options = { dispatcher: dispatcherOf(caller), method: "POST", body } as const;
+    await expect(request("http://members/", options)).rejects.toThrow();
+    expect(caller.stats().callsReported).toEqual({ ok: 0, failed });
+  },
+);
 
-test("a stream goes to the next member where the first cannot be reached", async () => {
+test("a request with a stream body is retried at the next member if the first is unreachable", async () => {
   const peers = (await startCluster(2)) as [Peer, Peer];
   const [gone, server] = await serveNames(peers);
   gone?.close();
@@ -191,7 +199,7 @@ test("a stream goes to the next member where the first cannot be reached", async
   }
 });
 
-test("a request to another origin needs no member, and is not reported", async () => {
+test("a request to another origin is sent directly, and its outcome is not reported to the peer", async () => {
   const peer = await startPeer();
   await serveNames([peer]);
   const report = vi.spyOn(peer, "report");

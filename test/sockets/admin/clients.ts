@@ -1,4 +1,4 @@
-// Clients of the admin service, one for each protocol that it speaks, and a service to ask.
+// Test helpers that start an admin service, and create a client for each protocol that it supports.
 
 import { type CallOptions, createClient, type Transport } from "@connectrpc/connect";
 import {
@@ -13,7 +13,7 @@ import { onTestFinished } from "vitest";
 import { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 import { startPeer, type TestPeerOptions } from "../../support/peers.js";
 
-/** A peer with its admin service; both end with the test. */
+/** Starts a peer and its admin service. Both stop when the test ends. */
 export async function startAgent(
   peerOptions: TestPeerOptions = {},
   adminOptions: AdminOptions = {},
@@ -22,20 +22,19 @@ export async function startAgent(
   return { peer, admin: await serve(peer, adminOptions) };
 }
 
-/** The admin service of that peer, on a free port, until the test ends. */
+/** Starts an admin service for `peer` on a free port, and closes it when the test ends. */
 export async function serve(peer: Peer, options: AdminOptions = {}): Promise<Admin> {
   const admin = await startAdmin(peer, { address: "127.0.0.1:0", ...options });
   onTestFinished(() => admin.close());
   return admin;
 }
 
-/** The protocols by which the service can be asked. */
+/** The protocols that the admin service supports. */
 export const PROTOCOLS = ["grpc", "grpc-web", "connect", "connect-json", "connect-get"] as const;
 
-/** One of {@link PROTOCOLS}. */
 export type Protocol = (typeof PROTOCOLS)[number];
 
-/** A client of the whole service. */
+/** Creates a client of the admin service that uses the given protocol. */
 export function clientOf(admin: Admin, protocol: Protocol = "grpc") {
   return createClient(AdminService, transportTo(admin, protocol));
 }
@@ -61,8 +60,8 @@ function transportTo({ url: baseUrl }: Admin, protocol: Protocol): Transport {
 }
 
 /**
- * The first answer that `isWanted` of a stream, which is then ended: to stop reading alone would leave
- * the call open.
+ * Returns the first message of a stream that satisfies `isWanted`, and then aborts the call. Merely stopping to read
+ * would leave the call open.
  */
 export async function firstOf<T>(
   open: (options: CallOptions) => AsyncIterable<T>,
@@ -77,7 +76,7 @@ export async function firstOf<T>(
   throw new Error("the stream ended before what was wanted came");
 }
 
-/** Changes the name, and waits until watchers could have been told. */
+/** Changes the peer's name, and waits until the admin service has emitted the event for that change. */
 export async function rename(peer: Peer, admin: Admin, name: string): Promise<void> {
   peer.updateInfo({ name });
   const client = clientOf(admin);

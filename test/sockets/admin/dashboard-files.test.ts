@@ -1,4 +1,4 @@
-// The page at `/`: what is served of it, with which headers, and that nothing else of the disk is.
+// Tests how the dashboard at `/` is served: its files and headers, and that no other file on the disk is exposed.
 
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, request } from "node:http";
@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { DashboardFiles } from "../../../src/agent/admin/dashboard-files.js";
 import { startAgent } from "./clients.js";
 
-test("the page is served with its type, to be asked for anew, and with a strict policy", async () => {
+test("the dashboard page is served with its content type, no-cache, and a strict content security policy", async () => {
   const url = await servePage();
   for (const path of ["/", "/index.html"]) {
     const response = await fetch(url + path);
@@ -22,14 +22,14 @@ test("the page is served with its type, to be asked for anew, and with a strict 
   }
 });
 
-test("what has a hash in its name is kept for good", async () => {
+test("assets with a hash in their name are served as immutable", async () => {
   const url = await servePage();
   const response = await fetch(`${url}/assets/index-abc.js`);
   expect(response.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
   expect(response.headers.get("cache-control")).toBe("public, max-age=31536000, immutable");
 });
 
-test("what the browser holds already is not sent again", async () => {
+test("a request with a matching If-None-Match header gets 304 and no body", async () => {
   const url = await servePage();
   const etag = (await fetch(url)).headers.get("etag") ?? "";
   const again = await fetch(url, { headers: { "If-None-Match": `"other", ${etag}` } });
@@ -54,21 +54,21 @@ test.each([
 ])("%s is not served", async (path) => {
   const url = await servePage();
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    // Not fetch, which would put the path in order.
+    // Use `request`, because fetch would normalize the path.
     request(url, { path, agent: false }, resolve).once("error", reject).end();
   });
   response.resume();
   expect(response.statusCode).toBe(404);
 });
 
-test("a page that is not built says how to build it", async () => {
+test("if the dashboard is not built, the page explains how to build it", async () => {
   const url = await serve(new DashboardFiles(join(tmpdir(), "gossip-no-such-page")));
   const response = await fetch(url);
   expect(response.headers.get("content-type")).toBe("text/html; charset=utf-8");
   expect(await response.text()).toMatch(/npm run build/);
 });
 
-test("the admin service has a page at /", async () => {
+test("the admin service serves the dashboard for GET /, and 404 for other paths and methods", async () => {
   const { admin } = await startAgent();
   const response = await fetch(admin.url);
   expect(response.status).toBe(200);
@@ -77,7 +77,7 @@ test("the admin service has a page at /", async () => {
   expect((await fetch(admin.url, { method: "POST" })).status).toBe(404);
 });
 
-/** A page beside a secret; gives where it is served. */
+/** Serves a dashboard folder that has a secret file next to it, and returns the server's URL. */
 async function servePage(): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "gossip-page-"));
   onTestFinished(() => rm(folder, { recursive: true }));
