@@ -7,42 +7,52 @@ import type { Peer } from "../peer/peer.js";
 import { refusePromise } from "../peer/pending-start.js";
 import { OwnerChecks } from "./cron/owner-checks.js";
 
-/** The interface that node-cron calls before each run. */
+/** The interface that node-cron consults before each run of a job. */
 export interface RunCoordinator {
-  /** Whether this process runs the job this time. The key is `name:2026-01-31T03:00:00.000Z`, or the name alone. */
+  /**
+   * Returns whether this process should execute this run. The key is the job's name with the due time, as in
+   * `name:2026-01-31T03:00:00.000Z`, or the name alone.
+   */
   shouldRun(key: string): boolean | Promise<boolean>;
 }
 
 /** Options of {@link runCoordinator}. */
 export interface RunCoordinatorOptions {
   /**
-   * The members that have the schedule. Default: all. A job whose owner lacks the schedule does not run. An owner
-   * without a coordinator causes a warning.
+   * The members that have the schedule. Default: all. A job does not run if its owner has not scheduled it. A warning
+   * is logged if a job's owner has no coordinator.
    */
   readonly where?: MemberFilter | undefined;
 }
 
-/** node-cron asks with the job's name and the time for which the run is due. */
+/** Matches the due time that node-cron appends to the job's name in a key. */
 const DUE_TIME = /:\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 const CLAIM = "gossip/cron";
-/** The owner and its two successors. One of them is the job's previous or next owner. */
+/**
+ * A run is claimed at the job's owner and its two successors. When the job moves, its previous or next owner is among
+ * these witnesses.
+ */
 const WITNESSES = 3;
 /** A witness that does not answer in this time is skipped. */
 const CLAIM_TIMEOUT_MS = 5_000;
-/** A witness remembers this many runs, and identifies each by the last bytes of its key. */
+/** A witness remembers up to `MAX_CLAIMS` runs, and identifies each by the last `MAX_KEY_BYTES` of its key. */
 const MAX_CLAIMS = 4_096;
 const MAX_KEY_BYTES = 1_024;
 
-/** Marks a peer that answers claims. Registered, because each bundle may have its own copy of this module. */
+/**
+ * Marks a peer that already handles claims. The symbol is global because each bundle may have its own copy of this
+ * module.
+ */
 const WITNESSING = Symbol.for("gossip.cron.witness");
 
 /**
- * Runs each job on the owner of its name. The owner first claims the run at the next two members in
- * line, so that no run happens twice while the job moves. In a network split each side runs the
- * job, and a run that falls due at a dead owner is lost. A job that must run exactly once needs a
- * lock.
+ * Returns a coordinator that runs each job on the member that owns the job's name. The owner first claims the run at
+ * the next two members in ownership order, so that no run happens twice while the job moves to another member. In a
+ * network split, each side runs the job. A run is lost if it is due while its owner is dead. A job that must run
+ * exactly once needs a lock.
  *
- * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which has no requests; STOPPED.
+ * @throws `GossipError` INVALID_OPTION with `failureDetection: "immediate"`, which does not support requests; STOPPED
+ * if the peer has stopped.
  */
 export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}): RunCoordinator {
   refusePromise("runCoordinator", peer);
@@ -59,7 +69,7 @@ export function runCoordinator(peer: Peer, options: RunCoordinatorOptions = {}):
       const job = key.replace(DUE_TIME, "");
       const owners = peer.owners(job, { count: WITNESSES, where }).map(({ address }) => address);
       const [owner] = owners;
-      // Without a due time, runs cannot be distinguished.
+      // A key without a due time cannot identify a run, so the owner runs the job without a claim.
       if (owner === peer.address) return job === key || claim(peer, key, owners);
       if (owner !== undefined) checks.onSkipped(job, owner);
       return false;
@@ -78,7 +88,10 @@ function witnessClaims(peer: Peer): void {
   Object.defineProperty(peer, WITNESSING, { value: true });
 }
 
-/** Claims at one witness at a time. All members use the same order, so one claim always wins. */
+/**
+ * Claims the run at each witness sequentially. All members use the same order, so one of several competing claims
+ * always wins.
+ */
 async function claim(peer: Peer, key: string, witnesses: readonly string[]): Promise<boolean> {
   const options = { timeoutMs: CLAIM_TIMEOUT_MS };
   for (const witness of witnesses) {

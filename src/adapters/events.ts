@@ -14,8 +14,8 @@ export interface Cache {
 }
 
 /**
- * Returns a function that deletes a key here, and at every member that uses the same name. A cache
- * that may have missed an invalidation, as after a split, is cleared.
+ * Returns a function that deletes a key from the local cache, and from the cache of every member that uses the same
+ * `name`. A cache is cleared if it may have missed an invalidation, for example after a split.
  */
 export function invalidator(peer: Peer, name: string, cache: Cache): (key: string) => void {
   refusePromise("invalidator", peer);
@@ -28,7 +28,7 @@ export function invalidator(peer: Peer, name: string, cache: Cache): (key: strin
   const remove = keepContext((key: string) => cache.delete(key));
   const follow = async (): Promise<void> => {
     for await (const event of events) {
-      // Skip our own invalidations: the key may have been set again since.
+      // Skip our own invalidations: the key was already deleted locally, and may have been set again.
       if (event.type === "message" && event.from === peer.address) continue;
       void peer.callOut(`the cache ${JSON.stringify(name)}`, () => {
         if (event.type !== "message") return clear();

@@ -1,4 +1,5 @@
-// `gossip/express-session`: sessions of express-session and @fastify/session in a store. It imports neither.
+// `gossip/express-session`: keeps the sessions of express-session and @fastify/session in a store. It imports neither
+// package.
 
 import { EventEmitter } from "node:events";
 import type { WaitOptions } from "../base/waits.js";
@@ -31,40 +32,50 @@ export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { BackingStore, HostObject, ReadFrom, SessionCallback } from "./sessions/host-types.js";
 export type { StoreAdapterOptions } from "./stores/adapter-store.js";
 
-/** A session that is read often comes from the near cache, whose expiry lacks the routine touches of this time. */
+/**
+ * Frequently read sessions are served from the near cache. The cached expiry may omit the routine touches of up to this
+ * many milliseconds.
+ */
 const EXPIRY_LAG_MS = 3_000;
 const READ_SOURCES: readonly ReadFrom[] = ["backing", "both", "cluster"];
 
 /** Options of {@link sessionStore}. */
 export interface SessionStoreOptions extends StoreAdapterOptions {
-  /** Skips a routine touch that would add less than this time, so a session may end that much earlier. Default: 0. */
+  /**
+   * Skips a routine touch that would extend the session by less than this time, so a session may expire that much
+   * earlier. Default: 0.
+   */
   readonly touchAfterMs?: number | undefined;
   /**
-   * Another session store, such as connect-pg-simple or connect-redis. Every save and logout goes there first, and the
-   * cluster serves the reads. So sessions survive a stop of all processes without a disk.
+   * Another session store, such as connect-pg-simple or connect-redis. Every save and logout is written to it first,
+   * and the cluster serves the reads. Sessions then survive a stop of all processes, even if the members have no disk.
    */
   readonly backing?: BackingStore | undefined;
   /**
-   * Where sessions are read, if there is a `backing`. `"both"` asks the cluster, and then the backing store.
-   * `"backing"` and `"cluster"` are the steps of a migration: change it by one step in each deploy. Default: `"both"`.
+   * Where sessions are read from when `backing` is set. `"both"` reads from the cluster, and falls back to the backing
+   * store. `"backing"` and `"cluster"` are the first and last steps of a migration: move by one step in each deploy.
+   * Default: `"both"`.
    */
   readonly readFrom?: ReadFrom | undefined;
 }
 
-/** What {@link sessionStore} returns. */
+/** A session store for express-session and @fastify/session, created by {@link sessionStore}. */
 export class SessionStore extends EventEmitter {
-  /** The store that has the sessions. */
+  /** The underlying store that holds the sessions. */
   readonly store: Store;
-  /** Set by express-session: gives a request a new session. */
+  /** Creates a new session for a request. express-session sets this property. */
   declare generate: (request: HostObject) => void;
   readonly #saves: SessionSaves;
   readonly #touches: SessionTouches;
   readonly #defaultTtlMs: number;
   readonly #backed: BackedSessions | undefined;
-  /** The reads behind the results of `get`, and behind the host's sessions until they are saved. */
+  /**
+   * Maps each result of `get`, and each session object created from one, to the read that produced it. Saving the
+   * session removes the entry.
+   */
   readonly #reads = new WeakMap<object, SessionRead>();
   readonly #expiries = new SeenExpiries();
-  /** By id: the latest save, while it is pending and has an expired cookie. */
+  /** The latest pending save of each session ID, if the saved session's cookie has expired. */
   readonly #expiredSaves = new Map<string, HostObject>();
   #classes: SessionClasses | undefined;
 
@@ -88,12 +99,15 @@ export class SessionStore extends EventEmitter {
     );
   }
 
-  /** Await it before your server listens, so that a deploy logs nobody out. It is the store's {@link Store.ready}. */
+  /**
+   * Calls {@link Store.ready} on the underlying store. Await it before your server listens, so that a deploy logs
+   * nobody out.
+   */
   ready(options?: WaitOptions): Promise<void> {
     return this.store.ready(options);
   }
 
-  /** A session, or null. */
+  /** Resolves with the session, or with null if there is none. */
   get(id: string, callback?: SessionCallback<HostObject>): Promise<HostObject> {
     const key = fittingKey(id);
     const onEntry = (entry: StoreEntry<HostObject> | undefined): HostObject => {
@@ -108,7 +122,10 @@ export class SessionStore extends EventEmitter {
     return callBack(backed ? this.#getBacked(backed, id, readCopy) : readCopy(), callback);
   }
 
-  /** Saves a session until its cookie expires. With an unchanged cookie, it keeps the time that touches have added. */
+  /**
+   * Saves a session until its cookie expires. If the cookie is unchanged, extensions from earlier touches are
+   * preserved.
+   */
   set(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#reads.delete(session);
     const save = async (): Promise<void> => {
@@ -122,7 +139,7 @@ export class SessionStore extends EventEmitter {
     return callBack(save(), callback);
   }
 
-  /** For @fastify/session: saves a session unless it was destroyed or regenerated. Then the code is `ENOENT`. */
+  /** Saves a session for @fastify/session. Fails with the code `ENOENT` if the session was destroyed or regenerated. */
   compareAndSet(
     id: string,
     generation: string,
@@ -133,40 +150,43 @@ export class SessionStore extends EventEmitter {
     return callBack(save(), callback);
   }
 
-  /** Extends a session. It never brings back one that has ended. A routine touch by express-session is sent within a second. */
+  /**
+   * Extends a session's lifetime. It never restores an expired or destroyed session. A routine touch by express-session
+   * is deferred and sent within a second.
+   */
   touch(id: string, session: HostObject, callback?: SessionCallback): Promise<void> {
     this.#expiries.note(session);
     if (callback === undefined || !this.#defer(id, session))
       return callBack(this.#touchNow(id, session), callback);
-    // After a synchronous callback the host sends its response in one write instead of two.
+    // Call back synchronously, so that express-session sends its response in one write instead of two.
     callback(null);
     return Promise.resolve();
   }
 
-  /** Ends a session. */
+  /** Deletes a session. */
   destroy(id: string, callback?: SessionCallback): Promise<void> {
     const ending = this.#backed?.end(id) ?? this.store.delete(fittingKey(id)).then(dropResult);
     return callBack(ending, callback);
   }
 
-  /** Ends all sessions. */
+  /** Deletes all sessions. */
   clear(callback?: SessionCallback): Promise<void> {
     return callBack((this.#backed ?? this.store).clear(), callback);
   }
 
-  /** The ids of all sessions. */
+  /** Resolves with the IDs of all sessions. */
   ids(callback?: SessionCallback<string[]>): Promise<string[]> {
     if (this.#backed) return callBack(this.#backed.backing.call("ids"), callback);
     const list = async (): Promise<string[]> => {
       const ids: string[] = [];
-      // In a migration, replicas with a backing store leave their markers here.
+      // Skip the markers that processes with a backing store write to this store during a migration.
       for await (const id of this.store.keys()) if (!id.startsWith(MARKER_PREFIX)) ids.push(id);
       return ids;
     };
     return callBack(list(), callback);
   }
 
-  /** The number of sessions. */
+  /** Resolves with the number of sessions. */
   length(callback?: SessionCallback<number>): Promise<number> {
     if (this.#backed) return callBack(this.#backed.backing.call("length"), callback);
     return callBack(
@@ -175,7 +195,9 @@ export class SessionStore extends EventEmitter {
     );
   }
 
-  /** All sessions, each with its `id`. With a backing store, the result has the form that this store gives it. */
+  /**
+   * Resolves with all sessions, each with its `id`. With a backing store, resolves with that store's result unchanged.
+   */
   all(callback?: SessionCallback<HostObject[]>): Promise<HostObject[]> {
     if (this.#backed) return callBack(this.#backed.backing.call("all"), callback);
     const read = async (id: string): Promise<HostObject[]> => {
@@ -194,7 +216,7 @@ export class SessionStore extends EventEmitter {
     });
   }
 
-  /** A session as an object of express-session. */
+  /** Loads a session, and passes it to the callback as an express-session `Session` object. */
   load(id: string, callback: SessionCallback<HostObject>): void {
     const request = { sessionID: id, sessionStore: this, headers: {} };
     const revive = (data: HostObject) =>
@@ -202,7 +224,7 @@ export class SessionStore extends EventEmitter {
     void callBack(this.get(id).then(revive), callback);
   }
 
-  /** Gives a request the session with this data. */
+  /** Creates a session object from stored data, and assigns it to `request.session`. */
   createSession(request: HostObject, data: HostObject): HostObject {
     this.#classes ??= sessionClasses((sample) => this.generate(sample), request);
     const { Session, cookiePrototype } = this.#classes;
@@ -210,7 +232,7 @@ export class SessionStore extends EventEmitter {
     const defaults = { path: "/", expires: null, httpOnly: true };
     const cookie = Object.assign(Object.create(cookiePrototype), defaults, data.cookie);
     if (typeof expires === "string") cookie.expires = new Date(expires);
-    // Setting the expiry has changed it.
+    // Restore `originalMaxAge`, which the setter of `expires` overwrites.
     cookie.originalMaxAge = originalMaxAge;
     const session: HostObject = new Session(request, data);
     session.cookie = cookie;
@@ -235,7 +257,7 @@ export class SessionStore extends EventEmitter {
 
   #defer(id: string, session: HostObject): boolean {
     const read = this.#reads.get(session);
-    // An application that passes a result of `get` may rely on the effect.
+    // Do not defer if the application passes a result of `get` directly: it may rely on the touch taking effect.
     if (read === undefined || read.key !== id || read.entry.value === session) return false;
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     const backed = this.#backed;
@@ -248,17 +270,21 @@ export class SessionStore extends EventEmitter {
     const ttlMs = ttlOf(session) ?? this.#defaultTtlMs;
     if (ttlMs <= 0) return await this.destroy(id);
     const forwarded = this.#backed?.forwardTouch(id, session);
-    // Replicas that use the backing store alone rely on a touch being complete before the user's next request.
+    // Processes that use only the backing store need the touch to complete there before the user's next request.
     if (this.#backed?.readFrom === "backing") await forwarded;
     const [entry] = await Promise.all([this.store.entry(key), this.store.touch(key, ttlMs)]);
     if (entry === undefined || !changesMaxAge(entry.value, session)) return;
-    // A new version with another expiry voids the deferred touches of all members, which would restore the usual lifetime.
+    // Writing a new version with a different expiry invalidates the deferred touches of all members, which would
+    // otherwise restore the usual lifetime.
     await this.store.set(key, entry.value, { ttlMs, ifVersion: entry.version }).catch((error) => {
       if (error.code !== "STORE_FULL") throw error;
     });
   }
 
-  /** The write does not wait for the read, or it could overtake a logout. */
+  /**
+   * Saves a session and preserves the lifetime that touches added. The write is sent without waiting for the read,
+   * because a delayed write could undo a later logout.
+   */
   async #saveKeepingTouches(id: string, session: HostObject): Promise<void> {
     const key = fittingKey(id);
     const expiresAt = expiryOf(session);
@@ -269,7 +295,10 @@ export class SessionStore extends EventEmitter {
       await this.#touches.repeat(key, { expiresAt, maxAgeMs: maxAgeOf(session) }, ttlMs);
   }
 
-  /** Only touches can have kept this session alive, so the write waits for a read. It yields to a later save. */
+  /**
+   * Saves a session whose cookie has expired. Only touches can have kept it alive, so the stored expiry is read before
+   * the write. A later save of the same session cancels this one.
+   */
   async #saveExpired(id: string, session: HostObject): Promise<void> {
     const key = fittingKey(id);
     const isLatest = (): boolean => this.#expiredSaves.get(id) === session;
@@ -287,7 +316,7 @@ export class SessionStore extends EventEmitter {
     }
   }
 
-  /** Deletes the session instead if its cookie has expired. */
+  /** Writes the session, or deletes it if its cookie has expired. */
   #save(id: string, session: HostObject, ifVersion?: number): Promise<boolean> {
     this.#expiredSaves.delete(id);
     const ttlMs = ttlOf(session);
@@ -297,7 +326,7 @@ export class SessionStore extends EventEmitter {
 }
 
 /**
- * A session store: `session({ store: sessionStore(peer), … })`. A session whose cookie has no expiry lives for
+ * Creates a session store: `session({ store: sessionStore(peer), … })`. A session whose cookie has no expiry lives for
  * `ttlMs` after its last use, by default one day.
  *
  * @throws GossipError INVALID_OPTION or STOPPED

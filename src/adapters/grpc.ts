@@ -26,29 +26,33 @@ export interface GossipResolverOptions {
   readonly scheme?: string | undefined;
 }
 
-/** The minimum time between answers. A channel without endpoints would ask in a tight loop. */
+/**
+ * The minimum interval between replies to a channel's resolution requests. Without it, a channel with no endpoints
+ * would re-resolve in a tight loop.
+ */
 const REPEAT_MS = 1_000;
 /**
- * A new channel dials the environment's proxy if its target's path could be a host. This prefix prevents that, until
- * the channel makes its resolver. From then on the path must not change, because connections are pooled by target.
+ * A new channel dials the environment's HTTP proxy if its target's path parses as a host. This prefix prevents that,
+ * and is removed when the channel creates its resolver. After that the path must not change, because connections are
+ * pooled by target.
  */
 const NO_HOST = "[";
 const RESOLVED = new WeakSet<experimental.GrpcUri>();
 
 /**
- * Lets this process's gRPC clients call members through a target. `port` is a port, or the metadata
- * key that holds it. `near` is a metadata key, such as `zone`, and prefers members with this peer's
- * value. Any other parameter is a metadata value that a member must have. Calls go round robin, and
- * each outcome goes to {@link Peer.report}. A channel with its own service config reports only if
- * that config names the balancer `gossip_round_robin`.
+ * Registers a resolver that lets this process's gRPC clients call members through a `gossip:` target. The target's
+ * parameter `port` is a port, or the metadata key that holds it. `near` is a metadata key, such as `zone`: members with
+ * the same value as this peer are preferred. Any other parameter is a metadata value that a member must have. Calls are
+ * balanced round robin, and each outcome is passed to {@link Peer.report}. A channel with its own service config
+ * reports outcomes only if that config names the balancer `gossip_round_robin`.
  *
  * ```ts
  * registerGossipResolver(peer);
  * const client = new GreeterClient("gossip:///?port=grpc&role=api&near=zone", credentials.createInsecure());
  * ```
  *
- * If you set the channel option `grpc.default_authority`, also set `"grpc.enable_http_proxy": 0`.
- * Otherwise grpc-js dials the environment's proxy instead of the members.
+ * If you set the channel option `grpc.default_authority`, also set `"grpc.enable_http_proxy": 0`. Otherwise grpc-js
+ * dials the environment's proxy instead of the members.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -78,7 +82,7 @@ export function registerGossipResolver(peer: Peer, options: GossipResolverOption
   experimental.registerResolver(scheme, GossipResolver);
 }
 
-/** A member that serves, at all addresses of its host. */
+/** A gRPC endpoint for one backend, with all IP addresses of its host. */
 interface Target extends experimental.Endpoint {
   readonly backend: Backend;
 }
@@ -88,12 +92,14 @@ class PeerResolver implements experimental.Resolver {
   readonly #listener: experimental.ResolverListener;
   readonly #backends: BackendOptions;
   readonly #hasOwnConfig: boolean;
-  /** Another balancer than ours makes no trial calls. */
+  /**
+   * Whether the channel uses our balancer. Other balancers make no trial calls, so they are not given degraded members.
+   */
   readonly #hasOurBalancer: boolean;
   readonly #trials: TrialCalls;
   readonly #hosts: HostAddresses;
   #watch: AsyncItems<MemberChange> | undefined;
-  /** What the channel was told last, and when. */
+  /** The endpoint list that was last sent to the channel, as JSON, and the time it was sent. */
   #told = "";
   #toldAtMs = Number.NEGATIVE_INFINITY;
   #cancelTimer: (() => void) | undefined;
@@ -138,17 +144,20 @@ class PeerResolver implements experimental.Resolver {
       this.#watch = watch;
       let seen: MemberMap | undefined;
       for await (const _ of watch) {
-        // Changes come one by one, first each member that is there: one look is for all of them.
+        // The watch emits one event per member at first, and then one per change. Update the channel only once for each
+        // version of the member list.
         const members = this.#peer.members();
         if (this.#watch === watch && members !== seen) this.#tell(false);
         seen = members;
       }
     } catch {
-      // The peer has stopped: the channel is told so when it asks.
+      // The peer has stopped. The channel receives that error on its next resolution request.
     }
   }
 
-  /** Tells the channel whom to call; the same again only where it asks for it. */
+  /**
+   * Sends the current endpoints to the channel. An unchanged list is sent only if the channel requested a resolution.
+   */
   #tell(isAsked: boolean): void {
     const result = this.#look();
     if (result === undefined) return;
@@ -159,15 +168,16 @@ class PeerResolver implements experimental.Resolver {
     if (!isAsked && text === this.#told) return;
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
-    // The list of a peer that is leaving is the best that its last calls can have.
+    // While the peer is leaving, the channel keeps its last endpoints so that the remaining calls can use them.
     const hasLostLast = !result.ok && this.#told.length > "[]".length && !this.#peer.isEnding;
     this.#told = text;
     this.#toldAtMs = this.#peer.environment.now();
     const config = { loadBalancingConfig: [{ [BALANCER_NAME]: {} }], methodConfig: [] };
     const ourConfig = experimental.statusOrFromValue(config);
     const attributes = { [ROUTES_KEY]: { backends, trials: this.#trials } satisfies Routes };
-    // After an error every balancer keeps its endpoints. An empty list drops them, but then `round_robin` queues
-    // calls and `pick_first` keeps its connection. So our balancer gets the empty list, and the error follows.
+    // After a resolver error, every balancer keeps its old endpoints. An empty list drops them, but then `round_robin`
+    // queues calls and `pick_first` keeps its connection. So send the empty list with our balancer's config first, and
+    // then the error.
     if (hasLostLast)
       this.#listener(
         experimental.statusOrFromValue([]),
@@ -178,7 +188,7 @@ class PeerResolver implements experimental.Resolver {
     this.#listener(result, attributes, this.#hasOwnConfig ? null : ourConfig, "");
   }
 
-  /** Whom to call; undefined while the names of all of them are looked up. */
+  /** Returns the endpoints or an error. Returns undefined while the first DNS lookup of every backend is pending. */
   #look(): experimental.StatusOr<Target[]> | undefined {
     try {
       const found = backendsOf(this.#peer, this.#backends).filter(
@@ -219,7 +229,7 @@ function unavailable(details: string): experimental.StatusOr<never> {
   return experimental.statusOrFromError(error);
 }
 
-/** `?port=grpc&near=zone&role=api` as options. */
+/** Parses a query such as `?port=grpc&near=zone&role=api` into backend options. */
 function backendsIn(path: string): BackendOptions & { readonly where?: string | undefined } {
   const {
     port = "port",

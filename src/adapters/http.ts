@@ -11,7 +11,7 @@ export type { ClosableServer } from "./shutdown/server-closer.js";
 export { type ShutdownOptions, shutDown } from "./shutdown/shutdown.js";
 export { shutDownOnSignal } from "./shutdown/signals.js";
 
-/** The paths of {@link healthHandler}. */
+/** The URL paths that {@link healthHandler} serves. */
 export interface HealthHandlerOptions {
   /** Always answers 200. Default `/livez`. */
   readonly livePath?: string | undefined;
@@ -19,7 +19,7 @@ export interface HealthHandlerOptions {
   readonly readyPath?: string | undefined;
 }
 
-/** Whether a peer takes work, and why not. */
+/** Whether a peer takes work, and if it does not, the reason. */
 export interface Readiness {
   readonly isReady: boolean;
   /** Why the peer takes no work; undefined if it is ready. */
@@ -33,10 +33,10 @@ export type HealthHandler = (
   next?: () => void,
 ) => void;
 
-/** Whether that peer takes work: it is part of the cluster, ready, serving and not cordoned. */
+/** Returns whether the peer takes work: it is part of the cluster, ready, serving and not cordoned. */
 export function readinessOf(peer: Peer): Readiness {
   const { isJoined, isCutOff, reason } = peer.health();
-  // A peer that has lost all others keeps working, because it may be the only survivor.
+  // A peer that has lost contact with all other members stays ready, because it may be the only survivor.
   if (!isJoined && isCutOff !== true)
     return { isReady: false, reason: reason ?? "it is not part of a cluster" };
   const own = peer.members().get(peer.address);
@@ -45,7 +45,10 @@ export function readinessOf(peer: Peer): Readiness {
   return { isReady: false, reason: (own.reason ?? "") === "" ? state : `${state}: ${own.reason}` };
 }
 
-/** Answers `/livez` and `/readyz`. Other requests go to `next`, or get 404 if there is none. */
+/**
+ * Returns a handler that serves `/livez` and `/readyz`. Other requests are passed to `next`, or get 404 if there is no
+ * `next`.
+ */
 export function healthHandler(
   peer: PeerOrPromise,
   options: HealthHandlerOptions = {},

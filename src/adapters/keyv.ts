@@ -1,4 +1,5 @@
-// `gossip/keyv`: a storage adapter of Keyv 4 to 6, which also serves cache-manager and Apollo. It does not import Keyv.
+// `gossip/keyv`: a storage adapter for Keyv 4 to 6, and through Keyv for cache-manager and Apollo. It does not import
+// Keyv.
 
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
@@ -17,17 +18,20 @@ import { fittingKey } from "./stores/store-keys.js";
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { StoreAdapterOptions } from "./stores/adapter-store.js";
 
-/** What Keyv has serialized. */
+/** A value as serialized by Keyv. */
 // biome-ignore lint/suspicious/noExplicitAny: each version of Keyv has another type for it
 export type KeyvData = any;
 
-/** What {@link keyvStore} returns. Keyv 6 recognises the methods only if they are declared `async`. */
+/**
+ * A Keyv storage adapter, created by {@link keyvStore}. Its methods are declared `async` because Keyv 6 does not
+ * recognise them otherwise.
+ */
 export class KeyvStore extends EventEmitter {
-  /** The store that has the entries. */
+  /** The underlying store that holds the entries. */
   readonly store: Store;
-  /** Set by Keyv. Each namespace has keys of its own. */
+  /** Set by Keyv. Each namespace has a separate key space. */
   namespace: string | undefined = undefined;
-  /** Keyv 4 and 5 iterate only over the dialects that they know. */
+  /** Claims the Redis dialect, because Keyv 4 and 5 support iteration only for dialects that they know. */
   readonly opts = { dialect: "redis", url: "" };
   readonly #report: Report;
   readonly #isEvicting: boolean;
@@ -41,18 +45,21 @@ export class KeyvStore extends EventEmitter {
     this.#isEvicting = isEvicting;
   }
 
-  /** A value, or undefined. */
+  /** Resolves with the key's value, or undefined if the key does not exist. */
   async get(key: string): Promise<KeyvData> {
     try {
       return await this.store.get(this.#keyOf(key));
     } catch (error) {
-      // Keyv turns the error into a miss, and emits no event.
+      // Report the error here, because Keyv turns it into a cache miss and emits no event.
       this.#report(`a read of the store ${this.store.name} failed`, error);
       throw error;
     }
   }
 
-  /** Writes a value. Without a lifetime in milliseconds it gets the store's. In a store that evicts, a failed write deletes the key. */
+  /**
+   * Writes a value. `ttl` is in milliseconds, and defaults to the store's lifetime. If the write fails in a store that
+   * evicts when full, the key is deleted.
+   */
   async set(key: string, value: KeyvData, ttl?: number): Promise<boolean> {
     if (ttl !== undefined && ttl < 0) return await this.delete(key).then(() => true);
     const stored = this.#keyOf(key);
@@ -60,9 +67,9 @@ export class KeyvStore extends EventEmitter {
       return await this.store.set(stored, value, { ttlMs: Number(ttl) || undefined });
     } catch (error) {
       this.#report(`a write to the store ${this.store.name} failed`, error);
-      // A store that refuses may have the only copy of the old value.
+      // Keep the old value if the store does not evict: such a store may hold the only copy.
       if (!this.#isEvicting) throw error;
-      // Keyv swallows the error, so the application would go on reading the value that it has replaced.
+      // Delete the old value. Keyv swallows the error, so the application would otherwise keep reading stale data.
       const deleted = this.store.delete(stored).catch(() => {});
       const hasTimedOut =
         error instanceof GossipError && ["NOT_OWNER", "REQUEST_FAILED"].includes(error.code);
@@ -71,12 +78,12 @@ export class KeyvStore extends EventEmitter {
     }
   }
 
-  /** Resolves with true if the key was there. */
+  /** Deletes a key. Resolves with true if the key existed. */
   async delete(key: string): Promise<boolean> {
     return await this.#invalidation(this.store.delete(this.#keyOf(key)));
   }
 
-  /** Whether the key is there. */
+  /** Resolves with true if the key exists. */
   async has(key: string): Promise<boolean> {
     return (await this.get(key)) !== undefined;
   }
@@ -86,7 +93,7 @@ export class KeyvStore extends EventEmitter {
     await this.#invalidation(this.store.clear({ prefix: this.#keyOf("") }));
   }
 
-  /** The values of several keys. */
+  /** Resolves with the values of the given keys, in the same order. */
   async getMany(keys: readonly string[]): Promise<KeyvData[]> {
     return await Promise.all(keys.map((key) => this.get(key)));
   }
@@ -98,17 +105,20 @@ export class KeyvStore extends EventEmitter {
     return await Promise.all(entries.map(({ key, value, ttl }) => this.set(key, value, ttl)));
   }
 
-  /** Whether each key is there. */
+  /** Resolves with one boolean for each key, which is true if the key exists. */
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
     return await Promise.all(keys.map((key) => this.has(key)));
   }
 
-  /** Resolves with true if any of the keys was there. */
+  /** Deletes the given keys. Resolves with true if any of them existed. */
   async deleteMany(keys: readonly string[]): Promise<boolean> {
     return (await Promise.all(keys.map((key) => this.delete(key)))).includes(true);
   }
 
-  /** The keys of this namespace with their values. A key of about 1,000 bytes or more comes shortened. */
+  /**
+   * Iterates over the keys and values of this namespace. A key of about 1,000 bytes or more is returned in shortened
+   * form.
+   */
   async *iterator(): AsyncGenerator<KeyvData[], void> {
     const prefix = this.#keyOf("");
     for await (const key of this.store.keys({ prefix })) {
@@ -132,7 +142,8 @@ export class KeyvStore extends EventEmitter {
 }
 
 /**
- * A cache: `new Keyv({ store: keyvStore(peer) })`. When it is full it drops the least recently used keys.
+ * Creates a Keyv storage adapter: `new Keyv({ store: keyvStore(peer) })`. By default, a full store evicts the least
+ * recently used keys.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */

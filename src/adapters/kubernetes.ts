@@ -15,9 +15,15 @@ export type { KubernetesOptions };
 
 /** Options of {@link kubernetesLease}. */
 export interface KubernetesLeaseOptions extends KubernetesOptions {
-  /** Precedes the singleton's name in the name of its Lease. Two clusters in one namespace need two. Default `gossip-`. */
+  /**
+   * The prefix added to a singleton's name to form the name of its Lease. Clusters that share a namespace need
+   * different prefixes. Default `gossip-`.
+   */
   readonly prefix?: string | undefined;
-  /** How long a holder may run without a renewal, and so the wait after a crash. Default 15,000; at least 100. */
+  /**
+   * How long a holder may run without renewing its lease. This is also the failover delay after a crash. Default
+   * 15,000; at least 100.
+   */
   readonly durationMs?: number | undefined;
 }
 
@@ -39,18 +45,21 @@ const LEASES = {
 };
 const PREFIX = /^([a-z0-9][-a-z0-9]{0,62})?$/;
 const PLAIN_NAME = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
-/** The Lease's own field has whole seconds. */
+/** The annotation that stores the duration in milliseconds, because the Lease's own field holds only whole seconds. */
 const DURATION = "gossip/duration-ms";
-/** Makes each write differ from the last: Kubernetes keeps the revision if an update changes nothing. */
+/**
+ * The annotation that stores the previous revision, so that every write changes the object. Kubernetes keeps the
+ * revision if an update changes nothing.
+ */
 const REPLACES = "gossip/replaces";
 const NOT_FOUND = 404;
 const CONFLICT = 409;
 
 /**
- * A lease store for `peer.singleton` in the Kubernetes API. It acts as the pod's service account, which needs
- * `get`, `create` and `update` on `leases`. The token is the Lease's `leaseTransitions`.
+ * Returns a lease store for `peer.singleton` that uses the Kubernetes API. It authenticates as the pod's service
+ * account, which needs `get`, `create` and `update` on `leases`. The fencing token is the Lease's `leaseTransitions`.
  *
- * @throws `GossipError` INVALID_OPTION, also outside a pod without `server`.
+ * @throws `GossipError` INVALID_OPTION if an option is invalid, or if `server` is missing outside a pod.
  */
 export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
   const names = [...KUBERNETES_OPTIONS, "prefix", "durationMs"];
@@ -80,8 +89,8 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
       };
     },
     async write(name, record, revision, signal) {
-      // An update replaces the whole object, so it starts from the stored one. Without that one's `uid`, it would
-      // also create a Lease that has been deleted, whatever the revision.
+      // An update replaces the whole object, so read the stored object first. Without the stored `uid`, an update would
+      // also recreate a deleted Lease, regardless of the revision.
       const stored = revision === undefined ? undefined : await get(name, signal);
       if (stored?.metadata.resourceVersion !== revision) return undefined;
       const metadata = {
@@ -98,7 +107,7 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
         holderIdentity: record.holder,
         leaseTransitions: record.token,
         leaseDurationSeconds: Math.ceil(record.durationMs / 1_000),
-        // Only for people. The field requires microseconds.
+        // This field is only informational. Its format requires microseconds.
         renewTime: new Date().toISOString().replace("Z", "000Z"),
       };
       const written = await client.call<LeaseObject>({
@@ -114,7 +123,10 @@ export function kubernetesLease(options: KubernetesLeaseOptions = {}): Lease {
   });
 }
 
-/** A name that Kubernetes would refuse is reduced to its letters and digits. A hash after a dot keeps it unique. */
+/**
+ * Converts a singleton's name to a valid object name. An invalid name is reduced to its letters and digits, and a hash
+ * is appended to keep it unique.
+ */
 function objectName(name: string): string {
   if (PLAIN_NAME.test(name)) return name;
   const words = name.toLowerCase().match(/[a-z0-9]+/g) ?? ["lease"];

@@ -1,4 +1,5 @@
-// `gossip/postgres`: keeps the lease of each singleton in a row. Advisory locks would break behind a pooler.
+// `gossip/postgres`: keeps the lease of each singleton in a table row. It avoids advisory locks, which break behind a
+// connection pooler.
 
 import { onAbort } from "../base/abort-listeners.js";
 import { knownOptions } from "../base/call-options.js";
@@ -17,9 +18,15 @@ export type { PostgresClient, PostgresPool };
 
 /** Options of {@link postgresLease}. */
 export interface PostgresLeaseOptions {
-  /** The table, optionally with its schema, in lower case. It is created if it is missing. Default `gossip_leases`. */
+  /**
+   * The name of the table in lower case, optionally with its schema. The table is created if it is missing. Default
+   * `gossip_leases`.
+   */
   readonly table?: string | undefined;
-  /** How long a holder may run without a renewal, and so the wait after a crash. Default 15,000; at least 100. */
+  /**
+   * How long a holder may run without renewing its lease. This is also the failover delay after a crash. Default
+   * 15,000; at least 100.
+   */
   readonly durationMs?: number | undefined;
 }
 
@@ -28,16 +35,22 @@ const COLUMNS =
   "name text primary key, holder text not null, token bigint not null, duration_ms integer not null, revision bigint not null";
 const FIND_SCHEMA =
   "select relnamespace::regnamespace::text as schema from pg_class where oid = $1::text::regclass";
-/** An asynchronous commit can be lost in a crash of the server, and its token would be given out again. */
+/**
+ * Forces a synchronous commit. An asynchronous commit can be lost if the server crashes, and its token would then be
+ * issued twice.
+ */
 const FLUSH =
   "set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'local'), true)";
 const UNDEFINED_TABLE = "42P01";
 const INSUFFICIENT_PRIVILEGE = "42501";
-/** What the loser gets when two sessions create the table at once. */
+/** The error codes that the losing session gets when two sessions create the table concurrently. */
 const ALREADY_CREATED: readonly unknown[] = ["23505", "42P07", "42710"];
 const SERIALIZATION_FAILURE = "40001";
 const LOCK_TIMEOUT = "55P03";
-/** What another search path, another role, a read-only session, a failed transaction or a short timeout causes. */
+/**
+ * Errors that the state of a pooled session can cause: a different search path or role, a read-only session, a failed
+ * transaction, or a short statement timeout. They are retried on a fresh session.
+ */
 const SESSION_FAULTS: readonly unknown[] = [
   UNDEFINED_TABLE,
   INSUFFICIENT_PRIVILEGE,
@@ -45,7 +58,7 @@ const SESSION_FAULTS: readonly unknown[] = [
   "25P02",
   "57014",
 ];
-/** The role may not use PL/pgSQL, or the server lacks it. */
+/** Errors of the probe that mean that PL/pgSQL is unavailable, or that the role may not use it. */
 const PROBE_REFUSED: readonly unknown[] = [INSUFFICIENT_PRIVILEGE, "42601", "42704", "0A000"];
 const MAX_PATIENCE_MS = 100;
 
@@ -54,20 +67,23 @@ type Row = Record<string, unknown>;
 interface Statement {
   readonly text: string;
   readonly values: unknown[];
-  /** Runs first, and fails if `text` would wait too long for the table: a statement cannot limit that wait itself. */
+  /**
+   * A statement that runs first, and fails if the table lock is not available in time. `text` cannot set a timeout for
+   * its own table lock.
+   */
   readonly probe?: string;
 }
 
 /**
- * A lease store for `peer.singleton` in PostgreSQL. It opens no transaction and changes no session, so it works
- * behind PgBouncer. The pool stays yours: end it after the peer has left.
+ * Returns a lease store for `peer.singleton` in PostgreSQL. It opens no transaction and changes no session settings, so
+ * it works behind PgBouncer. You still own the pool: end it after the peer has left.
  *
  * @throws `GossipError` INVALID_OPTION
  */
 export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions = {}): Lease {
   knownOptions("postgresLease", options, ["table", "durationMs"]);
   const { table = "gossip_leases", durationMs } = options;
-  // A pg Client has `connect` too, but can do it only once.
+  // Reject a pg Client: it also has `connect`, but can connect only one time.
   if (typeof pool?.connect !== "function" || "connectionParameters" in pool)
     throw new GossipError("INVALID_OPTION", "postgresLease needs a pool: pass new pg.Pool()");
   if (typeof table !== "string" || !TABLE.test(table)) {
@@ -78,7 +94,7 @@ export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions 
   return checkedLease({
     durationMs,
     async read(name, signal) {
-      // As text, because the application may have its own parser for bigint.
+      // Select the numbers as text, because the application may have installed its own parser for bigint.
       const select = (from: string): string =>
         `select holder, token::text, duration_ms::text, revision::text from ${from} where name = $1`;
       const row = await rows.query(signal, select, [name]);
@@ -108,9 +124,12 @@ export function postgresLease(pool: PostgresPool, options: PostgresLeaseOptions 
   });
 }
 
-/** Runs statements on the table, which it finds once and creates if it is missing. */
+/**
+ * Runs statements on the lease table. It resolves the table's schema on first use, and creates the table if it is
+ * missing.
+ */
 class LeaseTable {
-  /** A condition that is always true, and gives a write its settings until it ends. */
+  /** An always-true SQL condition that sets the lock timeout and synchronous commit for the current statement only. */
   readonly settings: string;
   readonly #pool: PostgresPool;
   readonly #name: string;
@@ -124,7 +143,8 @@ class LeaseTable {
     this.#name = name;
     this.#quoted = `"${name.replace(".", '"."')}"`;
     if (name.includes(".")) this.#qualified = this.#quoted;
-    // Both waits end before the call's timeout, which is a quarter of the duration.
+    // The wait for a pooled connection and the wait for a lock both end before the call's timeout, which is a quarter
+    // of the lease duration.
     this.#patienceMs = Math.min(MAX_PATIENCE_MS, durationMs / 16);
     this.#limitWait = `set_config('lock_timeout', '${Math.ceil(durationMs / 8)}', true)`;
     this.settings = `${this.#limitWait} || ${FLUSH} is not null`;
@@ -169,7 +189,10 @@ class LeaseTable {
   }
 }
 
-/** An abort closes the connection, or statements that hang would fill the application's pool. */
+/**
+ * Runs one statement. An abort closes the connection, because hanging statements would otherwise exhaust the
+ * application's pool.
+ */
 async function query(
   connect: () => Promise<PostgresClient>,
   signal: AbortSignal,
@@ -182,7 +205,7 @@ async function query(
     if (!isReleased) client.release(destroy);
     isReleased = true;
   };
-  // Without a listener, a lost connection would end the process.
+  // Without an error listener, a lost connection would crash the process.
   const destroy = (): void => release(true);
   client.on("error", destroy);
   const stopListening = onAbort(signal, destroy);
@@ -193,9 +216,10 @@ async function query(
     signal.throwIfAborted();
     return (await client.query(statement.text, statement.values)).rows[0];
   } catch (error) {
-    // Above "read committed", a concurrent write is an error. The next snapshot includes that write.
+    // At isolation levels above "read committed", a concurrent write causes a serialization failure. Retry, because the
+    // next snapshot includes that write.
     if (thrownCode(error) !== SERIALIZATION_FAILURE) {
-      // After any other fault, the server may be closing this connection.
+      // Discard the connection after any error but a lock timeout, because the server may be closing it.
       if (!signal.aborted && thrownCode(error) !== LOCK_TIMEOUT) destroy();
       throw error;
     }
@@ -207,7 +231,7 @@ async function query(
   return await query(connect, signal, statement);
 }
 
-/** Returns a handler that throws every error without one of these codes. */
+/** Returns an error handler that ignores errors with one of `codes`, and rethrows all others. */
 function unless(codes: readonly unknown[]): (error: unknown) => void {
   return (error) => {
     if (!codes.includes(thrownCode(error))) throw error;
@@ -219,7 +243,7 @@ function withAdvice(cause: unknown, table: string): GossipError {
     thrownCode(cause) === INSUFFICIENT_PRIVILEGE
       ? `. As the owner, run: create table if not exists ${table} (${COLUMNS}); grant select, insert, update on ${table} to the pool's role`
       : "";
-  // A refused connection to a name with several addresses has a code, but no message.
+  // If a host name has several addresses and all refuse the connection, the error has a code but no message.
   const text = thrownText(cause) || thrownCode(cause);
   return new GossipError("LEASE_FAILED", `PostgreSQL: ${text}${advice}`, { cause });
 }

@@ -1,4 +1,4 @@
-// `gossip/pubsub`: a client with the shape of ioredis's publish and subscribe. It does not import ioredis.
+// `gossip/pubsub`: a client with the publish and subscribe API of ioredis. It does not import ioredis.
 
 import { EventEmitter } from "node:events";
 import { kept } from "../base/callbacks.js";
@@ -40,7 +40,7 @@ export type { PubSubGap, PubSubListener };
 const OBJECT_WARNING =
   'publish sends an object as "[object Object]", as ioredis does: use JSON.stringify';
 
-/** Gets the outcome of a call, beside its promise. */
+/** A Node-style callback that receives the outcome of a call. The call also returns a promise. */
 export type PubSubCallback<Result> = (error: Error | null, result?: Result) => void;
 
 /** The name of a channel, or a pattern. */
@@ -55,34 +55,40 @@ export type PubSubArguments =
 export interface PubSubEvents {
   /** A message on a subscribed channel. */
   message: [channel: string, message: string];
-  /** The same as bytes. */
+  /** Like `message`, with the channel and the message as buffers. */
   messageBuffer: [channel: Buffer, message: Buffer];
   /** A message on a channel that matches a subscribed pattern. */
   pmessage: [pattern: string, channel: string, message: string];
-  /** The same as bytes. */
+  /** Like `pmessage`, with the channel and the message as buffers. */
   pmessageBuffer: [pattern: string, channel: Buffer, message: Buffer];
   /** Messages were missed, or may have been. */
   gap: [gap: PubSubGap];
   /** The peer has started. */
   connect: [];
-  /** Follows `connect`. */
+  /** Emitted right after `connect`. */
   ready: [];
-  /** The peer did not start, or cannot be used. It needs no listener. */
+  /**
+   * The peer failed to start, or cannot be used. Unlike a usual `error` event, it does not crash the process if there
+   * is no listener.
+   */
   error: [error: Error];
   /** The client was closed, or its peer has stopped. */
   close: [];
-  /** Follows `close`. */
+  /** Emitted right after `close`. */
   end: [];
 }
 
-/** Returns a client for libraries that publish and subscribe through ioredis. A peer can have any number. */
+/** Returns a client for libraries that publish and subscribe through ioredis. A peer can have any number of clients. */
 export function pubSubClient(peer: PeerOrPromise): PubSubClient {
   return new PubSubClient(peer);
 }
 
-/** A client, as {@link pubSubClient} returns it. A failed call that nobody awaits is logged, and ends no process. */
+/**
+ * An ioredis-compatible pub/sub client, created by {@link pubSubClient}. A failed call that nobody awaits is logged,
+ * and does not crash the process.
+ */
 export class PubSubClient extends EventEmitter<PubSubEvents> {
-  /** As in ioredis. Calls may be made from the start. */
+  /** The connection status, as in ioredis. Calls may already be made while it is `connecting`. */
   status: "connecting" | "ready" | "end" = "connecting";
   readonly #peer: PeerOrPromise;
   readonly #withPeer: WithValue<Peer>;
@@ -132,9 +138,11 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   }
 
   /**
-   * Resolves with the number of subscriptions that this member knows of, once the message is queued for them.
+   * Publishes a message. Resolves when the message is queued for delivery, with the number of matching subscriptions
+   * that this member knows of.
    *
-   * @throws GossipError INVALID_VALUE above 32 MiB; TOO_MANY_MESSAGES while 512 MiB are waiting; STOPPED.
+   * @throws GossipError INVALID_VALUE if the message exceeds 32 MiB; TOO_MANY_MESSAGES while 512 MiB are queued;
+   * STOPPED.
    */
   publish(
     channel: PubSubName,
@@ -147,52 +155,61 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
         void this.#withPeer(async ({ logger }) => warnOnce(logger, OBJECT_WARNING));
       this.#published = this.#withHub((hub) => hub.publish(encoded));
       if (this.status !== "connecting") return this.#published;
-      // As with ioredis, a client whose call has succeeded is ready.
+      // Wait for `ready`: in ioredis, a client is always ready by the time a call succeeds.
       return this.#published.then((count) => this.#connected.then(() => count));
     });
   }
 
-  /** As in node-redis: the listener gets the messages as bytes. */
+  /** Subscribes with a listener, as in node-redis. The listener receives messages as buffers. */
   subscribe(
     channels: PubSubName | readonly PubSubName[],
     listener: PubSubListener<Buffer>,
     isBuffer: true,
   ): Promise<number>;
-  /** As in node-redis: the listener gets the messages as text. */
+  /** Subscribes with a listener, as in node-redis. The listener receives messages as strings. */
   subscribe(
     channels: PubSubName | readonly PubSubName[],
     listener: PubSubListener<string>,
     isBuffer: false,
   ): Promise<number>;
-  /** Resolves with the number of this client's subscriptions, once the members that answer know of them. */
+  /**
+   * Subscribes to channels. Resolves with the number of this client's subscriptions, after all responsive members have
+   * acknowledged them.
+   */
   subscribe(...channels: PubSubArguments): Promise<number>;
   subscribe(...channels: unknown[]): Promise<number> {
     return this.#change("subscribe", "channels", channels);
   }
 
-  /** The same for Redis's glob patterns. */
+  /** Like `subscribe`, but for Redis glob patterns. */
   psubscribe(...patterns: PubSubArguments): Promise<number> {
     return this.#change("subscribe", "globs", patterns);
   }
 
-  /** As in node-redis: removes a listener, and leaves the channels that have no other. */
+  /** Removes a listener, as in node-redis, and unsubscribes from the channels that have no listener left. */
   unsubscribe(
     channels: PubSubName | readonly PubSubName[],
     listener: PubSubListener<never>,
     isBuffer: boolean,
   ): Promise<number>;
-  /** Leaves these channels, or all. Resolves with the number of subscriptions that are left. */
+  /**
+   * Unsubscribes from the given channels, or from all channels if none is given. Resolves with the number of remaining
+   * subscriptions.
+   */
   unsubscribe(...channels: PubSubArguments): Promise<number>;
   unsubscribe(...channels: unknown[]): Promise<number> {
     return this.#change("unsubscribe", "channels", channels);
   }
 
-  /** The same for patterns. */
+  /** Like `unsubscribe`, but for glob patterns. */
   punsubscribe(...patterns: PubSubArguments): Promise<number> {
     return this.#change("unsubscribe", "globs", patterns);
   }
 
-  /** Resolves with each channel, followed by the number of its subscriptions at all members. Patterns do not count. */
+  /**
+   * Resolves with a flat list in which each channel is followed by its number of subscriptions across all members.
+   * Pattern subscriptions are not counted.
+   */
   pubsub(
     subcommand: "NUMSUB" | "numsub",
     ...channels: (PubSubName | readonly PubSubName[] | PubSubCallback<(string | number)[]>)[]
@@ -210,14 +227,17 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     return this.#call(callback, () => this.#withHub(() => this.#connected));
   }
 
-  /** Resolves while the client is open and its peer runs. */
+  /** Resolves with `PONG` if the client is open and its peer is running, and rejects otherwise. */
   ping(callback?: PubSubCallback<"PONG">): Promise<"PONG"> {
     return this.#call(callback, () =>
       this.#withHub(() => this.#connected.then(() => "PONG" as const)),
     );
   }
 
-  /** Closes the client after its earlier calls and the messages on their way. The peer keeps running. */
+  /**
+   * Closes the client after its earlier calls have completed and messages in flight have been delivered. The peer keeps
+   * running.
+   */
   quit(callback?: PubSubCallback<"OK">): Promise<"OK"> {
     return this.#call(callback, () => {
       this.#quitting ??= this.#quit();
@@ -238,7 +258,8 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   async #connect(): Promise<void> {
     await this.#withHub(async (hub) => hub.add(this.#subscriber));
-    // As with ioredis, a caller may listen after an `await`. The real turn serves a simulator that stands still.
+    // Delay the events so that a caller can add listeners after an `await`, as with ioredis. The real `setImmediate`
+    // covers a simulator that is not advancing.
     await this.#withPeer(({ environment }) =>
       Promise.race([
         endOfTurn(environment, () => {}),
@@ -263,7 +284,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
   #end(): void {
     if (this.status === "end") return;
     this.status = "end";
-    // As with ioredis, a caller may listen after `disconnect()` or `await quit()`.
+    // Delay the events so that a caller can add listeners after `disconnect()` or `await quit()`, as with ioredis.
     setImmediate(() => {
       this.#guard(() => this.emit("close"));
       this.#guard(() => this.emit("end"));
@@ -294,7 +315,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     });
   }
 
-  /** Runs a command that is given as words. */
+  /** Runs a command given as a list of words. Only `PUBSUB NUMSUB` is supported. */
   #command(given: readonly unknown[]): Promise<(string | number)[]> {
     const words = wordsOf(given);
     const length = /^pubsub$/i.test(String(words[0])) ? 2 : 1;
@@ -311,7 +332,10 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     );
   }
 
-  /** A library may swallow the error. So each command is logged, and as a kind of its own, because the log limits each kind. */
+  /**
+   * Rejects an unsupported command, and also logs it because a library may swallow the error. Each command is logged
+   * under its own label, because logging is throttled per label.
+   */
   #refuse(command: string, callback: unknown, refuse: () => never): Promise<never> {
     const refused = this.#call<never>(typeof callback === "function" ? callback : () => {}, refuse);
     return kept(refused, (error) => this.#log(error, `the command ${command} of a pub/sub client`));
@@ -319,7 +343,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
 
   #withHub<Result>(call: (hub: ChannelHub) => Promise<Result>): Promise<Result> {
     if (this.#quitting !== undefined) {
-      // Libraries look for the words of ioredis.
+      // Libraries match on the error text of ioredis, "Connection is closed."
       throw new GossipError("STOPPED", "Connection is closed. Use duplicate() for a new client.");
     }
     return this.#withPeer((peer) => {
@@ -328,7 +352,7 @@ export class PubSubClient extends EventEmitter<PubSubEvents> {
     });
   }
 
-  /** Gives the outcome of a call to its promise and its callback. */
+  /** Runs a call, and delivers its outcome to both the returned promise and the optional callback. */
   #call<Result>(callback: unknown, run: () => Promise<Result>): Promise<Result> {
     let result: Promise<Result>;
     try {

@@ -1,4 +1,5 @@
-// `gossip/rate-limit`: counters in a store, for the rate limiters of several hosts. It imports none of them.
+// `gossip/rate-limit`: keeps the counters of several rate limiter libraries in a store. It imports none of those
+// libraries.
 
 export type { PeerOrPromise } from "./common/starting-peer.js";
 export type { RateLimitOptions } from "./limiters/counters.js";

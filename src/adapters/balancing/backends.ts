@@ -9,7 +9,7 @@ import { withoutDegraded } from "../../routing/core/degraded-members.js";
 import { workingMembers } from "../../routing/core/working-members.js";
 import { checkOption } from "../common/option-checks.js";
 
-/** Selects the members to call, and their port. */
+/** Selects the members that receive calls, and the port to call them on. */
 export interface BackendOptions {
   /** A port, or the metadata key that holds each member's port. */
   readonly port: number | string;
@@ -19,13 +19,13 @@ export interface BackendOptions {
    */
   readonly where?: MemberFilter | undefined;
   /**
-   * A metadata key, such as `zone`. While any member has this peer's value for it, only such
-   * members are called.
+   * A metadata key, such as `zone`. As long as some member has the same value for this key as this peer, only members
+   * with that value are called.
    */
   readonly near?: string | undefined;
 }
 
-/** One member that serves. */
+/** A member that can receive calls, with the port to call. */
 export interface Backend {
   readonly member: Member;
   readonly port: number;
@@ -36,9 +36,9 @@ export interface Backend {
 const MAX_PORT = 65_535;
 
 /**
- * The members that take work and advertise a valid port.
+ * Returns the members that take work and advertise a valid port.
  *
- * @throws GossipError STOPPED, because a stopped peer's list is out of date.
+ * @throws GossipError STOPPED, because a stopped peer's member list is out of date.
  */
 export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): readonly Backend[] {
   if (peer.isEnding)
@@ -55,7 +55,7 @@ export function backendsOf(peer: Peer, { port, where, near }: BackendOptions): r
 }
 
 /**
- * Returns {@link backendsOf} as a function that selects again only after the member list has changed.
+ * Returns a function that caches the result of {@link backendsOf} until the member list changes.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -69,7 +69,7 @@ export function cachedBackends(peer: Peer, options: BackendOptions): () => reado
   let backends: readonly Backend[] = [];
   return () => {
     const members = peer.runtime.members.live();
-    // A function may depend on more than the list.
+    // A `where` function may depend on state outside the member list, so its result is never cached.
     if (members !== among || typeof where === "function" || peer.isEnding)
       backends = backendsOf(peer, options);
     among = members;
@@ -84,12 +84,12 @@ function nearest(peer: Peer, members: readonly Member[], key?: string): readonly
   return zone === undefined || closest.length === 0 ? members : closest;
 }
 
-/** The host of a member that serves; an IPv6 address is without brackets. */
+/** Returns the host part of the backend's address. An IPv6 address is returned without brackets. */
 export function hostOf({ member }: Backend): string {
   return parseAddress(member.address)?.host ?? member.address;
 }
 
-/** NaN for a member that advertises no port. */
+/** Returns NaN if the member advertises no port. */
 function portOf({ info }: Member, port: number | string): number {
   return Number(typeof port === "number" ? port : info.metadata?.[port]);
 }

@@ -1,23 +1,26 @@
-// The load balancer behind `gossip/grpc`: grpc-js's own round robin, which passes over degraded members and reports
-// how each call ends.
+// The load balancer behind `gossip/grpc`. It wraps the round-robin balancer of grpc-js, skips degraded members, and
+// reports the outcome of each call to the peer.
 
 import { type ChannelOptions, experimental, status } from "@grpc/grpc-js";
 import type { Backend } from "./backends.js";
 import type { TrialCalls } from "./trial-calls.js";
 
-/** Its name in a service config. */
+/** The name that selects this balancer in a gRPC service config. */
 export const BALANCER_NAME = "gossip_round_robin";
-/** The attribute by which the resolver hands over its {@link Routes}. With this prefix it reconnects nothing. */
+/**
+ * The attribute in which the resolver passes its {@link Routes} to the balancer. The prefix excludes the attribute from
+ * the subchannel options, so a new value causes no reconnect.
+ */
 export const ROUTES_KEY: string = `${experimental.SUBCHANNEL_ARGS_EXCLUDE_KEY_PREFIX}.gossip_routes`;
 
-/** What the balancer needs to know of the endpoints. */
+/** The information about the endpoints that the resolver passes to the balancer. */
 export interface Routes {
-  /** By the address of a subchannel. */
+  /** Keyed by subchannel address. */
   readonly backends: ReadonlyMap<string, Backend>;
   readonly trials: TrialCalls;
 }
 
-/** Statuses that speak against the server. All others speak of the call. */
+/** Status codes that count as a failure of the server. Any other code is attributed to the call itself. */
 const FAILURES: ReadonlySet<status> = new Set([
   status.UNKNOWN,
   status.DEADLINE_EXCEEDED,
@@ -26,10 +29,13 @@ const FAILURES: ReadonlySet<status> = new Set([
   status.DATA_LOSS,
 ]);
 
-/** grpc-js reports a request that the caller cannot serialize as INTERNAL. */
+/**
+ * Identifies a request that the client failed to serialize. grpc-js reports this as INTERNAL, but the server is not at
+ * fault.
+ */
 const UNSENDABLE = "Request message serialization failure";
 
-/** Makes the balancer known to grpc-js. */
+/** Registers the balancer with grpc-js. */
 export function registerBalancer(): void {
   experimental.registerLoadBalancerType(BALANCER_NAME, ReportingBalancer, BalancerConfig);
 }
@@ -72,7 +78,10 @@ class ReportingBalancer extends experimental.ChildLoadBalancerHandler {
     return super.updateAddressList(endpoints, config, options, note);
   }
 
-  /** The next member in turn that may be called; a degraded one where no other is connected. */
+  /**
+   * Picks the next member in round-robin order, and skips degraded members unless a trial call is due. Falls back to a
+   * degraded member if no other member is connected.
+   */
   #pick(picker: experimental.Picker, call: experimental.PickArgs): experimental.PickResult {
     if (this.#routes === undefined) return picker.pick(call);
     const { backends, trials } = this.#routes;

@@ -1,10 +1,10 @@
-// The IP addresses of members' hosts, by the peer's own way of looking names up: what Node does for a name takes threads
-// that the whole process shares, and gives each address a quarter of a second.
+// Resolves members' host names with the peer's own DNS lookup. Node's default handling of a host name uses the
+// process-wide thread pool, and allows only 250 ms to connect to each address.
 
 import { isIP } from "node:net";
 import type { Peer } from "../../peer/peer.js";
 
-/** How long an answer is used before the name is looked up again. */
+/** How long a DNS result is cached before the name is resolved again. */
 const KEPT_MS = 30_000;
 
 interface Answer {
@@ -12,20 +12,23 @@ interface Answer {
   readonly atMs: number;
 }
 
-/** Looks up the hosts that are asked for. */
+/** Resolves host names on demand, and caches their IP addresses. */
 export class HostAddresses {
   readonly #peer: Peer;
   readonly #onFound: () => void;
   readonly #answers = new Map<string, Answer>();
   readonly #asked = new Set<string>();
 
-  /** `onFound` is told whenever there is another answer. */
+  /** `onFound` is called when a host is first resolved, and whenever its addresses change. */
   constructor(peer: Peer, onFound: () => void) {
     this.#peer = peer;
     this.#onFound = onFound;
   }
 
-  /** Those that are known now; undefined while there was no answer yet. */
+  /**
+   * Returns the cached addresses of `host`, or undefined until its first lookup completes. Starts a lookup if the cache
+   * entry is missing or stale.
+   */
   of(host: string): readonly string[] | undefined {
     if (isIP(host) !== 0) return [host];
     const answer = this.#answers.get(host);
@@ -40,7 +43,8 @@ export class HostAddresses {
     this.#peer.environment.lookup(host, (found) => {
       this.#asked.delete(host);
       const before = this.#answers.get(host)?.addresses;
-      // Where there is none, whoever connects may know more, or say why not.
+      // If the lookup finds nothing, keep the previous addresses or pass on the name itself. The code that connects may
+      // be able to resolve the name, or else reports the error.
       const addresses = found.length > 0 ? found : (before ?? [host]);
       this.#answers.set(host, { addresses, atMs: this.#peer.environment.now() });
       if (addresses.join() !== before?.join()) this.#onFound();

@@ -1,4 +1,4 @@
-// How a degraded member earns its way back: a router lets a call through to it now and then, and reports the outcome.
+// Lets a degraded member recover: a router periodically sends it a trial call, and reports the outcome.
 
 import { type FailureReason, GossipError } from "../../base/core/errors.js";
 import { setLatest } from "../../base/core/latest-entries.js";
@@ -6,18 +6,18 @@ import type { CallOutcome } from "../../membership/core/table/availability.js";
 import type { Peer } from "../../peer/peer.js";
 import { TRIAL_PERIOD_MS } from "../../routing/core/routing-timing.js";
 
-/** Nothing handles it: that a member says so shows that its event loop runs. */
+/** A request name that no member handles. A "no handler" reply proves that the member's event loop is running. */
 const PING = "gossip/ping";
-/** With these the member replied, or cannot be asked. */
+/** Ping failures that still allow a trial call: the member replied, or it does not support requests. */
 const NOT_SILENT: ReadonlySet<FailureReason | undefined> = new Set(["no-handler", "unsupported"]);
 
 interface Trial {
-  /** Whether the next call may go there. */
+  /** Whether the next call may be sent to the degraded member. */
   isOpen: boolean;
   readonly endsAtMs: number;
 }
 
-/** The trial calls of one router. */
+/** Decides when one router may send a trial call to a degraded member. */
 export class TrialCalls {
   readonly #peer: Peer;
   readonly #trials = new Map<string, Trial>();
@@ -26,7 +26,10 @@ export class TrialCalls {
     this.#peer = peer;
   }
 
-  /** Whether this call may go to that degraded member. No call is spent on a process that stands still. */
+  /**
+   * Returns whether a call may be sent to the degraded member at `address`. The member is pinged first, so that no call
+   * is wasted on a stalled process.
+   */
   take(address: string): boolean {
     const trial = this.#trials.get(address);
     if (trial?.isOpen === true) {
@@ -38,7 +41,10 @@ export class TrialCalls {
     return false;
   }
 
-  /** Reports a call to any member. A trial call that succeeds is followed by the next at once. */
+  /**
+   * Reports the outcome of a call to any member, degraded or not. After a success, the next trial call is allowed
+   * immediately.
+   */
   report(address: string, outcome: CallOutcome): void {
     this.#peer.report(address, outcome);
     const trial = this.#trials.get(address);

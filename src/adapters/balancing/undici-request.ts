@@ -1,5 +1,5 @@
-// One request of `gossip/undici`. It tries the members in order and reports each outcome. The caller's handler gets
-// undici's calls unchanged, in whichever of undici's two handler interfaces it implements.
+// Routes one request of `gossip/undici`: tries the members in order and reports each outcome. undici's callbacks are
+// forwarded unchanged to the caller's handler, which may implement either of undici's two handler interfaces.
 
 import type { Readable } from "node:stream";
 import * as undici from "undici";
@@ -12,7 +12,7 @@ type Options = undici.Dispatcher.DispatchOptions;
 type Handler = undici.Dispatcher.DispatchHandler;
 type Controller = undici.Dispatcher.DispatchController;
 
-/** Statuses that speak against the server. All others speak of the request. */
+/** HTTP statuses that count as a failure of the server. Any other status is attributed to the request itself. */
 const FAILURES: ReadonlySet<number> = new Set([500, 502, 503, 504]);
 const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
   "ERR_INVALID_ARG_TYPE",
@@ -26,18 +26,21 @@ const CALLERS_CODES: ReadonlySet<string | undefined> = new Set([
   "UND_ERR_RES_EXCEEDED_MAX_SIZE",
 ]);
 
-/** Only undici 8 has it, and needs it for the older handler interface. */
+/** Adapts a handler with the older interface. Only undici 8 exports and requires this wrapper. */
 const WRAPPER = Reflect.get(undici, "Dispatcher1Wrapper") as
   | { wrapHandler(handler: Handler): Handler }
   | undefined;
 
-/** The global `fetch` of Node 24 and earlier has the older handler interface, and cannot speak HTTP/2. */
+/**
+ * Wraps a handler with the older interface for undici 8, and disables HTTP/2 for it. The global `fetch` of Node 24 and
+ * earlier uses that interface and does not support HTTP/2.
+ */
 export function supportedHandler(options: Options, handler: Handler): [Options, Handler] {
   if (WRAPPER === undefined || handler.onRequestStart !== undefined) return [options, handler];
   return [{ ...options, allowH2: false } as Options, WRAPPER.wrapHandler(handler)];
 }
 
-/** The attempts of one request. */
+/** Sends one request, and retries at the next member if an attempt fails before the request has started. */
 export class RoutedRequest {
   readonly #options: Options;
   readonly #handler: Handler;
@@ -46,9 +49,9 @@ export class RoutedRequest {
   #sendToNext: (() => boolean) | undefined;
   #address = "";
   #hasBegun = false;
-  /** Whether the caller aborted the request, or the source of its upload broke. */
+  /** Whether the stream that supplies the request body failed. Such an error is not counted against the member. */
   #isCallersFault = false;
-  /** What the response's status says. */
+  /** The outcome implied by the response's status code; undefined until the status arrives. */
   #outcome: CallOutcome | undefined;
 
   constructor(
@@ -63,10 +66,10 @@ export class RoutedRequest {
     this.#trials = trials;
   }
 
-  /** Returns what `dispatch` returns. */
+  /** Sends the first attempt, and returns the result of undici's `dispatch`. */
   start(targets: Backend[], originOf: (backend: Backend) => string): boolean {
     const body = this.#watchedBody(this.#options.body);
-    // undici takes a stream over, so it serves only one attempt.
+    // undici consumes a stream body, so a request with such a body cannot be retried.
     const isRepeatable = typeof body !== "object" || body === null || !("pipe" in body);
     const handler = this.#handler.onRequestStart === undefined ? this.#older() : this.#newer();
     const sendToNext = (): boolean => {
@@ -78,7 +81,7 @@ export class RoutedRequest {
     return sendToNext();
   }
 
-  /** Fails the request without an attempt. undici too passes such errors to the handler, without a controller. */
+  /** Fails the request without sending it. Like undici, it passes the error to the handler without a controller. */
   refuse(error: Error): false {
     const handler = this.#handler;
     if (handler.onRequestStart !== undefined && handler.onResponseError !== undefined)
@@ -88,14 +91,17 @@ export class RoutedRequest {
     return false;
   }
 
-  /** undici gives the error of either side to both, so only the reader of the body can tell which broke first. */
+  /**
+   * Wraps a streamed body to detect errors of its source. undici propagates an error of the body or the connection to
+   * both, so only the code that reads the body can tell which failed first.
+   */
   #watchedBody(body: unknown): unknown {
     if (typeof body !== "object" || body === null) return body;
     if (!(Symbol.asyncIterator in body || "next" in body)) return body;
-    // undici sends a stream that has all its data with a Content-Length.
+    // Leave a fully buffered stream unwrapped, so that undici sends it with a Content-Length.
     if ((body as { _readableState?: { ended: boolean } })._readableState?.ended === true)
       return body;
-    // The iteration throws an error that comes before it starts.
+    // Avoid an unhandled `error` event before iteration starts. The iterator throws that error later.
     (body as Partial<Readable>).on?.("error", () => {});
     return this.#chunksOf(body as AsyncIterable<unknown>);
   }
@@ -112,7 +118,7 @@ export class RoutedRequest {
   #onStatus(status: number): void {
     if (status < 200) return;
     this.#outcome = FAILURES.has(status) ? "failed" : "ok";
-    // The body of an error may never end.
+    // Report the failure immediately, because the body of an error response may never end.
     if (this.#outcome === "failed") this.#trials.report(this.#address, "failed");
   }
 
@@ -120,9 +126,9 @@ export class RoutedRequest {
     if (this.#outcome !== "failed") this.#trials.report(this.#address, "ok");
   }
 
-  /** Returns true if the request has gone on to the next member. */
+  /** Returns true if the request is being retried at the next member. */
   #onError(error: Error, isAborted: boolean): boolean {
-    // The caller's timeout counts against the member.
+    // An abort is attributed to the caller, except for a timeout, which counts as a failure of the member.
     const isOwn = isAborted
       ? error?.name !== "TimeoutError"
       : this.#isCallersFault || CALLERS_CODES.has(thrownCode(error));
@@ -192,7 +198,7 @@ export class RoutedRequest {
     });
   }
 
-  /** Adds the optional methods that both interfaces share. */
+  /** Forwards the optional progress callbacks, which are the same in both handler interfaces. */
   #withProgress(handler: Handler): Handler {
     for (const name of ["onBodySent", "onRequestSent", "onResponseStarted"]) {
       const method: unknown = Reflect.get(this.#handler, name);

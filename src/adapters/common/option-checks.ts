@@ -1,4 +1,4 @@
-// Checks of the adapters' option values. A wrong one should fail at the start, not during a shutdown or a call.
+// Validates the adapters' options, so that an invalid value fails at startup and not during a shutdown or a call.
 
 import { GossipError } from "../../base/core/errors.js";
 import { MAX_TIMER_MS } from "../../base/platform-timers.js";

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Assembly, piecesOf } from "./pieces.js";
 
-test("pieces of several messages make these again, in whatever order they come", () => {
+test("reassembles several messages from their pieces in any order", () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(messages, fc.integer({ min: 9, max: 40 }), fc.nat(), (given, maxBytes, salt) => {
@@ -19,7 +19,7 @@ test("pieces of several messages make these again, in whatever order they come",
   );
 });
 
-test("what is no piece, or comes twice, changes nothing", () => {
+test("ignores malformed and duplicate pieces, and keeps the pieces of different senders apart", () => {
   const assembly = new Assembly();
   const [first, second] = piecesOf(Buffer.from("ab"), 1, 9);
   if (first === undefined || second === undefined) throw new Error("there are two");

@@ -1,16 +1,16 @@
-// Messages longer than one payload may be, cut into pieces and put together again.
+// Splits messages that exceed the payload limit into pieces, and reassembles them.
 
 import { GossipError } from "../../base/core/errors.js";
 
-/** The number of the message, the place of the piece, and how many there are. */
+/** The header of a piece holds the message ID, the index of the piece, and the number of pieces. */
 const HEAD_BYTES = 8;
 const MOST_PIECES = 65_535;
-/** What is held of messages that are not whole yet; the oldest go first. */
+/** The memory limit for incomplete messages. Above it, the oldest are dropped first. */
 const MAX_HELD_BYTES = 512 * 1_048_576;
-/** The sender refuses a message that a receiver might not hold. */
+/** The sender rejects larger messages, because a receiver might drop them before they are complete. */
 const MAX_MESSAGE_BYTES = MAX_HELD_BYTES / 2;
 
-/** The bytes in pieces of at most `maxBytes`; `id` tells the messages of one sender apart. */
+/** Splits `bytes` into pieces of at most `maxBytes`. `id` must be unique among the sender's messages. */
 export function piecesOf(bytes: Uint8Array, id: number, maxBytes: number): Uint8Array[] {
   const size = maxBytes - HEAD_BYTES;
   const count = Math.max(1, Math.ceil(bytes.length / size));
@@ -33,21 +33,21 @@ export function piecesOf(bytes: Uint8Array, id: number, maxBytes: number): Uint8
   return pieces;
 }
 
-/** What a piece takes beside its bytes, about. */
+/** The approximate memory overhead of one buffered piece. */
 const PIECE_COST_BYTES = 256;
 
 interface Unfinished {
-  /** By their place. */
+  /** Keyed by piece index. */
   readonly pieces: Map<number, Uint8Array>;
   byteLength: number;
 }
 
-/** Puts together what comes in pieces, in any order. */
+/** Reassembles messages from pieces, which may arrive in any order. */
 export class Assembly {
   readonly #unfinished = new Map<string, Unfinished>();
   #heldBytes = 0;
 
-  /** A piece of that sender's; gives the message once it is whole. */
+  /** Adds a piece from the sender `from`. Returns the message if this piece completes it. */
   add(from: string, piece: Uint8Array): Uint8Array | undefined {
     if (piece.length < HEAD_BYTES) return undefined;
     const head = Buffer.from(piece.buffer, piece.byteOffset, HEAD_BYTES);
@@ -70,7 +70,7 @@ export class Assembly {
     return Buffer.concat(inOrder.map(([, held]) => held));
   }
 
-  /** Drops the unfinished messages of a sender, some of whose pieces are lost. */
+  /** Drops a sender's incomplete messages. Call it when some of that sender's pieces have been lost. */
   dropFrom(from: string): void {
     for (const [key, message] of this.#unfinished) {
       if (key.endsWith(` ${from}`)) this.#forget(key, message);

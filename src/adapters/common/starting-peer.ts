@@ -1,4 +1,4 @@
-// A peer that may still be starting, for programs without top-level `await`.
+// Lets adapters accept a peer that is still starting, for programs without top-level `await`.
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError } from "../../base/core/errors.js";
@@ -7,7 +7,7 @@ import type { Peer } from "../../peer/peer.js";
 import { startBehind } from "../../peer/pending-start.js";
 import { checkOption } from "./option-checks.js";
 
-/** A peer, or the promise of one, as `Peer.start` returns it. */
+/** A peer, or the promise that `Peer.start` returns. */
 export type PeerOrPromise = Peer | PromiseLike<Peer>;
 
 const starts = new WeakMap<PeerOrPromise, Promise<Peer>>();
@@ -23,7 +23,10 @@ export function checkPeer(peer: Peer): Peer {
   return peer;
 }
 
-/** Rejects with STOPPED and the cause if the start fails, but never as an unhandled rejection. */
+/**
+ * Resolves with the started peer. If the start fails, it rejects with STOPPED and the original error as `cause`,
+ * without causing an unhandled rejection.
+ */
 export function started(peer: PeerOrPromise): Promise<Peer> {
   if (!isPromise(peer)) return Promise.resolve(peer);
   const start = starts.get(peer) ?? kept(waitFor(peer));
@@ -31,14 +34,16 @@ export function started(peer: PeerOrPromise): Promise<Peer> {
   return start;
 }
 
-/** Makes a call with a value that may not be there yet. */
+/** Runs `call` with a value, after waiting for the value if necessary. */
 export type WithValue<Value> = <Result>(call: (value: Value) => Promise<Result>) => Promise<Result>;
 
-/** The first call asks for the value. Calls keep their order, and cost no wait once the value is there. */
+/**
+ * Fetches a value with `ask` on the first call. Calls run in order, and run synchronously after the value has resolved.
+ */
 export function onceResolved<Value>(ask: () => Promise<Value>): WithValue<Value> {
   let asked: Promise<Value> | undefined;
   let resolved: { readonly value: Value } | undefined;
-  // A call that comes just after the value must not overtake those that still wait.
+  // A call made just after the value resolves must not overtake the calls that are still waiting.
   let waitingCount = 0;
   return (call) => {
     if (resolved !== undefined) return call(resolved.value);
@@ -60,7 +65,7 @@ async function waitFor(promise: PromiseLike<Peer>): Promise<Peer> {
   } catch (cause) {
     const message = `the peer did not start: ${thrownText(cause)}`;
     const error = new GossipError("STOPPED", message, { cause });
-    // Waiting for the application's own promise has marked it as handled, so Node reports nothing.
+    // Awaiting the application's promise marked its rejection as handled, so Node would not report the failure.
     if (start === undefined) process.emitWarning(error);
     throw error;
   }

@@ -7,27 +7,27 @@ import { warnOnce } from "../../base/logger.js";
 import type { Peer } from "../../peer/peer.js";
 
 /**
- * How long an owner may be without a coordinator. An older member has usually finished its start, so its grace
- * is short, and counts from our coordinator's creation. A newer member, as in a deploy, may still be starting.
+ * How long a job's owner may lack a coordinator before a warning is logged. A member that started before this peer has
+ * usually finished starting, so its grace period is short and counts from the creation of our coordinator. A newer
+ * member, as in a deploy, may still be starting.
  */
 const GRACE_MS = { older: 3_000, newer: 60_000 };
 const MAX_CONFIRMED = 1_024;
 
-/** What the checks need from a coordinator. */
 export interface CoordinatorView {
   ownerOf(job: string): string | undefined;
   /** Sends a request that only a member with a coordinator handles. */
   probe(address: string): Promise<unknown>;
 }
 
-/** Checks the owners of the jobs that one coordinator leaves to other members. */
+/** Checks that the owners of the jobs that this member skips have a coordinator. */
 export class OwnerChecks {
   readonly #peer: Peer;
   readonly #coordinator: CoordinatorView;
   readonly #createdAtMs: number;
-  /** The owners whose check is due or under way, each with the latest job that was left to it. */
+  /** Maps each owner whose check is scheduled or in flight to the latest job that was skipped in its favor. */
   readonly #pending = new Map<string, string>();
-  /** The owners that have a coordinator, each with the start time of its process. */
+  /** Maps each owner that is known to have a coordinator to the start time of its process. */
   readonly #confirmed = new Map<string, number>();
   #hasWarned = false;
 
@@ -37,7 +37,7 @@ export class OwnerChecks {
     this.#createdAtMs = peer.environment.now();
   }
 
-  /** A run was left to another member. */
+  /** Called when this member skips a run because another member owns the job. Schedules a check of that owner. */
   onSkipped(job: string, owner: string): void {
     const { runtime, environment } = this.#peer;
     if (this.#hasWarned || runtime.isStopping || runtime.shutdown.aborted) return;
@@ -59,7 +59,7 @@ export class OwnerChecks {
       setLatest(this.#confirmed, owner, startedAtMs, MAX_CONFIRMED);
     } catch (error) {
       if (!(error instanceof GossipError)) throw error;
-      // Other failures prove nothing, and the next run checks again.
+      // Any other failure is inconclusive, so the next run repeats the check.
       if (error.reason === "no-handler" || error.reason === "unsupported")
         this.#onMissing(owner, startedAtMs);
     }
@@ -67,7 +67,7 @@ export class OwnerChecks {
 
   #onMissing(owner: string, startedAtMs: number): void {
     const job = this.#pending.get(owner) ?? "";
-    // A deploy may have removed or restarted the owner meanwhile.
+    // A deploy may have removed or restarted the owner since the check was scheduled.
     if (this.#coordinator.ownerOf(job) !== owner || this.#startOf(owner) !== startedAtMs) return;
     this.#hasWarned = true;
     const message = `the scheduled job ${JSON.stringify(job)} does not run, because its owner ${owner} has no runCoordinator: set the option where to the members that have the schedule, such as { where: "role=worker" }`;
@@ -78,7 +78,7 @@ export class OwnerChecks {
     const { environment, address } = this.#peer;
     if (startedAtMs <= this.#startOf(address))
       return Math.max(0, this.#createdAtMs + GRACE_MS.older - environment.now());
-    // The owner's clock may differ from ours, so its age is not used.
+    // The owner's clock may differ from ours, so grant the full grace period regardless of its start time.
     return GRACE_MS.newer;
   }
 

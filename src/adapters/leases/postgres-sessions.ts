@@ -1,4 +1,5 @@
-// Finds a connection for a lease: one of the application's pool if it can, and otherwise a spare one.
+// Provides a PostgreSQL connection for a lease: from the application's pool if possible, and otherwise a spare
+// connection outside that pool.
 
 import type { EventEmitter } from "node:events";
 import { clearTimeout, setTimeout } from "../../base/platform-timers.js";
@@ -11,7 +12,7 @@ export interface PostgresClient {
   release(destroy?: boolean): void;
   /** Listens for the loss of the connection. */
   on(event: "error", listener: () => void): unknown;
-  /** Removes that listener. */
+  /** Removes a listener that was added with `on`. */
   off(event: "error", listener: () => void): unknown;
 }
 
@@ -29,7 +30,7 @@ interface PgPool extends PostgresPool, EventEmitter {
 
 interface PgClient extends PostgresClient {
   readonly readyForQuery?: boolean;
-  /** Older versions of `pg` lack it. */
+  /** Missing in older versions of `pg`. */
   getTransactionStatus?(): string | null;
 }
 
@@ -37,7 +38,7 @@ const SPARE_CONNECT_TIMEOUT_MS = 10_000;
 const MAX_PREPARING_STATEMENTS = 16;
 const SPARES = new WeakMap<PostgresPool, PostgresPool>();
 
-/** Takes a connection of the pool, or the spare one if the pool has none within `patienceMs`. */
+/** Acquires a connection from the pool, or the spare connection if the pool is still exhausted after `patienceMs`. */
 export async function anySession(pool: PostgresPool, patienceMs: number): Promise<PostgresClient> {
   const spare = spareOf(pool);
   if (spare === undefined) return await pool.connect();
@@ -48,7 +49,7 @@ export async function anySession(pool: PostgresPool, patienceMs: number): Promis
       if ((pool as PgPool).waitingCount > 0) resolve(spare.connect());
     }, patienceMs);
   });
-  // If the server refuses one more connection, the pool may still answer in time.
+  // If the server rejects the spare connection, keep waiting for the pool, which may still provide one in time.
   const first = Promise.race([shared, own.catch(() => shared)]).finally(() => clearTimeout(timer));
   for (const request of [shared, own])
     request.then(async (each) => {
@@ -61,21 +62,27 @@ export async function anySession(pool: PostgresPool, patienceMs: number): Promis
   return await freshSession(pool);
 }
 
-/** Takes a connection that the application has not used, if there can be one. */
+/**
+ * Acquires the spare connection, which the application has never used. Falls back to the pool if no spare is available.
+ */
 export function freshSession(pool: PostgresPool): Promise<PostgresClient> {
   const spare = spareOf(pool);
   return spare === undefined ? pool.connect() : spare.connect().catch(() => pool.connect());
 }
 
-/** Lets a `connect` listener finish its statements, which may set the search path. The pool does not wait for it. */
+/**
+ * Waits for the statements of a `connect` listener, which may set the search path. The pool hands out a client without
+ * waiting for them.
+ */
 export async function untilPrepared(client: PgClient): Promise<void> {
   for (let count = 0; client.readyForQuery === false && count < MAX_PREPARING_STATEMENTS; count++)
     await client.query("select", []);
 }
 
 /**
- * A pool of one with the options and listeners of a `pg.Pool`. It closes its connection after each use, so nobody
- * has to end it. Any other `connect`, also that of a subclass, may prepare its sessions in ways that cannot be copied.
+ * Returns a one-connection pool with the options and listeners of the given `pg.Pool`. It closes its connection after
+ * each use, so it needs no cleanup. Returns undefined for a pool with a different `connect` method, even in a subclass,
+ * because that method may set up sessions in ways that cannot be copied.
  */
 function spareOf(pool: PostgresPool): PostgresPool | undefined {
   if (SPARES.has(pool)) return SPARES.get(pool);
@@ -85,7 +92,7 @@ function spareOf(pool: PostgresPool): PostgresPool | undefined {
   const original = pool as PgPool;
   const spare = new (owner.constructor as new (options: object) => PgPool)({
     ...original.options,
-    // A copy of the options lacks the password, which is not enumerable and may be replaced later.
+    // Bind the original options, because a copy lacks the password: it is not enumerable, and may be replaced later.
     Client: original.Client.bind(undefined, original.options),
     min: 0,
     max: 1,

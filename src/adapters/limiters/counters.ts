@@ -1,4 +1,5 @@
-// The counters of all rate limiters: fixed windows in a store, kept apart by the limiters' rules.
+// The counters of all rate limiters. Each is a fixed window in a store, and limiters with different rules use different
+// keys.
 
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
@@ -19,13 +20,18 @@ import { allowanceOf, type Hits } from "./core/hit-tally.js";
 import { LocalCounts } from "./local-counts.js";
 import { RecentBlocks } from "./recent-blocks.js";
 
-/** Options of the rate limiters. Their store evicts when it is full, so that no request fails for that. */
+/**
+ * Options of the rate limiters. By default their store evicts keys when it is full, so a full store fails no request.
+ */
 export interface RateLimitOptions extends Omit<StoreAdapterOptions, "ttlMs"> {
-  /** Limiters with the same prefix share their counters. Without one, a limiter's keys depend on its rule and on the peer's other limiters. */
+  /**
+   * Limiters with the same prefix share their counters. Without a prefix, a limiter's keys depend on its rule and on
+   * the peer's other limiters.
+   */
   readonly prefix?: string | undefined;
   /**
-   * The share of the limit, from 0 to 1, by which a decision may be wrong either way. Most hits then need no write to
-   * the store. Default: 0, which counts exactly.
+   * The fraction of the limit, from 0 to 1, by which a client may be admitted too often or rejected too early. With a
+   * tolerance, most hits need no write to the store. Default: 0, which counts exactly.
    */
   readonly tolerance?: number | undefined;
 }
@@ -35,11 +41,14 @@ interface Group {
   readonly firstRule: string;
   hasOtherRules: boolean;
   unknownRuleCount: number;
-  /** Fixed at its first use, so that a limiter that is made later resets no counter. */
+  /**
+   * The key suffix of the first rule. It is fixed on first use, so that creating another limiter later does not reset
+   * any counter.
+   */
   firstSuffix?: string;
 }
 
-/** What a limiter with a tolerance keeps in its own process. */
+/** The in-process state of a limiter that has a tolerance. */
 interface LocalState {
   readonly peer: Peer;
   readonly counts: LocalCounts;
@@ -53,13 +62,13 @@ const COLLISION_WARNING =
 const groupsByPeer = new WeakMap<Peer, Map<string, Group>>();
 const localCountsByPeer = new WeakMap<Peer, Map<string, LocalCounts>>();
 
-/** Counters with a fixed window. */
+/** Fixed-window hit counters in a store. */
 export class Counters {
   readonly store: Store;
   readonly #peer: Promise<Peer>;
   readonly #hasPrefix: boolean;
   readonly #tolerance: number;
-  /** Only with a tolerance, once the peer has started. */
+  /** Set after the peer has started, and only if there is a tolerance. */
   #local: LocalState | undefined;
 
   constructor(peer: PeerOrPromise, { prefix, tolerance = 0, ...options }: RateLimitOptions) {
@@ -80,8 +89,9 @@ export class Counters {
   }
 
   /**
-   * Registers a limiter, and supplies the suffix of its prefix. That is empty unless another rule has
-   * the same prefix, so a lone limiter shares its keys with 0.3.0. Unknown rules are numbered in order.
+   * Registers a limiter, and provides the suffix to append to its key prefix. The suffix is empty unless a limiter with
+   * a different rule has the same prefix, so a single limiter uses the same keys as version 0.3.0. Limiters with
+   * unknown settings are numbered in order of registration.
    */
   register(prefix: string, settings: readonly unknown[] | "unknown"): WithValue<string> {
     const name = `${this.store.name} ${prefix}`;
@@ -116,17 +126,18 @@ export class Counters {
     return this.#local?.counts.withUnsent(stored, hits) ?? hits;
   }
 
-  /** With a tolerance, it may return a block that was removed a moment ago. */
+  /** Reads a client's block. With a tolerance the result is cached, so it may be a block that was just removed. */
   readBlock(key: string): Promise<Hits> {
     return this.#local?.blocks.read(key) ?? this.read(key);
   }
 
-  /** Adds a hit, within the tolerance. Without a limit, the store counts it. */
+  /** Adds a hit, and counts it locally if the tolerance allows. Without a `limit`, the hit always goes to the store. */
   hit(key: string, windowMs: number, limit = 0, isBlocking = false): Promise<Hits> {
     if (this.#local === undefined || !(windowMs > 0)) return this.add(key, windowMs);
     const { peer, counts } = this.#local;
     const { join, shutdown, isStopping, members } = peer.runtime;
-    // Before the join the number of members is unknown, and at the end local hits would be lost.
+    // Count exactly before the join, when the number of members is unknown, and during shutdown, when local hits would
+    // be lost.
     const isSteady = join.hasJoined() && !shutdown.aborted && !isStopping;
     const allowance = isSteady ? allowanceOf(limit, this.#tolerance, members.live().size) : 0;
     const rule = { limit, windowMs: lifetimeOf(windowMs), allowance, isBlocking };
@@ -138,7 +149,10 @@ export class Counters {
     return hitsOf(await this.store.increment(fittingKey(key), by, { ttlMs: lifetimeOf(windowMs) }));
   }
 
-  /** A counter must not stay below zero if its window has ended meanwhile, or other refunds came first. */
+  /**
+   * Refunds one hit. The decrement is undone if the counter went negative, which happens if the window expired after
+   * the read or concurrent refunds came first.
+   */
   async refund(key: string): Promise<Hits> {
     const local = this.#local?.counts.refund(fittingKey(key));
     if (local !== undefined) return local;
@@ -163,7 +177,7 @@ export class Counters {
   }
 }
 
-/** All limiters of a peer share them, so that each key has one allowance. */
+/** Returns the local counts for a store. All limiters of a peer share them, so that each key has only one allowance. */
 function localCountsOf(peer: Peer, storeName: string): LocalCounts {
   const byStore = localCountsByPeer.get(peer) ?? new Map<string, LocalCounts>();
   const counts = byStore.get(storeName) ?? new LocalCounts(peer.environment);
@@ -171,12 +185,18 @@ function localCountsOf(peer: Peer, storeName: string): LocalCounts {
   return counts;
 }
 
-/** A short name for a limiter's settings. A function counts with its source, which is the same in every process. */
+/**
+ * Returns a short hash of a limiter's settings. A function is hashed by its source text, which is the same in every
+ * process.
+ */
 export function ruleOf(settings: readonly unknown[]): string {
   return hashOf(settings.map(String).join("/")).slice(0, 8);
 }
 
-/** Hosts pass on strings and NaN from the environment. In their own stores, a window of NaN never ends. */
+/**
+ * Converts a window to a valid lifetime. Limiter libraries pass on strings and NaN from environment variables, and
+ * their own stores treat a window of NaN as endless.
+ */
 function lifetimeOf(windowMs: number): number {
   return windowMs < Number.MAX_SAFE_INTEGER ? Math.max(1, windowMs) : Number.MAX_SAFE_INTEGER;
 }

@@ -6,7 +6,7 @@ import { LocalCounts } from "./local-counts.js";
 const WINDOW_MS = 10_000;
 const RULE = { limit: 100, windowMs: WINDOW_MS, allowance: 5, isBlocking: false };
 
-/** One counter. The test decides when each call takes effect, and when it is answered. */
+/** A fake store with one counter. The test controls when each call is applied, and when its reply arrives. */
 function world(isFailing = () => false) {
   const clock = { ms: 0, now: () => clock.ms, wallClockMs: () => clock.ms + 1e12 };
   const steps: (() => void)[] = [];
@@ -37,7 +37,10 @@ function world(isFailing = () => false) {
   return { clock, store, steps, windows, advance, finish };
 }
 
-/** Bursts and trickles over several windows, in any order of calls and answers. In every third run, calls fail. */
+/**
+ * Sends bursts and sparse hits over several windows, with calls and replies in random order. For every third seed, some
+ * calls fail.
+ */
 async function randomRun(seed: number) {
   const random = seededRandom(seed);
   const dice = (sides) => Math.floor(random() * sides);
@@ -65,7 +68,7 @@ async function randomRun(seed: number) {
   return { rounds, windows, limit, error: limit * tolerance };
 }
 
-test("1 to 20 processes keep the bound in both directions, in every window", async () => {
+test("with 1 to 20 processes, neither admits too many hits nor rejects too early by more than the tolerance in any window", async () => {
   for (let seed = 0; seed < 200; seed += 1) {
     const { rounds, windows, limit, error } = await randomRun(seed);
     const sum = (name, fromMs, toMs) =>
@@ -86,7 +89,7 @@ test("1 to 20 processes keep the bound in both directions, in every window", asy
   }
 });
 
-test("local hits expire with their window, but take up the allowance for a whole one", async () => {
+test("unsent hits expire with their window, but count against the allowance for a full window after the last of them", async () => {
   const { clock, store, steps } = world();
   const counts = new LocalCounts(clock);
   const seen = [];
@@ -99,7 +102,7 @@ test("local hits expire with their window, but take up the allowance for a whole
   expect(steps).toHaveLength(1);
 });
 
-test("a store that fails renews no allowance", async () => {
+test("admits at most one allowance of hits while every store call fails", async () => {
   const { clock, store, finish } = world(() => true);
   const counts = new LocalCounts(clock);
   const all = Promise.allSettled(Array.from({ length: 50 }, () => counts.hit(store, "ada", RULE)));
@@ -107,7 +110,7 @@ test("a store that fails renews no allowance", async () => {
   expect((await all).filter(({ status }) => status === "fulfilled")).toHaveLength(RULE.allowance);
 });
 
-test("a full table keeps its hits, and takes no further client until a window ends", async () => {
+test("a full table keeps its existing tallies, and counts new clients locally only after a window has expired", async () => {
   const { clock, store } = world();
   const counts = new LocalCounts(clock);
   for (let client = 0; client < 50_000; client += 1) void counts.hit(store, `${client}`, RULE);

@@ -1,11 +1,12 @@
-// The tallies of one peer for one store, and their calls. A key has one call at a time, which its further hits wait for.
+// Keeps one peer's hit tallies for one store, and sends them to the store. Each key has at most one call in flight, and
+// further hits on that key wait for it.
 
 import type { Clock } from "../../base/clock.js";
 import type { Store } from "../../store/store.js";
 import { type HitRule, type Hits, HitTally } from "./core/hit-tally.js";
 
 const MAX_TALLIES = 50_000;
-/** Each new client checks this number of tallies for their end, so the table needs no timer. */
+/** The number of tallies that are checked for expiry whenever a client is added, so that the table needs no timer. */
 const SWEEP_STEPS = 2;
 
 interface WaitingHit {
@@ -14,11 +15,11 @@ interface WaitingHit {
   reject(error: unknown): void;
 }
 
-/** The hits that one process counts by itself. */
+/** Counts hits in this process, and writes them to the store in batches. */
 export class LocalCounts {
   readonly #clock: Clock;
   readonly #tallies = new Map<string, HitTally>();
-  /** The hits behind each call in flight. */
+  /** For each tally with a call in flight, the hits that are waiting for that call to complete. */
   readonly #waiting = new Map<HitTally, WaitingHit[]>();
   #sweep = this.#tallies.entries();
 
@@ -26,7 +27,10 @@ export class LocalCounts {
     this.#clock = clock;
   }
 
-  /** Returns undefined for a client that must be counted exactly. */
+  /**
+   * Adds a hit. Returns undefined if the client has no tally and cannot get one, so the caller must count the hit in
+   * the store.
+   */
   hit(store: Store, key: string, rule: HitRule): Promise<Hits> | undefined {
     const now = this.#clock.now();
     const tally = this.#tallies.get(key) ?? (rule.allowance > 0 ? this.#open(key, now) : undefined);
@@ -41,7 +45,7 @@ export class LocalCounts {
     });
   }
 
-  /** Returns undefined if the store must take the hit back. */
+  /** Refunds a hit locally. Returns undefined if the refund must go to the store. */
   refund(key: string): Hits | undefined {
     const now = this.#clock.now();
     const tally = this.#tallies.get(key);
@@ -78,14 +82,18 @@ export class LocalCounts {
     if (!this.#waiting.has(tally) && tally.isOver(now)) this.forget(key);
   }
 
-  /** Adds a batch and the unsent hits in one call. The waiting hits that the tally cannot count form the next batch. */
+  /**
+   * Sends `batch` and the tally's unsent hits in one call. Hits that arrive during the call and cannot be counted
+   * locally form the next batch.
+   */
   async #send(store: Store, key: string, tally: HitTally, batch: WaitingHit[]): Promise<void> {
     const [first] = batch;
     if (first === undefined) return;
     const waiting: WaitingHit[] = [];
     this.#waiting.set(tally, waiting);
     try {
-      // A window that began at the first local hit could overlap the previous one, and grant the limit again.
+      // A new window in the store starts with this call. If it started at the first local hit, it could overlap the
+      // previous window and grant the limit twice.
       const ttlMs = first.rule.windowMs;
       const by = tally.startCall(this.#clock.now()) + batch.length;
       const { value, expiresAt } = await store.increment(key, by, { ttlMs });
@@ -101,7 +109,7 @@ export class LocalCounts {
     void this.#send(store, key, tally, this.#countWaiting(tally, waiting));
   }
 
-  /** Returns the hits that are left for the store. */
+  /** Counts the waiting hits locally as far as possible, and returns the rest, which must go to the store. */
   #countWaiting(tally: HitTally, waiting: WaitingHit[]): WaitingHit[] {
     const now = this.#clock.now();
     for (const [index, hit] of waiting.entries()) {

@@ -15,38 +15,41 @@ const RULE = [
   "requestWasSuccessful",
 ];
 
-/** With these options, another process may lower a count at any time. */
+/**
+ * Options that enable refunds. With them another process may lower a count at any time, so hits are counted exactly.
+ */
 const REFUNDS = ["skipFailedRequests", "skipSuccessfulRequests"];
 
-/** The hits of a client, as express-rate-limit takes them. */
+/** A client's hit count, in the format that express-rate-limit expects. */
 export interface ExpressHits {
-  /** The hits in this window. */
+  /** The number of hits in the current window. */
   totalHits: number;
-  /** When the window ends. This store always gives a `Date`. */
+  /** The time at which the window ends. This store always returns a `Date`. */
   // biome-ignore lint/suspicious/noExplicitAny: programs may assign undefined, which hono-rate-limiter's type refuses under exactOptionalPropertyTypes.
   resetTime: any;
 }
 
 /** The `store` of express-rate-limit. */
 export interface ExpressRateLimitStore {
-  /** Begins each key. */
+  /** The prefix of all keys of this limiter. */
   prefix: string;
-  /** Takes the limiter's options. */
+  /** Called by the limiter with its options. */
   init(options: { readonly windowMs: number; readonly limit?: unknown }): void;
-  /** The hits, without adding one. */
+  /** Returns a client's hits without adding one, or undefined if the client has no current window. */
   get(key: string): Promise<ExpressHits | undefined>;
-  /** Adds a hit. */
+  /** Adds a hit, and returns the new count. */
   increment(key: string): Promise<ExpressHits>;
-  /** Takes a hit back. */
+  /** Refunds one hit. */
   decrement(key: string): Promise<void>;
-  /** Forgets a client. */
+  /** Resets a client's counter. */
   resetKey(key: string): Promise<void>;
-  /** Forgets all clients of this limiter. */
+  /** Resets the counters of all clients of this limiter. */
   resetAll(): Promise<void>;
 }
 
 /**
- * For express-rate-limit and hono-rate-limiter: `rateLimit({ store: expressRateLimitStore(peer), … })`. Each limiter needs its own.
+ * Creates a store for express-rate-limit and hono-rate-limiter: `rateLimit({ store: expressRateLimitStore(peer), … })`.
+ * Each limiter needs its own store.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
@@ -66,7 +69,8 @@ export function expressRateLimitStore(
     call: (stored: string) => Promise<Result>,
   ): Promise<Result> =>
     withSuffix((suffix) => {
-      // The host compares the prefixes of its limiters, to detect a request that is counted twice.
+      // Expose the suffix, because express-rate-limit compares the prefixes of its limiters to detect a request that is
+      // counted twice.
       if (suffix !== "" && !store.prefix.endsWith(suffix)) store.prefix += suffix;
       return call(`express:${store.prefix}:${key}`);
     });
@@ -95,10 +99,11 @@ export function expressRateLimitStore(
     },
     increment: async (key) => infoOf(await withKey(key, add)),
     async decrement(key) {
-      // The host calls it after the response, where most of its versions leave a rejection unhandled.
+      // The limiter calls this after the response, and most of its versions would leave a rejection unhandled.
       await withKey(key, (stored) => counters.refund(stored)).catch(onFailure);
     },
-    // Applications do not await these, because the host's own store cannot fail.
+    // Applications often do not await these calls, because the limiter's default store cannot fail. So failures are
+    // reported here.
     resetKey: (key) => kept(withKey(key, reset), onFailure),
     resetAll: () => kept(withKey("", resetAll), onFailure),
   };

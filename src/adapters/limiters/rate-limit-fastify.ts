@@ -15,7 +15,7 @@ const RULE = [
   "nameSpace",
 ];
 
-/** Gets the hits of a client, and the milliseconds until its window ends. */
+/** Receives a client's hit count, and the milliseconds until its window ends. */
 export type FastifyCallback = (
   error: Error | null,
   result?: { current: number; ttl: number },
@@ -23,13 +23,13 @@ export type FastifyCallback = (
 
 /** An instance of the `store` of @fastify/rate-limit. */
 export interface FastifyRateLimitStore {
-  /** Adds a hit. */
+  /** Adds a hit, and passes the new count to the callback. */
   incr(key: string, callback: FastifyCallback, timeWindow?: number, max?: number): void;
-  /** The hits, without adding one. */
+  /** Reads a client's hit count without adding a hit. */
   read(key: string, callback: FastifyCallback): void;
-  /** Takes a hit back. */
+  /** Refunds one hit. */
   decr(key: string, callback: FastifyCallback): void;
-  /** The counters of one route. */
+  /** Returns a store with separate counters for one route. */
   child(routeOptions: object): FastifyRateLimitStore;
 }
 
@@ -43,7 +43,7 @@ interface FastifySettings {
 }
 
 /**
- * For @fastify/rate-limit: `app.register(rateLimit, { store: fastifyRateLimitStore(peer), … })`.
+ * Creates a store class for @fastify/rate-limit: `app.register(rateLimit, { store: fastifyRateLimitStore(peer), … })`.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
@@ -107,7 +107,10 @@ export function fastifyRateLimitStore(
   };
 }
 
-/** A function may give each hit another rule, and a penalty depends on every refused hit. */
+/**
+ * Whether the tolerance must be ignored. A function option may return a different value for each hit, and a penalty
+ * depends on the exact number of rejected hits.
+ */
 function needsExactCounts(settings: FastifySettings): boolean {
   const { max, timeWindow, ban = -1, continueExceeding, exponentialBackoff } = settings;
   const hasPenalty = ban >= 0 || Boolean(continueExceeding || exponentialBackoff);

@@ -1,5 +1,5 @@
-// A limiter of rate-limiter-flexible. It extends the base class of that library's stores, which has the blocks, the
-// delays and the insurance.
+// A limiter for rate-limiter-flexible. It extends the base class of that library's store limiters, which implements
+// blocking, delays and the insurance limiter.
 
 import { checkOption } from "../common/option-checks.js";
 import type { PeerOrPromise } from "../common/starting-peer.js";
@@ -10,11 +10,11 @@ import { type RateLimitOptions, ruleOf } from "./counters.js";
 
 /** The exports of rate-limiter-flexible that {@link flexibleRateLimiter} needs. */
 export interface FlexibleLibrary<Settings, Limiter> {
-  /** Only its base class is used, which the library does not export. */
+  /** Used only to reach its base class, which the library does not export. */
   readonly RateLimiterRedis: new (
     settings: Settings,
   ) => Limiter;
-  /** The class of results, which the library and applications test with `instanceof`. */
+  /** The result class. The library and applications check results against it with `instanceof`. */
   readonly RateLimiterRes: new (
     remaining: number,
     msBeforeNext: number,
@@ -37,8 +37,8 @@ interface Counter {
 }
 
 /**
- * For rate-limiter-flexible, whose exports are the second argument. Returns a class that replaces `RateLimiterRedis`,
- * and needs no `storeClient`.
+ * Creates a limiter class for rate-limiter-flexible. Pass that library's exports as the second argument. The class
+ * replaces `RateLimiterRedis`, and needs no `storeClient`.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */

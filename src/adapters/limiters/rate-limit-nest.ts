@@ -5,7 +5,7 @@ import { Counters, type RateLimitOptions } from "./counters.js";
 
 /** The `storage` of Nest's throttler. */
 export interface NestThrottlerStorage {
-  /** Adds a hit. It takes milliseconds, and gives seconds. */
+  /** Adds a hit. The durations in the arguments are in milliseconds, and those in the result are in seconds. */
   increment(
     key: string,
     ttl: number,
@@ -21,7 +21,8 @@ export interface NestThrottlerStorage {
 }
 
 /**
- * For Nest's throttler: `ThrottlerModule.forRoot({ storage: nestThrottlerStorage(peer), throttlers })`.
+ * Creates a storage for Nest's throttler: `ThrottlerModule.forRoot({ storage: nestThrottlerStorage(peer), throttlers
+ * })`.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
@@ -54,7 +55,8 @@ export function nestThrottlerStorage(
       }
       if (blockDuration > 0) {
         const block = await counters.add(blockKey, blockDuration);
-        // The counter must still refuse the requests in flight, and must be gone when the block ends.
+        // Expire the counter halfway through the block: it must still reject requests in flight, and must be gone when
+        // the block ends.
         await counters.endWindowIn(hitsKey, block.ttl / 2);
         return refusal(block.ttl);
       }

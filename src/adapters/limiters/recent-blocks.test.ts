@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { RecentBlocks } from "./recent-blocks.js";
 
-test("only a running block is remembered", async () => {
+test("caches an active block until it ends, but not a failed read or the absence of a block", async () => {
   const clock = { ms: 0, now: () => clock.ms };
   const read = vi
     .fn(async () => ({ current: 1, ttl: 100 }))

@@ -1,13 +1,16 @@
-// The blocks that a process has just read, so that a blocked client's flood costs few calls.
+// Briefly caches blocks that were read from the store, so that a flood from a blocked client causes few store calls.
 
 import type { Clock } from "../../base/clock.js";
 import { type Hits, REFUSAL_MS } from "./core/hit-tally.js";
 
-/** Shares the reads in flight and those that found a block. It forgets all after `REFUSAL_MS`, which bounds its size. */
+/**
+ * Shares reads that are in flight, and caches reads that found a block. The whole cache is cleared every `REFUSAL_MS`,
+ * which bounds its size.
+ */
 export class RecentBlocks {
   readonly #clock: Clock;
   readonly #read: (key: string) => Promise<Hits>;
-  /** When each block ends; undefined if there is none. */
+  /** The end time of each key's block. The promise resolves with undefined if the key is not blocked. */
   readonly #ends = new Map<string, Promise<number | undefined>>();
   #clearedAtMs = -Infinity;
 
@@ -27,7 +30,7 @@ export class RecentBlocks {
     const endsAtMs = await end;
     if (endsAtMs === undefined) return { current: 0, ttl: 0 };
     const ttl = Math.round(endsAtMs - this.#clock.now());
-    // Another block may have followed one that has ended.
+    // If the cached block has ended, read again: a new block may have started.
     return ttl > 0 ? { current: 1, ttl } : await this.#read(key);
   }
 

@@ -6,11 +6,12 @@ import { builtinModule } from "../../base/builtin-module.js";
 const BUILD_FILES = ["BUILD_ID", "required-server-files.json", "build-manifest.json"];
 
 /**
- * Two builds may have one id, with `generateBuildId` or `deploymentId`. So the hash includes the server's scripts,
- * whose manifests name those of the browser.
+ * Returns a hash that identifies the build. `BUILD_ID` is not enough, because two builds can share an ID through
+ * `generateBuildId` or `deploymentId`. So the hash includes the server's scripts, whose manifests name the browser's
+ * scripts.
  */
 export async function buildOf(serverDistDir: string): Promise<string> {
-  // A bundler that sees these calls would trace the whole project.
+  // Load `fs` indirectly: a bundler that sees these calls would trace every file of the project.
   const { readdir, readFile } = builtinModule("node:fs/promises");
   const hash = createHash("sha256");
   const addScripts = async (folder: string): Promise<void> => {

@@ -1,4 +1,5 @@
-// The cache handler of Next.js. What a server renders goes to a store; the pages of the build stay on its disk.
+// The cache handler for Next.js. Pages rendered at run time go to a store; pages prerendered by the build stay on each
+// server's disk.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { kept } from "../../base/callbacks.js";
@@ -38,8 +39,9 @@ const NO_CACHE: CacheHandler = {
 };
 
 /**
- * The default export of the file that `cacheHandler` names in the configuration of Next.js. Servers of one build share
- * their pages and fetched data, and all share their revalidations. A build and `next dev` use the default cache.
+ * Creates the cache handler class for Next.js. Make it the default export of the file that `cacheHandler` names in the
+ * Next.js configuration. Servers of the same build share pages and fetched data, and servers of all builds share
+ * revalidations. `next build` and `next dev` use the default cache.
  *
  * @throws GossipError INVALID_OPTION or STOPPED
  */
@@ -50,7 +52,7 @@ export function nextCacheHandler(
   readonly serverDistDir: string;
 }) => object {
   const store = openStore(peer, DEFAULT_STORES.next, options);
-  // Next.js aborts a prerender in whose context the clock is read.
+  // Run cache calls outside the render's async context, because Next.js aborts a prerender that reads the clock.
   const outsideRender = AsyncLocalStorage.snapshot();
   let serverCache: CacheHandler | undefined;
 
@@ -91,7 +93,9 @@ interface Host extends HandlerContext {
   readonly manifest: TagManifest;
 }
 
-/** A failed read or write is reported, and fails no request. */
+/**
+ * The cache that servers share through the store. A failed read or write is reported, but does not fail the request.
+ */
 class SharedCache {
   readonly #store: Store;
   readonly #report: Report;
@@ -146,7 +150,7 @@ class SharedCache {
       await this.#write(key, entry);
     } catch (error) {
       this.#report("a write to the Next.js cache failed", error);
-      // Not a delete, which would bring back the page of the build.
+      // Overwrite the stale entry with null. A delete would expose the page prerendered by the build again.
       void kept(this.#write(key, null));
     }
   }
@@ -155,7 +159,7 @@ class SharedCache {
     const shared = await this.#tags;
     await this.#manifest.revalidate([tags].flat(), durations);
     await shared.publish([tags].flat()).catch((error) => {
-      // A silent member must not fail the request: the write still spreads.
+      // An unresponsive member must not fail the request: the revalidation still propagates.
       if (error.code !== "NOT_READY") throw error;
       this.#report("a revalidation has not reached all members yet", error);
     });
@@ -168,7 +172,7 @@ class SharedCache {
       throw new GossipError("NOT_READY", "the peer has not joined its cluster: check its seeds");
   }
 
-  /** Next.js itself checks whether an entry is stale. */
+  /** Checks only for expiry. Next.js itself checks whether an entry is stale. */
   #hasExpired({ value, lastModified }: CacheEntry, { tags, softTags }: ReadContext): boolean {
     if (this.#nowMs() - lastModified > TAG_LIFETIME_MS) return true;
     const header = value?.headers?.["x-next-cache-tags"];
@@ -180,7 +184,7 @@ class SharedCache {
     await this.#store.set(await this.#keyOf(key), await encodeEntry(entry));
   }
 
-  /** A page of another build names scripts that this server lacks. */
+  /** Keys include the build, because a page from another build references scripts that this server does not have. */
   async #keyOf(key: string): Promise<string> {
     return fittingKey(`${await this.#build}:${key}`);
   }

@@ -1,4 +1,4 @@
-// Converts the cache entries of Next.js, which contain buffers and maps, to the bytes of a store.
+// Serializes Next.js cache entries, which contain buffers and maps, to bytes for the store.
 
 import { promisify } from "node:util";
 import { deserialize, serialize } from "node:v8";
@@ -6,7 +6,7 @@ import { brotliCompress, brotliDecompress, constants } from "node:zlib";
 import { MAX_VALUE_BYTES } from "../../store/core/model/store-frames.js";
 import type { CacheEntry } from "./next-host.js";
 
-/** Only an entry that would not fit is compressed, because that costs time at each hit. */
+/** Compresses an entry only if it exceeds the value size limit, because decompression slows down every cache hit. */
 export async function encodeEntry(entry: CacheEntry | null): Promise<Uint8Array> {
   const bytes = serialize({ entry });
   if (bytes.length <= MAX_VALUE_BYTES) return bytes;

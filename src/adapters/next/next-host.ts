@@ -1,4 +1,4 @@
-// What the adapter knows of the caches of Next.js, and how their versions differ.
+// Types and accessors for the cache internals of Next.js, which hide the differences between its versions.
 
 import { performance } from "node:perf_hooks";
 import { loadInternal } from "./next-internals.js";
@@ -13,7 +13,7 @@ export interface CacheEntry {
 }
 
 export interface ReadContext {
-  /** The tags of fetched data. Those of a page are in its headers. */
+  /** The tags of fetched data. A page's tags are in its headers instead. */
   readonly tags?: readonly string[];
   readonly softTags?: readonly string[];
 }
@@ -28,13 +28,13 @@ export interface CacheHandler {
   revalidateTag(tags: string | string[], durations?: object): Promise<void>;
 }
 
-/** When a tag was revalidated. Next.js 15 has the number. */
+/** The time at which a tag was revalidated. Next.js 15 uses a number, and later versions use the object. */
 export type TagTimes = number | { readonly stale?: number; readonly expired?: number };
 
-/** The revalidations. All caches of the process consult them, also that of `"use cache"`. */
+/** The table of tag revalidations. All caches in the process consult it, including the `"use cache"` cache. */
 export interface TagManifest {
   get(tag: string): TagTimes | undefined;
-  /** Takes either form, because both versions run during an upgrade. */
+  /** Accepts both forms of `TagTimes`, because servers with Next.js 15 and 16 run side by side during an upgrade. */
   set(tag: string, times: TagTimes): void;
   revalidate(tags: string[], durations?: object): Promise<void>;
   hasExpired(tags: string[], lastModified: number): boolean;
@@ -42,9 +42,9 @@ export interface TagManifest {
 
 interface TagModule {
   readonly tagsManifest: Map<string, TagTimes>;
-  /** From Next.js 16. */
+  /** Exists in Next.js 16 and later. */
   readonly areTagsExpired: TagManifest["hasExpired"];
-  /** In Next.js 15. */
+  /** The Next.js 15 equivalent of `areTagsExpired`. */
   readonly isStale: TagManifest["hasExpired"];
 }
 
@@ -52,7 +52,7 @@ export interface HandlerContext {
   readonly serverDistDir: string;
 }
 
-/** Also true in the worker in which `next dev` runs `generateStaticParams`. */
+/** Whether this process is part of `next build`, or is the worker in which `next dev` runs `generateStaticParams`. */
 export function isBuilding(): boolean {
   const { NEXT_PHASE, JEST_WORKER_ID } = process.env;
   return (
@@ -64,7 +64,7 @@ export function isDeveloping(): boolean {
   return process.env["NODE_ENV"] === "development";
 }
 
-/** The default handler, which also reads the pages of the build. */
+/** Creates the default cache handler of Next.js, which also reads the pages prerendered by the build. */
 export function defaultCache(context: HandlerContext): CacheHandler | undefined {
   const { default: FileSystemCache } = loadInternal<{
     default: new (context: object) => CacheHandler;
@@ -89,7 +89,8 @@ export function tagManifest(serverDistDir: string, disk: CacheHandler): TagManif
     return {
       get: (tag) => tagsManifest.get(tag),
       set: (tag, times) => tagsManifest.set(tag, revalidatedAtMs(times)),
-      // The default handler of Next.js 15 records only a tag's first revalidation.
+      // Write to the manifest directly, because the default handler of Next.js 15 records only a tag's first
+      // revalidation.
       async revalidate(tags) {
         for (const tag of tags) tagsManifest.set(tag, Date.now());
       },
@@ -98,15 +99,18 @@ export function tagManifest(serverDistDir: string, disk: CacheHandler): TagManif
   return undefined;
 }
 
-/** An expiry may lie a year ahead, and Next.js 15 would cache nothing until then. */
+/**
+ * Converts tag times to the number that Next.js 15 uses. The expiry is capped at the current time: it may be a year
+ * ahead, and Next.js 15 would cache nothing until then.
+ */
 function revalidatedAtMs(times: TagTimes): number {
   if (typeof times === "number") return times;
   return Math.max(times.stale ?? 0, Math.min(times.expired ?? 0, Date.now()));
 }
 
 /**
- * Tells Next.js the lifetime of a page that another server has rendered. The newest versions read it from the entry;
- * the others would render the page again after a second.
+ * Returns a function that passes Next.js the lifetime of a page that another server rendered. The newest versions read
+ * the lifetime from the cache entry; older versions would otherwise render the page again after a second.
  */
 export function lifetimeSetter(
   serverDistDir: string,
@@ -115,13 +119,16 @@ export function lifetimeSetter(
     SharedCacheControls: { cacheControls?: Map<string, unknown> };
   }>(serverDistDir, `${CACHE_MODULES}/shared-cache-controls.external.js`);
   return (key, cacheControl) => {
-    // Some versions look it up by the key, and others by the route.
+    // Some versions look up the lifetime by cache key, and others by route.
     const route = key.replace(/\/index$/, "") || "/";
     for (const name of [key, route]) SharedCacheControls?.cacheControls?.set(name, cacheControl);
   };
 }
 
-/** The clock with which Next.js compares entries and tags. It changed within version 16, and only the source shows it. */
+/**
+ * Returns the clock that Next.js uses to compare entries with tags. The clock changed within version 16, and can only
+ * be detected from the handler's source text.
+ */
 export function clockOf(disk: CacheHandler): () => number {
   if (String(disk.revalidateTag).includes("Date.now()")) return () => Date.now();
   return () => Math.floor(performance.timeOrigin + performance.now());

@@ -1,11 +1,14 @@
-// Loads the private modules of Next.js, and warns if it lacks something.
+// Loads internal modules of Next.js, and warns if an expected one is missing.
 
 import { builtinModule } from "../../base/builtin-module.js";
 import { kept } from "../../base/callbacks.js";
 import { warnOnce } from "../../base/logger.js";
 import { type PeerOrPromise, started } from "../common/starting-peer.js";
 
-/** The running server's own module, or an empty object. A bundler would follow an import, and make a copy. */
+/**
+ * Returns the running server's instance of a Next.js module, or an empty object if loading fails. An import would not
+ * work, because a bundler would make a separate copy of the module.
+ */
 export function loadInternal<Exports>(folder: string, path: string): Partial<Exports> {
   try {
     return builtinModule("node:module").createRequire(`${folder}/`)(`next/${path}`);

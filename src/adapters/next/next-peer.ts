@@ -12,15 +12,19 @@ import { shutDownOnSignal } from "../shutdown/signals.js";
 import { isBuilding, isDeveloping } from "./next-host.js";
 import { warnOfMissing } from "./next-internals.js";
 
-/** The peer whose shutdown is set up. Global, because each bundle evaluates this module again. */
+/**
+ * The `globalThis` key of the peer whose shutdown has been set up. It is global because each bundle evaluates this
+ * module again.
+ */
 const RUNNING = Symbol.for("gossip.next.peer");
 const SIGNALS = ["SIGTERM", "SIGINT"] as const;
-/** The exit code of Next.js after a SIGTERM, from 16.2. */
+/** The exit code of Next.js 16.2 and later after a SIGTERM. */
 const SIGTERM_CODE = 143;
 
 /**
- * The one peer of a Next.js server. The first call starts it, and later calls ignore their options. Under `next start`
- * and in a standalone server, it shuts down with the server. In a build it starts nothing, and rejects with NOT_READY.
+ * Returns the single peer of a Next.js server. The first call starts the peer, and later calls ignore their options.
+ * Under `next start` and in a standalone server, the peer shuts down with the server. During a build, no peer starts
+ * and the promise rejects with NOT_READY.
  */
 export function nextPeer(
   options: PeerOptions,
@@ -31,7 +35,7 @@ export function nextPeer(
       "no peer runs while Next.js builds: await connection() from next/server before you use it";
     return kept(pendingStart(Promise.reject(new GossipError("NOT_READY", message))));
   }
-  // `next dev` kills its server, so that gets no shutdown.
+  // `next dev` kills its server process, so no graceful shutdown is set up.
   if (isDeveloping()) return sharedPeer(options);
   const running: Promise<Peer> | undefined = Reflect.get(globalThis, RUNNING);
   if (running !== undefined) return running;
@@ -42,8 +46,9 @@ export function nextPeer(
 }
 
 /**
- * Next.js has no shutdown hook. Its signal listener closes the server, waits for the work of `after`, and calls
- * `process.exit`. So that listener becomes a step of the shutdown, and its exit ends only that step.
+ * Next.js has no shutdown hook. Its signal listener closes the server, waits for `after` callbacks, and calls
+ * `process.exit`. So run that listener as one step of our shutdown, and intercept its `process.exit` to complete the
+ * step.
  */
 function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void {
   const cleanUp = process
@@ -52,12 +57,12 @@ function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void
       (listener) => listener.name === "cleanup" && process.listeners("SIGINT").includes(listener),
     );
   if (cleanUp === undefined) {
-    // A custom server has another title, and handles the signals itself.
+    // Do not warn for a custom server, which has a different process title and handles the signals itself.
     if (process.title.startsWith("next-server") && !process.env["NEXT_MANUAL_SIG_HANDLE"])
       warnOfMissing(peer, process.cwd(), "signal listener", "a stop hands no keys over");
     return;
   }
-  // Before 16.2, the listener takes no signal, and exits with 0.
+  // Before Next.js 16.2, the listener has no signal parameter and exits with 0.
   const closedCode = cleanUp.length === 0 ? 0 : SIGTERM_CODE;
   const close = (onClosed: () => void): void => {
     const { exit } = process;
@@ -72,7 +77,10 @@ function shutDownWithServer(peer: Promise<Peer>, options: ShutdownOptions): void
   for (const signal of SIGNALS) process.removeListener(signal, cleanUp).on(signal, endKeepAlive);
 }
 
-/** A proxy would otherwise keep its connections busy until they are cut. */
+/**
+ * Disables keep-alive for all further responses. Otherwise a proxy would keep reusing its connections until they are
+ * forcibly closed.
+ */
 function endKeepAlive(): void {
   subscribe("http.server.request.start", (message) => {
     Object(message).response.shouldKeepAlive = false;

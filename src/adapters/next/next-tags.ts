@@ -1,4 +1,5 @@
-// Shares the revalidations of Next.js through a map, so that checking a page's tags needs no call.
+// Replicates the tag revalidations of Next.js through a map, so that a page's tags can be checked without a network
+// call.
 
 import { kept } from "../../base/callbacks.js";
 import { pause } from "../../base/platform-timers.js";
@@ -8,20 +9,23 @@ import type { Peer } from "../../peer/peer.js";
 import { fittingKey } from "../stores/store-keys.js";
 import type { TagManifest, TagTimes } from "./next-host.js";
 
-/** The map forgets a revalidation after this time, which bounds its size. */
+/** A revalidation expires from the map after this time, which bounds the map's size. */
 export const TAG_LIFETIME_MS = 7 * 86_400_000;
-/** How long the first requests wait for the map. */
+/** How long requests wait for the map's initial synchronization after startup. */
 const JOIN_TIMEOUT_MS = 10_000;
 
 interface Revalidation {
-  /** The map's key may be shortened. */
+  /** The full tag, because the map's key may be shortened. */
   readonly tag: string;
   readonly times: TagTimes;
 }
 
-/** Keeps the tag manifest of this process equal to those of the others. */
+/** Keeps this process's tag manifest in sync with the manifests of the other members. */
 export class SharedTags {
-  /** False until the earlier revalidations have arrived. Meanwhile any cached entry may be outdated. */
+  /**
+   * False until the revalidations from before this process started have arrived. Until then, any cached entry may be
+   * stale.
+   */
   isCurrent = false;
   /** Resolves once `isCurrent` is true, or after a timeout. */
   readonly waited: Promise<void>;
@@ -36,11 +40,11 @@ export class SharedTags {
     this.#manifest = manifest;
     const arrived = new AbortController();
     this.waited = pause(JOIN_TIMEOUT_MS, arrived.signal);
-    // It fails only when the peer stops.
+    // `#follow` fails only when the peer stops.
     void kept(this.#follow(arrived), () => arrived.abort());
   }
 
-  /** Resolves once all members have the manifest's entries of these tags. */
+  /** Publishes the local manifest's entries for `tags`, and resolves when all members have received them. */
   async publish(tags: readonly string[]): Promise<void> {
     const write = async (tag: string): Promise<void> =>
       await this.#map.set(

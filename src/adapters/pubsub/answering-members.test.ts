@@ -18,19 +18,22 @@ test.each([
   ["has no link, beside a far one", 600, [OTHER], {}],
   ["may be behind a far one", 600, [OTHER, SILENT], { size: FULL_MESH_MEMBERS }],
   ["is silent after a join of 120 ms", 300, [], { joinMs: 120 }],
-])("a member that %s is awaited for %i ms", async (_, ms, links, { size = 2, joinMs = 0 }) => {
-  const peer = Object.assign(new ScriptedPeer(), { links: () => links, members: { size } });
-  const { runtime, registry, environment } = peer;
-  runtime.join.isLearning = true;
-  environment.setTimer(() => Object.assign(runtime.join, { isLearning: false }), joinMs);
-  runtime.mesh.context.blocked.add("blocked");
-  registry.core.awaited = ["blocked", "a"];
-  registry.confirmed = ({ signal }) => once(signal, "abort");
-  const endMs = confirmedByAnswering(peer).then(() => environment.now());
-  expect(await peer.outcomeOf(endMs, 6_000)).toBe(ms);
-});
+])(
+  "waits for the acknowledgement of a member that %s for %i ms",
+  async (_, ms, links, { size = 2, joinMs = 0 }) => {
+    const peer = Object.assign(new ScriptedPeer(), { links: () => links, members: { size } });
+    const { runtime, registry, environment } = peer;
+    runtime.join.isLearning = true;
+    environment.setTimer(() => Object.assign(runtime.join, { isLearning: false }), joinMs);
+    runtime.mesh.context.blocked.add("blocked");
+    registry.core.awaited = ["blocked", "a"];
+    registry.confirmed = ({ signal }) => once(signal, "abort");
+    const endMs = confirmedByAnswering(peer).then(() => environment.now());
+    expect(await peer.outcomeOf(endMs, 6_000)).toBe(ms);
+  },
+);
 
-test("a confirmation leaves no timer", async () => {
+test("leaves no timer running after all members have acknowledged", async () => {
   const peer = new ScriptedPeer();
   await confirmedByAnswering(peer);
   expect(peer.registry.confirmed.mock.lastCall[1].isJoined()).toBe(true);

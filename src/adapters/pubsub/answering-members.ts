@@ -1,4 +1,5 @@
-// Waits until the members that answer have this peer's registry entries, and only briefly for a silent one.
+// Waits until all responsive members have acknowledged this peer's registry entries. A silent member is awaited only
+// briefly.
 
 import { waitInSteps } from "../../base/stepped-wait.js";
 import { FULL_MESH_MEMBERS } from "../../membership/core/table/rings.js";
@@ -7,12 +8,15 @@ import type { Peer } from "../../peer/peer.js";
 const STEP_MS = 50;
 const MIN_WAIT_MS = 200;
 const MAX_WAIT_MS = 5_000;
-/** A member that was heard within this time is only behind. */
+/** A member that sent anything within this time is considered slow, not silent. */
 const SILENT_MS = 150;
-/** Entries and their acknowledgement take several hops. */
+/** How many round trips to wait for a distant member, because entries and their acknowledgement travel several hops. */
 const ROUND_TRIPS = 6;
 
-/** Resolves with the members that it has skipped. It waits for the join first, and also resolves if the peer stops. */
+/**
+ * Waits for the join, and then for the acknowledgements. Resolves with the members that were skipped because they did
+ * not acknowledge in time. It also resolves if the peer stops.
+ */
 export async function confirmedByAnswering(peer: Peer): Promise<readonly string[]> {
   const { environment, runtime } = peer;
   const timeout = new AbortController();
@@ -42,7 +46,7 @@ function expectsAnswer(peer: Peer, waitedMs: number): boolean {
     ({ roundTripMs = 0, isLatestProbeTimely }) =>
       isLatestProbeTimely === true && waitedMs < ROUND_TRIPS * roundTripMs,
   );
-  // The way to a near member may then lead through a far one.
+  // Without a full mesh, the route to a nearby member may pass through a distant one.
   const isRelayed = mesh.context.membership.liveMembers().size >= FULL_MESH_MEMBERS;
   return features.registry.core.awaited.some((address) => {
     if (mesh.context.blocked.has(address)) return false;

@@ -1,5 +1,6 @@
-// The members' channels and patterns, as registry entries whose value is the number of clients. Those of a failed member
-// are remembered for a while, so that its topic queues or counts what it misses.
+// Tracks the channels and patterns that each member subscribes to. They are registry entries whose value is the number
+// of clients. A failed member's entries are remembered for a while, so that its inbox topic queues or counts the
+// messages that it misses.
 
 import { textOfBytes } from "../../base/core/byte-text.js";
 import { setLatest } from "../../base/core/latest-entries.js";
@@ -18,7 +19,7 @@ interface Absence {
   readonly untilMs: number;
 }
 
-/** The topic on which a member gets the messages of all its channels. */
+/** Returns the name of a member's inbox: the topic on which it receives the messages of all its channels. */
 export function inboxOf(address: string): string {
   return INBOX_PREFIX + keyOf(address);
 }
@@ -30,7 +31,7 @@ export class ChannelDirectory {
   readonly #index = new ChannelIndex<string>();
   readonly #absences = new Map<string, Absence>();
   readonly #missedAtMs = new Map<string, number>();
-  /** The confirmation that the calls of this tick share. */
+  /** The pending confirmation, shared by all calls to `confirmed` in the same tick. */
   #confirming: Promise<readonly string[]> | undefined;
 
   constructor(peer: Peer) {
@@ -49,7 +50,7 @@ export class ChannelDirectory {
     }
   }
 
-  /** The inboxes of the other members that want a channel's messages. */
+  /** Returns the inboxes of the other members that subscribe to a channel, directly or by pattern. */
   match(channel: string): readonly Audience<string>[] {
     this.#endAbsences();
     return this.#index.match(channel);
@@ -64,7 +65,10 @@ export class ChannelDirectory {
     return this.#registry.core.ownersOf(SUBSCRIPTION_TABLES.topics, inboxOf(address)).has(address);
   }
 
-  /** The time of our latest message that a member did not get, because its subscription arrived afterwards. */
+  /**
+   * Returns the time of the latest message from this peer that a member missed because its subscription arrived here
+   * too late.
+   */
   missedAtMs(address: string): number {
     return this.#missedAtMs.get(address) ?? Number.NEGATIVE_INFINITY;
   }
@@ -75,7 +79,10 @@ export class ChannelDirectory {
     else this.#registry.set(SUBSCRIPTION_TABLES[kind], key, Buffer.from(String(count)));
   }
 
-  /** Resolves with the skipped members, once those that answer have our entries, or the peer has stopped. */
+  /**
+   * Resolves when all responsive members have acknowledged our entries, or the peer has stopped. The result lists the
+   * members that were skipped.
+   */
   confirmed(): Promise<readonly string[]> {
     this.#confirming ??= Promise.resolve().then(() => {
       this.#confirming = undefined;

@@ -1,13 +1,19 @@
-// What a client is told of messages that it will not get.
+// The event that notifies a pub/sub client of missed messages.
 
 import type { GapReason } from "../../topics/core/subscriber-queue.js";
 
-/** Messages that this member has missed, on any of its channels. */
+/** Reports that this member has missed messages, on any of its channels. */
 export interface PubSubGap {
-  /** The address of their publisher; with `declared-failed`, that of this member. */
+  /**
+   * The address of the publisher of the missed messages. If `reason` is `declared-failed`, it is this member's own
+   * address.
+   */
   readonly from: string;
-  /** False if messages only may have been missed, as after a crash of their publisher. */
+  /** False if it is unknown whether messages were missed, for example after their publisher crashed. */
   readonly isCertain: boolean;
-  /** As for topics, or `declared-failed`: publishers that started while this member was away did not know of it. */
+  /**
+   * One of the gap reasons of topics, or `declared-failed`: this member was considered failed, so publishers that
+   * started during that time did not know of its subscriptions.
+   */
   readonly reason: GapReason | "declared-failed";
 }

@@ -1,4 +1,4 @@
-// What the clients of one peer share: their subscriptions, and the delivery to them.
+// The state shared by all pub/sub clients of one peer. It tracks their subscriptions, and delivers messages to them.
 
 import { endOfTurn } from "../../base/clock.js";
 import { SILENT_LOGGER, warnOnce } from "../../base/logger.js";
@@ -12,16 +12,19 @@ import { type ChannelMessage, copyOf, decodeMessages } from "./channel-messages.
 import { ChannelSender } from "./channel-sender.js";
 import { SkippedMembers } from "./skipped-members.js";
 
-/** A client. Its functions do not throw. */
+/** The hub's view of a pub/sub client. The callbacks must not throw. */
 export interface Subscriber {
-  /** What it subscribes to. The hub keeps them. */
+  /** The channels and patterns that the client subscribes to. The hub maintains these sets. */
   readonly keys: Readonly<Record<Kind, Set<string>>>;
   onMessage(message: ChannelMessage, pattern: string | undefined): void;
   onGap(gap: PubSubGap): void;
   onStopped(): void;
 }
 
-/** A bundler may load this file twice, and two hubs would overwrite each other's registry entries. */
+/**
+ * The hub is stored under a global symbol. A bundler may load this file twice, and two hubs would overwrite each
+ * other's registry entries.
+ */
 const HUB: unique symbol = Symbol.for("gossip.pubsub");
 
 /** @throws GossipError STOPPED; INVALID_OPTION for a legacy peer. */
@@ -55,7 +58,7 @@ export class ChannelHub {
     this.#subscribers.add(subscriber);
   }
 
-  /** Ends a client's subscriptions, as {@link unsubscribe} does. It does not wait for a join. */
+  /** Removes a client, and ends its subscriptions with {@link unsubscribe}. It does not wait for a pending join. */
   async remove(subscriber: Subscriber): Promise<void> {
     this.#subscribers.delete(subscriber);
     this.#skipped.onClosed(subscriber);
@@ -65,7 +68,7 @@ export class ChannelHub {
     await Promise.all(ends);
   }
 
-  /** Resolves with the number of subscriptions that the message goes to. */
+  /** Publishes a message, and resolves with the number of local and remote subscriptions that it is sent to. */
   publish(message: ChannelMessage): Promise<number> {
     const sent = this.#sender.send(message);
     let localCount = 0;
@@ -80,7 +83,9 @@ export class ChannelHub {
     return Promise.all([sent, this.#nextTurn()]).then(([count]) => count + localCount);
   }
 
-  /** Resolves with the number of a channel's subscriptions at all members, without patterns. */
+  /**
+   * Resolves with the number of a channel's subscriptions across all members. Pattern subscriptions are not counted.
+   */
   async count(key: string): Promise<number> {
     await this.#sender.subscribersKnown();
     return this.#index.countOf("channels", key) + this.#directory.countOf(key);
@@ -97,12 +102,12 @@ export class ChannelHub {
     const count = countOf(subscriber);
     const skipped = await this.#directory.confirmed();
     if (this.#subscribers.has(subscriber)) this.#skipped.onSubscribed(subscriber, skipped);
-    // As in `unsubscribe`, so that the two resolve in their order.
+    // Wait for the same event-loop iteration as `unsubscribe` does, so that the two calls resolve in call order.
     await this.#nextTurn();
     return count;
   }
 
-  /** As with Redis, the messages that are on their way arrive before the call resolves. */
+  /** Ends subscriptions. As with Redis, messages that are already in flight are delivered before the call resolves. */
   async unsubscribe(subscriber: Subscriber, kind: Kind, keys: readonly string[]): Promise<number> {
     const ended = keys.filter((key) => subscriber.keys[kind].delete(key));
     for (const key of ended) {
@@ -128,7 +133,8 @@ export class ChannelHub {
     for await (const event of inbox) {
       if (event.type === "gap") {
         const { from, missed, reason } = event;
-        // A publisher that was only declared failed may still send the other pieces.
+        // Keep the incomplete messages of a publisher that was declared failed: it may be alive and still send the
+        // remaining pieces.
         if (reason !== "publisher-failed") assembly.dropFrom(from);
         this.#report({ from, isCertain: missed > 0, reason });
       }
@@ -141,7 +147,8 @@ export class ChannelHub {
   }
 
   #deliver(message: ChannelMessage): void {
-    // Listeners may change the subscriptions, and the bytes that they get.
+    // Collect the receivers first and give each a copy, because listeners may change the subscriptions or modify the
+    // bytes.
     const receivers: [Subscriber, string | undefined][] = [];
     for (const { pattern, counts } of this.#index.match(message.channel)) {
       for (const subscriber of counts.keys()) receivers.push([subscriber, pattern]);
@@ -165,7 +172,7 @@ export class ChannelHub {
     const { from, isCertain, reason } = gap;
     const concerned = [...subscribers].filter((subscriber) => countOf(subscriber) > 0);
     for (const subscriber of concerned) subscriber.onGap(gap);
-    // Each deploy restarts the publishers.
+    // Do not log a possible loss after a publisher's restart, because that happens in every deploy.
     if (concerned.length === 0 || (!isCertain && reason === "publisher-restarted")) return;
     const loss = isCertain ? "have missed messages" : "may have missed messages";
     const { logger } = this.#peer;

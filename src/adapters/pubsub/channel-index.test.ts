@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ChannelIndex } from "./channel-index.js";
 
-test("the matches of a channel follow each pattern that comes or goes", () => {
+test("updates a channel's cached matches when a pattern is added or removed", () => {
   const index = new ChannelIndex();
   const patterns = () => index.match("news").map(({ pattern }) => pattern);
   for (const pattern of ["n*", "x*"]) index.set("globs", pattern, "a", 1);
@@ -14,7 +14,7 @@ test("the matches of a channel follow each pattern that comes or goes", () => {
   expect(patterns()).toEqual([undefined, "n*"]);
 });
 
-test("a channel stays while it has a subscriber", () => {
+test("keeps a channel's other subscribers when one subscriber is pruned", () => {
   const index = new ChannelIndex();
   for (const at of "ab") index.set("channels", "news", at, 2);
   index.set("channels", "news", "a", 0);
@@ -23,7 +23,7 @@ test("a channel stays while it has a subscriber", () => {
   expect([...index.match("news")[0].counts]).toEqual([["b", 2]]);
 });
 
-test("the matches of 4,096 channels are remembered, whatever other channels do", () => {
+test("caches the matches of up to 4,096 channels, and keeps the cache when channel subscriptions change", () => {
   const index = new ChannelIndex();
   index.set("globs", "*", "a", 1);
   const [first] = Array.from({ length: 4_096 }, (_, channel) => index.match(String(channel)));

@@ -1,16 +1,20 @@
-// Who subscribes to which channels and patterns: the clients of this peer, or the other members.
+// An index from channels and patterns to their subscribers. The subscribers are either this peer's clients or the other
+// members.
 
 import { keyOf } from "./channel-messages.js";
 import { globTest } from "./glob.js";
 
-/** The registry's tables: of channels by their keys, and of patterns. */
+/** The two kinds of subscription, each with its own registry table: channels (by key) and glob patterns. */
 export const KINDS = ["channels", "globs"] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** The subscribers of one channel or pattern. */
 export interface Audience<Subscriber> {
   readonly pattern: string | undefined;
-  /** The number of subscriptions of each. One with 0 still gets messages, but no longer counts. */
+  /**
+   * The number of subscriptions for each subscriber. A subscriber with 0 still receives messages until it is pruned,
+   * but is not counted.
+   */
   readonly counts: Map<Subscriber, number>;
 }
 
@@ -26,7 +30,7 @@ export class ChannelIndex<Subscriber> {
     channels: new Map(),
     globs: new Map(),
   };
-  /** The patterns that match each recent channel. */
+  /** A cache of the patterns that match each recently used channel. */
   readonly #matches = new Map<string, readonly Audience<Subscriber>[]>();
 
   countOf(kind: Kind, key: string): number {
@@ -53,7 +57,7 @@ export class ChannelIndex<Subscriber> {
     if (kind === "globs") this.#matches.clear();
   }
 
-  /** The channel's own audience comes first, as in Redis. */
+  /** Returns the audiences of a channel. Direct subscribers come before pattern subscribers, as in Redis. */
   match(channel: string): readonly Audience<Subscriber>[] {
     const { channels, globs } = this.#entries;
     const key = keyOf(channel);

@@ -1,20 +1,23 @@
-// The listeners that node-redis's `subscribe(channels, listener, isBuffer)` gives to a client.
+// Keeps the listeners that are passed to a client in the node-redis form `subscribe(channels, listener, isBuffer)`.
 
 import { keepContext } from "../../base/empty-context.js";
 import { buffersOf, type ChannelMessage, keyOf, textsOf } from "./channel-messages.js";
 
-/** Gets the messages of a subscription in the form of node-redis. */
+/** A node-redis style listener, which receives each message of a subscription with its channel. */
 export type PubSubListener<Value> = (message: Value, channel: Value) => unknown;
 
 type Listener = PubSubListener<string | Buffer>;
 type Delivery = (message: ChannelMessage) => unknown;
 
-/** Only the third argument tells this form from that of ioredis, whose function is a callback. */
+/**
+ * Detects the node-redis call form. Only the boolean third argument distinguishes it from the ioredis form, in which a
+ * function argument is a completion callback.
+ */
 export function hasListener(given: readonly unknown[]): given is [unknown, Listener, boolean] {
   return typeof given[1] === "function" && typeof given[2] === "boolean";
 }
 
-/** The listeners of one client's channels, or of its patterns. */
+/** Holds one client's listeners, either for its channels or for its patterns. */
 export class ChannelListeners {
   readonly #byKey = new Map<string, Map<Listener, Delivery>>();
 
@@ -27,7 +30,10 @@ export class ChannelListeners {
       this.#byKey.set(key, (this.#byKey.get(key) ?? new Map()).set(listener, deliver));
   }
 
-  /** Removes one listener, or all. Returns the keys that have none left. */
+  /**
+   * Removes `listener` from the given keys, or all their listeners if it is undefined. Returns the keys that have no
+   * listener left.
+   */
   remove(keys: readonly string[], listener?: Listener): string[] {
     for (const key of keys) {
       const listeners = this.#byKey.get(key);

@@ -1,21 +1,22 @@
-// Names and messages of channels as bytes. As in Redis, a name is any bytes; here it is text with one in each character.
+// Encodes channel names and messages. As in Redis, a name can be any bytes; it is held as a latin1 string with one byte
+// per character.
 
 import { createHash } from "node:crypto";
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
 
-/** It bounds the time of a match. */
+/** Limits the time needed to match a pattern. */
 export const MAX_PATTERN_BYTES = 4_096;
 const MAX_MESSAGE_BYTES = 32 * 1_048_576;
-/** With a prefix, a key of this length is still a topic's name. */
+/** Short enough that a key plus the inbox prefix is still a valid topic name. */
 const MAX_KEY_LENGTH = 100;
-/** The lengths of the channel's name and of the value. */
+/** The header holds the byte lengths of the channel name and of the value. */
 const HEAD_BYTES = 8;
 const NOT_ASCII = /[\u0080-\uffff]/;
 
 export interface ChannelMessage {
   readonly channel: string;
-  /** The head, the channel and the value. */
+  /** The encoded message: header, channel name and value. */
   readonly bytes: Buffer;
 }
 
@@ -32,7 +33,10 @@ export function patternOf(given: unknown): string {
   return pattern;
 }
 
-/** A short stand-in for a name. That of a long name begins with a character that is no byte. */
+/**
+ * Returns a key of bounded length for a name. A long name is hashed, and its key starts with a character outside
+ * latin1, so it cannot collide with a short name.
+ */
 export function keyOf(name: string): string {
   if (name.length <= MAX_KEY_LENGTH) return name;
   return `…${createHash("sha256").update(name, "latin1").digest("base64")}`;
@@ -55,7 +59,7 @@ export function encodeMessage(givenChannel: unknown, givenValue: unknown): Chann
   return { channel, bytes };
 }
 
-/** The messages of a parcel, up to the first malformed one. */
+/** Decodes the messages in a parcel, and stops at the first malformed one. */
 export function decodeMessages({ buffer, byteOffset, length }: Uint8Array): ChannelMessage[] {
   const parcel = Buffer.from(buffer, byteOffset, length);
   const messages: ChannelMessage[] = [];
@@ -74,13 +78,13 @@ export function copyOf({ channel, bytes }: ChannelMessage): ChannelMessage {
   return { channel, bytes: Buffer.from(bytes) };
 }
 
-/** The channel and the value, as views of the message. */
+/** Returns the channel name and the value as views into the message's buffer. */
 export function buffersOf({ channel, bytes }: ChannelMessage): [Buffer, Buffer] {
   const end = HEAD_BYTES + channel.length;
   return [bytes.subarray(HEAD_BYTES, end), bytes.subarray(end)];
 }
 
-/** The same as text. */
+/** Returns the channel name and the value as strings. */
 export function textsOf({ channel, bytes }: ChannelMessage): [string, string] {
   return [textOf(channel), bytes.toString("utf8", HEAD_BYTES + channel.length)];
 }
@@ -89,7 +93,7 @@ export function textOf(name: string): string {
   return NOT_ASCII.test(name) ? Buffer.from(name, "latin1").toString() : name;
 }
 
-/** ioredis sends all other values as text. */
+/** Converts anything but a string or bytes to a string, as ioredis does. */
 function argumentOf(given: unknown): string | Uint8Array {
   return typeof given === "string" || isUint8Array(given) ? given : String(given ?? "");
 }

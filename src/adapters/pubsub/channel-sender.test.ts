@@ -1,4 +1,4 @@
-// The sender, with its directory and its writer.
+// Tests the sender together with its real directory and inbox writer.
 
 import { expect, test } from "vitest";
 import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
@@ -8,7 +8,7 @@ import { encodeMessage } from "./channel-messages.js";
 import { ChannelSender } from "./channel-sender.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 
-/** The members `a` and `b` subscribe to the channels of their names. */
+/** Creates a sender. Member `a` subscribes to channel "a", and member `b` to channel "b". */
 function rig(state = {}) {
   const peer = Object.assign(new ScriptedPeer(), state);
   const directory = new ChannelDirectory(peer);
@@ -19,7 +19,7 @@ function rig(state = {}) {
   return { peer, directory, sender, send, flush };
 }
 
-test("messages share a parcel only if they have the very same receivers", async () => {
+test("batches consecutive messages into one parcel only if they have exactly the same receivers", async () => {
   const { peer, send } = rig();
   for (const at of ["a", "b", "own"]) peer.hear(at, "channels", "ab", 2);
   for (const at of "ac") peer.hear(at, "channels", "ac", 1);
@@ -36,7 +36,7 @@ test.each([
   [64, 1, 1],
   [2, 8_182, 0],
   [2, 8_183, 1],
-])("%i messages of %i bytes fill %i parcels", (count, bytes, parcels) => {
+])("writing %i messages of %i bytes sends %i full parcels immediately", (count, bytes, parcels) => {
   const { peer, send } = rig();
   const deferred = [];
   peer.environment.defer = (call) => deferred.push(call);
@@ -44,7 +44,7 @@ test.each([
   expect([peer.parcels.length, deferred.length]).toEqual([parcels, 1]);
 });
 
-test("behind a backlog a write waits, and a failure goes to its caller or else to the log", async () => {
+test("a write waits while there is a backlog, and a failed send rejects the waiting write or is logged", async () => {
   const { peer } = rig();
   peer.backlog = new Promise((_, reject) =>
     peer.environment.setTimer(() => reject(new Error("full")), 5),
@@ -57,14 +57,14 @@ test("behind a backlog a write waits, and a failure goes to its caller or else t
   expect([writer.waitingBytes, peer.errors]).toEqual([0, ["sending pub/sub messages: full"]]);
 });
 
-test("a leaving peer sends at once", async () => {
+test("a leaving peer sends each message immediately, without batching", async () => {
   const { peer, send } = rig({ isEnding: true });
   const sent = send("a");
   expect(peer.parcels).toEqual(["a: a"]);
   expect(await peer.outcomeOf(sent)).toBe(1);
 });
 
-test("messages wait in their order until the subscribers are first known", async () => {
+test("holds messages in order until the subscribers are first known, and does not hold them afterwards", async () => {
   const { peer, send } = rig({ knowsSubscribers: false });
   expect(await peer.outcomeOf(send("a", 1), 30)).toBe("pending");
   peer.knowsSubscribers = true;
@@ -74,7 +74,7 @@ test("messages wait in their order until the subscribers are first known", async
   expect(peer.parcels).toEqual(["a: 1,2", "a: 3"]);
 });
 
-test("a peer that was alone waits again, and a flush sends to all members", async () => {
+test("a peer that was alone holds messages again while subscribers are unknown, and a flush sends them to all members", async () => {
   const { peer, send, flush } = rig({ members: new Map() });
   await peer.outcomeOf(send("a", 1));
   peer.knowsSubscribers = false;
@@ -85,7 +85,7 @@ test("a peer that was alone waits again, and a flush sends to all members", asyn
   expect(peer.parcels).toEqual(["a: 1", "x,y: 2"]);
 });
 
-test("up to 512 MiB wait, and a stop rejects them", async () => {
+test("rejects new messages when 512 MiB are held, and rejects the held messages when the peer stops", async () => {
   const { peer, sender, send } = rig({ knowsSubscribers: false });
   const huge = { channel: "a", bytes: { length: 2 ** 29 - MESSAGE_OVERHEAD_BYTES } };
   const waiting = Promise.all([sender.send(huge), send("a")]);
@@ -100,18 +100,21 @@ test.each([
   ["failed", HEAD_KEPT_MS - 1, 2],
   ["failed", HEAD_KEPT_MS, 0],
   ["live", 0, 0],
-])("a failed member that is %s after %i ms keeps %i subscriptions", (status, ms, count) => {
-  const { peer, directory } = rig();
-  peer.hear("a", "globs", "a*", 1);
-  peer.members.set("a", "failed").set("b", "left");
-  for (const at of "ab") peer.hear(at, "channels", at);
-  peer.hear("a", "globs", "a*");
-  peer.members.set("a", status);
-  peer.environment.nowMs = ms;
-  expect([directory.match("a").length, directory.match("b")]).toEqual([count, []]);
-});
+])(
+  "a failed member whose status is %s after %i ms has %i remembered subscriptions",
+  (status, ms, count) => {
+    const { peer, directory } = rig();
+    peer.hear("a", "globs", "a*", 1);
+    peer.members.set("a", "failed").set("b", "left");
+    for (const at of "ab") peer.hear(at, "channels", at);
+    peer.hear("a", "globs", "a*");
+    peer.members.set("a", status);
+    peer.environment.nowMs = ms;
+    expect([directory.match("a").length, directory.match("b")]).toEqual([count, []]);
+  },
+);
 
-test("a directory reads the entries from before its start, except overlong patterns", () => {
+test("a new directory loads existing registry entries, and ignores patterns that are too long", () => {
   const peer = new ScriptedPeer();
   peer.registry.core.keys = () => [4_096, 4_097].map((length) => "[a".padEnd(length, "a"));
   peer.registry.core.ownersOf = () => [["b", "3"]];
@@ -120,7 +123,7 @@ test("a directory reads the entries from before its start, except overlong patte
   ]);
 });
 
-test("after a stall a message waits for the input, unless a flush or a long burst follows", async () => {
+test("after a stall, holds a message until pending socket input is read, unless a flush or a long burst releases it", async () => {
   const { peer, send, flush } = rig();
   const afterInput = [];
   peer.environment.afterInput = (call) => afterInput.push(call);
@@ -136,7 +139,7 @@ test("after a stall a message waits for the input, unless a flush or a long burs
   expect(peer.parcels).toHaveLength(4);
 });
 
-test("a message counts as missed even if its channel is forgotten", () => {
+test("records a missed message for a late subscriber even after its channel was evicted from the recent channels", () => {
   const { peer, directory, send } = rig();
   peer.environment.nowMs = 7;
   for (let channel = 0; channel < 2_000; channel += 1) void send(channel);

@@ -1,5 +1,5 @@
-// Sends messages to the members that want them. Each member reads one topic without retention, its inbox, so a publisher's
-// messages keep their order across channels, and a slow member holds up only its own.
+// Sends messages to the members that subscribe to them. Each member reads a single topic without retention, its inbox.
+// So a publisher's messages stay in order across channels, and a slow member delays only its own messages.
 
 import { GossipError, stopped } from "../../base/core/errors.js";
 import type { Peer } from "../../peer/peer.js";
@@ -7,19 +7,24 @@ import { type ChannelDirectory, inboxOf } from "./channel-directory.js";
 import type { ChannelMessage } from "./channel-messages.js";
 import { InboxWriter, MESSAGE_OVERHEAD_BYTES } from "./inbox-writer.js";
 
-/** Many programs do not await `publish`, so messages wait up to this size. */
+/** The limit for queued messages. It is large because many programs do not await `publish`. */
 const MAX_WAITING_BYTES = 512 * 1_048_576;
 const JOIN_LOOK_MS = 10;
-/** After this time a message waits until the input has been read. A subscriber waits longer for a silent member. */
+/**
+ * If socket input was last known to be read this long ago, a message is held until pending input has been read. This is
+ * shorter than the time that a subscriber waits for a silent member.
+ */
 const MAX_UNREAD_MS = 100;
-/** A longer burst does not wait for that, because holding it would slow it down. */
+/**
+ * A burst of more messages than this is released without waiting for input, because holding it would reduce throughput.
+ */
 const MAX_HELD_FOR_INPUT = 256;
 
 export class ChannelSender {
   readonly #peer: Peer;
   readonly #directory: ChannelDirectory;
   readonly #writer: InboxWriter;
-  /** The sends that wait until this peer knows the subscribers. */
+  /** Sends that are held until this peer knows the subscribers, or has read its pending input. */
   readonly #held: ((inboxes?: readonly string[]) => void)[] = [];
   #hasReadMembers = false;
   #heldBytes = 0;
@@ -34,9 +39,9 @@ export class ChannelSender {
   }
 
   /**
-   * Resolves with the number of subscriptions at other members, once the message is queued for them.
+   * Resolves with the number of subscriptions at other members, after the message is queued for them.
    *
-   * @throws GossipError TOO_MANY_MESSAGES at once.
+   * @throws GossipError TOO_MANY_MESSAGES, synchronously.
    */
   send({ channel, bytes }: ChannelMessage): Promise<number> {
     if (this.#heldBytes + this.#writer.waitingBytes > MAX_WAITING_BYTES) {
@@ -61,12 +66,15 @@ export class ChannelSender {
     });
   }
 
-  /** Resolves once this peer knows the subscribers, or stops. */
+  /** Resolves when this peer knows the subscribers, or has stopped. */
   async subscribersKnown(): Promise<void> {
     if (!this.#knowsSubscribers()) await new Promise<void>((resolve) => this.#whenKnown(resolve));
   }
 
-  /** A flush or leave waits only for topics. So held messages go to all inboxes, whose readers pick what they want. */
+  /**
+   * Hands held messages to the topics, because a flush or leave waits only for topics. If the subscribers are still
+   * unknown, the messages go to all inboxes, and each member filters them by its subscriptions.
+   */
   #handOver(): void {
     if (this.#awaitsInput) this.#release();
     const members = this.#peer.runtime.mesh.context.membership.liveMembers();
@@ -108,7 +116,10 @@ export class ChannelSender {
     return isKnown;
   }
 
-  /** A process that was busy may have subscriptions in its sockets. A simulated one has no such input. */
+  /**
+   * Whether unread subscriptions may be waiting in the sockets because the process was busy. A simulated peer has no
+   * sockets.
+   */
   #mayHaveInput(now: number): boolean {
     if (now - this.#readAtMs < MAX_UNREAD_MS) return false;
     return this.#peer.environment.afterInput !== undefined && !this.#peer.isEnding;

@@ -1,4 +1,4 @@
-// The client, with its hub.
+// Tests the client together with its real hub.
 
 import { expect, test, vi } from "vitest";
 import { ScriptedPeer } from "../../../test/support/pubsub-peer.js";
@@ -20,7 +20,10 @@ function eventsOf(client, types) {
 function rig() {
   const peer = new ScriptedPeer();
   const after = (promise?) => peer.outcomeOf(promise);
-  /** A message on "news" from the member `a`, in two pieces with these events between them. */
+  /**
+   * Delivers a message on "news" from member `a` in two pieces, with the events in `between` inserted between the
+   * pieces.
+   */
   const receive = (value, ...between) => {
     const [first, last] = piecesOf(encodeMessage("news", value).bytes, 1, 18).map((piece) => ({
       from: "a",
@@ -32,7 +35,7 @@ function rig() {
   return { peer, client: pubSubClient(peer), after, receive };
 }
 
-test("subscriptions count once for each client, and are announced", async () => {
+test("counts a subscription only once per client, and announces the counts in the registry", async () => {
   const { peer, client, after } = rig();
   const calls = [
     client.subscribe(["a", "b"], "a", "c"),
@@ -51,7 +54,7 @@ test("subscriptions count once for each client, and are announced", async () => 
 });
 
 test.each(["local", "remote"])(
-  "a %s message reaches each subscription, with bytes of its own",
+  "delivers a %s message to each matching subscription in a separate buffer",
   async (origin) => {
     const { peer, client, after, receive } = rig();
     const events = eventsOf(client, ["message", "pmessage", "gap", ...BUFFERS]);
@@ -69,7 +72,7 @@ test.each(["local", "remote"])(
   },
 );
 
-test("a long name is a channel like any other, but too long for a pattern", async () => {
+test("accepts a 5,000-byte name as a channel, but rejects it as a pattern", async () => {
   const { client, after } = rig();
   const name = "x".repeat(5_000);
   expect(await after(client.psubscribe(name))).toHaveProperty("code", "INVALID_VALUE");
@@ -81,38 +84,44 @@ test.each([
   ["unsubscribe", ["message news early"]],
   ["quit", ["message news early"]],
   ["disconnect", []],
-])("of the messages on their way, %s delivers %j", async (method, expected) => {
-  const { peer, client, after, receive } = rig();
-  const events = eventsOf(client, ["message"]);
-  await after(client.subscribe("news"));
-  void client[method]();
-  void client.publish("news", "own");
-  await receive("early");
-  await receive("late");
-  expect([events, peer.entries]).toEqual([expected, {}]);
-});
+])(
+  "after a call to %s, the messages in flight that are still delivered are %j",
+  async (method, expected) => {
+    const { peer, client, after, receive } = rig();
+    const events = eventsOf(client, ["message"]);
+    await after(client.subscribe("news"));
+    void client[method]();
+    void client.publish("news", "own");
+    await receive("early");
+    await receive("late");
+    expect([events, peer.entries]).toEqual([expected, {}]);
+  },
+);
 
 test.each([
   ["quit", ({ client }) => client.quit(), "Connection is closed"],
   ["disconnect", ({ client }) => client.disconnect(), "Connection is closed"],
   ["the peer's stop", ({ peer }) => peer.inbox.end(), "stop"],
-])("a client is ready until %s, and ends once", async (_, end, words) => {
-  const { peer, client, after } = rig();
-  const events = eventsOf(client, LIFE);
-  expect(client.status).toBe("connecting");
-  await after(client.connect());
-  expect([client.status, await after(client.ping())]).toEqual(["ready", "PONG"]);
-  await after(end({ peer, client }));
-  peer.runtime.isStopping = true;
-  expect(await after(client.connect())).toMatchObject({
-    code: "STOPPED",
-    message: expect.stringContaining(words),
-  });
-  expect([client.status, await after(client.quit())]).toEqual(["end", "OK"]);
-  expect(events).toEqual(["connect", "ready", "close", "end"]);
-});
+])(
+  "a client is ready until %s, and then emits close and end exactly once",
+  async (_, end, words) => {
+    const { peer, client, after } = rig();
+    const events = eventsOf(client, LIFE);
+    expect(client.status).toBe("connecting");
+    await after(client.connect());
+    expect([client.status, await after(client.ping())]).toEqual(["ready", "PONG"]);
+    await after(end({ peer, client }));
+    peer.runtime.isStopping = true;
+    expect(await after(client.connect())).toMatchObject({
+      code: "STOPPED",
+      message: expect.stringContaining(words),
+    });
+    expect([client.status, await after(client.quit())]).toEqual(["end", "OK"]);
+    expect(events).toEqual(["connect", "ready", "close", "end"]);
+  },
+);
 
-test("a client that is closed at once, or whose peer is stopping, is never ready", async () => {
+test("a client never becomes ready if it is closed immediately or its peer is stopping", async () => {
   const { peer, client, after } = rig();
   const events = eventsOf(client, LIFE);
   client.disconnect();
@@ -133,7 +142,7 @@ test("quit waits for the last publish", async () => {
   expect(await peer.outcomeOf(client.quit(), 10)).toBe("OK");
 });
 
-test("a callback gets the outcome, and other failures are logged", async () => {
+test("passes a call's outcome to its callback, and logs listener errors and unsupported commands", async () => {
   const { peer, client, after, receive } = rig();
   const callback = vi.fn();
   await after(client.subscribe("news", "more", callback));
@@ -154,13 +163,13 @@ test("a callback gets the outcome, and other failures are logged", async () => {
   expect(peer.logger.warn).not.toHaveBeenCalled();
 });
 
-test("without a callback, only a call that fails is logged", async () => {
+test("logs a failed call that has no callback, and logs nothing for a successful call", async () => {
   const { peer, client, after } = rig();
   await after([client.ping(), client.subscribe()]);
   expect(peer.errors).toEqual([expect.stringContaining("give at least one")]);
 });
 
-test("each other command names its counterpart, and a library may replace it", async () => {
+test("an unsupported command fails with an error that names its replacement, and libraries can overwrite its method", async () => {
   const { client } = rig();
   for (const [name, refuse] of otherCommands()) expect(refuse, name).toThrow(/has no \w+: use \w/);
   for (const name of ["multi", "pipeline", "scanStream", "defineCommand"])
@@ -169,7 +178,7 @@ test("each other command names its counterpart, and a library may replace it", a
   expect(Object.assign(client, { get: 1 }).get).toBe(1);
 });
 
-test("only an object that is lost as text causes a warning", async () => {
+test("warns only when a published object would be sent as [object Object]", async () => {
   const { peer, client, after } = rig();
   for (const value of [String({}), Buffer.from(String({})), [1], null])
     await after(client.publish("news", value));
@@ -183,7 +192,7 @@ test.each([
   ["publisher-restarted", 0, [], []],
   ["publisher-restarted", 1, ["have missed"], []],
 ])(
-  "a gap between two pieces is reported: %s, %i missed",
+  "reports a gap that occurs between two pieces of a message (reason %s, %i missed)",
   async (reason, missed, losses, messages) => {
     const { peer, client, after, receive } = rig();
     const [events, onGap] = [eventsOf(client, ["message"]), vi.fn()];
@@ -197,7 +206,7 @@ test.each([
   },
 );
 
-test("only a subscriber learns that its member was declared failed", async () => {
+test("emits a declared-failed gap after the peer refutes its failure, but only if the client has subscriptions", async () => {
   const { peer, client, after } = rig();
   const onGap = vi.fn();
   client.on("gap", onGap);
@@ -211,7 +220,7 @@ test("only a subscriber learns that its member was declared failed", async () =>
   expect(peer.logger.warn).toHaveBeenCalledOnce();
 });
 
-test("a refused command is logged once, even if its caller swallows the error", async () => {
+test("logs an unsupported command exactly once, even if its caller swallows the error", async () => {
   const { peer, client, after } = rig();
   expect(() => client.defineCommand("lock")).toThrow();
   await after([client.call("GET", "key", () => {}), client.pubsub("CHANNELS")]);
@@ -219,7 +228,7 @@ test("a refused command is logged once, even if its caller swallows the error", 
   expect(commands).toEqual(["defineCommand", "get", "pubsub channels"]);
 });
 
-test("ready comes in a later turn, even if the peer's clock stands still", async () => {
+test("emits ready in a later event-loop iteration, even if the peer's simulated clock does not advance", async () => {
   const { client } = rig();
   await new Promise(process.nextTick);
   const events = eventsOf(client, LIFE);
@@ -227,7 +236,7 @@ test("ready comes in a later turn, even if the peer's clock stands still", async
   expect(events).toEqual(["connect", "ready"]);
 });
 
-test("a client is ready once its first publish has resolved", async () => {
+test("a client is ready by the time its first publish resolves", async () => {
   const { client, after } = rig();
   await after(client.publish("news", "first"));
   const fresh = client.duplicate();
@@ -235,7 +244,7 @@ test("a client is ready once its first publish has resolved", async () => {
   expect(fresh.status).toBe("ready");
 });
 
-test("NUMSUB waits for the subscribers, and counts all but patterns", async () => {
+test("NUMSUB waits until the subscribers are known, and does not count pattern subscriptions", async () => {
   const { peer, client, after } = rig();
   await after([client.subscribe("é"), client.psubscribe("*"), client.subscribe("news")]);
   peer.knowsSubscribers = false;
@@ -247,7 +256,7 @@ test("NUMSUB waits for the subscribers, and counts all but patterns", async () =
   expect(await after(client.send_command("PUBSUB", ["numsub", "news"]))).toEqual(["news", 3]);
 });
 
-test("a listener of node-redis gets each message once, until it is removed", async () => {
+test("a node-redis listener receives each message exactly once until it is removed", async () => {
   const { peer, client, after, receive } = rig();
   const [onBytes, onText] = [vi.fn(), vi.fn()];
   await after([client.subscribe("news", onBytes, true), client.subscribe("news", onBytes, true)]);

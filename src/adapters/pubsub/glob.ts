@@ -1,11 +1,14 @@
-// Redis's glob patterns, over names with one byte in each character. The parts between stars have fixed lengths, so each
-// is searched once, and a match takes at most the name's length times the pattern's.
+// Matches Redis glob patterns against names that hold one byte per character. Each part between two stars has a fixed
+// length and is searched for only once, so a match takes O(name length × pattern length).
 
-/** An escaped byte, a class that may lack its end, or any other byte. As in Redis, `]` may end a range. */
+/**
+ * Matches one token: an escaped byte, a character class (possibly unterminated), or any other byte. As in Redis, `]`
+ * may be the end of a range.
+ */
 const TOKEN = /\\(.)|\[(\^?)((?:\\.|[^\]]-.|[^\]])*)\]?|./gs;
 const CLASS_ITEM = /\\(.)|(.)-(.)|./gs;
 
-/** Returns the test of a pattern. */
+/** Compiles a pattern into a function that tests a channel name. */
 export function globTest(pattern: string): (name: string) => boolean {
   const parts: string[][] = [[]];
   for (const token of pattern.matchAll(TOKEN)) {
@@ -30,7 +33,7 @@ export function globTest(pattern: string): (name: string) => boolean {
   };
 }
 
-/** A regular expression for one byte. */
+/** Converts a token into the source of a regular expression that matches one byte. */
 function sourceOf([token, escaped, negation, items]: RegExpMatchArray): string {
   if (token === "?") return "[^]";
   if (items === undefined) return literal(escaped ?? token);

@@ -1,26 +1,26 @@
-// Writes messages to the inboxes of other members. Consecutive messages of one tick with the same receivers share a
-// message of the topic, a parcel, so that a further receiver costs little.
+// Writes messages to the inboxes of other members. Consecutive messages of one tick that have the same receivers are
+// batched into one topic message, called a parcel. This keeps the cost of each additional receiver low.
 
 import type { Peer } from "../../peer/peer.js";
 import type { Publisher } from "../../topics/publisher.js";
 import { piecesOf } from "../common/pieces.js";
 
-/** A parcel is sent at either of these sizes. */
+/** A parcel is sent as soon as it reaches either of these limits. */
 const FULL_BYTES = 16_384;
 const FULL_COUNT = 64;
-/** The approximate memory of a waiting message beside its bytes. */
+/** The approximate memory overhead of one queued message. */
 export const MESSAGE_OVERHEAD_BYTES = 256;
 
 interface Parcel {
   readonly inboxes: readonly string[];
   readonly messages: Uint8Array[];
-  /** The calls that wait for its outcome. */
+  /** Resolves the `write` calls that are waiting for this parcel to be sent. */
   readonly waiters: ((sent: Promise<void>) => void)[];
   byteLength: number;
 }
 
 export class InboxWriter {
-  /** The memory of the parcels that wait for their topics. */
+  /** The approximate memory used by parcels that are blocked by topic backpressure. */
   waitingBytes = 0;
   readonly #peer: Peer;
   readonly #publisher: Publisher;
@@ -33,7 +33,10 @@ export class InboxWriter {
     this.#publisher = peer.runtime.features.topics.publisher;
   }
 
-  /** Returns what the caller should wait for, if anything. */
+  /**
+   * Adds a message to the open parcel. Returns a promise if the caller should wait: the parcel is full, there is a
+   * backlog, or the peer is leaving.
+   */
   write(inboxes: readonly string[], message: Uint8Array): Promise<void> | undefined {
     if (this.#open !== undefined && !areEqual(this.#open.inboxes, inboxes)) this.close();
     this.#open ??= { inboxes, messages: [], waiters: [], byteLength: 0 };
@@ -41,7 +44,7 @@ export class InboxWriter {
     parcel.messages.push(message);
     parcel.byteLength += message.length;
     const isFull = parcel.byteLength >= FULL_BYTES || parcel.messages.length >= FULL_COUNT;
-    // A leaving peer may refuse the message, and the caller must learn that.
+    // A leaving peer may reject the message, so send immediately and pass the outcome to the caller.
     const isLast = isFull || this.#peer.isEnding;
     const mustWait = isLast || this.waitingBytes > 0;
     const sent = mustWait
@@ -83,7 +86,7 @@ export class InboxWriter {
     if (sent === undefined) return;
     const size = byteLength + MESSAGE_OVERHEAD_BYTES * messages.length;
     this.waitingBytes += size;
-    // Not awaited, which would keep the messages in memory beside their pieces.
+    // Return the promise instead of awaiting it: an `await` would keep the messages in memory alongside their pieces.
     return sent
       .then(() => {})
       .finally(() => {

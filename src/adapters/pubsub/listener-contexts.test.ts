@@ -1,4 +1,5 @@
-// The wrappers must not change how an emitter behaves. test/sockets/async-context.test.ts checks the contexts.
+// Checks that wrapping listeners does not change how an emitter behaves. test/sockets/async-context.test.ts checks the
+// async contexts.
 
 import { EventEmitter } from "node:events";
 import { expect, test, vi } from "vitest";
@@ -11,7 +12,7 @@ function wrappingEmitter() {
 }
 
 test.each(["on", "addListener", "prependListener", "once"])(
-  "a listener from %s is wrapped, but listed and removed as itself",
+  "a listener added with %s is wrapped, but is listed and removed as the original function",
   (add) => {
     const [emitter, listener] = [wrappingEmitter(), vi.fn()];
     for (const event of ["a", "b"]) emitter[add](event, listener);
@@ -22,13 +23,13 @@ test.each(["on", "addListener", "prependListener", "once"])(
   },
 );
 
-test("a listener from once is gone after its event", () => {
+test("a listener added with once is removed after its first event", () => {
   const [emitter, listener] = [wrappingEmitter(), vi.fn()];
   emitter.once("a", listener).emit("a", 1);
   expect([listener.mock.calls, emitter.eventNames()]).toEqual([[[1]], []]);
 });
 
-test("the emitter still refuses what is no function, and a library may replace its methods", () => {
+test("the emitter still rejects a listener that is not a function, and its methods stay overwritable", () => {
   const emitter = wrappingEmitter();
   expect(() => emitter.on("a", "text")).toThrow("must be of type function");
   expect(Object.getOwnPropertyDescriptor(emitter, "on")).toMatchObject({

@@ -3,10 +3,13 @@
 import { EventEmitter } from "node:events";
 import { keepContext } from "../../base/empty-context.js";
 
-/** An emitter knows a wrapper by its property `listener`. */
+/** EventEmitter uses a wrapper's `listener` property to find the original function. */
 type Listener = ((...given: unknown[]) => void) & { readonly listener?: Listener };
 
-/** `once` adds a wrapper of its own, and later removes that. These are our wrappers around those. */
+/**
+ * Maps each wrapper that `once` creates to our wrapper around it. `once` later removes its own wrapper, and we must
+ * remove ours instead.
+ */
 const OUTER_WRAPPERS = new WeakMap<Listener, Listener>();
 
 /** Overrides the methods that add and remove listeners. */
@@ -22,7 +25,7 @@ export function keepListenerContexts(prototype: object): void {
 }
 
 function wrapped(given: Listener): Listener {
-  // The emitter refuses it.
+  // Pass it on unwrapped, so that EventEmitter throws its usual error.
   if (typeof given !== "function") return given;
   const wrapper = Object.assign(keepContext(given), { listener: given.listener ?? given });
   if (given.listener !== undefined) OUTER_WRAPPERS.set(given, wrapper);

@@ -1,4 +1,4 @@
-// The commands of ioredis that the client lacks, and what to use for each.
+// The ioredis commands that the client does not support, and the replacement for each.
 
 import { GossipError } from "../../base/core/errors.js";
 
@@ -22,7 +22,7 @@ const COMMANDS_BY_COUNTERPART: Readonly<Record<string, string>> = {
   "the options and stats() of the peer": "auth select config client info",
 };
 
-/** These return no promise in ioredis. */
+/** In ioredis these commands return no promise, so the client throws instead of rejecting. */
 export const SYNCHRONOUS_COMMANDS: readonly string[] = [
   "multi",
   "pipeline",
@@ -30,7 +30,7 @@ export const SYNCHRONOUS_COMMANDS: readonly string[] = [
   "defineCommand",
 ];
 
-/** Throws the error of a command that is given by its name. */
+/** Throws the error for an unsupported command. */
 export function refuseCommand(command: string): never {
   new Map(otherCommands()).get(command)?.();
   refuse(command, "the client's methods, or PUBSUB NUMSUB");
@@ -41,7 +41,7 @@ function refuse(command: string, counterpart: string): never {
   throw new GossipError("INVALID_OPTION", message);
 }
 
-/** Each command, with a function that throws its error. */
+/** Returns each unsupported command with a function that throws its error. */
 export function otherCommands(): [string, () => never][] {
   return Object.entries(COMMANDS_BY_COUNTERPART).flatMap(([counterpart, commands]) =>
     commands

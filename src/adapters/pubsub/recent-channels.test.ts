@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { keyOf } from "./channel-messages.js";
 import { RecentChannels } from "./recent-channels.js";
 
-test("reports the latest message on a channel, or on any channel that matches a pattern", () => {
+test("returns the time of the latest message on a channel, or on any channel that matches a pattern", () => {
   const recent = new RecentChannels();
   for (const [atMs, channel] of ["job:1", "job:2", "job:1", "news"].entries())
     recent.onPublished(channel, atMs);
@@ -17,7 +17,7 @@ test("reports the latest message on a channel, or on any channel that matches a 
 test.each([
   ["too many channels", Array.from({ length: 1_024 }, (_, index) => `c${index}`)],
   ["a long name", ["c".repeat(1_025)]],
-])("after %s, no channel is reported with too early a time", (_, channels) => {
+])("never reports too early a time for a channel after %s cleared the table", (_, channels) => {
   const recent = new RecentChannels();
   recent.onPublished("first", 1);
   for (const channel of channels) recent.onPublished(channel, 5);

@@ -1,4 +1,5 @@
-// When this peer last published on each channel. It may report a later time than the true one, but never an earlier one.
+// Records when this peer last published on each channel. A reported time may be later than the true time, but never
+// earlier.
 
 import type { Kind } from "./channel-index.js";
 import { keyOf } from "./channel-messages.js";
@@ -9,7 +10,7 @@ const MAX_NAME_BYTES = 1_024;
 
 export class RecentChannels {
   readonly #byKey = new Map<string, { readonly channel: string; atMs: number }>();
-  /** Stands for all channels that are not listed. */
+  /** The time at which the table was last cleared. It is reported for every channel that is not in the table. */
   #forgottenAtMs = Number.NEGATIVE_INFINITY;
 
   onPublished(channel: string, now: number): void {
@@ -25,7 +26,7 @@ export class RecentChannels {
     }
   }
 
-  /** The time of the latest message that a subscription would have got. */
+  /** Returns the time of the latest message that a subscription to this channel or pattern would have received. */
   latestAtMs(kind: Kind, key: string): number {
     if (kind === "channels") return this.#byKey.get(key)?.atMs ?? this.#forgottenAtMs;
     const matches = globTest(key);

@@ -5,7 +5,7 @@ import { SkippedMembers } from "./skipped-members.js";
 
 const MEMBER = { address: "a" };
 
-/** The member "a" has run for a minute, has a client, and answers when the test says so. */
+/** Sets up a member "a" that has run for a minute and has a pub/sub client. The test controls when it replies. */
 function rig() {
   const clock = new ManualClock();
   const startedAt = (atMs) => ({ generation: clock.wallOffsetMs + atMs - GENERATION_EPOCH_MS });
@@ -29,7 +29,10 @@ function rig() {
     missedAtMs: (address) => (address === "a" ? 30 : -Infinity),
   };
   const skipped = new SkippedMembers(peer, directory, (_, clients) => missed.push(...clients));
-  /** Answers each request with the time of the latest message that this peer has missed. */
+  /**
+   * Replies to all pending requests as if this peer had last missed a message at `missedAtMs`. Returns the clients that
+   * were notified.
+   */
   const answer = async (missedAtMs) => {
     for (await clock.advance(0); requests.length > 0; await clock.advance(0))
       requests.shift().resolve(String(clock.nowMs - missedAtMs));
@@ -42,7 +45,7 @@ function rig() {
   return { clock, member, directory, skipped, requests, add, answer, subscribeAt };
 }
 
-test("only the clients that had subscribed by the time of the missed message are told", async () => {
+test("reports a gap only to clients that had subscribed by the time of the missed message", async () => {
   const { subscribeAt, answer, requests } = rig();
   for (const atMs of [100, 200, 300]) subscribeAt(atMs, `at ${atMs}`);
   expect(requests, "one request at a time").toHaveLength(1);
@@ -57,7 +60,7 @@ test("a client's second subscription does not hide a loss after its first", asyn
   expect(await answer(200)).toContain("client");
 });
 
-test("a subscription that skipped a member does not hide a loss from that member's absence", async () => {
+test("a later subscription that skipped a member does not hide a loss from the time when that member was absent", async () => {
   const { skipped, subscribeAt, answer } = rig();
   subscribeAt(50, "keeps the request open");
   subscribeAt(100, "client", []);
@@ -66,7 +69,7 @@ test("a subscription that skipped a member does not hide a loss from that member
   expect(await answer(200)).toContain("client");
 });
 
-test("a member is asked again for a subscription after its answer", async () => {
+test("queries a member again for a subscription that is made after its reply", async () => {
   const { subscribeAt, answer } = rig();
   subscribeAt(100, "client");
   expect(await answer(-Infinity)).toEqual([]);
@@ -89,16 +92,19 @@ test.each([
   [true, false, ["client"]],
   [false, true, ["client"]],
   [false, false, []],
-])("a failed request (client before: %s, after: %s) tells %j", async (before, after, told) => {
-  const { member, subscribeAt, requests, answer } = rig();
-  Object.assign(member, { hasClient: before, link: {} });
-  subscribeAt(0, "client");
-  member.hasClient = after;
-  requests.shift().reject(new Error("gone"));
-  expect(await answer()).toEqual(told);
-});
+])(
+  "after a failed request to a member (had a client: %s, has one afterwards: %s), reports a gap to %j",
+  async (before, after, told) => {
+    const { member, subscribeAt, requests, answer } = rig();
+    Object.assign(member, { hasClient: before, link: {} });
+    subscribeAt(0, "client");
+    member.hasClient = after;
+    requests.shift().reject(new Error("gone"));
+    expect(await answer()).toEqual(told);
+  },
+);
 
-test("a member that returns is asked for the open clients that subscribed in its absence", async () => {
+test("queries a returning member on behalf of the open clients that subscribed while it was absent", async () => {
   const { clock, skipped, subscribeAt, answer } = rig();
   for (const client of ["before", "twice"]) subscribeAt(50, client, []);
   clock.nowMs = 100;
@@ -106,11 +112,11 @@ test("a member that returns is asked for the open clients that subscribed in its
   for (const client of ["during", "twice", "closed"]) subscribeAt(300, client, []);
   skipped.onClosed("closed");
   skipped.onJoined(MEMBER);
-  // A later subscription of a client must not hide this loss either.
+  // The second subscription of "twice" must not hide a loss that affects its first subscription.
   expect(await answer(200)).toEqual(["twice", "during"]);
 });
 
-test("a member that returns is asked only once the subscriptions have reached it", async () => {
+test("queries a returning member only after the subscriptions are acknowledged", async () => {
   const { clock, directory, skipped, subscribeAt, requests } = rig();
   directory.confirmed = () => new Promise(() => {});
   subscribeAt(100, "client", []);
@@ -130,7 +136,7 @@ test.each([
   expect(await answer(10_000)).toEqual(told);
 });
 
-test("answers with the age of the latest message that the asker has missed", () => {
+test("replies with the age of the latest message that the requesting member missed", () => {
   const { clock, add } = rig();
   const [[, , handler]] = add.mock.calls;
   clock.nowMs = 100;

@@ -1,7 +1,9 @@
-// Finds out whether a member that a subscription did not wait for has published before it learned of that subscription.
+// Detects lost messages when a subscription completed without a member's acknowledgement: that member may have
+// published before it received the subscription.
 //
-// The subscriber asks it for the age of the latest such message. Subscriptions travel ahead of a request, so the answer
-// is final. Its way back only makes the message seem later, so no loss is overlooked.
+// The subscriber requests the age of the latest such message from the member. Subscriptions are delivered before the
+// request, so the reply is final. The reply's transit time only makes the message appear more recent, so no loss is
+// overlooked.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 import { GENERATION_EPOCH_MS } from "../../base/core/own-record.js";
@@ -11,7 +13,7 @@ import type { ChannelDirectory } from "./channel-directory.js";
 
 const MISSED_AGE = "gossip/pubsub/missed";
 const TIMEOUT_MS = 60_000;
-/** Members that start together must not all ask each other. */
+/** A margin on a member's start time, so that members that start together do not all query each other. */
 const START_MS = 2_000;
 
 type OnMissed<Client> = (from: string, clients: readonly Client[]) => void;
@@ -20,7 +22,10 @@ export class SkippedMembers<Client> {
   readonly #peer: Peer;
   readonly #directory: ChannelDirectory;
   readonly #onMissed: OnMissed<Client>;
-  /** For each member that is being asked: the clients of the next request, and since when each expects messages. */
+  /**
+   * For each member with a request in flight: the clients that the next request will cover, and the time since which
+   * each client expects messages.
+   */
   readonly #waiting = new Map<string, Map<Client, number>>();
   readonly #createdAtMs: number;
   readonly #failedAtMs = new Map<string, number>();
@@ -31,7 +36,7 @@ export class SkippedMembers<Client> {
     this.#directory = directory;
     this.#onMissed = onMissed;
     this.#createdAtMs = peer.environment.now();
-    // `peer.handle` would make this peer an owner of keys.
+    // Register the handler directly, because `peer.handle` would make this peer an owner of keys.
     peer.runtime.usable.requests.handlers.add(MISSED_AGE, {}, (_, { from }) =>
       String(peer.environment.now() - directory.missedAtMs(from)),
     );
@@ -42,7 +47,7 @@ export class SkippedMembers<Client> {
     const now = environment.now();
     this.#subscribedAtMs.set(client, now);
     for (const address of skipped) {
-      // A member without a client is not worth a new link.
+      // Do not open a new link just to query a member that has no pub/sub client.
       if (this.#directory.hasClient(address) || runtime.mesh.context.links.to(address))
         this.#check(address, client, now);
     }
@@ -57,7 +62,10 @@ export class SkippedMembers<Client> {
     setLatest(this.#failedAtMs, address, environment.now(), limits.maxMembers);
   }
 
-  /** No subscription waits for a member that is not listed, although it may be running behind a split. */
+  /**
+   * Checks a joining member for missed messages. Subscriptions do not wait for an unlisted member, but it may have been
+   * publishing on the other side of a split.
+   */
   onJoined({ address }: Member): void {
     const { environment, runtime } = this.#peer;
     const generation = runtime.mesh.context.membership.liveMembers().get(address)?.generation;
@@ -66,11 +74,11 @@ export class SkippedMembers<Client> {
     const absentSinceMs = this.#failedAtMs.get(address) ?? this.#createdAtMs;
     this.#failedAtMs.delete(address);
     const absentMs = environment.now() - absentSinceMs;
-    // A new process learns the subscriptions before it publishes.
+    // Skip a newly started process: it receives the subscriptions before it publishes.
     if (environment.wallClockMs() - startedAtMs < absentMs + START_MS) return;
     for (const [client, atMs] of this.#subscribedAtMs) {
       if (atMs < absentSinceMs) continue;
-      // Only recent subscriptions travel ahead.
+      // Wait for the acknowledgement first, because only recent subscriptions are delivered ahead of a request.
       void this.#directory.confirmed().then(() => this.#check(address, client, absentSinceMs));
     }
   }
@@ -104,7 +112,7 @@ export class SkippedMembers<Client> {
       const request = features.requests.prepare(MISSED_AGE, null, options);
       return Number(await features.requests.request(address, request));
     } catch {
-      // The member is gone, runs release 0.5.0, or has no client.
+      // The member is gone, runs release 0.5.0, or has no client. Assume a loss if it has or had a client.
       return hadClient || this.#directory.hasClient(address) ? 0 : Number.POSITIVE_INFINITY;
     }
   }

@@ -1,12 +1,12 @@
 // Keeps each session in two places: as a row in a backing store, and as a copy in the cluster.
 //
-// Invariant: a save changes the row first. It then changes the copy only if no other write has changed that copy
-// since before the row was written. Otherwise it starts again. So among saves that succeed, the last one to change the
-// copy is also the last one to change the row. A present copy is guarded by its version, and an absent one by a load
-// token. A save that fails may still change the row, so the session is repaired afterwards.
+// Invariant: a save writes the row first. It then writes the copy only if the copy has not changed since before the row
+// was written, and otherwise retries. So among successful saves, the last to write the copy is also the last to write
+// the row. An existing copy is guarded by its version, and a missing copy by a load token. A failed save may still have
+// changed the row, so the session is repaired afterwards.
 //
-// A logout also leaves a marker in the cluster. A save of @fastify/session that was under way may still write the row
-// afterwards. The marker makes loads ignore that row, and makes the save destroy it again.
+// A logout also leaves a marker in the cluster, because an @fastify/session save that is in flight may write the row
+// again after the logout. The marker makes loads ignore that row, and makes the save delete it again.
 
 import { isDeepStrictEqual } from "node:util";
 import { GossipError } from "../../base/core/errors.js";
@@ -24,16 +24,15 @@ import { SessionRepairs } from "./session-repairs.js";
 import { generationOf, type SessionStorage, type StoredSession } from "./session-saves.js";
 
 export const MARKER_PREFIX = "gossip/ended/";
-/** This is longer than any save that is under way, and than a short outage of the database. */
+/** How long a logout marker is kept. It must outlast any save in flight, and a short database outage. */
 const MARKER_TTL_MS = 600_000;
-/** The lifetime of a loaded session whose cookie has expired, and has no `maxAge`. */
+/** The lifetime given to a loaded session whose cookie has expired and has no `maxAge`. */
 const UNKNOWN_TTL_MS = 10_000;
-/** A write starts again after a conflict with another write to its session, at most this often. */
+/** The maximum number of attempts for a write that conflicts with other writes to the same session. */
 const MAX_ATTEMPTS = 20;
 
 type Entry = StoreEntry<HostObject>;
 
-/** What backed sessions are made of. */
 export interface BackedSessionsParts {
   readonly peer: PeerOrPromise;
   readonly store: Store;
@@ -43,7 +42,7 @@ export interface BackedSessionsParts {
   readonly report: Report;
 }
 
-/** The sessions of an adapter with the option `backing`. */
+/** Reads and writes sessions for an adapter that has the option `backing`. */
 export class BackedSessions implements SessionStorage {
   readonly backing: Backing;
   readonly readFrom: ReadFrom;
@@ -64,7 +63,7 @@ export class BackedSessions implements SessionStorage {
     });
   }
 
-  /** Looks for a session that the cluster has not supplied. Undefined if there is none. */
+  /** Loads a session from the backing store after a miss in the cluster. Resolves with undefined if there is none. */
   async load(id: string): Promise<HostObject> {
     if (this.readFrom === "cluster") return undefined;
     if (this.readFrom === "backing") return await this.#readRow(id);
@@ -79,7 +78,10 @@ export class BackedSessions implements SessionStorage {
     }
   }
 
-  /** With `keepsTouches`, the session keeps the time that touches have added to its copy. */
+  /**
+   * Saves a session. If `keepsTouches` is true, the lifetime that touches have added to the cluster's copy is
+   * preserved.
+   */
   save(id: string, session: HostObject, keepsTouches: boolean): Promise<void> {
     const sessionFor = (entry: Entry | undefined): HostObject => {
       const ttlMs = keepsTouches ? extendedTtlOf(entry, session) : undefined;
@@ -92,7 +94,10 @@ export class BackedSessions implements SessionStorage {
     return this.#queues.add(id, "end", () => this.#end(id));
   }
 
-  /** Extends the row, and reports a failure. Some stores rewrite the row for that, so it is ordered like a write. */
+  /**
+   * Extends the session's row in the backing store. A failure is reported, not thrown. Some stores rewrite the row on a
+   * touch, so touches are queued like writes.
+   */
   forwardTouch(id: string, session: HostObject): Promise<void> {
     const touch = async (): Promise<void> => {
       await this.backing.touch(id, session);
@@ -125,7 +130,8 @@ export class BackedSessions implements SessionStorage {
   }
 
   async write(id: string, session: HostObject, stored: StoredSession): Promise<boolean> {
-    // Fastify saves at every page to extend the session. As a touch, that waits for no database and revives no row.
+    // Fastify saves on every request just to extend the session. Treat such a save as a touch, which does not wait for
+    // the database and cannot recreate a deleted row.
     const isTouch =
       this.backing.canTouch && onlyExtends(stored.value, session) && !hasExpired(session);
     if (isTouch && this.readFrom !== "backing") {
@@ -133,7 +139,8 @@ export class BackedSessions implements SessionStorage {
       return stored.version === undefined || (await this.#setCopy(id, session, stored.version));
     }
     if (await this.#replaceUnlessEnded(id, session, stored.version)) return true;
-    // If the conflict was a regeneration, this save is not repeated. So its row of the old generation is replaced here.
+    // If the conflict was a regeneration, this save will not be retried. So repair the row here, because it holds the
+    // old generation.
     const copy = await this.#store.get(fittingKey(id));
     if (copy && generationOf(copy, id) !== generationOf(stored.value, id)) await this.#repair(id);
     return false;
@@ -158,7 +165,7 @@ export class BackedSessions implements SessionStorage {
     }
   }
 
-  /** Saves a session of which the cluster has no copy. Returns false after a conflict. */
+  /** Saves a session that has no copy in the cluster. Returns false after a conflict. */
   async #create(id: string, session: HostObject): Promise<boolean> {
     let hasRow = false;
     const writeRow = async (): Promise<HostObject> => {
@@ -170,19 +177,25 @@ export class BackedSessions implements SessionStorage {
       return (await this.#fill(id, writeRow)).isStored;
     } catch (error) {
       if (hasRow) return await this.#dropCopy(id, error);
-      // The calls that wait for a load share its refusal.
+      // The error came from a concurrent load that this call waited for, so treat it as a conflict and retry.
       if (thrownCode(error) === "STORE_FULL") return false;
       throw error;
     }
   }
 
-  /** It also removes the marker, because a plain save may create a session again after its logout. */
+  /**
+   * Writes the row and removes the logout marker, because an unconditional save may recreate a session after its
+   * logout.
+   */
   async #writeRowAndUnmark(id: string, session: HostObject): Promise<void> {
     await this.backing.set(id, session);
     await this.#store.delete(markerKeyOf(id));
   }
 
-  /** Returns false after a conflict or a logout. Without a version, it leaves the cluster without a copy. */
+  /**
+   * Writes the row and then the copy. Returns false after a conflict or a logout. Without a `version`, the copy is
+   * deleted instead of written.
+   */
   async #replaceUnlessEnded(id: string, session: HostObject, version?: number): Promise<boolean> {
     await this.backing.set(id, session);
     // A logout that begins after this check destroys the row after the write above.
@@ -199,7 +212,7 @@ export class BackedSessions implements SessionStorage {
 
   async #end(id: string): Promise<void> {
     const key = fittingKey(id);
-    // A cluster that is full or unreachable must not keep a logout from the backing store.
+    // A full or unreachable cluster must not prevent the logout from reaching the backing store.
     const marking = this.#store
       .set(markerKeyOf(id), null, { ttlMs: MARKER_TTL_MS })
       .catch((error) => {
@@ -219,14 +232,17 @@ export class BackedSessions implements SessionStorage {
     }
   }
 
-  /** Deletes the copy. Returns false if a save has replaced the expected one, and so may have written the row again. */
+  /**
+   * Deletes the copy. Returns false if it was not the expected copy: a concurrent save replaced it, and may have
+   * written the row again.
+   */
   async #deleteCopy(key: string, expected: Entry | undefined): Promise<boolean> {
     if (expected !== undefined && (await this.#store.deleteIf(key, expected.version))) return true;
     const wasPresent = await this.#store.delete(key);
     return expected === undefined && !wasPresent;
   }
 
-  /** Makes the row and the copy equal, after a write whose effect on the row is unknown. */
+  /** Brings the row and the copy back in sync after a write whose effect on the row is unknown. */
   async #repair(id: string): Promise<void> {
     if (await this.#hasEnded(id)) return await this.#end(id);
     if (this.readFrom === "backing") return void (await this.#store.delete(fittingKey(id)));
@@ -238,7 +254,7 @@ export class BackedSessions implements SessionStorage {
 
   /** Returns false after a conflict. */
   async #reconcile(id: string, entry: Entry): Promise<boolean> {
-    // The row wins where replicas read it, because it may have a later save of a replica that keeps no copies.
+    // With `readFrom: "both"` the row wins, because it may hold a later save by a process that writes no copies.
     const row = this.readFrom === "both" ? await this.#readRow(id) : undefined;
     if (row === undefined || generationOf(row, id) !== generationOf(entry.value, id))
       return await this.#replaceUnlessEnded(id, sessionOf(entry), entry.version);
@@ -249,13 +265,14 @@ export class BackedSessions implements SessionStorage {
     const row = await this.backing.get(id);
     if (row === undefined) return undefined;
     if (await this.#hasEnded(id)) {
-      // The logout may have failed in a process that has ended since.
+      // The row survived a logout. That logout may have failed in a process that has since exited, so repair it here.
       this.#repairs.add(id);
       this.#repairs.start();
       return undefined;
     }
     if (!hasExpired(row)) return row;
-    // Touches have kept this row valid, for a time that only the backing store knows. A new touch makes it known.
+    // The cookie has expired, but touches have kept the row alive until a time that only the backing store knows. Touch
+    // it again to set a known expiry.
     const extended = withTtl(row, maxAgeOf(row) > 0 ? maxAgeOf(row) : UNKNOWN_TTL_MS);
     void this.forwardTouch(id, extended);
     return extended;
@@ -270,7 +287,8 @@ export class BackedSessions implements SessionStorage {
       const value = await load();
       return value && { value, ...lifetimeOf(value) };
     };
-    // The loader makes one call to each store, and their own timeouts name the cause.
+    // Allow twice the timeout: the loader makes one call to each store, and their own timeout errors identify the cause
+    // better.
     return this.#store.fill(fittingKey(id), loadEntry, 2 * this.backing.timeoutMs);
   }
 
@@ -282,7 +300,10 @@ export class BackedSessions implements SessionStorage {
     return this.#store.set(fittingKey(id), session, { ...lifetimeOf(session), ifVersion });
   }
 
-  /** The row is written, but the copy is not. The save still succeeds if the next read will load the row. */
+  /**
+   * Handles a save that wrote the row but failed to write the copy. The save still succeeds if the stale copy can be
+   * deleted and the next read will load the row.
+   */
   async #dropCopy(id: string, cause: unknown): Promise<true> {
     try {
       if (this.readFrom === "cluster") throw cause;
@@ -310,7 +331,10 @@ function hasExpired(session: HostObject): boolean {
   return (ttlOf(session) ?? Infinity) <= 0;
 }
 
-/** A cookie may expire while the row is written. */
+/**
+ * Returns the store lifetime for a session. It is at least 1 ms, because the cookie may expire while the row is being
+ * written.
+ */
 function lifetimeOf(session: HostObject): { ttlMs?: number } {
   const ttlMs = ttlOf(session);
   return ttlMs === undefined ? {} : { ttlMs: Math.max(1, ttlMs) };

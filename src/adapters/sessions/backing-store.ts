@@ -1,4 +1,4 @@
-// Calls a session store of express-session, such as connect-pg-simple or connect-redis, with promises and a timeout.
+// Wraps an express-session store, such as connect-pg-simple or connect-redis, with promises and a timeout.
 
 import { isDate } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
@@ -11,11 +11,11 @@ import { expiryOf } from "./session-lifetimes.js";
 
 const REQUIRED_METHODS = ["get", "set", "destroy"] as const;
 
-/** What the user of a {@link Backing} learns besides the results of its calls. */
+/** Callbacks through which a {@link Backing} reports the state of the database. */
 export interface BackingEvents {
   /** A call has succeeded, so the database is up. */
   onAnswered(): void;
-  /** A write has failed, or has ended after its timeout. It may have changed the session's row. */
+  /** A write failed, or completed after its timeout. It may or may not have changed the session's row. */
   onUncertainWrite(id: string): void;
 }
 
@@ -28,7 +28,10 @@ export function checkBacking(backing: BackingStore | undefined): void {
   );
 }
 
-/** The backing store. Its calls reject with the database's own error, or with REQUEST_FAILED after the timeout. */
+/**
+ * A promise-based client for the backing store. Calls reject with the database's own error, or with REQUEST_FAILED
+ * after the timeout.
+ */
 export class Backing {
   readonly timeoutMs: number;
   readonly #peer: PeerOrPromise;
@@ -42,14 +45,15 @@ export class Backing {
     this.#events = events;
   }
 
-  /** A copy of the session, or undefined. */
+  /** Resolves with a deep copy of the stored session, or undefined if there is none. */
   async get(id: string): Promise<HostObject> {
     const session = await this.call("get", [id]).catch((error: unknown) => {
       // For express-session, this code means that the session does not exist.
       if (thrownCode(error) !== "ENOENT") throw error;
     });
     if (!session) return undefined;
-    // connect-mongo adds this Date for its own use, and its `touch` fails on the string that JSON would make of it.
+    // Remove `lastModified`. connect-mongo adds this Date for its own use, and its `touch` fails if JSON has turned it
+    // into a string.
     const data = isDate(session.lastModified) ? { ...session, lastModified: undefined } : session;
     return JSON.parse(JSON.stringify(data));
   }
@@ -124,7 +128,10 @@ export class Backing {
   }
 }
 
-/** Stores expect the cookie of express-session, which has a Date as `expires`, and a `maxAge` that is not saved. */
+/**
+ * Restores the cookie shape that express-session stores expect: `expires` is a Date, and `maxAge` is a property that is
+ * not serialized.
+ */
 function withLiveCookie(session: HostObject): HostObject {
   const expiresAt = expiryOf(session);
   if (Number.isNaN(expiresAt)) return session;

@@ -1,10 +1,10 @@
 // The objects that the session adapter exchanges with express-session, @fastify/session and their stores.
 
-/** A session or a request of the host. */
+/** A session or request object of express-session or @fastify/session. */
 // biome-ignore lint/suspicious/noExplicitAny: it must fit the types of both hosts, which applications extend
 export type HostObject = any;
 
-/** A callback of Node's style. Without one, each method's promise has the result. */
+/** A Node-style callback. If it is omitted, use the promise that the method returns. */
 export type SessionCallback<Result = void> = (error: HostObject, result?: Result) => void;
 
 /** Any session store of express-session, such as connect-pg-simple or connect-redis. */
@@ -13,9 +13,9 @@ export interface BackingStore {
   get(id: string, callback: SessionCallback<HostObject>): unknown;
   /** Saves a session. */
   set(id: string, session: HostObject, callback: (error?: HostObject) => void): unknown;
-  /** Ends a session. */
+  /** Deletes a session. */
   destroy(id: string, callback: (error?: HostObject) => void): unknown;
-  /** Extends a session. Without this method, only a save extends the session's row. */
+  /** Extends a session's lifetime. Without this method, only a save extends the session in the backing store. */
   touch?(id: string, session: HostObject, callback: (error?: HostObject) => void): unknown;
   /** Needed only for the adapter's `all`. */
   all?(callback: SessionCallback<HostObject>): unknown;

@@ -1,4 +1,5 @@
-// Finds the classes of the application's own copy of express-session, which applications may have extended.
+// Finds the `Session` and `Cookie` classes of the application's own copy of express-session, which the application may
+// have extended.
 
 import { builtinModule } from "../../base/builtin-module.js";
 
@@ -7,7 +8,10 @@ export interface SessionClasses {
   readonly cookiePrototype: object;
 }
 
-/** `generate` is the function that express-session has given to the store. */
+/**
+ * Returns the classes from the module cache if possible. `generate` is the function that express-session has assigned
+ * to the store.
+ */
 export function sessionClasses(
   generate: (request: object) => void,
   request: object,
@@ -18,7 +22,8 @@ export function sessionClasses(
     .map((path) => cache[path]?.exports);
   if (host?.Cookie !== undefined && otherCopies.length === 0)
     return { Session: host.Session, cookiePrototype: host.Cookie.prototype };
-  // In a bundle only a new session shows them, at the cost of one call of the application's `genid`.
+  // In a bundle, the classes can only be taken from a newly generated session. This costs one extra call of the
+  // application's `genid`.
   const sample = Object.create(request);
   generate(sample);
   return {

@@ -1,12 +1,15 @@
-// What a session's cookie says about its lifetime.
+// Derives a session's lifetime from its cookie.
 
 import type { StoreEntry } from "../../store/store-types.js";
 import type { HostObject } from "./host-types.js";
 
-/** Lifetimes that differ by less are the same: the host computes them from the clock. */
+/**
+ * Lifetimes that differ by less than this are treated as equal, because the session library computes them from the
+ * current time.
+ */
 export const TOLERANCE_MS = 250;
 
-/** When the cookie expires; NaN if it does not. */
+/** Returns the cookie's expiry time, or NaN if it has none. */
 export function expiryOf(session: unknown): number {
   return timeOf(Object(session).cookie?.expires);
 }
@@ -19,13 +22,16 @@ export function maxAgeOf(session: unknown): number {
   return Number(Object(session).cookie?.originalMaxAge);
 }
 
-/** The time until the cookie expires, if it does. */
+/** Returns the milliseconds until the cookie expires, or undefined if it has no expiry. */
 export function ttlOf(session: unknown): number | undefined {
   const ttlMs = expiryOf(session) - Date.now();
   return Number.isNaN(ttlMs) ? undefined : ttlMs;
 }
 
-/** express-session saves no session whose only change is to its cookie: it touches it. */
+/**
+ * Whether the application changed the cookie's `maxAge`. express-session reports a change to the cookie alone as a
+ * touch, not as a save.
+ */
 export function changesMaxAge(stored: unknown, session: unknown): boolean {
   return areMaxAgesApart(maxAgeOf(stored), maxAgeOf(session));
 }
@@ -34,7 +40,10 @@ export function areMaxAgesApart(aMs: number, bMs: number): boolean {
   return Math.abs(aMs - bMs) > TOLERANCE_MS;
 }
 
-/** The time that the entry has left, if touches have extended it beyond the session's cookie. */
+/**
+ * Returns the entry's remaining lifetime if touches have extended it beyond the expiry of the session's cookie, and
+ * otherwise undefined.
+ */
 export function extendedTtlOf(
   entry: StoreEntry<unknown> | undefined,
   session: unknown,
@@ -45,7 +54,10 @@ export function extendedTtlOf(
   return isExtended && !changesMaxAge(value, session) ? ttlMs : undefined;
 }
 
-/** A touch extends only the key. With the cookie's old expiry, a later `session.save()` would end the session. */
+/**
+ * Returns the entry's session, with its cookie's expiry moved up to the key's. A touch extends only the key, and with
+ * the old expiry a later `session.save()` would expire the session.
+ */
 export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject {
   const { value: session = null, expiresAt = 0 } = entry ?? {};
   if (expiresAt > Date.parse(session?.cookie?.expires) + TOLERANCE_MS)
@@ -53,15 +65,18 @@ export function sessionOf(entry: StoreEntry<HostObject> | undefined): HostObject
   return session;
 }
 
-/** A copy of the session whose cookie expires after this time. */
+/** Returns a copy of the session whose cookie expires in `ttlMs`. */
 export function withTtl(session: HostObject, ttlMs: number): HostObject {
   const expires = new Date(Date.now() + ttlMs).toISOString();
   return { ...session, cookie: { ...session.cookie, expires } };
 }
 
-/** Tells an expiry that a session merely carries along from one that the application has set. */
+/** Remembers each cookie's expiry, to detect whether the application has changed it. */
 export class SeenExpiries {
-  /** A text is kept as it is, because parsing it is slow. A date may be changed in place. */
+  /**
+   * A string is stored unparsed, because parsing is slow. A Date is stored as a number, because it may be modified in
+   * place.
+   */
   readonly #byCookie = new WeakMap<object, string | number>();
 
   note(session: unknown): void {

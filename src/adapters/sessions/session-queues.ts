@@ -1,5 +1,5 @@
-// Runs this process's writes to one session in the order of their calls. Writes that wait together share one run,
-// because the latest of them replaces the others. So parallel requests neither conflict nor queue up at the database.
+// Runs this process's writes to a session in call order. Consecutive queued writes of the same kind are merged, because
+// the latest replaces the earlier ones. So parallel requests neither conflict nor queue up at the database.
 
 interface Batch {
   write: () => Promise<void>;
@@ -12,7 +12,7 @@ interface Batch {
 export class SessionQueues {
   readonly #latest = new Map<string, Batch>();
 
-  /** The write replaces the last one in the queue if that has the same kind, and has not begun. */
+  /** Queues a write. It replaces the last queued write if that write has the same kind and has not started. */
   add(id: string, kind: string, write: () => Promise<void>): Promise<void> {
     const previous = this.#latest.get(id);
     if (previous?.hasBegun === false && previous.kind === kind) {

@@ -1,9 +1,13 @@
-// Remembers the sessions whose row may differ from their copy, and repairs them once the database answers again.
+// Remembers the sessions whose row in the backing store may differ from their copy in the cluster, and repairs them
+// when the database responds again.
 
-/** Beyond this, a row differs until its session's next save. */
+/** Sessions beyond this limit are not repaired, so their rows may differ until their next save. */
 const MAX_PENDING = 10_000;
 
-/** The sessions that need a repair. One is repaired at a time, to spare a database that has just recovered. */
+/**
+ * The sessions that need a repair. They are repaired one at a time, to limit the load on a database that has just
+ * recovered.
+ */
 export class SessionRepairs {
   readonly #pending = new Set<string>();
   readonly #repair: (id: string) => Promise<void>;
@@ -21,7 +25,7 @@ export class SessionRepairs {
     if (!this.#isRunning && this.#pending.size > 0) void this.#run();
   }
 
-  /** It stops at the first failure, so that an outage causes no extra queries. */
+  /** Repairs the pending sessions. Stops at the first failure, so that an outage causes no extra queries. */
   async #run(): Promise<void> {
     this.#isRunning = true;
     for (const id of this.#pending) {

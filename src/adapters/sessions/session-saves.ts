@@ -1,5 +1,5 @@
-// The conditional saves of @fastify/session. Parallel saves of one session share a write, because each would
-// otherwise make all the others retry.
+// Implements the conditional saves of @fastify/session. Parallel saves of one session are merged into one write,
+// because each write would otherwise force all other saves to retry.
 
 import { GossipError } from "../../base/core/errors.js";
 
@@ -10,7 +10,7 @@ interface Save {
   reject(error: unknown): void;
 }
 
-/** A session as a conditional save has read it. */
+/** The stored session and its version, as read by a conditional save. */
 export interface StoredSession {
   readonly value: unknown;
   /** Undefined if only a backing store has the session. */
@@ -55,7 +55,10 @@ export class SessionSaves {
     this.#queues.delete(id);
   }
 
-  /** Has the effect of the saves in their order. Returns those that need another attempt. */
+  /**
+   * Applies a batch of saves with one write, with the same result as running them in order. Returns the saves that must
+   * be retried.
+   */
   async #attempt(id: string, batch: readonly Save[]): Promise<readonly Save[]> {
     const entry = await this.#storage.read(id);
     const accepted = new Set<Save>();
@@ -86,7 +89,7 @@ export function generationOf(session: unknown, id: string): string {
   return Object(session).__fastifySessionMetadata?.generation ?? id;
 }
 
-/** The host recognises this code. */
+/** @fastify/session recognises the code `ENOENT`. */
 function sessionEnded(): Error {
   const message = "the session was destroyed or regenerated, so this change is not saved";
   return Object.assign(new Error(message), { code: "ENOENT" });

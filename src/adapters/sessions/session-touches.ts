@@ -1,5 +1,6 @@
-// The touches that no response waits for. Each names the version that its request has read, so it yields to a
-// later logout or change of the lifetime at any member. After any other save it is repeated.
+// Defers session touches, so that responses do not wait for them. Each touch is conditional on the version that its
+// request read, so it never overrides a later logout or lifetime change at any member. After any other save, the touch
+// is retried.
 
 import type { Peer } from "../../peer/peer.js";
 import type { Store } from "../../store/store.js";
@@ -9,15 +10,20 @@ import type { Report } from "../stores/adapter-store.js";
 import { areMaxAgesApart, maxAgeOf, TOLERANCE_MS } from "./session-lifetimes.js";
 
 const DELAY_MS = 900;
-/** A larger batch would hold up the requests behind it. */
+/** A larger batch would delay the store calls that are queued behind it. */
 const MAX_BATCH = 1_000;
-/** A session must outlast the delay and a failover. */
+/** A touch is deferred only if the session has this much time left, enough to outlast the delay and a failover. */
 const MIN_LEFT_MS = 30_000;
-/** A longer request may have missed a save, and would lose its extension. */
+/**
+ * A touch is not deferred if its read is older than this: the request may have missed a save, and would then lose its
+ * extension.
+ */
 const MAX_READ_AGE_MS = 1_000;
-/** A save that keeps an expiry still moves it by its own time in transit. */
+/**
+ * The allowed drift between equal expiries. A save that keeps the expiry still shifts it by the save's network latency.
+ */
 const SAVE_DRIFT_MS = 1_000;
-/** Each save that comes between a read and its touch costs one. */
+/** The maximum number of retries of a touch. Each save between the read and the touch causes one retry. */
 const MAX_REPEATS = 8;
 
 interface Lifetime {
@@ -25,21 +31,24 @@ interface Lifetime {
   readonly maxAgeMs: number;
 }
 
-/** It does not keep the session, which would then outlive the young generation. */
+/**
+ * A deferred touch. It holds no reference to the session, which would otherwise survive young-generation garbage
+ * collection.
+ */
 interface Touch extends Lifetime {
   readonly version: number;
   readonly ttlMs: number;
   readonly onSent: (() => void) | undefined;
 }
 
-/** A session as a request has read it. */
+/** The store entry that a request read, and the time of the read. */
 export interface SessionRead {
   readonly key: string;
   readonly entry: StoreEntry<unknown>;
   readonly atMs: number;
 }
 
-/** Collects touches, and sends the latest of each session. */
+/** Batches touches, and sends only the latest touch of each session. */
 export class SessionTouches {
   readonly #store: Store;
   readonly #report: Report;
@@ -58,7 +67,10 @@ export class SessionTouches {
     started(peer).then(onStarted, () => {});
   }
 
-  /** Returns false if the touch cannot wait. It skips one that adds too little. `onSent` runs once the store has the touch. */
+  /**
+   * Queues a touch, or returns false if it must be sent immediately. A touch that would add less than `touchAfterMs` is
+   * dropped. `onSent` runs after the store has applied the touch.
+   */
   defer(read: SessionRead, ttlMs: number, onSent?: () => void): boolean {
     if (this.#peer === undefined || !canWait(read, ttlMs)) return false;
     const { runtime, environment } = this.#peer;
@@ -77,14 +89,20 @@ export class SessionTouches {
     return true;
   }
 
-  /** Sends a session's touch ahead of its save, because a peer that leaves could not repeat it. */
+  /**
+   * Sends a session's deferred touch before that session is saved. After the save the touch would need a retry, which a
+   * leaving peer cannot make.
+   */
   sendNow(key: string): void {
     const touch = this.#batch.get(key);
     this.#batch.delete(key);
     if (touch !== undefined) this.#touch(key, touch).catch(this.#onFailed);
   }
 
-  /** Extends a session that has been saved, if it still has the lifetime from before the touch. Returns true if it did. */
+  /**
+   * Repeats a touch after a save, provided that the session still has the lifetime `untouched`. Returns true if the
+   * session was extended.
+   */
   async repeat(key: string, untouched: Lifetime, ttlMs: number): Promise<boolean> {
     const expiresAt = Date.now() + ttlMs;
     for (let left = MAX_REPEATS; left > 0; left -= 1) {
@@ -102,7 +120,10 @@ export class SessionTouches {
     if (isDone || (await this.repeat(key, touch, ttlMs))) touch.onSent?.();
   }
 
-  /** Lifetimes count from now, so a late batch never shortens what another member has extended. */
+  /**
+   * Sends the batch. Lifetimes count from the time of sending, so a late batch never shortens a lifetime that another
+   * member has extended.
+   */
   readonly #send = (): void => {
     this.#cancelTimer();
     this.#peer?.runtime.beforeEnd.delete(this.#send);
@@ -125,7 +146,10 @@ function addedMsOf({ entry }: SessionRead, ttlMs: number): number {
   return entry.expiresAt === undefined ? 0 : Date.now() + ttlMs - entry.expiresAt;
 }
 
-/** A crash loses the touch, which must leave the session at least half of its lifetime. */
+/**
+ * Whether a touch may be deferred. A crash loses a deferred touch, so the session must have at least half of its
+ * lifetime left without it.
+ */
 function canWait({ entry, atMs }: SessionRead, ttlMs: number): boolean {
   const nowMs = Date.now();
   const leftMs = (entry.expiresAt ?? Infinity) - nowMs;

@@ -30,7 +30,7 @@ async function serve(server = createServer(), listener = server) {
 }
 
 test.each(["end", "destroy"])(
-  "waits for a running request until its %s, but not for a later one",
+  "waits until a running response is closed by %s, but not for a request that starts later",
   async (end) => {
     const { begin, finished, isWaiting } = await serve();
     const running = await begin();
@@ -50,7 +50,7 @@ test.each([
     "setHeader",
     (response) => response.setHeader("content-type", "text/event-stream; charset=utf-8"),
   ],
-])("stops waiting for a response that %s makes an event stream", async (_, open) => {
+])("stops waiting for a response that becomes an event stream through %s", async (_, open) => {
   const { begin, finished } = await serve();
   const response = await begin();
   const wait = finished();
@@ -59,13 +59,13 @@ test.each([
   expect(response.destroyed).toBe(false);
 });
 
-test("waits for an event stream that answers a POST", async () => {
+test("waits for an event stream that is the response to a POST", async () => {
   const { begin, isWaiting } = await serve();
   (await begin("POST")).writeHead(200, { "content-type": "text/event-stream" });
   expect(await isWaiting()).toBe(true);
 });
 
-test("waits for the last of pipelined requests", async () => {
+test("waits until the last of several pipelined requests has finished", async () => {
   const { server, port, isWaiting } = await serve();
   const responses = [];
   server.on("request", (_, response) => responses.push(response));
@@ -77,7 +77,7 @@ test("waits for the last of pipelined requests", async () => {
   expect(await isWaiting()).toBe(false);
 });
 
-test("ignores a server that is handed its connections, as the admin service's is", async () => {
+test("ignores a server that does not listen itself but is handed its connections, like the admin server", async () => {
   const server = createServer();
   const listener = createListener((socket) => server.emit("connection", socket));
   const { begin, isWaiting } = await serve(server, listener);
@@ -86,7 +86,7 @@ test("ignores a server that is handed its connections, as the admin service's is
   response.destroy();
 });
 
-test("unsubscribes when its last user has gone", async () => {
+test("unsubscribes from the diagnostics channel when its last user releases it", async () => {
   const { requests, server } = await serve();
   requests.retain(test);
   requests.release(server);
@@ -95,7 +95,7 @@ test("unsubscribes when its last user has gone", async () => {
   expect(hasSubscribers("http.server.request.start")).toBe(false);
 });
 
-test("waits for a connection's first request that arrives after its framework closed the server", async () => {
+test("waits for a connection's first request even if it arrives after the server was closed", async () => {
   const { server, port, isWaiting } = await serve();
   const client = connect(port, "127.0.0.1").on("error", () => {});
   client.write("GET / HTTP/1.1\r\n");

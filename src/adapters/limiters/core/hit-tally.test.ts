@@ -3,7 +3,7 @@ import { allowanceOf, HitTally, REFUSAL_MS } from "./hit-tally.js";
 
 const RULE = { limit: 100, windowMs: 10_000, allowance: 5, isBlocking: false };
 
-/** The store has just answered with this count. */
+/** Returns a tally that has just received the count `current` from the store. */
 function answered(current: number, tally = new HitTally()) {
   tally.startCall(0);
   tally.onAnswer({ current, ttl: RULE.windowMs }, 0);
@@ -11,26 +11,26 @@ function answered(current: number, tally = new HitTally()) {
 }
 
 test.each([59, -100, Infinity, Number.NaN])(
-  "three members count a limit of %d exactly",
+  "gives each of three members no local allowance for a limit of %d",
   (limit) => {
     expect(allowanceOf(limit, 0.05, 3)).toBe(0);
   },
 );
 
-test("only the store begins to refuse a client", () => {
+test("leaves the first hit over the limit to the store instead of rejecting it locally", () => {
   const tally = answered(99);
   expect(tally.count(RULE, 1)).toEqual({ current: 100, ttl: 9_999 });
   expect(tally.count(RULE, 1)).toBeUndefined();
 });
 
-test("a recent answer refuses a client, unless that would start a block", () => {
+test("rejects a hit locally after a recent over-limit count from the store, unless the rejection would start a block", () => {
   const tally = answered(100);
   expect(tally.count({ ...RULE, isBlocking: true }, 0)).toBeUndefined();
   expect(tally.count(RULE, REFUSAL_MS - 1).current).toBe(101);
   expect(tally.count(RULE, REFUSAL_MS)).toBeUndefined();
 });
 
-test("a failed call does not renew a refusal", () => {
+test("a failed store call does not extend the period in which hits are rejected locally", () => {
   const tally = answered(100);
   tally.startCall(REFUSAL_MS);
   tally.onFailure(REFUSAL_MS);
@@ -40,7 +40,7 @@ test("a failed call does not renew a refusal", () => {
 test.each([
   ["an admitted", 50],
   ["a refused", 100],
-])("the refund of %s local hit stays local, and the next goes to the store", (_, stored) => {
+])("refunds %s local hit locally, and leaves a further refund to the store", (_, stored) => {
   const tally = answered(stored);
   tally.count(RULE, 0);
   expect(tally.refund(0)).toBe(true);
@@ -50,7 +50,7 @@ test.each([
   expect(tally.startCall(0)).toBe(0);
 });
 
-test("refused hits are never sent, and count here until a reset", () => {
+test("never sends rejected hits to the store, but counts them locally until the counter is reset", () => {
   const tally = answered(100);
   tally.count(RULE, 0);
   expect(tally.startCall(0)).toBe(0);

@@ -1,9 +1,13 @@
-// One process's count of one client, for a rate limiter with a tolerance.
+// Counts one client's hits in one process, for a rate limiter with a tolerance.
 //
-// Invariant: in any window of the store, the hits that this process has admitted and the store lacks fit into one
-// allowance. No hit is sent twice, and only a recent answer of the store refuses a client.
+// Invariant: in any window of the store, the hits that this process has admitted but not written to the store do not
+// exceed one allowance. No hit is sent twice, and a client is rejected only on the basis of a recent count from the
+// store.
 
-/** A reset or a refund at another process takes effect within this time. */
+/**
+ * How long a count from the store may be used to reject hits locally. A reset or refund at another process therefore
+ * takes effect within this time.
+ */
 export const REFUSAL_MS = 500;
 
 /** The hits in a window, and the milliseconds until it ends. */
@@ -12,39 +16,51 @@ export interface Hits {
   readonly ttl: number;
 }
 
-/** What applies to one hit. Limiters that share a key may differ in it. */
+/** The limiter settings for one hit. Limiters that share a key may have different settings. */
 export interface HitRule {
   readonly limit: number;
   readonly windowMs: number;
-  /** The number of hits that this process may admit by itself. */
+  /** The number of hits that this process may admit without a call to the store. */
   readonly allowance: number;
-  /** A refusal that starts a block must come from the store, or it could renew a block that has just ended. */
+  /**
+   * Whether exceeding the limit starts a block. If so, hits are never rejected locally, because a stale count could
+   * renew a block that has just ended.
+   */
   readonly isBlocking: boolean;
 }
 
-/** The share of one process; 0 for a limit that is no finite number. */
+/**
+ * Returns the number of hits that one process may admit locally: its share of the tolerance. Returns 0 if the limit is
+ * not a finite number.
+ */
 export function allowanceOf(limit: number, tolerance: number, memberCount: number): number {
   const allowance = Math.floor((limit * tolerance) / memberCount);
   return allowance > 0 && allowance < Infinity ? allowance : 0;
 }
 
-/** Between `startCall` and the end of that call, it must count no hit. */
+/**
+ * The local hit count of one client. Do not call `count` between `startCall` and the matching `onAnswer` or
+ * `onFailure`.
+ */
 export class HitTally {
-  /** The store's count at its last answer; undefined if it has given none in this window. */
+  /** The count in the store's last reply; undefined if there has been no reply in this window. */
   #stored: number | undefined;
   #askedAtMs = 0;
   #endsAtMs = -Infinity;
   #unsent = 0;
-  /** When every window of the store that may contain the unsent hits has ended. */
+  /** The time by which every window of the store that the unsent hits may belong to has ended. */
   #unsentMatterUntilMs = -Infinity;
   #sending = 0;
-  /** They are never sent, because they would undo a reset. */
+  /** Hits that were rejected locally. They are never sent, because they would undo a reset of the counter. */
   #refused = 0;
-  /** Admitted hits that have expired here, or whose call has failed. They still take up the allowance. */
+  /**
+   * Admitted hits that expired before they were sent, or whose store call failed. They still count against the
+   * allowance.
+   */
   #dropped = 0;
   #droppedMatterUntilMs = -Infinity;
 
-  /** Counts a hit, or returns undefined if the store must count it. */
+  /** Counts a hit locally, or returns undefined if the store must count it. */
   count({ limit, windowMs, allowance, isBlocking }: HitRule, now: number): Hits | undefined {
     this.#expire(now);
     if (allowance === 0) return undefined;
@@ -62,7 +78,7 @@ export class HitTally {
     return { current, ttl };
   }
 
-  /** Returns the number of unsent hits, which the call must add. */
+  /** Starts a store call. Returns the number of unsent hits, which the call must add to the counter. */
   startCall(now: number): number {
     this.#askedAtMs = now;
     this.#sending = this.#unsent;
@@ -77,13 +93,13 @@ export class HitTally {
     this.#endsAtMs = now + ttl;
   }
 
-  /** The write may have happened, so its hits are not sent again. */
+  /** Handles a failed store call. The write may have been applied, so its hits are not sent again. */
   onFailure(now: number): void {
     this.#askedAtMs = -Infinity;
     this.#drop(this.#sending, now);
   }
 
-  /** Takes a hit back, or returns false if the store must do that. */
+  /** Refunds a hit locally. Returns false if there is no local hit, so the refund must go to the store. */
   refund(now: number): boolean {
     this.#expire(now);
     const isLocal = this.#refused + this.#unsent > 0;
@@ -93,7 +109,7 @@ export class HitTally {
     return isLocal;
   }
 
-  /** Adds the unsent hits to a read of the store, or else to its last answer. */
+  /** Estimates the total by adding the unsent hits to `read`, or to the store's last reply if `read` is not given. */
   estimate(now: number, read?: Hits): Hits {
     this.#expire(now);
     if (read !== undefined && this.#unsent === 0) return read;
@@ -101,7 +117,7 @@ export class HitTally {
     return { current: stored + this.#unsent, ttl: read?.ttl || this.#ttlAt(now) };
   }
 
-  /** Whether a new tally would do the same. */
+  /** Whether all state has expired, so that the tally can be discarded. */
   isOver(now: number): boolean {
     this.#expire(now);
     return now >= this.#endsAtMs && this.#dropped === 0;
