@@ -24,14 +24,17 @@ import { warnOfExposure, whenReady } from "./store-readiness.js";
 import type { StoreState } from "./store-state.js";
 import type { MemberContext } from "./stores-context.js";
 
-/** A backup that owes an answer for this long is replaced, unless probes are allowed longer. */
+/**
+ * A backup that has not answered for this long is replaced. `silenceMsOf` raises the limit if the failure detector
+ * tolerates a longer stall.
+ */
 const SILENCE_MS = 500;
 
 export function silenceMsOf({ stallMs }: Pick<MemberContext, "stallMs">): number {
   return Math.max(SILENCE_MS, stallMs);
 }
 
-/** One store at this peer. */
+/** The state and lifecycle of one store at this peer. */
 export class StoreMember implements StoreState {
   readonly name: string;
   readonly subject: string;
@@ -44,7 +47,10 @@ export class StoreMember implements StoreState {
   readonly loads: StoreLoads;
   readonly waits: Waits;
   readonly faults: StoreFaults;
-  /** An `heir` has not opened the store. It only keeps copies until a holder takes them. */
+  /**
+   * A `holder` may hold shards, and a `caller` only makes calls. An `heir` has not opened the store: it only keeps
+   * copies until a holder takes them over.
+   */
   role: "heir" | "caller" | "holder" = "heir";
   stage: StoreState["stage"] = "running";
   opening: StoreState["opening"] = "with-peer";
@@ -52,7 +58,7 @@ export class StoreMember implements StoreState {
   readonly #disk: StoreDisk | undefined;
   #loading: Promise<void> | undefined;
   #host: ShardHost | undefined;
-  /** Why the holders' options differ, while they do. */
+  /** A description of the conflict between the holders' options. Undefined while their options agree. */
   #optionsFault: string | undefined;
   #haveHoldersChanged = false;
   #reviewedTakers: ReadonlySet<string> | undefined;
@@ -112,7 +118,10 @@ export class StoreMember implements StoreState {
     return 0;
   }
 
-  /** Whether keys that must not be evicted are on their way to a holder or a backup. */
+  /**
+   * Whether this member holds a store that does not evict, and some shards of that store are still moving to a new
+   * holder or backup.
+   */
   get hasUrgentMove(): boolean {
     const { holder, shortage } = this.core;
     return holder !== undefined && !shortage.evicts && !this.directory.isAtRest(this.shardCount);
@@ -130,7 +139,10 @@ export class StoreMember implements StoreState {
     ].flatMap((fault) => (fault ? `${this.subject}: ${fault}` : []));
   }
 
-  /** Not typed as a `Journal`, whose declarations would make applications need Node's types. */
+  /**
+   * The journal's status. It is not typed as `Journal`, because that class's declarations would force applications to
+   * install Node's types.
+   */
   get journal(): { readonly fault: string | undefined; readonly bytes: number } | undefined {
     return this.#disk?.journal;
   }
@@ -143,7 +155,10 @@ export class StoreMember implements StoreState {
     return this.role === "holder" && this.#host === undefined;
   }
 
-  /** The application opens the store. It becomes a holder once the copies of an earlier boot are loaded. */
+  /**
+   * Called when the application opens the store. If `isHolding` is set, this member starts to hold shards once it has
+   * loaded the copies that an earlier process left on disk.
+   */
   open(rules: StoreRules, isHolding: boolean): void {
     if (this.role === "holder") return;
     Object.assign(this.rules, rules);
@@ -159,7 +174,7 @@ export class StoreMember implements StoreState {
     this.#beginHolding();
   }
 
-  /** Lists the copies that the data directory has. */
+  /** Loads and announces the shard copies in the data directory. Repeated calls share one load. */
   async load(): Promise<void> {
     this.#loading ??= this.#disk?.load(this.rules.journal);
     await this.#loading;
@@ -187,7 +202,7 @@ export class StoreMember implements StoreState {
     this.waits.lookSoon();
   }
 
-  /** A member's entry as a holder, or one of its copies, is no longer listed. */
+  /** Called when a member's holder entry, or one of its copies, disappears from the registry. */
   onUnlisted(address: string, now: number): void {
     const status = this.#context.mesh.context.membership.statusOf(address);
     if (status !== "live" && status !== "left") this.core.missing.onFailed(address, now);
@@ -216,7 +231,7 @@ export class StoreMember implements StoreState {
     if (this.directory.onShortagesChanged()) this.onPlacementChanged();
   }
 
-  /** A holder, a candidacy or the blocked members have changed. */
+  /** Called when the set of holders, the candidates for shards or the blocked members have changed. */
   onHoldersChanged(): void {
     this.waits.lookSoon();
     if (this.directory.setExclusion(this.#context.exclusionIn(this.directory)))
@@ -232,14 +247,17 @@ export class StoreMember implements StoreState {
     if ((arriving?.size ?? 0) < before) this.#host?.wake();
   }
 
-  /** The first step of a leave. It still serves the shards that no other member takes. */
+  /**
+   * The first step of a leave: hands the shards over to other members. This member keeps serving any shard that no
+   * other member takes.
+   */
   async handOver(): Promise<void> {
     if (this.#host === undefined) return;
     this.#context.registry.delete(HOLDERS_TABLE, this.name);
     await this.#host.retire();
   }
 
-  /** The last step of a leave. */
+  /** The last step of a leave: sends the remaining copies to other members. */
   flush(stores: readonly StoreState[]): Promise<void> {
     this.stage = "flushing";
     return giveCopiesAway(this, { ...this.#context, stores });
@@ -256,7 +274,10 @@ export class StoreMember implements StoreState {
     reportLastCopies(this, this.#context, { hasLeft, areSaved: this.#disk?.isLoaded === true });
   }
 
-  /** It visits every holder, so the changes of one step share it. */
+  /**
+   * Re-evaluates eviction, placement and option conflicts. It iterates over all holders, so it runs once per update
+   * rather than once per change.
+   */
   #reviewHolders(): void {
     const { holder, shortage } = this.core;
     this.#haveHoldersChanged = false;

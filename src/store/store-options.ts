@@ -12,15 +12,19 @@ const DEFAULT_NEAR_CACHE_BYTES = 8 * 1_024 * 1_024;
 export const DEFAULT_TIMEOUT_MS = 15_000;
 
 const YEAR_MS = 365 * 86_400_000;
-/** A lifetime that is this close to `Date.now()` is probably a timestamp. Both 50 and 100 years lie outside. */
+/**
+ * A `ttlMs` within this range of `Date.now()` is probably a timestamp given by mistake. Deliberate lifetimes of 50 or
+ * 100 years fall outside the range.
+ */
 const TIMESTAMP_RANGE_MS = { before: YEAR_MS, after: 11 * YEAR_MS };
 
-/** The options that holders tell each other. */
+/** The options that each holder announces to the other holders. */
 type SharedRules = Pick<StoreRules, "maxBytes" | "whenFull" | "ttlMs">;
 type GivenSettings = { readonly [Name in keyof StoreRules]?: StoreRules[Name] | undefined };
 
 /**
- * The settings that options give. A later call may leave them out, and may have a lifetime of its own.
+ * Validates a store's options and fills in the defaults. If the store is already open, returns its `earlier` settings:
+ * the new options may omit a setting, but only `ttlMs` may differ.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -65,7 +69,8 @@ function checkUnchanged(given: GivenSettings, earlier: StoreRules): void {
 }
 
 /**
- * A lifetime in whole milliseconds, or 0 for ever.
+ * Converts `ttlMs` to a lifetime in whole milliseconds. Returns 0 for `Infinity`, which means that the key never
+ * expires.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -77,9 +82,9 @@ export function lifetimeOf(ttlMs: number): number {
   );
 }
 
-/** Warns of a lifetime such as `Date.now() + 60_000`, with which a key would stay for decades. */
+/** Warns if `ttlMs` looks like a timestamp, such as `Date.now() + 60_000`, which would keep a key for decades. */
 export function warnOfTimestamp(logger: Logger, ttlMs: number): void {
-  // Most calls need not read the clock.
+  // Skip reading the clock for ordinary lifetimes.
   if (ttlMs < YEAR_MS) return;
   const aheadMs = ttlMs - Date.now();
   if (aheadMs < -TIMESTAMP_RANGE_MS.before || aheadMs > TIMESTAMP_RANGE_MS.after) return;
@@ -87,12 +92,15 @@ export function warnOfTimestamp(logger: Logger, ttlMs: number): void {
   warnOnce(logger, message, "a timestamp as ttlMs");
 }
 
-/** What a holder announces. Release 0.3.0 compares this text with its own, so it must not change. */
+/**
+ * Formats the options that a holder announces. Release 0.3.0 compares this text with its own, so the format must not
+ * change.
+ */
 export function textOfRules({ maxBytes, whenFull, ttlMs }: SharedRules): string {
   return `maxBytes ${maxBytes}, whenFull ${whenFull} and ttlMs ${ttlMs ?? Infinity}`;
 }
 
-/** Reads another holder's announcement. A malformed one counts as refusing. */
+/** Parses the options that another holder announced. A malformed text is treated as `whenFull: "refuse"`. */
 export function rulesIn(text: string): SharedRules {
   const [, maxBytes, whenFull, ttlMs] =
     /^maxBytes (\S+), whenFull (\w+) and ttlMs (\S+)$/.exec(text) ?? [];
@@ -103,14 +111,20 @@ export function rulesIn(text: string): SharedRules {
   };
 }
 
-/** Whether all these announcements allow eviction. A holder that refuses may have sessions to keep. */
+/**
+ * Whether the announced options of all holders allow eviction. All must agree, because a holder with
+ * `whenFull: "refuse"` may store data that must not be lost, such as sessions.
+ */
 export function isEvictionAgreed(texts: readonly string[]): boolean {
   return (
     texts.length > 0 && [...new Set(texts)].every((text) => rulesIn(text).whenFull === "evict")
   );
 }
 
-/** Describes the first holder whose announcement differs from this member's. */
+/**
+ * Returns an error message about the first holder whose announced options differ from this member's, or undefined if
+ * all agree.
+ */
 export function optionsConflict(
   own: string,
   holders: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-// Waits until every shard of a store has its copies, and says what stands in the way.
+// Implements `store.ready()`: waits until every shard has its copies, and explains why if the wait fails.
 
 import { thrownCode } from "../base/core/thrown.js";
 import { warnOnce } from "../base/logger.js";
@@ -9,7 +9,10 @@ import { type Exposure, NO_EXPOSURE } from "./core/placement/outgoing.js";
 import type { StoreState } from "./store-state.js";
 import type { StoresContext } from "./stores-context.js";
 
-/** Without `timeoutMs`, a new replica waits this long for its copies. A platform gives up on a replica that never listens. */
+/**
+ * How long a new replica waits for its copies if `ready()` has no `timeoutMs`. The wait is bounded because a deployment
+ * platform kills a replica that never starts to listen.
+ */
 const DEPLOY_WAIT_MS = 60_000;
 
 type Context = Pick<StoresContext, "environment" | "join" | "logger" | "registry">;
@@ -22,7 +25,8 @@ export async function whenReady(
   const over = new AbortController();
   join.fitInto(options.timeoutMs, options.signal !== undefined);
 
-  // After the confirmation, this peer knows all holders, and they know whether it is a holder too.
+  // Once the registry is confirmed, this peer knows all holders, and all holders know whether this peer is a holder
+  // too.
   let confirmation: "not-asked" | "asked" | "done" = "not-asked";
   const confirm = async (): Promise<void> => {
     confirmation = "asked";
@@ -39,7 +43,9 @@ export async function whenReady(
   }, DEPLOY_WAIT_MS);
   const awaitsCopies = (): boolean => exposureAt(store, environment.now()).canShrink;
 
-  // Neither a move nor the recovery gate at its default makes this fail: calls go on, or wait in its place.
+  // When true, a timeout resolves `ready()` instead of rejecting it. That applies if shards are merely moving, because
+  // calls still succeed. It also applies while shards wait for journals under the default `recoveryMs`, because the
+  // calls then do the waiting.
   let mayGoOn = false;
   const isReady = (): boolean => {
     const { directory, shardCount } = store;
@@ -49,7 +55,8 @@ export async function whenReady(
     mayGoOn ||= store.awaitedJournals > 0 && store.rules.recoveryMs === undefined;
     if (!directory.hasAllCopies(shardCount)) return false;
     mayGoOn = true;
-    // The holders look at rest until they have planned for a new member, so this member checks the copies itself.
+    // No moves are pending until the holders have planned for a new member, so this member also checks for itself
+    // whether it still needs copies.
     if (directory.isAtRest(shardCount)) return isDeployWaitOver || !awaitsCopies();
     return isDeployWaitOver && awaitsCopies();
   };
@@ -87,7 +94,10 @@ export function whyNoHolder(directory: StoreDirectory, join: Context["join"]): s
   return directory.hasTaker ? undefined : "every holder is cordoned, not ready or not serving";
 }
 
-/** The start of a member that holds nothing replaces no holder. */
+/**
+ * Counts the shards that have copies only at older replicas. A member that is not a holder reports none, because it
+ * does not replace any holder.
+ */
 function exposureAt({ core }: StoreState, now: number): Exposure {
   return core.holder?.mover.planning.exposureAt(now) ?? NO_EXPOSURE;
 }

@@ -1,49 +1,55 @@
-// The figures of one member's part in a store.
+// The statistics that one member reports about its part of a store.
 
 import type { StoreMember } from "./store-member.js";
 
-/** A cache that the guard bounds stays a little below that bound. */
+/**
+ * The fullness above which a store reports a memory shortage. It is less than 1 because a cache that the memory guard
+ * limits stays slightly below its limit.
+ */
 const NEARLY_FULL = 0.9;
 
-/** What one member has of a store, and has done with it. */
+/** One member's statistics for a store: the data that the member holds, and counters of its activity. */
 export interface StoreShare {
-  /** The keys of the shards that it holds. Expired ones count for a few more seconds. */
+  /** The number of keys in the shards that this member holds. Expired keys are counted for a few more seconds. */
   readonly keys: number;
-  /** The size of its copies, backups and tombstones included. */
+  /** The size in bytes of this member's copies, including backups and tombstones. */
   readonly bytes: number;
-  /** Its `maxBytes`. */
+  /** The store's `maxBytes` option at this member. */
   readonly maxBytes: number;
-  /** From 0 to 1. At 1 it refuses writes or evicts, for its share of `maxBytes` or for its process's memory. */
+  /**
+   * How full the store is at this member, from 0 to 1, measured against the member's share of `maxBytes` or its
+   * process's memory. At 1 the member refuses writes or evicts keys.
+   */
   readonly fullness?: number;
-  /** Whether its process is so near its limit of memory that this store shrinks, or refuses calls or copies. */
+  /** Whether the process is so close to its memory limit that this store shrinks, or refuses calls or copies. */
   readonly isShortOfMemory?: boolean;
-  /** The shards that it holds. */
+  /** The number of shards that this member holds. */
   readonly heldShards: number;
-  /** Its reads that found a value. */
+  /** The number of reads made by this member that found a value. */
   readonly hits: number;
-  /** Its reads that found none. */
+  /** The number of reads made by this member that found no value. */
   readonly misses: number;
-  /** Its reads that its near cache answered. */
+  /** The number of reads that this member answered from its near cache. */
   readonly nearCacheHits?: number;
-  /** Its writes and deletes. */
+  /** The number of writes and deletes made by this member. */
   readonly writes?: number;
-  /** Whether it makes room by evicting keys, which needs `"evict"` at all holders. */
+  /** Whether this member evicts keys when the store is full. That requires `whenFull: "evict"` at all holders. */
   readonly isEvicting?: boolean;
-  /** The keys that it has evicted. */
+  /** The number of keys that this member has evicted. */
   readonly evictions: number;
-  /** The writes that it has refused for lack of room. */
+  /** The number of writes that this member has refused because the store was full. */
   readonly refusedWrites: number;
-  /** The shards that opened empty at this member, because all their copies were gone. */
+  /** The number of shards that opened empty at this member because all their copies were lost. */
   readonly lostShards: number;
-  /** The shards that it has taken over from another member, or from a disk. */
+  /** The number of shards that this member has taken over from another member or from a disk. */
   readonly movedShards?: number;
-  /** The size of the copies that it has sent to new holders and backups. */
+  /** The size in bytes of the copies that this member has sent to new holders and backups. */
   readonly movedBytes?: number;
-  /** `stale` while its disk fails or is too slow. */
+  /** The state of this member's journal. It is `stale` while the disk is failing or too slow. */
   readonly journal?: "off" | "working" | "stale";
-  /** The size of its journal's files. */
+  /** The size in bytes of this member's journal files. */
   readonly journalBytes?: number;
-  /** The number of members with a journal for which closed shards wait. */
+  /** The number of members that must return with their journals before the closed shards can open. */
   readonly awaitedJournals?: number;
 }
 

@@ -1,4 +1,4 @@
-// One store at this peer, as its calls, its waits and its leave see it.
+// The view of a store's state that the code for calls, waits and leaving shares.
 
 import type { Waits } from "../base/waits.js";
 import type { StoreRules } from "./core/cluster/store-context.js";
@@ -7,25 +7,28 @@ import type { StoreCore } from "./core/store-core.js";
 import type { StoreFaults } from "./store-faults.js";
 
 export interface StoreState {
-  /** The store as messages name it. */
+  /** How error and log messages refer to the store. */
   readonly subject: string;
   readonly shardCount: number;
   readonly core: StoreCore;
   readonly directory: StoreDirectory;
   readonly rules: StoreRules;
-  /** The calls that wait before they reach the core. */
+  /** `updates.size` counts the updates, and the calls queued behind them, that wait outside the core. */
   readonly caller: { readonly updates: { readonly size: number } };
   readonly waits: Waits;
   readonly faults: StoreFaults;
   /** `flushing` is the last step of a leave. */
   readonly stage: "running" | "flushing" | "stopped";
-  /** It will hold shards once it has read its disk. */
+  /** True while this member is reading its disk. It starts to hold shards afterwards. */
   readonly isLoading: boolean;
-  readonly opening: /** It serves once its peer has joined, or has gone alone. */
+  readonly opening: /** The store serves once its peer has joined the cluster, or has stopped waiting for its seeds and runs alone. */
     | "with-peer"
-    /** As the last holder it waits `recoveryMs` for its seeds, which `aloneAfterMs` must not shorten. */
+    /**
+     * This member was the store's last holder, so it waits `recoveryMs` for its seeds. `aloneAfterMs` must not shorten
+     * that wait.
+     */
     | "awaits-seeds"
-    /** It serves although its peer has not joined. */
+    /** The store serves although its peer has not joined the cluster. */
     | "alone";
   readonly awaitedJournals: number;
 }

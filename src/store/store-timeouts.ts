@@ -1,4 +1,4 @@
-// Says what a call has waited for, as far as its caller can know.
+// Builds the error for a store call that timed out, naming what the call was waiting for as far as the caller can tell.
 
 import { GossipError } from "../base/core/errors.js";
 import type { Operation } from "./core/model/operation.js";
@@ -10,16 +10,18 @@ import type { StoresContext } from "./stores-context.js";
 
 type Context = Pick<StoresContext, "join" | "standing">;
 
-/** A call that has timed out. */
 export interface TimedOutCall {
   readonly store: StoreState;
   readonly context: Context;
   readonly operation: Operation;
-  /** How often an update has lost to another write. */
+  /** For an update, the number of attempts that conflicted with another write. */
   readonly conflicts?: number;
 }
 
-/** `progress` says how far the call has come. Only its holder knows more, and the registry shows some of that. */
+/**
+ * Determines what a timed-out call was waiting for. `progress` is the last stage that the caller saw. Only the shard's
+ * holder knows more, but the registry reveals part of the holder's state.
+ */
 export function timeoutReason(call: TimedOutCall, progress: WaitReason, now: number): WaitReason {
   const { store, context, operation } = call;
   const { directory, core } = store;

@@ -9,60 +9,76 @@ export interface StoreOptions<
   Schema extends StandardSchema | undefined = undefined,
   Value = unknown,
 > extends ValueOptions<Schema, Value> {
-  /** The lifetime of a key whose write names none, in milliseconds. Default: for ever. */
+  /** The lifetime of a key, in milliseconds, if its write does not specify one. Default: for ever. */
   readonly ttlMs?: number | undefined;
-  /** Bounds the copies at one member. An entry counts with its key, its value and 100 bytes. Default 256 MiB. */
+  /**
+   * The maximum size of the copies at one member. An entry counts as the size of its key and value plus 100 bytes.
+   * Default 256 MiB.
+   */
   readonly maxBytes?: number | undefined;
-  /** A full store refuses writes with STORE_FULL, or drops the least recently used keys. Default `"refuse"`. */
+  /**
+   * What a full store does: `"refuse"` rejects writes with STORE_FULL, and `"evict"` drops the least recently used
+   * keys. Default `"refuse"`.
+   */
   readonly whenFull?: "refuse" | "evict" | undefined;
-  /** With `false` this member holds no part of the store, and only calls. */
+  /** If `false`, this member holds no part of the store, and only sends calls to the members that do. */
   readonly hold?: boolean | undefined;
-  /** Whether each write goes to the peer's `dataDir` before it is acknowledged. Default: yes, unless the store evicts. */
+  /**
+   * Whether each write is appended to a journal in the peer's `dataDir` before it is acknowledged. Default: yes, unless
+   * the store evicts.
+   */
   readonly journal?: boolean | undefined;
   /**
-   * How long shards wait for members with a journal to return, after several have failed. By default they wait for
-   * 10,000 ms, but not so long that a call fails. A given time is waited in full.
+   * How long shards wait for members with a journal to return, after several members have failed. By default they wait
+   * for 10,000 ms, but not so long that a call fails. If you set a time, the shards wait that long even if calls time
+   * out.
    */
   readonly recoveryMs?: number | undefined;
-  /** Bounds the answers that this member keeps for repeated reads. They are never stale. Default 8 MiB; 0 keeps none. */
+  /**
+   * The size limit of the near cache, in which this member keeps values for repeated reads. Cached values are never
+   * stale. Default 8 MiB; 0 keeps none.
+   */
   readonly nearCacheBytes?: number | undefined;
   /** How long a call waits for a holder and its backup. Default 15,000; at most 60,000. */
   readonly timeoutMs?: number | undefined;
   /**
-   * Gets each fault: STATE_LOST, STORE_FULL, INVALID_OPTION if holders have different options, or INVALID_VALUE when
-   * `getOrSet` first replaces an entry that does not match the schema. Faults also go to the peer's logger.
-   * With neither, they become process warnings.
+   * Called for each error of the store: STATE_LOST, STORE_FULL, INVALID_OPTION if holders have different options, or
+   * INVALID_VALUE when `getOrSet` first replaces an entry that does not match the schema. Errors also go to the peer's
+   * logger. Without `onError` or a logger, they become process warnings.
    */
   readonly onError?: ((error: GossipError) => void) | undefined;
 }
 
-/** The lifetime of a write. */
+/** Options that set the lifetime of the key being written. */
 export interface LifetimeOptions {
-  /** In milliseconds; `Infinity` is for ever. Default: the store's `ttlMs`. */
+  /** The key's lifetime in milliseconds, or `Infinity` if it never expires. Default: the store's `ttlMs`. */
   readonly ttlMs?: number | undefined;
 }
 
 /** Options of {@link Store.set}. */
 export interface StoreSetOptions extends LifetimeOptions {
   /**
-   * Writes only if the key still has this version. 0 means that it is absent. In a network split a write may succeed
-   * on each side, even with `minMembers`.
+   * Writes only if the key still has this version. With 0, writes only if the key is absent. In a network split a write
+   * may succeed on each side, even with `minMembers`.
    */
   readonly ifVersion?: number | undefined;
 }
 
 /** Options of {@link Store.getOrSet}. */
 export interface GetOrSetOptions extends LifetimeOptions {
-  /** Then the loader's signal is aborted, its call fails, and another call loads. Default 10,000. */
+  /**
+   * How long the loader may run, in milliseconds. After this time its signal is aborted, its call fails, and another
+   * waiting call loads the value. Default 10,000.
+   */
   readonly loadTimeoutMs?: number | undefined;
 }
 
-/** A value with what the store knows about it. */
+/** A key's value, with its version and expiry time. */
 export interface StoreEntry<Value> {
-  /** The value. */
+  /** The key's current value. */
   readonly value: Value;
-  /** Rises with each `set`, `update` and `increment` of the key. */
+  /** A number that increases with each `set`, `update` and `increment` of the key. */
   readonly version: number;
-  /** When the key expires, in milliseconds since 1970 on this member's clock; undefined for never. */
+  /** When the key expires, in milliseconds since 1970 on this member's clock. Undefined if it never expires. */
   readonly expiresAt: number | undefined;
 }

@@ -15,7 +15,10 @@ import { MAX_VALUE_BYTES } from "./core/model/store-frames.js";
 const BYTES_MARK = String.fromCharCode(ENCODINGS.indexOf("bytes"));
 const NOT_ASCII = /[\u0080-\uffff]/;
 
-/** The values of one store. Without a schema or a codec, bytes stay bytes and all else is JSON. */
+/**
+ * Encodes and decodes the values of one store. Without a schema or a codec, a `Uint8Array` is stored as bytes and any
+ * other value as JSON.
+ */
 export class StoreValues {
   readonly #use: JsonUse;
   readonly #checked: StateValues<unknown> | undefined;
@@ -47,7 +50,7 @@ export class StoreValues {
     return decoded.value;
   }
 
-  /** Neither throws nor logs if the value is invalid. */
+  /** Like `decode`, but returns an invalid value's error instead of throwing or logging it. */
   decodeQuietly(text: string): Decoded<unknown> {
     if (this.#checked !== undefined)
       return this.#checked.decodeQuietly(Buffer.from(text, "latin1"));

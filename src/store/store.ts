@@ -1,4 +1,5 @@
-// What `peer.store` returns: it checks each call, and turns its answer into a value or an error.
+// The `Store` class that `peer.store` returns. It validates each call, and converts the answer into a value or an
+// error.
 
 import { knownOptions, warnOfExtra } from "../base/call-options.js";
 import { kept } from "../base/callbacks.js";
@@ -33,16 +34,16 @@ import type {
 } from "./store-types.js";
 import type { StoreValues } from "./store-values.js";
 
-/** Scans of this many shards run at once. */
+/** How many shards `keys` and `clear` scan concurrently. */
 const SCANS_AT_ONCE = 16;
 const LOAD_TIMEOUT_MS = { byDefault: 10_000, most: 3_600_000 };
 
 /**
- * A key-value store whose parts are spread over the members, each with a backup. See {@link Peer.store}.
+ * A key-value store whose shards are spread over the members, each with a backup. See {@link Peer.store}.
  *
  * Calls reject with a {@link GossipError}: INVALID_OPTION or INVALID_VALUE for bad input; STORE_FULL; NOT_OWNER if no
- * member holds the key's shard in time; REQUEST_FAILED after any other timeout; STOPPED. After the last three a write
- * may have happened.
+ * member holds the key's shard in time; REQUEST_FAILED after any other timeout; STOPPED. A write that rejects with
+ * NOT_OWNER, REQUEST_FAILED or STOPPED may still have been applied.
  */
 export class Store<Schema extends StandardSchema | undefined = undefined, Value = unknown> {
   /** The name of the store. */
@@ -61,7 +62,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     this.#hasCodec = options.codec !== undefined && options.codec !== json();
   }
 
-  /** The value of a key, or undefined. */
+  /** Resolves with the value of a key, or with undefined if the key is absent. */
   get(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   get(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
     warnOfExtra("store.get", key, extra, this.#member.logger);
@@ -71,12 +72,15 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** The value of a key with its version and its expiry, or undefined. */
+  /** Resolves with a key's value, version and expiry time, or with undefined if the key is absent. */
   entry(key: string): Promise<StoreEntry<ReceivedValue<Schema, Value>> | undefined> {
     return this.recentEntry(key, 0);
   }
 
-  /** @internal The value and the version are exact. The expiry may lack the conditional touches of the last `lagMs`. */
+  /**
+   * @internal Like `entry`, but the expiry may not reflect conditional `touch` calls made in the last `lagMs`. The
+   * value and the version are always current.
+   */
   recentEntry(
     key: string,
     lagMs: number,
@@ -100,9 +104,11 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * The value of a key. If it is absent, one call in the whole cluster loads and stores it, and the others wait.
-   * A write or a delete during the load keeps the loaded value from being stored. While loads fail, several run at once.
-   * In a store that evicts, a value that does not match the schema is loaded again too.
+   * Resolves with the value of a key. If the key is absent, one call in the whole cluster runs its loader and stores
+   * the result, while the other calls wait for it.
+   *
+   * If the key is written or deleted during the load, the loaded value is not stored. While loads keep failing, several
+   * loaders run concurrently. In a store that evicts, a stored value that does not match the schema is also reloaded.
    *
    * @throws Whatever this call's loader throws. REQUEST_FAILED after `loadTimeoutMs`.
    */
@@ -145,8 +151,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * @internal Like {@link getOrSet} after a miss, but the loader chooses the lifetime, and may find nothing.
-   * `isStored` is true if this call's own loader has run, and no write has overtaken it.
+   * @internal Like {@link getOrSet} after a miss, but the loader chooses the lifetime, and may return undefined if it
+   * finds nothing. `isStored` is true if this call's own loader ran and no concurrent write superseded its value.
    */
   async fill(
     key: string,
@@ -171,7 +177,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return { value: this.#decode(key, text), isStored };
   }
 
-  /** Resolves with true once the backup has the value, or with false if `ifVersion` does not match. */
+  /** Writes a value. Resolves with true once the backup has the value, or with false if `ifVersion` does not match. */
   set(
     key: string,
     value: PublishedValue<Schema, Value>,
@@ -192,8 +198,9 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Changes a value atomically, and resolves with the key's value. `change` must be synchronous, and runs again after a
-   * conflict. If it returns undefined, nothing changes. An absent key gets the lifetime; a present one keeps its expiry.
+   * Changes a value atomically, and resolves with the key's resulting value. `change` must be synchronous, and runs
+   * again after a conflict. If it returns undefined, nothing changes. `ttlMs` applies only if the key is created; an
+   * existing key keeps its expiry.
    *
    * @throws Whatever `change` throws.
    */
@@ -220,7 +227,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return caller.update(make, changeText, (text) => this.#decode(key, text));
   }
 
-  /** Adds to a number. An absent key counts as 0, and gets the lifetime; a present one keeps its expiry. */
+  /**
+   * Adds `by` to a key's number, and resolves with the sum and the key's expiry time. An absent key counts as 0.
+   * `ttlMs` applies only if the key is created; an existing key keeps its expiry.
+   */
   increment(
     key: string,
     by = 1,
@@ -254,7 +264,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     options?: Pick<StoreSetOptions, "ifVersion">,
   ): Promise<boolean> {
     return this.#member.caller.call(() => {
-      // Release 0.3.0 ignored a third argument, so none is refused.
+      // An invalid third argument causes a warning, not an error, because release 0.3.0 ignored that argument.
       const { ifVersion } = knownOptions(
         "store.touch",
         options ?? {},
@@ -266,11 +276,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     }, isDone);
   }
 
-  /** Resolves with true if the key was there. */
+  /** Deletes a key. Resolves with true if the key existed. */
   delete(key: string): Promise<boolean>;
   delete(key: string, options?: unknown): Promise<boolean> {
     warnOfExtra("store.delete", key, options, this.#member.logger);
-    // `keys.forEach(store.delete)` passes a number, which is no mistake.
+    // Warn only about an options object: `keys.forEach(store.delete)` passes an index as the second argument, which is
+    // harmless.
     if (typeof options === "object" && Object.keys(options ?? {}).length > 0) {
       const warning = "store.delete ignores its options: to delete only one version, use deleteIf";
       warnOnce(this.#member.logger, warning);
@@ -279,8 +290,8 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Deletes a key only if it still has the version that {@link entry} gave. Otherwise it resolves with false.
-   * In a network split it may succeed on each side, even with `minMembers`.
+   * Deletes a key only if it still has the version that {@link entry} returned. Otherwise resolves with false. In a
+   * network split the delete may succeed on each side, even with `minMembers`.
    */
   deleteIf(key: string, version: number): Promise<boolean> {
     return this.#member.caller.call(() => {
@@ -290,9 +301,12 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Deletes a key, and resolves with its value or with undefined. Of several callers, one gets the value.
-   * In a network split one on each side may get it, even with `minMembers`. If a member with old copies on its disk starts
-   * over ten seconds before the others, it gives a spent token again: set a `recoveryMs` that covers your slowest start.
+   * Deletes a key, and resolves with its value, or with undefined if the key is absent. If several callers take the
+   * same key, only one gets the value.
+   *
+   * In a network split one caller on each side may get the value, even with `minMembers`. Also, a member with old
+   * copies on its disk that starts more than ten seconds before the other members can return a value that was already
+   * taken. To prevent that, set a `recoveryMs` that covers your slowest start.
    */
   take(key: string): Promise<ReceivedValue<Schema, Value> | undefined>;
   take(key: string, extra?: unknown): Promise<ReceivedValue<Schema, Value> | undefined> {
@@ -303,7 +317,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     );
   }
 
-  /** Deletes all keys, or those with a prefix. It is not atomic: each shard is cleared by itself. */
+  /** Deletes all keys, or all keys with a prefix. It is not atomic: each shard is cleared separately. */
   clear(options: KeyFilter = {}): Promise<void> {
     const clear = async (): Promise<void> => {
       const prefix = this.#prefixOf("clear", options);
@@ -318,7 +332,10 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     return kept(clear(), (error) => this.#member.caller.refused(error));
   }
 
-  /** The keys, in no order. One that is there all the time is listed once. */
+  /**
+   * Iterates over all keys, or all keys with a prefix, in no particular order. A key that exists throughout the
+   * iteration is listed exactly once.
+   */
   async *keys(options: KeyFilter = {}): AsyncGenerator<string, void, undefined> {
     const prefix = this.#prefixOf("keys", options);
     if (prefix === undefined) return;
@@ -338,11 +355,11 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
   }
 
   /**
-   * Resolves once every shard is open, with a backup if two holders exist. Calls need not wait for it.
+   * Resolves once every shard is open, and has a backup if there are at least two holders. Calls need not wait for it.
    *
-   * Await it before your server listens. Once as many new replicas run as old ones, it also waits until each shard has
-   * a copy at a new one, so that the platform may kill all old replicas together. If that is impossible, or takes
-   * longer than `timeoutMs` or by default a minute, it warns and resolves.
+   * Await it before your server listens. During a deployment, once there are as many new replicas as old ones, it also
+   * waits until each shard has a copy at a new replica, so that the platform may kill all old replicas together. If
+   * those copies cannot be made, or take longer than `timeoutMs` (by default a minute), it logs a warning and resolves.
    *
    * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
    */
@@ -402,7 +419,7 @@ export class Store<Schema extends StandardSchema | undefined = undefined, Value 
     while (all.length > 0) yield all.splice(0, SCANS_AT_ONCE);
   }
 
-  /** Undefined if no key can have the prefix. */
+  /** Validates and returns the `prefix` option. Returns undefined if no valid key can start with that prefix. */
   #prefixOf(call: string, options: KeyFilter): string | undefined {
     const { prefix = "" } = this.#known(call, options, ["prefix"]);
     if (prefix === "") return prefix;
@@ -450,7 +467,10 @@ function checkVersion(what: string, version: number): void {
     throw invalidOption(`${what} is ${numberText(version)}: give the version of an entry, or 0`);
 }
 
-/** Other types are not shown: in this place, a Redis client takes a value or a field. */
+/**
+ * Formats a numeric argument for an error message. For any other type only the type is shown, because a caller used to
+ * a Redis client may have passed a stored value or a field in this position.
+ */
 function numberText(given: unknown): string {
   return typeof given === "number" ? String(given) : typeText(given);
 }

@@ -14,7 +14,10 @@ import type { MemoryGuard } from "./core/memory/memory-guard.js";
 import type { CrashedHolders } from "./crashed-holders.js";
 import type { StoreFolder } from "./disk/store-folder.js";
 
-/** Bounds what other members can make this one keep, watch, or look for on its disk. */
+/**
+ * The limit on stores that this peer tracks without having opened them. It bounds what other members can make this peer
+ * keep in memory, watch, or search for on its disk.
+ */
 export const MAX_UNOPENED_STORES = 256;
 
 export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, "members"> {
@@ -22,19 +25,22 @@ export interface StoresContext extends FeatureContext, Pick<AnyRequestsContext, 
   readonly requests: Requests;
   readonly shards: Pick<ShardGroups, "directory" | "groupOf" | "host" | "isLeaving" | "report">;
   readonly storeFolder: StoreFolder | undefined;
-  /** Others cannot declare this peer failed after a shorter stall. */
+  /** Other members cannot declare this peer failed if it stalls for less than this time. */
   readonly stallMs: number;
   readonly isDev: boolean;
   standing(): Standing;
-  /** Whether the peer ends in a graceful shutdown or in production. Tests and scripts expect to lose their keys. */
+  /**
+   * Whether the peer is stopping in a graceful shutdown or in production, where lost keys matter. Tests and scripts
+   * expect to lose their keys.
+   */
   isServiceEnding(): boolean;
   hasMinMembersWithout(addresses: ReadonlySet<string>): boolean;
   metadataOf(address: string, key: string): string | undefined;
 }
 
-/** The same, with what all stores share. */
+/** `StoresContext` plus the objects that all stores of a peer share. */
 export interface MemberContext extends StoresContext {
-  /** Runs their cores. */
+  /** The mesh service that runs the cores of all stores. */
   readonly service: AnyService;
   readonly guard: MemoryGuard;
   readonly blockedMembers: BlockedMembers;

@@ -1,7 +1,8 @@
-// Keeps a publisher's order across its topics without retention. Each topic has batches of its own, also when their
-// messages alternate. Such batches form a group, which a pattern subscription gets at once and reads by its clocks.
+// Preserves a publisher's message order across its topics that have no retention. Each topic is sent in separate
+// batches, even if the messages of several topics were interleaved. Such batches form a group. A pattern subscription
+// receives the whole group at once, and restores the order from the messages' clocks.
 //
-// Invariant: all messages of a group were published after those of the group before.
+// Invariant: all messages of a group were published after all messages of the previous group.
 
 import type { Limits } from "../../base/core/limits.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
@@ -25,11 +26,11 @@ type OnGroup = (batches: readonly LogBatch[], now: number) => void;
 /** The share of a subscriber's queue that one group may fill. */
 const QUEUE_SHARE = 3 / 4;
 
-/** The groups that have begun to arrive. */
+/** Buffers the groups that have partly arrived, and passes each to `onGroup` when it ends. */
 export class ArrivingGroups {
   readonly #limits: Limits;
   readonly #onGroup: OnGroup;
-  /** By link. */
+  /** The incomplete group of each link, by link ID. */
   readonly #groups = new Map<number, Group>();
   #byteLength = 0;
 
@@ -42,7 +43,10 @@ export class ArrivingGroups {
     return this.#groups.has(linkId);
   }
 
-  /** Whether a batch of the topic waits, which later ones must not overtake. */
+  /**
+   * Whether the link's incomplete group contains a batch of the topic. Later batches of that topic must not overtake
+   * it.
+   */
   holds(linkId: number, topic: string): boolean {
     return this.#groups.get(linkId)?.topics.has(topic) === true;
   }
@@ -69,7 +73,10 @@ export class ArrivingGroups {
     this.#onGroup(group.batches, now);
   }
 
-  /** If another frame like this might overflow a subscriber's queue, the group loses its order, not its messages. */
+  /**
+   * Delivers the group early if another frame of this size might overflow a subscriber's queue, or if too many bytes
+   * are buffered. That sacrifices the order across topics, but loses no messages.
+   */
   endIfFull(linkId: number, frame: readonly DirectRun[], now: number): void {
     const { maxRetainedBytes, maxQueuedMessages } = this.#limits;
     const group = this.#groups.get(linkId);
@@ -83,7 +90,7 @@ export class ArrivingGroups {
     if (fill > QUEUE_SHARE || this.#byteLength > maxRetainedBytes) this.end(linkId, now);
   }
 
-  /** The publisher repeats the whole group on its next link. */
+  /** Discards the link's incomplete group. The publisher resends the whole group on its next link. */
   drop(linkId: number): void {
     this.#byteLength -= this.#groups.get(linkId)?.byteLength ?? 0;
     this.#groups.delete(linkId);

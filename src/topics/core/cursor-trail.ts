@@ -1,19 +1,23 @@
-// The cursor of each event that a subscriber reads, written only when that is cheap or the application asks for it.
+// Tracks the cursor of each event that a subscriber reads. A cursor is serialized only when that is cheap, or when the
+// application asks for it.
 
 import type { LogId } from "./topic-frames.js";
 import type { Position, TopicPositions } from "./topic-positions.js";
 
-/** The fewest moves after which a trail begins anew: each cursor applies the moves before it. */
+/**
+ * A trail is compacted after at least this many moves. Compaction is needed because computing a cursor replays all
+ * moves recorded before it.
+ */
 const MIN_MOVES = 256;
 
-/** The fewest moves in one log after which its cursors are written from a template. */
+/** Cursors are serialized from a template after at least this many consecutive moves in one log. */
 const MIN_RUN = 32;
 const DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz";
 
-/** Writes the cursors that differ only in one log's sequence number, by joining two strings. */
+/** Serializes cursors that differ only in one log's sequence number, at the cost of one string concatenation each. */
 class CursorTemplate {
   readonly #before: string;
-  /** The last digit, with the text after it. */
+  /** For each possible last digit of the sequence number: that digit followed by the rest of the cursor text. */
   readonly #ends: string[];
   #high = -1;
   #start = "";
@@ -39,7 +43,7 @@ interface Stretch {
   readonly moves: Position[];
 }
 
-/** A reader's positions at one moment. They name every publisher, so they are worked out only on demand. */
+/** A snapshot of a reader's positions. They cover every publisher, so they are computed only on demand. */
 export class Cursor {
   readonly #stretch: Stretch;
   readonly #count: number;
@@ -65,13 +69,13 @@ export class Cursor {
   }
 }
 
-/** Records a reader's moves, so that the cursor of any moment can be written later. */
+/** Records how a reader's positions advance, so that the cursor of any earlier moment can be serialized later. */
 export class Trail {
   #stretch: Stretch;
-  /** The latest move. Further moves in the same log replace it. */
+  /** `#log` and `#next` hold the latest move. A further move in the same log overwrites it. */
   #log: LogId | undefined;
   #next = 0;
-  /** The moves in that log, one after the other. */
+  /** The number of consecutive moves in `#log`. */
   #run = 0;
   #template: CursorTemplate | undefined;
 
@@ -83,7 +87,10 @@ export class Trail {
     return new Cursor(this.#stretch, this.#log, this.#next);
   }
 
-  /** The cursor; as text once a run of moves in one log is long enough to pay for a template. */
+  /**
+   * The current cursor. It is returned as text once there have been enough consecutive moves in one log to make a
+   * template worthwhile, and as a lazy `Cursor` until then.
+   */
   get place(): Cursor | string {
     const { from, moves } = this.#stretch;
     if (this.#log !== undefined && this.#run >= MIN_RUN + from.size + moves.length) {
@@ -108,7 +115,9 @@ export class Trail {
     this.#next = next;
   }
 
-  /** Applies the moves, which frees the positions that they removed. */
+  /**
+   * Folds the recorded moves into new starting positions, which frees the memory of positions that the moves removed.
+   */
   compact(): void {
     this.#stretch = { from: this.cursor.positions, moves: [] };
     this.#log = undefined;

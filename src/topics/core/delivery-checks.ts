@@ -1,26 +1,33 @@
-// Answers the checks of publishers: confirms each once this peer has reached the heads that it names.
+// Answers publishers' delivery checks. A check lists log heads, and this peer confirms it once its own logs have
+// reached those heads.
 
 import type { PartsContext } from "./parts-context.js";
 import type { TopicCheck } from "./topic-frames.js";
 import type { TopicOverlay } from "./topic-overlay.js";
 import { CHECK_STUCK_MS, PATIENT_STALL_MS } from "./topic-timing.js";
 
-/** The heads that wait on all links together; a check counts as one more. */
+/** The limit on heads in unconfirmed checks, over all links together. Each check itself counts as one extra head. */
 const MAX_WAITING_HEADS = 524_288;
 
-/** The checks that came over one link, the oldest first. */
+/** The unconfirmed checks that arrived on one link, oldest first, and the progress of the oldest. */
 interface Waiting {
   readonly checks: TopicCheck[];
-  /** The first head of the oldest check that is not reached, and our own head in that log. */
+  /**
+   * `index` is the position, in the oldest check, of the first head that we have not reached. `reached` is our own head
+   * in that log.
+   */
   index: number;
   reached: number;
   movedAtMs: number;
   announceAtMs: number;
-  /** Whether the oldest check's heads were announced to the table. */
+  /**
+   * Whether the oldest check's heads have been passed to the overlay as an announcement, to request the missing
+   * messages.
+   */
   isAnnounced: boolean;
 }
 
-/** The unanswered checks of one peer. */
+/** The delivery checks that this peer has received and not yet confirmed. */
 export class DeliveryChecks {
   readonly #context: PartsContext;
   readonly #overlay: TopicOverlay;
@@ -59,7 +66,7 @@ export class DeliveryChecks {
     this.#waiting.delete(linkId);
   }
 
-  /** Call after each step. */
+  /** Confirms the checks whose heads have been reached. Call it after each step. */
   update(now: number): void {
     for (const [linkId, waiting] of this.#waiting) {
       const { checks } = waiting;
@@ -82,7 +89,8 @@ export class DeliveryChecks {
     const { table } = this.#context;
     for (let head = heads[waiting.index]; head !== undefined; head = heads[waiting.index]) {
       const reached = table.find(head)?.log.head;
-      // A log for which the table has no place is never reached; its subscribers get a gap.
+      // If the full table refuses a log, its head can never be reached, so treat it as done. The log's subscribers get
+      // a gap.
       const isRefused = reached === undefined && waiting.isAnnounced && table.isFull;
       const isDone = (reached ?? 0) >= head.head || isRefused;
       if (isDone || (reached ?? 0) !== waiting.reached) {
@@ -92,12 +100,12 @@ export class DeliveryChecks {
       }
       if (isDone) waiting.index += 1;
       else if (now < waiting.announceAtMs) return false;
-      // The publisher gave up on us long ago, and this check only blocks its later ones.
+      // The publisher stopped waiting for this check long ago. Confirm it, so that it does not block later checks.
       else if (now - waiting.movedAtMs > PATIENT_STALL_MS) return true;
       else {
         waiting.announceAtMs = now + CHECK_STUCK_MS;
         waiting.isAnnounced = true;
-        // As if the publisher had announced them, so that the messages are requested there.
+        // Handle the missing heads as an announcement from the publisher, so that we request the messages from it.
         const news = { heads: heads.slice(waiting.index), isUrgent: true, isAsking: false };
         this.#overlay.onFrame(linkId, { type: "topic-heads", ...news }, now);
       }

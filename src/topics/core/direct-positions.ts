@@ -1,6 +1,7 @@
-// A publisher that started while a subscriber was away does not know what that subscriber misses, and one that has left
-// cannot tell it. So a member whose subscriptions turn up is told the position in each matching log without retention,
-// and a leaving publisher hands its positions to neighbours.
+// Lets a returning subscriber detect lost messages on topics without retention. A publisher that started while the
+// subscriber was away does not know what it missed, and a publisher that has left cannot report it. So when a member's
+// subscriptions appear, this peer sends it the position of each matching log. A leaving publisher hands its positions
+// over to neighbours, which send them in its place.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import { positionOf, runOf } from "./member-channel.js";
@@ -11,30 +12,34 @@ import { type DirectRun, inFrames } from "./topic-frames.js";
 import { type Selector, SelectorIndex } from "./topic-patterns.js";
 import { HEAD_KEPT_MS } from "./topic-timing.js";
 
-/** The neighbours that get a leaving publisher's positions. */
+/** The number of neighbours that receive a leaving publisher's positions. */
 const HEIRS = 2;
-/** The positions of other publishers that are kept. */
+/** The limit on positions that this peer keeps for publishers that have left. */
 const MAX_INHERITED = 65_536;
-/** The allowance for a position's time in queues. It is shorter than the detection of a failure. */
+/** The time that a position is assumed to spend in queues on its way. It is shorter than failure detection takes. */
 const TRANSIT_MS = 1_000;
 
 /**
- * A position looks younger by its time in queues, so a message from just before a subscription would count as missed.
- * A publisher's own position can safely be made older: it overlooks only subscribers that were declared failed.
+ * Adds `TRANSIT_MS` to the age of a position. The reported age omits the time spent in queues, so a message published
+ * just before a subscription would otherwise count as missed. Backdating a publisher's own position is safe, because a
+ * publisher only skips subscribers that were declared failed, which takes longer.
  */
 export function backdated(run: DirectRun): DirectRun {
   const isPosition = run.batch === undefined && run.missed === 0;
   return isPosition ? { ...run, lostAgeMs: run.lostAgeMs + TRANSIT_MS } : run;
 }
 
-/** The positions of this peer as a publisher, and of publishers that have left. */
+/**
+ * Sends positions in logs without retention to new subscribers: this peer's own, and those inherited from publishers
+ * that have left.
+ */
 export class DirectPositions {
   /** The number of inherited positions. */
   size = 0;
   readonly #context: PartsContext;
   readonly #own: OwnLogs;
   readonly #queue: PublishQueue;
-  /** By topic and publisher. */
+  /** The positions inherited from publishers that have left, by topic and then by publisher. */
   readonly #inherited = new Map<string, Map<string, DirectLog>>();
 
   constructor(context: PartsContext, own: OwnLogs, queue: PublishQueue) {
@@ -43,7 +48,7 @@ export class DirectPositions {
     this.#queue = queue;
   }
 
-  /** A member is new here or back, and has this subscription. */
+  /** Sends a new or returning member the position of each log that matches one of its subscriptions. */
   tell(address: string, selector: Selector, now: number): void {
     const index = new SelectorIndex<true>();
     index.add(selector, true);
@@ -53,7 +58,10 @@ export class DirectPositions {
     }
   }
 
-  /** The last word of a leaving publisher. It names the members that have not confirmed all its messages. */
+  /**
+   * Sends this peer's positions to a few neighbours as it leaves. The frames also list the members that have not
+   * confirmed all its messages.
+   */
   handOver(now: number): void {
     const { membership, links, send } = this.#context;
     const logs = [...this.#topics()].flatMap((topic) => this.#logsOf(topic));

@@ -2,25 +2,33 @@
 
 import { MOST_LEAD_MS } from "./topic-timing.js";
 
-/** Steps within one millisecond; more of them run into the next one. */
+/**
+ * The clock's resolution within one millisecond. If the steps run out, the clock advances into the next millisecond.
+ */
 const STEPS_PER_MS = 4_096;
 
-/** Gives times that sort messages of different publishers: a peer that has seen a message writes a later time. */
+/**
+ * Produces timestamps that order the messages of different publishers. After a peer has seen a message, its own
+ * messages get later timestamps.
+ */
 export class HybridClock {
-  /** Always even. */
+  /** The latest timestamp, without the low bit that marks a message with headers. It is therefore always even. */
   #latest = 0;
 
-  /** The highest time that the next {@link tick} can give. */
+  /** The highest timestamp that the next {@link tick} can return. */
   get maxNext(): number {
     return this.#latest + 3;
   }
 
-  /** Moves the clock up to the time of day, in milliseconds since 2024. */
+  /** Advances the clock to the wall-clock time `wallMs`, given in milliseconds since 2024. */
   advance(wallMs: number): void {
     this.#latest = Math.max(this.#latest, Math.floor(wallMs) * STEPS_PER_MS);
   }
 
-  /** A time later than all before. It is odd for a message with headers: that survives a relay which drops them. */
+  /**
+   * Returns a timestamp later than all previous ones. It is odd if the message has headers, so that a receiver can tell
+   * when a relay has dropped the headers.
+   */
   tick(hasHeaders: boolean): number {
     this.#latest += 2;
     return hasHeaders ? this.#latest + 1 : this.#latest;

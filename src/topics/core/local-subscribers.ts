@@ -1,4 +1,5 @@
-// The subscribers of this peer: where each begins, which messages it gets, and when its positions expire.
+// Manages this peer's subscribers: where each starts to read, which messages it receives, and when its positions
+// expire.
 
 import type { LogBatch } from "./batch-groups.js";
 import type { HeldLog } from "./log-table.js";
@@ -10,31 +11,30 @@ import { type Selector, SelectorIndex } from "./topic-patterns.js";
 import { TopicPositions } from "./topic-positions.js";
 import { HEAD_KEPT_MS, JOIN_MS, MOST_LEAD_MS, RESUME_MS } from "./topic-timing.js";
 
-/** Where a subscriber begins: with what is published from now on, with all retained messages, or after a cursor. */
+/** Where a subscriber starts: with messages published from now on, with all retained messages, or after a cursor. */
 export type ReadFrom = "now" | "retained" | TopicPositions;
 
-/** The dependencies of {@link LocalSubscribers}. */
 export interface LocalSubscribersContext extends PartsContext {
   /** Asks the publisher of a log without retention for its position. */
   query(log: LogId, now: number): void;
 }
 
-/** Positions of a cursor for which no log has been found yet. */
+/** The positions in a resumed cursor whose logs this peer has not found yet. */
 interface Resumption {
   readonly unmatched: readonly QueuedPosition[];
-  /** Undefined while this peer is joining. */
+  /** When to report the positions that are still unmatched as gaps. Undefined while this peer is joining. */
   dueAtMs: number | undefined;
 }
 
 /** The subscriber queues of one peer. */
 export class LocalSubscribers {
   readonly index = new SelectorIndex<SubscriberQueue>();
-  /** When {@link update} has something to do. */
+  /** When {@link update} next has work to do. */
   nextAtMs = Number.POSITIVE_INFINITY;
   readonly #context: LocalSubscribersContext;
   readonly #readers = new Set<SubscriberQueue>();
   readonly #resumptions = new Map<SubscriberQueue, Resumption>();
-  /** The result of {@link #joinEndMs} at the latest pass over the resumptions. */
+  /** The value that {@link #joinEndMs} returned when `update` last went through the resumptions. */
   #seenJoinEndMs: number | undefined;
 
   constructor(context: LocalSubscribersContext) {
@@ -56,7 +56,7 @@ export class LocalSubscribers {
     remote.announce(selector, now);
     const logs = this.#logsOf(selector);
     const positions = this.#positionsOf(selector, from, logs, now);
-    // A cursor may come from another machine, with another clock.
+    // Allow for clock skew, because the cursor may have been created on another machine.
     const cursorSinceMs = now + positions.sinceWallMs - membership.wallMs(now) - MOST_LEAD_MS;
     const isOfConcern = (lost: LostMessages): boolean =>
       from instanceof TopicPositions
@@ -93,7 +93,7 @@ export class LocalSubscribers {
     }
   }
 
-  /** Delivers batches of one publisher, which stand in the order of their first messages. */
+  /** Delivers a group of batches from one publisher. The batches must be sorted by their first messages. */
   deliverGroup(batches: readonly LogBatch[], now: number): void {
     if (this.#readers.size === 0) return;
     const groups = new Map<SubscriberQueue, LogBatch[]>();
@@ -110,7 +110,10 @@ export class LocalSubscribers {
     return this.index.match(topic).some(({ positions }) => positions.selector.isPattern);
   }
 
-  /** Only the publisher had its latest messages without retention, so nobody can count those that are lost. */
+  /**
+   * Reports a gap of unknown size for each log without retention of the failed member. Only the publisher had its
+   * latest messages, so the loss cannot be counted.
+   */
   onMemberFailed(address: string): void {
     for (const reader of this.#readers) {
       for (const position of reader.positions.all()) {
@@ -126,7 +129,7 @@ export class LocalSubscribers {
     for (const reader of this.#readers) reader.onClockBack(now);
   }
 
-  /** Reports the positions of resumed cursors for which no log has turned up. */
+  /** Reports a gap for each position of a resumed cursor whose log has not been found in time. */
   update(now: number): void {
     const joinEndMs = this.#resumptions.size > 0 ? this.#joinEndMs(now) : undefined;
     if (now < this.nextAtMs && joinEndMs === this.#seenJoinEndMs) return;
@@ -147,7 +150,10 @@ export class LocalSubscribers {
     }
   }
 
-  /** Removes the positions in logs that their publishers are about to forget. False if no subscriber had a position. */
+  /**
+   * Removes the subscribers' positions in logs that their publishers are about to forget. Returns false if no
+   * subscriber had a position.
+   */
   sweep(now: number): boolean {
     const { membership } = this.#context;
     let hasPositions = false;
@@ -168,7 +174,7 @@ export class LocalSubscribers {
     return log.isDirect !== true && this.#context.table.find(log) !== undefined;
   }
 
-  /** Earlier generations first. */
+  /** Returns the retained logs that match the selector, earlier generations first. */
   #logsOf(selector: Selector): HeldLog[] {
     const { table } = this.#context;
     const pattern = new SelectorIndex<true>();
@@ -205,21 +211,27 @@ export class LocalSubscribers {
     this.nextAtMs = now;
   }
 
-  /** Returns when the answers are due. */
+  /**
+   * Asks the publishers of unmatched logs without retention for their positions. Returns the deadline for their
+   * answers.
+   */
   #query(resumption: Resumption, now: number): number {
     for (const { log } of resumption.unmatched) if (log.isDirect) this.#context.query(log, now);
     resumption.dueAtMs = now + RESUME_MS;
     return resumption.dueAtMs;
   }
 
-  /** The latest time at which this peer stops expecting its cluster; undefined if it has stopped. */
+  /** The time until which this peer may still be joining its cluster, or undefined if it is not waiting to join. */
   #joinEndMs(now: number): number | undefined {
     const { isJoining, joinedAtMs, aloneAtMs } = this.#context;
     if (isJoining(now)) return joinedAtMs() + JOIN_MS;
     return now < joinedAtMs() && now < aloneAtMs ? aloneAtMs : undefined;
   }
 
-  /** Losses from before the subscription, or from when this peer knew nobody yet, do not concern a subscriber. */
+  /**
+   * Whether a subscriber should get a gap for these lost messages. It should not if they were published before it
+   * subscribed, or in an older log before this peer had finished joining.
+   */
   #isOfConcern({ publishedAtMs, bornAtMs }: LostMessages, sinceMs: number): boolean {
     if (publishedAtMs === undefined) return true;
     if (publishedAtMs < sinceMs) return false;
@@ -229,11 +241,15 @@ export class LocalSubscribers {
     );
   }
 
-  /** Queues the held messages, in the order of their batches' clocks as far as each publisher's order allows. */
+  /**
+   * Queues the retained messages for a new subscriber. Batches are sorted by their clocks, but each publisher's own
+   * order is preserved.
+   */
   #fill(reader: SubscriberQueue, logs: readonly HeldLog[], now: number): void {
     const backlog: { readonly id: LogId; readonly update: LogUpdate; readonly clock: number }[] =
       [];
-    // A later generation follows the earlier one, whatever its clock says.
+    // The highest clock so far for each publisher and topic. It keeps a later generation after an earlier one, even if
+    // its clock is lower.
     const clocks = new Map<string, number>();
     for (const held of logs) {
       const { id, log } = held;

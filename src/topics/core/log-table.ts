@@ -1,5 +1,5 @@
-// All retained logs of a peer, by publisher and topic, within a bound in bytes. A log whose messages have expired
-// keeps only its head, and is forgotten ten minutes later.
+// The table of a peer's retained logs, indexed by publisher and topic, and limited in bytes. A log whose messages have
+// expired keeps only its head, and is forgotten ten minutes later.
 
 import { hashText } from "../../base/core/fingerprint.js";
 import type { LogId } from "./topic-frames.js";
@@ -13,63 +13,64 @@ import {
 } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-/** A publisher's logs, and the tree along which all of them travel. */
+/** A publisher's logs, and this peer's place in the broadcast tree that all those logs share. */
 export interface Publisher {
   readonly address: string;
-  /** By topic, the log of the latest generation. */
+  /** The log of the latest generation for each topic. */
   readonly logs: Map<string, HeldLog>;
-  /** The link that brings new messages first. */
+  /** The ID of the link on which this publisher's new messages arrive first: our parent in its tree. */
   parent: number | undefined;
-  /** When the parent last delivered a part of a burst. */
+  /** When the parent link last delivered messages that were part of a burst. */
   burstAtMs: number;
-  /** When our link to the publisher last ended during a repair. */
+  /** When our link to the publisher last closed while a repair was in progress. */
   unlinkedAtMs: number;
-  /** The log that grew last. */
+  /** The publisher's most recently changed log. */
   latest: HeldLog | undefined;
 }
 
-/** A log in the table. */
+/** A retained log, with the table's bookkeeping for it. */
 export interface HeldLog {
   readonly id: LogId;
   readonly log: TopicLog;
   readonly publisher: Publisher;
   /** The log of the same publisher and topic with the next lower generation. */
   older: HeldLog | undefined;
-  /** Whether this peer writes it. */
+  /** Whether this peer is the log's publisher and still writes to it. */
   isOwn: boolean;
   activeAtMs: number;
-  /** Messages that came over links, duplicates included. */
+  /** The number of messages received over links, including duplicates. */
   copies: number;
-  /** Up to this sequence number, all neighbours get a spare copy. */
+  /** Messages up to this sequence number are sent to all neighbours as redundant (spare) copies. */
   spareHead: number;
 }
 
-/** What a table needs from its surroundings. */
 export interface LogTableContext extends TopicsContext {
-  /** Whether a subscriber of this peer reads that topic. */
+  /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;
   /** Whether a subscriber relies on the log's head, so that it must not expire. */
   isFollowed(held: HeldLog): boolean;
   onDropped(held: HeldLog): void;
 }
 
-/** The approximate memory of a log beside its messages and its name. */
+/** The approximate memory overhead of a log, excluding its messages and its topic name. */
 export const LOG_BYTES = 400;
-/** The generations of one publisher on one topic that are kept, the latest. */
+/** How many generations of a publisher's log are kept for each topic. The oldest is dropped first. */
 const MAX_GENERATIONS = 5;
 const HASH_SEED = 0x811c_9dc5;
-/** A full table is reduced to this share of its limit, so that it is not scanned for each new log or message. */
+/**
+ * A full table is reduced to this fraction of its limit, so that it need not be scanned for each new log or message.
+ */
 const ROOM_SHARE = 0.9;
 const EVICTION_RETRY_MS = 1_000;
 
 /** The retained logs of all topics. */
 export class LogTable {
   size = 0;
-  /** When {@link trim} has something to do. */
+  /** When {@link trim} next has work to do. */
   trimAtMs = Number.POSITIVE_INFINITY;
   readonly #context: LogTableContext;
   readonly #publishers = new Map<string, Publisher>();
-  /** The logs of a topic share one copy of its name. */
+  /** Interns topic names, so that all logs of a topic share one string, and counts each topic's logs. */
   readonly #topics = new Map<string, { readonly name: string; logs: number }>();
   #messageBytes = 0;
   #headBytes = 0;
@@ -89,7 +90,7 @@ export class LogTable {
     return this.#messageBytes + this.#headBytes;
   }
 
-  /** Whether a further log would have to displace one. */
+  /** Whether the table has reached its limit on logs or on topics. */
   get isFull(): boolean {
     return this.#isAbove(1) || this.#topics.size >= this.#context.limits.maxTopics;
   }
@@ -107,7 +108,7 @@ export class LogTable {
     return logs;
   }
 
-  /** The logs of one topic. */
+  /** Returns all logs of one topic, from every publisher and generation. */
   of(topic: string): HeldLog[] {
     const logs: HeldLog[] = [];
     if (!this.#topics.has(topic)) return logs;
@@ -120,7 +121,7 @@ export class LogTable {
     return this.#publishers.values();
   }
 
-  /** A publisher's log of the latest generation. */
+  /** Returns the latest generation of a publisher's log on a topic. */
   latestOf(origin: string, topic: string): HeldLog | undefined {
     return this.#publishers.get(origin)?.logs.get(topic);
   }
@@ -131,12 +132,12 @@ export class LogTable {
     return held;
   }
 
-  /** Returns another peer's log, and creates it if there is a place. */
+  /** Finds or creates another peer's log. Returns undefined if the table cannot make space for it. */
   take(id: LogId, now: number): HeldLog | undefined {
     return this.find(id) ?? (this.#makePlace(id, now) ? this.create(id, now) : undefined);
   }
 
-  /** Creates a log whatever the limits say. Returns undefined if too many later generations exist. */
+  /** Creates a log regardless of the table's size limits. Returns undefined if too many later generations exist. */
   create(id: LogId, now: number): HeldLog | undefined {
     const { origin, generation } = id;
     const generations = addGenerations(this.latestOf(origin, id.topic), []);
@@ -172,7 +173,10 @@ export class LogTable {
     for (const held of this.all()) if (isSuch(held.id)) this.#drop(held);
   }
 
-  /** Accounts for a change of a log that held `bytesBefore`. */
+  /**
+   * Updates the table's accounting after a log has changed, and enforces the byte limit. `bytesBefore` is the log's
+   * previous size.
+   */
   onChanged(held: HeldLog, bytesBefore: number, now: number): void {
     held.activeAtMs = now;
     held.publisher.latest = held;
@@ -184,7 +188,10 @@ export class LogTable {
     }
   }
 
-  /** Our own messages were confirmed, so they no longer keep the table above its limit. */
+  /**
+   * Enforces the byte limit after our own messages were confirmed. Until then they were pinned and could not be
+   * dropped.
+   */
   onUnpinned(now: number): void {
     this.#makeRoomAtBytes = 0;
     if (this.byteLength > this.#context.limits.maxRetainedBytes) this.#makeRoom(now);
@@ -196,7 +203,10 @@ export class LogTable {
     this.#messageBytes += log.byteLength;
   }
 
-  /** The machine slept for this long, while `now` stood still. */
+  /**
+   * Expires messages after the machine was suspended for `forMs`, during which the monotonic clock `now` did not
+   * advance.
+   */
   onSlept(forMs: number, now: number): void {
     for (const held of this.all()) this.trimLog(held, now + forMs);
   }
@@ -219,8 +229,8 @@ export class LogTable {
   }
 
   /**
-   * Drops the logs that have been idle longest, if the table is full. A log that was dropped while neighbours still
-   * announce it would come back and displace another, for ever.
+   * If the table is full, drops the logs that have been idle longest. Only idle logs qualify: a log that neighbours
+   * still announce would be fetched again and displace another, in an endless cycle.
    */
   evictIdle(now: number): void {
     if (!this.isFull || now < this.#evictAtMs) return;
@@ -240,7 +250,10 @@ export class LogTable {
     if (this.isFull) this.#evictAtMs = now + EVICTION_RETRY_MS;
   }
 
-  /** Heads may take half of the bytes. */
+  /**
+   * Whether the number of logs, or the memory of their heads, has reached this fraction of its limit. Heads may use
+   * half of `maxRetainedBytes`.
+   */
   #isAbove(share: number): boolean {
     const { maxPublishers, maxRetainedBytes } = this.#context.limits;
     return this.size >= share * maxPublishers || this.#headBytes >= (share * maxRetainedBytes) / 2;
@@ -261,8 +274,8 @@ export class LogTable {
   }
 
   /**
-   * A live member displaces a publisher that is not a member or has more logs, so that no single publisher can keep all
-   * others out.
+   * Chooses a log to evict in favour of a new log of the live member `origin`. The victim's publisher is either not a
+   * live member, or has more logs than `origin`. So no single publisher can lock the others out.
    */
   #excessLog(origin: string): HeldLog | undefined {
     const { statusOf, address } = this.#context.membership;
@@ -278,7 +291,7 @@ export class LogTable {
     return excess;
   }
 
-  /** Frees memory, taking most from the largest logs. */
+  /** Drops the oldest messages until the table is below its byte limit, starting with the largest logs. */
   #makeRoom(now: number): void {
     const { limits, reject } = this.#context;
     this.evictIdle(now);
@@ -296,7 +309,8 @@ export class LogTable {
       }
       if (log.first > retainedFirst) reject("retained-full", id.topic);
     }
-    // The publish queue has its own bound, and may keep the table above this one for a moment.
+    // Pinned messages are limited by the publish queue instead, and may briefly keep the table above its limit. Do not
+    // scan again until the table has grown further.
     this.#makeRoomAtBytes = this.byteLength + limits.maxRetainedBytes - wantedBytes;
   }
 
@@ -338,7 +352,7 @@ function addGenerations(latest: HeldLog | undefined, logs: HeldLog[]): HeldLog[]
   return logs;
 }
 
-/** Makes these the logs of one publisher on one topic. */
+/** Links `generations` into a list, latest first, and stores it as the publisher's logs for the topic. */
 function chain({ publisher, id }: HeldLog, generations: HeldLog[]): void {
   generations.sort((a, b) => b.id.generation - a.id.generation);
   for (const [index, held] of generations.entries()) held.older = generations[index + 1];
@@ -347,12 +361,12 @@ function chain({ publisher, id }: HeldLog, generations: HeldLog[]): void {
   else publisher.logs.set(id.topic, latest);
 }
 
-/** Names a log. */
+/** Returns a string that uniquely identifies a log. */
 export function keyOf({ topic, origin, generation }: LogId): string {
   return `${generation} ${origin} ${topic}`;
 }
 
-/** A hash of the heads of these logs, in any order. */
+/** Hashes the heads of the logs. The result does not depend on their order. */
 export function hashOfLogs(logs: Iterable<HeldLog>): number {
   let sum = 0;
   for (const { id, log } of logs)

@@ -1,5 +1,5 @@
-// What a publisher owes one member: messages without retention, and checks that the member confirms. Both are
-// kept until a later check is confirmed, and are sent again over a new link.
+// A publisher's outgoing queue to one member. It carries messages without retention, and checks for the member to
+// confirm. Items stay queued until the member confirms a later check, and are resent if the link is replaced.
 
 import type { HeldLog } from "./log-table.js";
 import { type Batch, heldBytesOf } from "./message-batch.js";
@@ -9,7 +9,10 @@ import { headOf, RUN_HEAD_BYTES } from "./topic-runs.js";
 import { PUSH_BYTES, RUN_BYTES } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-/** Messages of a log without retention that the member will not get. With a count of 0, only a position. */
+/**
+ * A notice of messages without retention that the member will not receive. With a count of 0, it only reports the log's
+ * position.
+ */
 interface Missed {
   readonly type: "missed";
   readonly log: LogId;
@@ -17,11 +20,11 @@ interface Missed {
   readonly count: number;
   readonly publishedAtMs: number;
   readonly bornAtMs?: number;
-  /** Set if the log is another publisher's. */
+  /** Set if the log belongs to a publisher other than this peer. */
   readonly origin?: string;
 }
 
-/** What a channel carries beside checks. */
+/** Any item of a channel other than a check. */
 export type DirectItem =
   | {
       readonly type: "batch";
@@ -38,22 +41,30 @@ interface Check {
   readonly logs: readonly HeldLog[];
 }
 
-/** The logs whose losses are counted for a lagging member. In others it finds them by the next message. */
+/**
+ * The limit on logs for which a lagging member's lost messages are counted. In further logs, the member detects the
+ * loss from the sequence number of the next message.
+ */
 const MAX_MISSED_LOGS = 262_144;
 
-/** The queue to one member. */
+/** The queue of unconfirmed messages and checks for one member. */
 export class MemberChannel {
   readonly address: string;
-  /** The latest check that was added, and that was confirmed. */
+  /** `lastId` is the ID of the latest check added, and `confirmedId` that of the latest check confirmed. */
   lastId = 0;
   confirmedId = 0;
-  /** When the member last showed progress, or began to owe any. */
+  /** When the member last made progress, or when we began to wait for it. Used to detect a stall. */
   heardAtMs: number;
-  /** Whether it was given up for now: its messages are counted instead of queued. */
+  /**
+   * Whether we have stopped waiting for the member. While it lags, its messages are counted as missed instead of
+   * queued.
+   */
   isLagging = false;
-  /** The bytes that it still queues for a failed member, which does not count against the publish queue. */
+  /**
+   * How many more bytes may be queued while the member is failed. These bytes do not count against the publish queue.
+   */
   roomBytes = Number.POSITIVE_INFINITY;
-  /** The memory of the unconfirmed batches: of all, and by topic. */
+  /** The memory of the unconfirmed batches: `byteLength` in total, and `topicBytes` for each topic. */
   byteLength = 0;
   readonly topicBytes = new Map<string, number>();
   readonly #context: TopicsContext;
@@ -90,17 +101,19 @@ export class MemberChannel {
 
   addCheck(id: number, logs: readonly HeldLog[]): void {
     this.lastId = id;
-    // A lagging member keeps one check, by which it shows that it is back.
+    // Queue only one check for a lagging member. Confirming it shows that the member has recovered.
     if (!this.isLagging || this.#items.length === 0) this.#items.push({ type: "check", id, logs });
     else for (const held of logs) this.#uncheckedLogs.add(held);
   }
 
-  /** A retained log no longer exists. */
+  /** Called when a retained log has been dropped, so that no later check lists it. */
   forget(held: HeldLog): void {
     this.#uncheckedLogs.delete(held);
   }
 
-  /** Drops the queued messages, and counts further ones until the member confirms a check. */
+  /**
+   * Marks the member as lagging: drops its queued messages, and only counts further messages until it confirms a check.
+   */
   lag(): void {
     const items = this.#items;
     this.isLagging = true;
@@ -115,7 +128,10 @@ export class MemberChannel {
     this.lastId = Math.max(this.lastId, this.confirmedId + 1);
   }
 
-  /** Returns true if the member has stopped lagging, so that its losses need a new check. */
+  /**
+   * Removes the items up to the confirmed check. Returns true if the member was lagging, in which case the caller must
+   * call `recover`.
+   */
   onConfirm(id: number, now: number): boolean {
     const index = this.#items.findIndex((item) => item.type === "check" && item.id === id);
     if (index === -1 || index >= this.#sent) return false;
@@ -126,7 +142,10 @@ export class MemberChannel {
     return this.isLagging;
   }
 
-  /** Reports the losses to a member that is back, followed by a check that covers all that it skipped. */
+  /**
+   * Ends the lagging state. Queues notices of the lost messages, unless the member has restarted, and then a check that
+   * covers all retained logs that were skipped.
+   */
   recover(id: number): void {
     const generation = this.#context.membership.generationOf(this.address);
     const isSameProcess = generation === this.#generation;
@@ -141,7 +160,7 @@ export class MemberChannel {
     this.addCheck(id, logs);
   }
 
-  /** Sends what the link takes. Returns true if more waits for it. */
+  /** Sends as many queued items as the link accepts. Returns true if unsent items remain. */
   send(linkId: number, now: number): boolean {
     const { send, hasRoom } = this.#context;
     if (linkId !== this.#linkId) [this.#linkId, this.#sent] = [linkId, 0];
@@ -166,7 +185,7 @@ export class MemberChannel {
     return this.#sent < this.#items.length;
   }
 
-  /** Sends one frame, and returns its approximate bytes. */
+  /** Sends the next items, up to the next check, in one frame. Returns the frame's approximate size in bytes. */
   #sendDirect(linkId: number, now: number): number {
     const runs: DirectRun[] = [];
     const queries: string[] = [];
@@ -213,7 +232,7 @@ export class MemberChannel {
   }
 }
 
-/** A log's position, from which a subscriber counts what it has missed. */
+/** Builds a notice of a log's current position, from which a subscriber can count the messages that it has missed. */
 export function positionOf({ id, head, activeAtMs, bornAtMs }: DirectLog): Missed {
   return { type: "missed", log: id, next: head + 1, count: 0, publishedAtMs: activeAtMs, bornAtMs };
 }

@@ -1,4 +1,4 @@
-// The channels from a publisher to other members: opens their links, and gives up members that stall or fail.
+// Manages a publisher's channels to other members: opens their links, and stops waiting for members that stall or fail.
 
 import type { HeldLog } from "./log-table.js";
 import { MemberChannel } from "./member-channel.js";
@@ -15,13 +15,13 @@ import { knowsBatches } from "./topics-context.js";
 /** The interval between checks for members that have stalled or come back. */
 const WATCH_PERIOD_MS = 250;
 
-/** The channels that have something to deliver. */
+/** The channels that have unconfirmed items, by member address. */
 export class MemberChannels {
   readonly #context: PartsContext;
-  /** Called when a channel has made progress, or is no longer waited for. */
+  /** Called when a channel has made progress, or when the publisher stops waiting for it. */
   readonly #onChanged: (channel: MemberChannel) => void;
   readonly #channels = new Map<string, MemberChannel>();
-  /** Those to live members, for which a link is kept open. */
+  /** The channels to live members. A link is kept open for each. */
   readonly #linked = new Set<MemberChannel>();
   readonly #unsent = new Set<MemberChannel>();
   #sendAtMs = Number.POSITIVE_INFINITY;
@@ -47,7 +47,10 @@ export class MemberChannels {
     return this.#channels.get(address);
   }
 
-  /** Returns the channel to a member for adding to it, and opens it if needed. */
+  /**
+   * Returns the channel to a member, creating it if needed, and schedules it for sending so that the caller can add
+   * items.
+   */
   open(address: string, now: number): MemberChannel {
     const known = this.#channels.get(address);
     const channel =
@@ -62,20 +65,20 @@ export class MemberChannels {
     return channel;
   }
 
-  /** A link to that member has begun or ended. */
+  /** Schedules the member's channel for sending. Called when a link to the member has opened or closed. */
   wake(address: string): void {
     const channel = this.#channels.get(address);
     if (channel !== undefined) this.#unsent.add(channel);
   }
 
-  /** A full link has taken more, so the member is slow and not stalled. */
+  /** Called when a full link has drained. That counts as progress: the member is slow, but not stalled. */
   onLinkRoom(address: string, now: number): void {
     const channel = this.#channels.get(address);
     if (channel !== undefined) channel.heardAtMs = now;
     this.wake(address);
   }
 
-  /** Closes a channel that has delivered everything. */
+  /** Called after a confirmation. Closes the channel if it has delivered everything. */
   onConfirmed(channel: MemberChannel): void {
     if (channel.isEmpty) this.#close(channel);
     else this.#onChanged(channel);
@@ -93,13 +96,13 @@ export class MemberChannels {
     for (const channel of this.#channels.values()) channel.forget(held);
   }
 
-  /** Sends what the links take. */
+  /** Sends the pending items of each channel, as far as its link accepts them. */
   update(now: number): void {
     if (this.#unsent.size === 0) return;
     const { links, hasRoom } = this.#context;
     for (const channel of this.#unsent) {
       const link = this.#linked.has(channel) ? links.to(channel.address) : undefined;
-      // The member has restarted as an older release.
+      // The member has restarted with an older release that does not support batches.
       if (link !== undefined && !knowsBatches(link.capabilities)) this.#close(channel);
       else if (link !== undefined && channel.send(link.linkId, now) && hasRoom(link.linkId)) {
         this.#sendAtMs = Math.min(this.#sendAtMs, now + ROOM_PERIOD_MS);
@@ -108,13 +111,16 @@ export class MemberChannels {
     this.#unsent.clear();
   }
 
-  /** `isPressed` says that the application waits for room in the publish queue. */
+  /**
+   * Retries sends, and checks for members that have stalled or returned. `isPressed` means that the application is
+   * waiting for space in the publish queue, which shortens the stall timeout.
+   */
   onTimeout(isPressed: boolean, now: number): void {
     if (now < this.nextAtMs) return;
     this.#sendAtMs = Number.POSITIVE_INFINITY;
     for (const channel of this.#linked) this.#unsent.add(channel);
     if (now < this.#watchAtMs) return;
-    // While our own process stood still, confirmations may have waited unread.
+    // Do not count our own stall against the members: their confirmations may have been waiting unread.
     const lateMs = now - this.#watchAtMs;
     this.#watchAtMs = now + WATCH_PERIOD_MS;
     for (const channel of this.#channels.values()) {
@@ -132,7 +138,10 @@ export class MemberChannels {
     }
   }
 
-  /** A member that only stalled soon refutes its failure, and then gets what was queued meanwhile. */
+  /**
+   * Keeps queueing a limited amount for a failed member. If it had only stalled, it soon refutes its failure and then
+   * receives the queued messages.
+   */
   #awaitReturn(channel: MemberChannel, now: number): void {
     channel.heardAtMs = now;
     channel.roomBytes = this.#context.limits.maxPublishQueueBytes / 2;
@@ -140,7 +149,8 @@ export class MemberChannels {
 
   #link(channel: MemberChannel, now: number): void {
     if (this.#linked.has(channel)) return;
-    // A failed member is back, or has restarted. Its new subscriptions must lose nothing.
+    // A failed member has returned or restarted. Resume queueing at once, so that its new subscriptions lose no
+    // messages.
     if (channel.isLagging) channel.recover(channel.lastId);
     channel.heardAtMs = now;
     channel.roomBytes = Number.POSITIVE_INFINITY;

@@ -1,43 +1,46 @@
-// Consecutive messages of one log in one array of bytes. A batch is stored and relayed as it arrived, and a message
-// is decoded only when a subscriber reads it. proto/gossip/v1/gossip.proto describes the entries.
+// A batch packs consecutive messages of one log into one byte array. It is stored and relayed as it arrived, and a
+// message is decoded only when a subscriber reads it. proto/gossip/v1/gossip.proto describes the format of the entries.
 
 import { MAX_PAYLOAD_BYTES } from "../../base/core/limits.js";
 import type { Encoding } from "../../base/core/payload.js";
 
-/** A message as its publisher hands it over. */
+/** The content of a message, as the publisher supplies it. */
 export interface MessageContent {
   readonly encoding: Encoding;
   readonly payload: Uint8Array;
   readonly headers?: Uint8Array | undefined;
 }
 
-/** Encoded messages, and what they add up to. */
+/** A sequence of encoded messages, with their totals. */
 export interface Entries {
   readonly bytes: Uint8Array;
   readonly count: number;
-  /** The hybrid clock to which each entry adds its offset. */
+  /** The base hybrid-clock time. Each entry stores its own time as an offset from it. */
   readonly clock: number;
   readonly latestClock: number;
   readonly payloadBytes: number;
-  /** The messages passed a peer of release 070bc21, which drops headers. */
+  /** Whether the messages were relayed by a peer of release 070bc21, which drops headers. */
   readonly isStripped: boolean;
 }
 
-/** Entries at their place in a log. */
+/** Encoded messages with their position in a log: `first` is the sequence number of the first message. */
 export interface Batch extends Entries {
   readonly first: number;
-  /** When they were published, on this peer's monotonic clock; never too early. */
+  /**
+   * When the messages were published, on this peer's monotonic clock. The estimate may be too late, but never too
+   * early.
+   */
   readonly publishedAtMs: number;
   readonly arrivedAtMs: number;
 }
 
-/** A batch is closed at either of these sizes. */
+/** A batch is full when it reaches `FULL_BYTES` bytes or `FULL_COUNT` messages. */
 const FULL_BYTES = 60_000;
 const FULL_COUNT = 1_024;
-/** The approximate memory of a batch beside its bytes. */
+/** The approximate memory overhead of a batch, excluding its encoded bytes. */
 const BATCH_OVERHEAD_BYTES = 320;
 const MIN_BUFFER_SHARE = 0.98;
-/** Three varints. */
+/** An upper bound on the size of an entry's header, which has up to three varints. */
 const MAX_ENTRY_HEAD_BYTES = 16;
 const MAX_CLOCK_OFFSET = 2 ** 28 - 1;
 const HAS_HEADERS = 4;
@@ -49,7 +52,10 @@ export function heldBytesOf({ bytes }: Pick<Entries, "bytes">): number {
   return BATCH_OVERHEAD_BYTES + bytes.length;
 }
 
-/** Places entries in a log. The fields are written out because V8 spreads objects slowly. */
+/**
+ * Builds a batch from entries and their position in a log. The fields are listed one by one because object spread is
+ * slow in V8.
+ */
 export function batchOf(
   { bytes, count, clock, latestClock, payloadBytes, isStripped }: Entries,
   first: number,
@@ -69,7 +75,7 @@ export function batchOf(
   };
 }
 
-/** The messages from that sequence number on, as a view of the same bytes. */
+/** Returns the part of a batch from sequence number `first` on, without copying its bytes. */
 export function batchFrom(batch: Batch, first: number): Batch {
   if (first <= batch.first) return batch;
   const reader = new BatchReader(batch);
@@ -79,7 +85,10 @@ export function batchFrom(batch: Batch, first: number): Batch {
   return { ...batch, bytes: batch.bytes.subarray(reader.end), count, payloadBytes, first };
 }
 
-/** A batch that may be kept. Its bytes are copied if they would keep much more of a frame or batch alive. */
+/**
+ * Prepares a batch for long-term storage. Its bytes are copied if they are a view that would keep a larger frame or
+ * batch from being garbage collected.
+ */
 export function compacted(batch: Batch): Batch {
   const { bytes } = batch;
   if (bytes.length >= MIN_BUFFER_SHARE * bytes.buffer.byteLength) return batch;
@@ -102,7 +111,9 @@ export function checkedEntries(bytes: Uint8Array, clock: number, isStripped: boo
   return { bytes, count: reader.sequence, clock, latestClock, payloadBytes, isStripped };
 }
 
-/** Steps through a batch. Its fields describe the message that {@link advance} reached last. */
+/**
+ * Iterates over the messages of a batch. Its properties describe the current message, which {@link advance} selects.
+ */
 export class BatchReader {
   sequence: number;
   end = 0;
@@ -132,12 +143,12 @@ export class BatchReader {
     return this.end - this.#payloadStart;
   }
 
-  /** A view of the batch. */
+  /** The current message's payload, as a view of the batch's bytes. */
   get payload(): Uint8Array {
     return this.#bytes.subarray(this.#payloadStart, this.end);
   }
 
-  /** A view of the batch; undefined for a message without headers. */
+  /** The current message's headers, as a view of the batch's bytes. Undefined if it has no headers. */
   get headers(): Uint8Array | undefined {
     if ((this.#flags & HAS_HEADERS) === 0) return undefined;
     return this.#bytes.subarray(this.#headersStart, this.#payloadStart);
@@ -147,13 +158,16 @@ export class BatchReader {
     return this.#bytes.slice(this.#payloadStart, this.end);
   }
 
-  /** A view of this reader's own copy of the batch. An ArrayBuffer for each message costs more than its delivery. */
+  /**
+   * Returns the payload as a view of this reader's private copy of the batch. The batch is copied once, because
+   * allocating an ArrayBuffer per message would cost more than delivering the message.
+   */
   viewOfCopy(): Uint8Array {
     this.#copy ??= new Uint8Array(this.#bytes).buffer;
     return new Uint8Array(this.#copy, this.#payloadStart, this.end - this.#payloadStart);
   }
 
-  /** Moves to the next message; false after the last. */
+  /** Moves to the next message. Returns false if there is none. */
   advance(): boolean {
     if (this.end >= this.#bytes.length) return false;
     const head = this.#varint();
@@ -178,7 +192,7 @@ export class BatchReader {
   }
 }
 
-/** Collects messages into entries. */
+/** Encodes messages into the entries of a batch. */
 export class BatchWriter {
   count = 0;
   #bytes = NOTHING;
@@ -187,14 +201,14 @@ export class BatchWriter {
   #latestClock = 0;
   #payloadBytes = 0;
 
-  /** Whether a message belongs in this batch. An empty batch takes any. */
+  /** Whether the message can be added to this batch. An empty batch accepts any message. */
   fits({ payload }: MessageContent, clock: number): boolean {
     if (this.count === 0) return true;
     if (clock < this.#clock || clock - this.#clock > MAX_CLOCK_OFFSET) return false;
     return this.count < FULL_COUNT && this.#length + payload.length <= FULL_BYTES;
   }
 
-  /** Copies a message in, and returns by how much the batch's memory has grown. */
+  /** Appends a copy of the message. Returns the number of bytes by which the batch's memory has grown. */
   add({ encoding, payload, headers }: MessageContent, clock: number): number {
     const before = this.count === 0 ? -BATCH_OVERHEAD_BYTES : this.#length;
     if (this.count === 0) this.#clock = clock;
@@ -213,7 +227,7 @@ export class BatchWriter {
     return this.#length - before;
   }
 
-  /** Returns the entries in bytes of their own, and begins a new batch. */
+  /** Returns a copy of the entries written so far, and resets the writer for a new batch. */
   take(): Entries {
     const entries = {
       bytes: this.#bytes.slice(0, this.#length),

@@ -1,5 +1,5 @@
-// The logs that this peer writes. An id is never reused: a log that is opened after one was forgotten, or after
-// another peer has written in our name, gets a higher generation.
+// The logs that this peer publishes to. A log ID is never reused: a new log gets a higher generation if an earlier log
+// was forgotten, or if another peer has written a log under our address.
 
 import { type HeldLog, LOG_BYTES, type LogTable } from "./log-table.js";
 import type { LogId } from "./topic-frames.js";
@@ -15,17 +15,23 @@ export interface DirectLog {
   readonly bornAtMs: number;
 }
 
-/** The share of `limits.maxRetainedBytes` that bounds the heads of logs without retention. */
+/** The fraction of `limits.maxRetainedBytes` that the heads of logs without retention may use. */
 const DIRECT_SHARE = 1 / 2;
 
-/** This peer's logs, retained and not. */
+/** The logs that this peer publishes to, with and without retention. */
 export class OwnLogs {
-  /** The number of logs that this peer writes; an upper bound of {@link countInUse}, beside subscriptions. */
+  /**
+   * The number of logs that this peer writes. Added to the number of subscribed topics, it is an upper bound of
+   * {@link countInUse}.
+   */
   size = 0;
   readonly #context: TopicsContext;
   readonly #table: LogTable;
   readonly #direct = new Map<string, DirectLog>();
-  /** The generation of the next new log, and that of the peer's own record when it was chosen. */
+  /**
+   * `#generation` is the generation for the next new log. It started from `#recordGeneration`, the generation of this
+   * peer's member record.
+   */
   #generation: number;
   #recordGeneration: number;
 
@@ -61,7 +67,8 @@ export class OwnLogs {
     for (let held = this.findRetained(topic); ; ) {
       if (held !== undefined) return held;
       this.#table.evictIdle(now);
-      // Subscribers would take a log below the latest one in our name for a late one.
+      // Use a generation above that of the latest log under our address. Subscribers would treat a lower generation as
+      // a late arrival from an earlier process.
       this.#pass(this.#table.latestOf(origin, topic)?.id.generation);
       held = this.#table.create({ topic, origin, generation: this.#generation }, now);
       if (held === undefined) continue;
@@ -91,7 +98,10 @@ export class OwnLogs {
     return log;
   }
 
-  /** Others refuse a generation from the far future, so the logs begin anew once our clock has been corrected. */
+  /**
+   * Starts all logs afresh if the generation of this peer's member record has changed. That happens after our clock has
+   * been corrected, since other peers reject a generation far in the future.
+   */
   followRecord(): void {
     const generation = this.#context.membership.generation();
     if (generation === this.#recordGeneration) return;
@@ -102,7 +112,10 @@ export class OwnLogs {
     this.size = 0;
   }
 
-  /** A neighbour holds a log in our name. If it has more than we wrote, we continue in a new one. */
+  /**
+   * Called when a neighbour has a log under our address. If that log has a later generation or more messages than ours,
+   * we continue in a new log with a higher generation.
+   */
   onSeen({ topic, generation }: LogId, last: number): void {
     const held = this.findRetained(topic);
     if (held === undefined || held.id.generation > generation) return;
@@ -118,7 +131,10 @@ export class OwnLogs {
     this.#pass(held.id.generation);
   }
 
-  /** The topics that have a subscriber here, or a log of ours that holds messages or was written lately. */
+  /**
+   * Counts the topics in use: those with a local subscriber, and those with a log of ours that holds messages or was
+   * written recently.
+   */
   countInUse(
     subscribed: Pick<SelectorIndex<unknown>, "exactCount" | "hasExact">,
     now: number,
@@ -141,7 +157,7 @@ export class OwnLogs {
     }
   }
 
-  /** Forgets the quarter that has been idle longest. */
+  /** Forgets the least recently used quarter of the logs without retention. */
   #evictDirect(now: number): void {
     const logs = [...this.#direct.values()].sort((a, b) => a.activeAtMs - b.activeAtMs);
     for (const log of logs.slice(0, Math.ceil(logs.length / 4)))

@@ -1,4 +1,4 @@
-// What the parts of topics share.
+// The dependencies that the components of the topics core share.
 
 import type { LogTable } from "./log-table.js";
 import type { RemoteSubscribers } from "./remote-subscribers.js";
@@ -7,12 +7,12 @@ import type { TopicsContext } from "./topics-context.js";
 export interface PartsContext extends TopicsContext {
   readonly table: LogTable;
   readonly remote: RemoteSubscribers;
-  /** When this peer first had a link to a peer with topics; Infinity before. */
+  /** When this peer first had a link to a peer that supports topics. Infinity until then. */
   joinedAtMs(): number;
-  /** Whether this peer is still learning its cluster. Once it has a link, that lasts a few seconds at most. */
+  /** Whether this peer is still discovering its cluster. That ends at most a few seconds after its first link opens. */
   isJoining(now: number): boolean;
-  /** Whether a subscriber of this peer reads that topic. */
+  /** Whether a local subscriber reads the topic. */
   isRead(topic: string): boolean;
-  /** The highest credible generation of a publisher. */
+  /** The highest generation that is plausible for the publisher at this time. */
   latestGeneration(origin: string, now: number): number;
 }

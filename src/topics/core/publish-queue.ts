@@ -1,6 +1,9 @@
-// The messages that this peer has published and others have not confirmed. In each round the publisher sends a
-// check to members, and their confirmations free the queue. `flush`, `send` and `leave` all wait for rounds.
-// Back-pressure goes by what the receivers of a message owe, so a slow member holds up only the topics that it reads.
+// Tracks the messages that this peer has published and other members have not yet confirmed. In each round the
+// publisher sends a check to the members, and their confirmations free space in the queue. `flush`, `send` and `leave`
+// all wait for rounds.
+//
+// Backpressure depends on the unconfirmed bytes of a message's own receivers, so a slow member delays only the topics
+// that it reads.
 
 import { ONCE_SUPPLIED } from "../../mesh/core/confirmation.js";
 import type { LogBatch } from "./batch-groups.js";
@@ -15,14 +18,13 @@ import { knowsBatches } from "./topics-context.js";
 /** The members that must confirm retained messages: all, or only the neighbours, which will pass them on. */
 export type Reach = "all" | "neighbours";
 
-/** The dependencies of {@link PublishQueue}. */
 export interface PublishQueueContext extends PartsContext {
   neighbours(now: number): ReadonlySet<string>;
-  /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
+  /** Whether the logs have been sent, up to the given heads, to the neighbours that do not support confirmations. */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean;
 }
 
-/** Running totals of all that was published. */
+/** Running totals of everything that this peer has published. */
 interface Totals {
   readonly bytes: number;
   readonly retainedBytes: number;
@@ -39,33 +41,42 @@ interface Round extends Totals {
 interface Flush {
   readonly reach: Reach;
   readonly onDone: () => void;
-  /** Its round, and the check that each channel has to confirm; undefined until the round begins. */
+  /**
+   * The round that this flush waits for, and the ID of the check that each channel must confirm. Undefined until the
+   * round begins.
+   */
   begun: { readonly id: number; readonly waiting: Map<MemberChannel, number> } | undefined;
 }
 
-/** A round begins at the latest with this share of the queue, so that confirmations arrive before it is full. */
+/**
+ * A round starts as soon as new messages fill this fraction of the queue, so that confirmations arrive before the queue
+ * is full.
+ */
 const ROUND_SHARE = 1 / 16;
-/** A topic below the first share of a member's queue is quiet, and may pass the busy ones by the second. */
+/**
+ * A topic is quiet if it uses less than `QUIET_SHARE` of the queue to a member. A quiet topic may exceed the queue's
+ * limit by `OVERTAKING_SHARE`, so that busy topics do not block it.
+ */
 const QUIET_SHARE = 1 / 128;
 const OVERTAKING_SHARE = 1 / 16;
 
 /** The publish queue of one peer. */
 export class PublishQueue {
-  /** Our retained logs with unconfirmed messages from before this peer had joined. */
+  /** Our retained logs that contain unconfirmed messages published before this peer had joined. */
   readonly unjoinedLogs = new Set<HeldLog>();
   readonly channels: MemberChannels;
   readonly #context: PublishQueueContext;
   readonly #published = { bytes: 0, retainedBytes: 0, messages: 0 };
   #inRounds: Totals = { bytes: 0, retainedBytes: 0, messages: 0 };
   #confirmed: Totals = this.#inRounds;
-  /** The messages that are neither in a retained log nor in channels yet. */
+  /** The size of the reserved messages that have not yet been added to a retained log or to channels. */
   #unroutedBytes = 0;
   #lastId = 0;
   readonly #rounds: Round[] = [];
   readonly #flushes = new Set<Flush>();
   /**
-   * The logs and channels that grew since the last round, and the logs that grew since the last round that reached all
-   * members.
+   * `#changedLogs` and `#changedChannels` have grown since the last round. `#unflushedLogs` have grown since the last
+   * round that was sent to all members.
    */
   #changedLogs = new Set<HeldLog>();
   readonly #changedChannels = new Set<string>();
@@ -74,7 +85,7 @@ export class PublishQueue {
   /** Messages without retention that wait until this peer knows the subscribers. */
   readonly #held: LogBatch[] = [];
   #registry: "unread" | "reading" | "read" = "unread";
-  /** When messages began to wait for the join, and when that wait next needs a decision. */
+  /** Set while messages are held back until this peer has joined: when the wait began, and when to re-evaluate it. */
   #hold: { readonly sinceMs: number; dueAtMs: number } | undefined;
   #listensUntilMs = Number.POSITIVE_INFINITY;
 
@@ -92,7 +103,10 @@ export class PublishQueue {
     return this.#published.messages - this.#confirmed.messages;
   }
 
-  /** Whether `send` may have to wait. The other half of the queue is left for `publish`, which cannot wait. */
+  /**
+   * Whether the queue is at least half full, so that `send` may have to wait. The other half is reserved for `publish`,
+   * which cannot wait.
+   */
   get isPressed(): boolean {
     return this.byteLength >= this.#context.limits.maxPublishQueueBytes / 2;
   }
@@ -103,7 +117,7 @@ export class PublishQueue {
     return Math.min(this.channels.nextAtMs, this.#hold?.dueAtMs ?? this.#roundAtMs, stallAtMs);
   }
 
-  /** Whether a receiver of a topic's next message has more than `maxBytes` to confirm. */
+  /** Whether any receiver of the topic's next message has more than `maxBytes` of unconfirmed messages. */
   isAbove(maxBytes: number, topic: string, isDirect: boolean): boolean {
     if (this.byteLength <= maxBytes) return false;
     const roomBytes = maxBytes - this.#unroutedBytes;
@@ -126,7 +140,10 @@ export class PublishQueue {
     this.#published.messages += 1;
   }
 
-  /** Pins the messages of a retained log from this batch on. */
+  /**
+   * Adds a batch of a retained log. The log's messages from this batch on are pinned in memory until they are
+   * confirmed.
+   */
   addRetained(held: HeldLog, batch: Batch, now: number): void {
     held.log.pinnedFrom ??= batch.first;
     this.#published.retainedBytes += heldBytesOf(batch);
@@ -144,7 +161,10 @@ export class PublishQueue {
     this.#scheduleRound(now);
   }
 
-  /** Queues an item for one member. A position must not overtake held messages, and is then left out. */
+  /**
+   * Queues an item for one member. A position is dropped while messages are held back, because it must not overtake
+   * them.
+   */
   addFor(address: string, item: DirectItem, now: number): void {
     if (item.type === "missed" && this.#held.length > 0) return;
     this.channels.open(address, now).add(item);
@@ -152,7 +172,10 @@ export class PublishQueue {
     this.#scheduleRound(now);
   }
 
-  /** Calls back from {@link update} once all that was published so far is confirmed. Returns a function that cancels. */
+  /**
+   * Calls `onDone` from {@link update} once everything published so far is confirmed. Returns a function that cancels
+   * the flush.
+   */
   flush(reach: Reach, onDone: () => void): () => void {
     const flush: Flush = { reach, onDone, begun: undefined };
     this.#flushes.add(flush);
@@ -160,8 +183,9 @@ export class PublishQueue {
   }
 
   /**
-   * Ends the wait for members that may find this peer. It is only a precaution, which must not fail a call. The join
-   * keeps its own wait, or a short flush would let shards open empty.
+   * Sets a deadline for holding messages back in case other members find this peer. That wait is only a precaution, and
+   * must not make a call time out. The join's own wait is not shortened, because a short flush would otherwise let
+   * shards open empty.
    */
   listenAtMostUntil(atMs: number): void {
     this.#listensUntilMs = Math.min(this.#listensUntilMs, atMs);
@@ -178,13 +202,13 @@ export class PublishQueue {
     const logs = this.channels.get(address)?.unconfirmedLogs ?? [];
     this.channels.onMemberDead(address, status, now);
     if (logs.length === 0) return;
-    // The neighbour that takes its place has to confirm instead.
+    // The dead member's unconfirmed logs go into the next round, so that the neighbour that replaces it confirms them.
     for (const held of logs) this.#changedLogs.add(held);
     for (const flush of this.#flushes) if (flush.reach === "neighbours") flush.begun = undefined;
     this.#scheduleRound(now);
   }
 
-  /** The table has dropped one of our logs. */
+  /** Called when the table has dropped one of our logs. */
   forget(held: HeldLog): void {
     this.#unflushedLogs.delete(held);
     this.channels.forget(held);
@@ -204,7 +228,10 @@ export class PublishQueue {
     }
   }
 
-  /** A peer that has just joined reads the registry first, but does not wait long for a silent member. */
+  /**
+   * Whether this peer knows the subscribers well enough to route messages without retention. A peer that has just
+   * joined first synchronizes the registry, but waits only briefly for a silent member.
+   */
   knowsSubscribers(now: number): boolean {
     const { membership, registry, join, isJoining, joinedAtMs } = this.#context;
     if (isJoining(now)) return false;
@@ -229,12 +256,16 @@ export class PublishQueue {
 
   #onRouted(batch: Batch): void {
     const { limits, onRoom } = this.#context;
-    // Fewer bytes hold up only topics whose receivers are about to confirm.
+    // Wake blocked senders only if many bytes were unrouted. A smaller amount blocks only topics whose receivers are
+    // about to confirm, which wakes the senders anyway.
     if (this.#unroutedBytes >= ROUND_SHARE * limits.maxPublishQueueBytes) onRoom();
     this.#unroutedBytes -= heldBytesOf(batch);
   }
 
-  /** The batches stand in the order of their first messages. Those whose clocks overlap form a group. */
+  /**
+   * Queues batches for their subscribers. The batches must be sorted by their first messages. Batches whose clock
+   * ranges overlap are marked as one group.
+   */
   #route(batches: readonly LogBatch[], now: number): void {
     const ends = new Map<string, { item: { isContinued: boolean }; clock: number }>();
     for (const { log, batch } of batches) {
@@ -263,7 +294,7 @@ export class PublishQueue {
     const isLarge =
       this.#published.bytes - this.#inRounds.bytes >= ROUND_SHARE * maxPublishQueueBytes;
     if (!isLarge && flushes.length === 0 && now < this.#roundAtMs) return;
-    // Under load all members confirm, so that the slowest one sets the pace and loses nothing.
+    // Under load, all members must confirm the round, so that the slowest member sets the pace and loses no messages.
     const { id } = this.#newRound(isLarge || flushes.some(({ reach }) => reach === "all"), now);
     for (const flush of flushes) {
       flush.begun = {
@@ -273,7 +304,10 @@ export class PublishQueue {
     }
   }
 
-  /** A peer whose seeds do not answer keeps working: a full queue is given up, and counted. */
+  /**
+   * Keeps holding messages back while this peer joins. If the queue is under pressure after `STALL_MS`, its messages
+   * are given up and counted as undelivered, so that a peer whose seeds do not answer keeps working.
+   */
   #keepHeld(now: number): void {
     const sinceMs = this.#hold?.sinceMs ?? now;
     const deadlinesMs = [
@@ -283,7 +317,7 @@ export class PublishQueue {
     ];
     this.#hold = { sinceMs, dueAtMs: Math.min(...deadlinesMs.filter((atMs) => atMs > now)) };
     if (!this.isPressed || now < sinceMs + STALL_MS) return;
-    // The flushes that wait begin in the next step.
+    // Run again at once, so that pending flushes begin in the next step.
     this.#hold.dueAtMs = now;
     const count = this.#published.messages - this.#inRounds.messages;
     this.#context.reject("undelivered", "this peer has not joined", count);

@@ -1,5 +1,5 @@
-// Which members subscribe to a topic. Subscriptions are registry entries, and those of a failed member are
-// remembered for a while: if it was only cut off, it must learn how many messages it missed.
+// Tracks which members subscribe to each topic. Subscriptions are registry entries. A failed member's subscriptions are
+// remembered for a while, because if it was only cut off, it must be told how many messages it missed.
 
 import { setLatest } from "../../base/core/latest-entries.js";
 import { SUBSCRIPTION_TABLES } from "../../registry/core/recent-subscriptions.js";
@@ -9,7 +9,7 @@ import type { TopicsContext } from "./topics-context.js";
 
 const { topics: NAMES, patterns: PATTERNS } = SUBSCRIPTION_TABLES;
 const NO_VALUE = new Uint8Array(0);
-/** Subscriptions of failed members that are remembered, all together. */
+/** The limit on remembered subscriptions, over all failed members together. */
 const MAX_ABSENT = 262_144;
 
 /** The subscriptions of a failed member. */
@@ -18,10 +18,10 @@ interface Absence {
   untilMs: number;
 }
 
-/** Called for each subscription of a member that is new here, or back. */
+/** Called for each subscription of a member that has just joined or returned. */
 type OnArrived = (address: string, selector: Selector, now: number) => void;
 
-/** Announces this peer's subscriptions, and looks up those of the others. */
+/** Announces this peer's subscriptions, and looks up the subscriptions of other members. */
 export class RemoteSubscribers {
   readonly #context: TopicsContext;
   readonly #patterns = new SelectorIndex<string>();
@@ -30,7 +30,10 @@ export class RemoteSubscribers {
   /** The generation in which each member last subscribed. */
   readonly #generations = new Map<string, number>();
   #absentCount = 0;
-  /** The member whose subscriptions have last turned up. They all arrive in one step. */
+  /**
+   * The new or returning member whose subscriptions arrived most recently. They all arrive in one step, so they share
+   * `atMs`.
+   */
   #arrival: { readonly owner: string; readonly atMs: number } | undefined;
   readonly #onArrived: OnArrived;
 
@@ -68,17 +71,20 @@ export class RemoteSubscribers {
     return members;
   }
 
-  /** A member's generation, also after it has failed. */
+  /** Returns a member's generation, even after the member has failed. */
   generationOf(address: string): number {
     return this.#context.membership.generationOf(address) || (this.#generations.get(address) ?? 0);
   }
 
-  /** Whether any member, this one included, subscribes to a topic by its name. */
+  /** Whether any member, including this peer, subscribes to the topic by its exact name rather than by a pattern. */
   isNamed(topic: string): boolean {
     return this.#context.registry.ownersOf(NAMES, topic).size > 0 || this.#absent.hasExact(topic);
   }
 
-  /** Forgets the members that stayed away, and those that are back since the previous sweep. */
+  /**
+   * Forgets the remembered subscriptions of members that have been away too long, or that had already returned at the
+   * previous sweep.
+   */
   sweep(now: number): void {
     for (const [address, absence] of this.#absences) {
       if (absence.untilMs > now) {
@@ -100,7 +106,8 @@ export class RemoteSubscribers {
         this.#generations.get(owner) !== this.generationOf(owner) || this.#absences.has(owner);
       if (isNew && owner !== this.#context.membership.address) this.#arrival = { owner, atMs: now };
       const { registry, limits } = this.#context;
-      // A member stays new while only the subscriptions that it sent ahead are known.
+      // Record the generation only once we have the member's full registry. Until then we know only the subscriptions
+      // that it sent ahead, and it still counts as new.
       if (registry.hasCopyOf(owner))
         setLatest(this.#generations, owner, this.generationOf(owner), limits.maxMembers);
       this.#absent.delete(selector, owner);

@@ -1,4 +1,4 @@
-// What a subscriber receives from a publisher when messages are long delayed.
+// Tests a subscriber's queue with delayed messages, wrong clocks and overflow.
 
 import { expect, test } from "vitest";
 import { type Batch, BatchWriter, batchOf } from "./message-batch.js";
@@ -14,7 +14,7 @@ function message(sequence: number, publishedAtMs: number): Batch {
   return batchOf(writer.take(), sequence, publishedAtMs, publishedAtMs);
 }
 
-/** A reader from the beginning, which rejects generations above `latestGeneration`. */
+/** Creates a reader that starts at time 0, and treats generations above `latestGeneration` as implausible. */
 function readerUpTo(latestGeneration: () => number): SubscriberQueue {
   const positions = new TopicPositions<QueuedPosition>({ name: "t", isPattern: false });
   const start = { sinceMs: 0, isOfConcern: () => true, positions, latestGeneration };
@@ -32,7 +32,7 @@ test("a publisher is accepted again after a wrong clock gave it a generation far
   expect(reader.take()?.type).toBe("message");
 });
 
-test("a generation that is in the future while our clock is set back does not block its publisher later", () => {
+test("a publisher's generation that lay in the future when our clock was set back does not block its later messages", () => {
   let latest = 1_000;
   const reader = readerUpTo(() => latest);
   reader.onUpdate({ ...LOG, generation: 500 }, message(1, 1), 1);
@@ -43,7 +43,10 @@ test("a generation that is in the future while our clock is set back does not bl
   expect([reader.take()?.type, reader.take()?.type]).toEqual(["message", "message"]);
 });
 
-/** The sequence numbers delivered to a reader that starts now. */
+/**
+ * Sends messages with these publish times to a reader that subscribed at `SUBSCRIBED_MS`. Returns the sequence numbers
+ * that it delivers.
+ */
 function givenOf(publishedAtMs: readonly number[]): number[] {
   const start = {
     sinceMs: SUBSCRIBED_MS,
@@ -70,11 +73,11 @@ test("a subscriber skips messages published before it subscribed", () => {
   expect(givenOf([900, 950, 1_050])).toEqual([3]);
 });
 
-test("after a publisher's first delivered message, all later ones are delivered, however old they look", () => {
+test("once a subscriber has received a publisher's message, it receives all later ones, even if they appear to predate the subscription", () => {
   expect(givenOf([900, 1_050, 950, 1_060])).toEqual([2, 3, 4]);
 });
 
-test("a cursor does not advance past anything that the subscriber has not taken", () => {
+test("a cursor does not advance past a message or gap that the subscriber has not read", () => {
   const start = {
     sinceMs: 0,
     isOfConcern: () => true,

@@ -1,5 +1,5 @@
-// One subscriber's queue: each message once and in its publisher's order, or a gap with the count of those that it
-// missed. The queue is bounded, and shares its batches with the logs and with other subscribers.
+// One subscriber's queue. It delivers each message once, in its publisher's order, or a gap that counts the missed
+// messages. The queue is bounded, and shares its batches with the logs and with other subscribers.
 
 import type { LogBatch } from "./batch-groups.js";
 import { type Cursor, Trail } from "./cursor-trail.js";
@@ -11,10 +11,10 @@ import { MAX_POSITIONS, type Position, type TopicPositions } from "./topic-posit
 /**
  * Why a subscriber missed messages:
  *
- * - `not-retained`: no member that could be asked still had them.
- * - `publisher-restarted`: their publisher restarted, and may have published more than anybody received.
+ * - `not-retained`: no reachable member still had the messages.
+ * - `publisher-restarted`: the publisher restarted, and may have published messages that no member received.
  * - `publisher-failed`: the publisher of a topic without retention was declared failed.
- * - `reader-too-slow`: the subscriber read too slowly.
+ * - `reader-too-slow`: the subscriber read too slowly, and its queue overflowed.
  */
 export type GapReason =
   | "not-retained"
@@ -22,7 +22,7 @@ export type GapReason =
   | "publisher-failed"
   | "reader-too-slow";
 
-/** Messages that a reader will not get. */
+/** A queue item that reports messages that the reader has missed. */
 export interface GapItem extends Position {
   readonly type: "gap";
   readonly missed: number;
@@ -31,65 +31,74 @@ export interface GapItem extends Position {
   readonly reason: GapReason;
 }
 
-/** The messages of a batch from `next` on. Once it is taken, `message` stands at the one that was taken. */
+/**
+ * A queue item for the messages of a batch from sequence number `next` on. When `take` returns it, `message` is
+ * positioned at the message being delivered.
+ */
 export interface MessagesItem {
   readonly type: "message";
   readonly log: LogId;
   readonly batch: Batch;
   readonly message: BatchReader;
   next: number;
-  /** Its messages alternate with those of other batches, so it stands in the queue once for each. */
+  /**
+   * Whether the batch's messages are interleaved with those of other batches. If so, the item appears in the queue once
+   * per message.
+   */
   isInterleaved: boolean;
 }
 
-/** What a reader takes. It is valid until the next call of `take`. */
+/** An item that `take` returns. It is valid only until the next call of `take`. */
 export type ReaderItem = MessagesItem | GapItem;
 
-/** A position up to which the queue is filled. */
+/** The position in a log up to which messages have been queued. */
 export interface QueuedPosition extends Position {
-  /** When the log last moved. */
+  /** When the position last advanced. */
   readonly atMs: number;
-  /** Whether the reader was given a message of the log. All later ones then concern it, however old they look. */
+  /**
+   * Whether a message of this log has been queued for the reader. If so, all later messages are delivered too, even if
+   * they appear to predate the subscription.
+   */
   readonly isFollowed: boolean;
 }
 
-/** Where a reader begins. */
+/** A reader's starting positions, and the rules for which earlier messages and losses it is told about. */
 export interface ReaderStart {
-  /** Earlier messages do not concern it; -Infinity for a reader that wants all retained messages. */
+  /** Messages published before this time are skipped. It is -Infinity for a reader that wants all retained messages. */
   readonly sinceMs: number;
   /** Whether to report lost messages of a log in which the reader has no position. */
   isOfConcern(lost: LostMessages): boolean;
-  /** From when on all publishers should know of the subscription, if nobody has confirmed that. */
+  /** The time from which all publishers are assumed to know of the subscription, even without their confirmation. */
   knownFromMs(): number;
   readonly positions: TopicPositions<QueuedPosition>;
-  /** The highest credible generation of a publisher. */
+  /** The highest generation that is plausible for the publisher at this time. */
   latestGeneration(origin: string, now: number): number;
 }
 
-/** What may wait for one reader. */
+/** The size limits of one reader's queue. */
 export interface ReaderLimits {
   readonly maxQueuedMessages: number;
   readonly maxQueuedBytes: number;
 }
 
-/** What was dropped of one publisher since the reader last read. */
+/** One publisher's messages that were dropped from the full queue, and not yet reported to the reader. */
 interface Dropped {
   readonly gap: GapItem;
-  /** The reader's positions in earlier generations, once it has read the gap. */
+  /** The positions in earlier generations to which the reader advances when it reads the gap. */
   readonly earlier: readonly Position[];
 }
 
-/** A clock may be wrong by a thousandth, which shows in the age of a message that was long on its way. */
+/** The assumed clock drift, 0.1%. It matters for the age of a message that has been in transit for a long time. */
 const CLOCK_ERROR = 0.001;
-/** A message looks younger by its time in the network, which stays below this. */
+/** An upper bound on a message's time in the network, which its reported age does not include. */
 const AGE_SLACK_MS = 5_000;
 const GAP_BYTES = 128;
 
 /** One subscriber's queue, and its positions. */
 export class SubscriberQueue {
-  /** How far the queue is filled. */
+  /** The position in each log up to which messages have been queued. */
   readonly positions: TopicPositions<QueuedPosition>;
-  /** The messages and gaps that wait. */
+  /** The number of queued messages and gaps. */
   length = 0;
   /** When all live members had confirmed the subscription. */
   readyAtMs = Number.POSITIVE_INFINITY;
@@ -102,7 +111,10 @@ export class SubscriberQueue {
   #front = 0;
   #bytes = 0;
   #dropped: Map<string, Dropped> | undefined;
-  /** The reader may have read logs up to this time in which it no longer has a position. */
+  /**
+   * The reader's positions in logs that were last active up to this time may have expired, although it had read those
+   * logs.
+   */
   #forgottenUpToMs = Number.NEGATIVE_INFINITY;
 
   constructor(start: ReaderStart, limits: ReaderLimits, onItem: () => void) {
@@ -113,17 +125,20 @@ export class SubscriberQueue {
     this.#read = new Trail(start.positions.copy());
   }
 
-  /** How far the reader has read. */
+  /** The cursor after the last item that the reader has taken. */
   get cursor(): Cursor {
     return this.#read.cursor;
   }
 
-  /** The same, as text if that is cheap. */
+  /** Like `cursor`, but already serialized if that is cheap. */
   get place(): Cursor | string {
     return this.#read.place;
   }
 
-  /** Forgets the generations that lie in the future: they were accepted while a clock was wrong. */
+  /**
+   * Called when the wall clock is set back. Forgets the generations that lie in the future, because they were accepted
+   * while a clock was wrong.
+   */
   onClockBack(now: number): void {
     for (const { log } of this.positions.all()) this.#forgetIfFuture(log, now);
   }
@@ -135,7 +150,10 @@ export class SubscriberQueue {
     else this.#onUnreadLog(log, update, now);
   }
 
-  /** Queues batches of one publisher, with their messages in the order of publishing. */
+  /**
+   * Queues a group of batches from one publisher, interleaving their messages in the order in which they were
+   * published.
+   */
   onGroup(batches: readonly LogBatch[], now: number): void {
     const items = batches.flatMap(({ log, batch }) => this.#admit(log, batch, now) ?? []);
     if (items.length <= 1) return this.#add(items[0]);
@@ -152,7 +170,7 @@ export class SubscriberQueue {
     this.#onGrown();
   }
 
-  /** Reports that a log may have messages beyond a position, and that nobody can count them. */
+  /** Queues a gap of unknown size: the log may have had further messages, but they cannot be counted. */
   onUnknownLoss({ log, next }: Position, reason: GapReason): void {
     this.#addGap({ type: "gap", log, next, missed: 0, countUnknown: true, reason });
   }
@@ -162,7 +180,8 @@ export class SubscriberQueue {
     const expired = this.positions.all().filter((each) => each.atMs < Infinity && isExpired(each));
     for (const position of expired) {
       this.#read.moveTo(position.log, 0);
-      // A reader of one topic has few publishers, and remembers them to report their restarts.
+      // Only a pattern subscriber forgets the position entirely. A subscriber to one topic has few publishers, so it
+      // remembers them in order to report their restarts.
       if (this.positions.selector.isPattern)
         this.#forgottenUpToMs = Math.max(this.#forgottenUpToMs, position.atMs);
       const next = this.positions.selector.isPattern ? 0 : position.next;
@@ -171,7 +190,7 @@ export class SubscriberQueue {
     if (expired.length > 0) this.#read.compact();
   }
 
-  /** The next message or gap; undefined when none waits. */
+  /** Removes and returns the next message or gap, or undefined if the queue is empty. */
   take(): ReaderItem | undefined {
     if (this.#dropped !== undefined) return this.#takeDropped(this.#dropped);
     const item = this.#items[this.#front];
@@ -196,7 +215,10 @@ export class SubscriberQueue {
     return undefined;
   }
 
-  /** Moves the position past a batch, and reports a gap before it. Returns what the reader should get of it. */
+  /**
+   * Advances the log's position past a batch, and queues a gap if messages before it are missing. Returns the part of
+   * the batch to deliver, if any.
+   */
   #admit(log: LogId, batch: Batch, now: number): MessagesItem | undefined {
     const { first, count, publishedAtMs } = batch;
     const known = this.positions.of(log);
@@ -215,7 +237,10 @@ export class SubscriberQueue {
     return { type: "message", log, batch, message, next, isInterleaved: false };
   }
 
-  /** The position of a log that gave this reader nothing. All that was published while it listened is missed. */
+  /**
+   * Handles the position of a log from which this reader has received nothing. Any message published since the
+   * subscription took effect was missed.
+   */
   #onUnreadLog(log: LogId, position: LostMessages, now: number): void {
     const { first, publishedAtMs = now, bornAtMs } = position;
     const sinceMs = Math.min(this.readyAtMs, this.#start.knownFromMs());
@@ -229,7 +254,8 @@ export class SubscriberQueue {
     const next = lost.first + lost.count;
     const missed = next - (known?.next ?? lost.first);
     const isFollowed = known?.isFollowed === true;
-    // The new object shows a resumed subscription that the log still exists.
+    // Replace the position with a copy. A resumed subscription compares by identity, and so sees that the log still
+    // exists.
     if (missed === 0 && known !== undefined) this.positions.moveTo({ ...known });
     if (missed <= 0) return;
     const isLate = this.#begin(log, now);
@@ -250,7 +276,10 @@ export class SubscriberQueue {
     });
   }
 
-  /** Reports a restart if there was one. Returns true if a later generation of the log was heard already. */
+  /**
+   * Queues a `publisher-restarted` gap if the log is a new generation. Returns true if the reader has already seen a
+   * later generation.
+   */
   #begin(log: LogId, now: number): boolean {
     for (const each of this.positions.generationsOf(log)) this.#forgetIfFuture(each.log, now);
     const latest = this.positions.generationsOf(log).at(-1)?.log.generation ?? log.generation;
@@ -300,10 +329,13 @@ export class SubscriberQueue {
     this.#noteDropped({ type: "gap", log, next, missed, countUnknown, reason: "reader-too-slow" });
   }
 
-  /** The cursor stays before dropped messages until their gap is read, so a resumed reader learns of them too. */
+  /**
+   * Records a gap for messages dropped from the full queue. The cursor does not pass them until the gap is read, so a
+   * reader that resumes from the cursor does not skip them silently.
+   */
   #noteDropped(gap: GapItem): void {
     this.#dropped ??= new Map();
-    // Beyond the bound, the gaps of further publishers and topics share one event.
+    // Beyond `MAX_POSITIONS`, the gaps of all further publishers and topics are merged into one event.
     const key = this.#dropped.size < MAX_POSITIONS ? this.positions.keyOf(gap.log) : "";
     const before = this.#dropped.get(key);
     if (before === undefined) return void this.#dropped.set(key, { gap, earlier: [] });
@@ -312,7 +344,10 @@ export class SubscriberQueue {
     this.#dropped.set(key, { gap: joined(before.gap, gap), earlier });
   }
 
-  /** Some of the oldest item was taken or dropped. */
+  /**
+   * Called after a message or gap of the front item was taken or dropped. Moves to the next queue slot if this one is
+   * used up.
+   */
   #advance(item: ReaderItem): void {
     if (item.type === "gap" || countOf(item) === 0) this.#bytes -= bytesOf(item);
     else if (!item.isInterleaved) return;

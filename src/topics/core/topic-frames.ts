@@ -1,4 +1,5 @@
-// The frames of topics. src/topics/topic-codec.ts encodes them, and proto/gossip/v1/gossip.proto explains each field.
+// The frame types of the topics protocol. src/topics/topic-codec.ts encodes them, and proto/gossip/v1/gossip.proto
+// explains each field.
 
 import type { Entries } from "./message-batch.js";
 
@@ -7,7 +8,10 @@ export interface LogId {
   readonly topic: string;
   /** The address of the publisher. */
   readonly origin: string;
-  /** Rises when the publisher restarts or reopens a released log; about the milliseconds since 2024 at its start. */
+  /**
+   * Increases when the publisher restarts, or reopens a log that it had released. It is roughly the publisher's start
+   * time, in milliseconds since 2024.
+   */
   readonly generation: number;
   /** Set for a log without retention. It is separate from a retained log of the same topic. */
   readonly isDirect?: true;
@@ -15,28 +19,31 @@ export interface LogId {
 
 /** How much of a log peers keep for later subscribers. */
 export interface Retention {
-  /** The number of messages. */
+  /** The maximum number of messages. */
   readonly messages: number;
-  /** The bytes of their values. */
+  /** The maximum total size of the messages' values, in bytes. */
   readonly bytes: number;
-  /** The age of a message, in milliseconds. */
+  /** The maximum age of a message, in milliseconds. */
   readonly forMs: number;
 }
 
-/** A batch on its way. */
+/** A batch as it is sent in a frame. */
 export interface SentBatch {
   readonly entries: Entries;
-  /** The time that it has spent in the peers on its way: never more than its true age. */
+  /**
+   * The total time that the batch has spent in the peers along its path. It omits network time, so it never exceeds the
+   * true age.
+   */
   readonly ageMs: number;
 }
 
 /** What the sender of a frame knows about the part of a log that it no longer holds. */
 export interface LogBase {
-  /** The lowest sequence number that the sender can still give. */
+  /** The lowest sequence number that the sender can still supply. */
   readonly base: number;
   /** The age of the latest message before `base`; 0 if `base` is 1, or the age is unknown. */
   readonly lostAgeMs: number;
-  /** The age of the log's first message; 0 as above. */
+  /** The age of the log's first message; 0 if `base` is 1, or the age is unknown. */
   readonly bornAgeMs: number;
 }
 
@@ -67,7 +74,10 @@ export interface TopicHead extends LogId, LogBase {
 interface TopicHeads {
   readonly type: "topic-heads";
   readonly heads: readonly TopicHead[];
-  /** Whether the messages wait for a request; otherwise they are probably on their way. */
+  /**
+   * True if the sender will not push the messages unless the receiver requests them. Otherwise they are probably
+   * already in flight.
+   */
   readonly isUrgent: boolean;
   /** Whether the sender wants the receiver's positions in all logs. */
   readonly isAsking: boolean;
@@ -79,48 +89,66 @@ interface TopicsHash {
   readonly hash: number;
 }
 
-/** Requests the messages of logs from a sequence number on, and all that follow. */
+/** Requests each log's messages from a sequence number on, including messages published later. */
 export interface TopicRequest {
   readonly type: "topic-request";
   /** `from` 0 means all retained messages. */
   readonly wanted: readonly (LogId & { readonly from: number })[];
 }
 
-/** The sender gets these publishers' messages sooner from others, so announcements are enough. */
+/**
+ * Asks the receiver to stop pushing these publishers' messages and only announce them, because the sender gets them
+ * sooner from other neighbours.
+ */
 interface TopicPrune {
   readonly type: "topic-prune";
   readonly logs: readonly LogId[];
 }
 
-/** Consecutive messages without retention, from their publisher. Without a batch it only states a position. */
+/**
+ * Consecutive messages without retention, sent directly by their publisher. A run without a batch only reports a
+ * position.
+ */
 export interface DirectRun {
   readonly topic: string;
   readonly generation: number;
   readonly first: number;
-  /** The messages before `first` that were meant for the receiver and dropped, and the age of the latest. */
+  /**
+   * `missed` counts the messages before `first` that were dropped instead of sent to this receiver. `lostAgeMs` is the
+   * age of the latest of them.
+   */
   readonly missed: number;
   readonly lostAgeMs: number;
   readonly batch: SentBatch | undefined;
   /** Whether the next batch on the link belongs to the same group. */
   readonly isContinued?: boolean | undefined;
-  /** Of a position: the age of the log's first message, and its publisher if that may be another than the sender. */
+  /**
+   * Only in a run without a batch: `bornAgeMs` is the age of the log's first message, and `origin` is the log's
+   * publisher if that may not be the sender.
+   */
   readonly bornAgeMs?: number | undefined;
   readonly origin?: string | undefined;
 }
 
-/** Messages without retention, and the topics for which the sender wants the receiver's position as a publisher. */
+/**
+ * Carries messages without retention. `queries` lists topics for which the sender wants the position of the receiver's
+ * own log.
+ */
 interface TopicDirect {
   readonly type: "topic-direct";
   readonly runs: readonly DirectRun[];
   readonly queries: readonly string[];
-  /** The sender leaves, and these members have not confirmed its messages. */
+  /** Set if the sender is leaving. It lists the members that have not confirmed the sender's messages. */
   readonly farewell?: { readonly unconfirmed: readonly string[] } | undefined;
 }
 
-/** Asks for a confirmation once the receiver has all that came before on this link, and has reached these heads. */
+/**
+ * Asks the receiver to confirm once it has received all earlier frames on this link, and its logs have reached these
+ * heads.
+ */
 export interface TopicCheck {
   readonly type: "topic-check";
-  /** 0 in all but the last frame of a check. */
+  /** The ID to confirm. If a check is split over several frames, it is 0 in all but the last. */
   readonly id: number;
   readonly heads: readonly TopicHead[];
 }
@@ -133,13 +161,13 @@ interface TopicConfirm {
 /** A frame between overlay neighbours, about retained logs. */
 export type SpreadFrame = TopicMessages | TopicHeads | TopicsHash | TopicRequest | TopicPrune;
 
-/** A frame about topics. */
+/** Any frame of the topics protocol. */
 export type TopicFrame = SpreadFrame | TopicDirect | TopicCheck | TopicConfirm;
 
-/** The most logs that one frame of ours names. */
+/** The maximum number of logs that we list in one frame. */
 const MAX_LOGS_IN_FRAME = 256;
 
-/** Splits a list of logs into the parts that go in one frame each. */
+/** Splits a list into chunks that each fit in one frame. */
 export function inFrames<Item>(items: readonly Item[]): Item[][] {
   const parts: Item[][] = [];
   for (let begin = 0; begin < items.length; begin += MAX_LOGS_IN_FRAME) {

@@ -1,4 +1,4 @@
-// Announces our position in logs to neighbours: in those that we do not push, and in all when a link begins.
+// Announces our log heads to neighbours: for the logs that we do not push to them, and for all logs when a link opens.
 
 import type { HeldLog } from "./log-table.js";
 import type { PartsContext } from "./parts-context.js";
@@ -7,7 +7,7 @@ import type { TopicLink } from "./topic-links.js";
 import { headOf } from "./topic-runs.js";
 import { ANNOUNCE_PERIOD_MS, BURST_ANNOUNCE_PERIOD_MS, ROOM_PERIOD_MS } from "./topic-timing.js";
 
-/** Heads of the first exchange that go over a link before it is asked whether it takes more. */
+/** How many heads of the initial exchange are sent on a link before checking for backpressure. */
 const LISTED_AT_ONCE = 2_048;
 
 /** Sends the heads of a peer's logs to its neighbours. */
@@ -18,7 +18,10 @@ export class TopicHeads {
     this.#context = context;
   }
 
-  /** Announces a log soon; at once to a neighbour that may get it from nobody else. */
+  /**
+   * Schedules an announcement of a log's head. It is sent immediately if the neighbour may have no other source for the
+   * log.
+   */
   later(link: TopicLink, held: HeldLog, now: number): void {
     link.toAnnounce.add(held);
     const isUrgent = link.branchOf(held).mode === "untried" && link.address !== held.id.origin;
@@ -52,7 +55,7 @@ export class TopicHeads {
     }
   }
 
-  /** Sends the heads of all logs, once for each link, earlier generations first. */
+  /** Sends the heads of all logs, earlier generations first. It does so only once per link. */
   sendAll(link: TopicLink, isAsking: boolean, now: number): void {
     if (link.hasOurHeads) return;
     link.hasOurHeads = true;

@@ -1,4 +1,5 @@
-// Takes in the runs and heads of retained logs from neighbours, and prunes the links that only bring duplicates.
+// Processes the message runs and heads of retained logs that neighbours send, and prunes links that deliver only
+// duplicates.
 
 import type { HeldLog } from "./log-table.js";
 import { type Batch, batchOf, compacted } from "./message-batch.js";
@@ -19,17 +20,16 @@ import {
 } from "./topic-timing.js";
 import { knowsBatches } from "./topics-context.js";
 
-/** The dependencies of {@link TopicIntake}. */
 export interface IntakeContext extends PartsContext {
-  /** Hands messages, or their loss, to the subscribers of this peer. */
+  /** Delivers messages, or notices of lost messages, to this peer's subscribers. */
   deliver(id: LogId, updates: readonly LogUpdate[], now: number): void;
-  /** A neighbour holds a log in our name, up to `last`. */
+  /** Called when a neighbour has a log under our address, with messages up to sequence number `last`. */
   onOwnLogSeen(id: LogId, last: number): void;
 }
 
 type OnGrown = (held: HeldLog, before: number, now: number) => void;
 
-/** The receiving half of the spreading. */
+/** The receiving side of the broadcast of retained logs. */
 export class TopicIntake {
   readonly repair: TopicRepair;
   readonly #context: IntakeContext;
@@ -59,7 +59,7 @@ export class TopicIntake {
       publisher.burstAtMs = Number.NEGATIVE_INFINITY;
       const { latest } = publisher;
       if (latest === undefined || now - latest.activeAtMs >= BUSY_MS) continue;
-      // While each message goes over all links, no tree is needed.
+      // Request a new parent, unless the log's messages are being sent over all links anyway as spare copies.
       if (latest.spareHead < latest.log.head) this.repair.graft(latest);
     }
   }
@@ -67,7 +67,8 @@ export class TopicIntake {
   onHead(link: TopicLink, head: TopicHead, isUrgent: boolean, now: number): void {
     const { table, isRead, deliver } = this.#context;
     const isEmpty = head.base > head.head;
-    // Release 070bc21 never forgets a live publisher's head, and would revive it over each new link.
+    // Do not recreate an expired log. Release 070bc21 never forgets a live publisher's head, and announces it again on
+    // each new link.
     const isExpired = isEmpty && head.lostAgeMs > HEAD_KEPT_MS && !isRead(head.topic);
     if (!this.#isCredible(link, head, head.head, now)) return;
     const held = isExpired ? table.find(head) : table.take(head, now);
@@ -104,13 +105,14 @@ export class TopicIntake {
     const last = lastIn(run);
     if (!this.#isCredible(link, run, last, now)) return false;
     const held = table.take(run, now);
-    // Without a place in the table the messages still reach our own subscribers.
+    // Even if the table has no space for the log, deliver its messages to local subscribers.
     if (held === undefined) deliver(idOf(run), this.#batchesAfter(0, run, now), now);
     if (held === undefined || held.isOwn) return false;
     const { log, publisher } = held;
     held.copies += last - run.first + 1;
     const askedAtMs = this.repair.askedAtMs(held, link);
-    // An answer was sent after our request, so its time on the way does not make the log look younger.
+    // For an answer, count the log's age from the time of our request. The answer was sent after that, so its network
+    // delay cannot make the log look younger.
     if (run.base > 1) log.bornAtMs ??= (askedAtMs ?? now) - run.bornAgeMs;
     log.retention = this.#retentionOf(held, link, run.retention);
     const isNew = last > log.head;
@@ -119,7 +121,8 @@ export class TopicIntake {
     else noteLevel(link, held, last);
     if (!isNew && isFromOrigin) this.repair.onRepeated(held, link, last, now);
     const branch = link.branchOf(held);
-    // A publisher sends its neighbours everything, so a relay that overtakes its burst only doubles the load.
+    // A publisher pushes everything to its neighbours. So during its burst, a relay that delivers first does not become
+    // the parent: that would only double the traffic.
     const isFirst = isNew && !this.#isFedByOrigin(held, now);
     const isParent =
       isFromOrigin || (isFirst && log.head >= last && branch.prunedAtMs === undefined);
@@ -139,7 +142,7 @@ export class TopicIntake {
     const { head, byteLength } = log;
     const last = lastIn(run);
     const progress = noteClaim(link, held, run, last, now);
-    // In a log that is new here, what the neighbour no longer has is lost.
+    // If the log is new to us, treat the messages that the neighbour has already dropped as lost.
     const updates =
       log.isFresh && run.first === run.base ? log.loseBefore(run.first, progress.lostAtMs) : [];
     for (const batch of this.#batchesAfter(log.head, run, now)) {
@@ -162,7 +165,7 @@ export class TopicIntake {
     this.#context.deliver(held.id, updates, now);
   }
 
-  /** The batches that end above `head`. */
+  /** Returns the run's batches that contain messages after sequence number `head`. */
   #batchesAfter(head: number, run: TopicRun, now: number): Batch[] {
     const batches: Batch[] = [];
     const isStripping = !run.isPacked && this.#sendsHeaders(run);
@@ -177,13 +180,16 @@ export class TopicIntake {
     return batches;
   }
 
-  /** Whether a log's publisher can send headers, and marks their presence in the clock. */
+  /** Whether the log's publisher supports headers, and so marks messages that have them with an odd clock value. */
   #sendsHeaders({ origin, generation }: LogId): boolean {
     const { capabilitiesOf, generationOf } = this.#context.membership;
     return knowsBatches(capabilitiesOf(origin)) && generationOf(origin) <= generation;
   }
 
-  /** Only the publisher can lower the retention: another peer could make us forget its messages. */
+  /**
+   * Chooses a log's retention from the value that a neighbour sent. Only the publisher can lower it, or any other peer
+   * could make us drop the publisher's messages.
+   */
   #retentionOf({ id, log, publisher }: HeldLog, link: TopicLink, told: Retention): Retention {
     const floor = log.isFresh || link.address === id.origin ? told : log.retention;
     const messages = Math.max(told.messages, floor.messages);
@@ -192,17 +198,18 @@ export class TopicIntake {
       this.#context.limits.maxRetainedBytes,
     );
     const forMs = Math.max(told.forMs, floor.forMs);
-    // Most logs of a publisher have one retention, and share the object.
+    // Reuse the existing object if possible, since most of a publisher's logs have the same retention.
     const usual = publisher.latest?.log.retention ?? log.retention;
     const isUsual = usual.messages === messages && usual.bytes === bytes && usual.forMs === forMs;
     return isUsual ? usual : { messages, bytes, forMs };
   }
 
-  /** Whether to believe that a log reaches up to `last`. */
+  /** Whether a neighbour's claim that the log has messages up to `last` is plausible. */
   #isCredible(link: TopicLink, id: LogId, last: number, now: number): boolean {
     const { membership, table, reject, latestGeneration, onOwnLogSeen } = this.#context;
     const { address } = membership;
-    // We continue above any generation that is claimed for us, and the others must still accept that.
+    // Be stricter about a log under our own address: we will continue with a higher generation, which other peers must
+    // still accept.
     const slackMs = id.origin === address ? OWN_GENERATION_SLACK_MS : 0;
     if (id.generation > latestGeneration(id.origin, now) - slackMs) {
       reject("generation-out-of-range", id.origin);
@@ -210,7 +217,8 @@ export class TopicIntake {
     }
     if (id.origin === address) onOwnLogSeen(id, last);
     if (last <= MAX_LEAD || link.address === id.origin) return true;
-    // After a forged high number, all that follows would count as known.
+    // Reject a relayed sequence number far beyond our head. If it were forged, all genuine later messages would be
+    // dropped as duplicates.
     const head = table.find(id)?.log.head ?? 0;
     if (head === 0 || last <= head + MAX_LEAD) return true;
     reject("sequence-out-of-range", id.origin);
@@ -218,7 +226,7 @@ export class TopicIntake {
   }
 }
 
-/** Marks a link as pruned. Returns false if it was a moment ago, so that it need not be told again. */
+/** Marks a link as pruned. Returns false if it was pruned recently, in which case no further prune frame is needed. */
 function prune(link: TopicLink, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
   // Release 070bc21 has a tree for each log, so each needs its own prune.
@@ -231,13 +239,13 @@ function idOf({ topic, origin, generation }: LogId): LogId {
   return { topic, origin, generation };
 }
 
-/** A neighbour has a log up to `has`, which is not beyond our head. */
+/** Records that a neighbour has the log up to `has`, which is at or below our head. */
 function noteLevel(link: TopicLink, held: HeldLog, has: number): void {
   const progress = link.logs.get(held);
   if (progress !== undefined) progress.has = Math.max(progress.has, has);
 }
 
-/** A neighbour has a log up to `has`, which is beyond our head. */
+/** Records that a neighbour has the log up to `has`, which is beyond our head. */
 function noteClaim(
   link: TopicLink,
   held: HeldLog,

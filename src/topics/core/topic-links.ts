@@ -1,55 +1,61 @@
-// The topic state of one neighbour: whose messages it wants pushed, and its position in the logs that are in motion.
+// The topic state for one neighbour: which publishers' messages it wants pushed, and its position in each log in which
+// it differs from us.
 
 import { RateLimit } from "../../base/core/rate-limit.js";
 import type { HeldLog, Publisher } from "./log-table.js";
 import { HASHES_PER_SECOND, PUSH_TOKENS_BURST, PUSH_TOKENS_PER_SECOND } from "./topic-timing.js";
 
-/** A link's place in the tree of one publisher. */
+/** A link's role in the broadcast tree of one publisher. */
 export interface Branch {
-  /** `untried` until it is known whether the neighbour gets the messages sooner elsewhere. `lazy` links get announcements. */
+  /**
+   * An `eager` link is sent the messages, and a `lazy` link only announcements. A link is `untried` until we know
+   * whether the neighbour gets the messages sooner from another peer.
+   */
   mode: "untried" | "eager" | "lazy";
-  /** When the first unrequested message went there. */
+  /** When an unrequested message was first pushed or announced on this link. */
   triedAtMs: number | undefined;
-  /** When we pruned the link; undefined while its messages are welcome. */
+  /** When we asked the neighbour to stop pushing this publisher's messages. Undefined while we want them. */
   prunedAtMs: number | undefined;
 }
 
 /** A neighbour's position in a log. It is kept only while it differs from ours. */
 export interface LogProgress {
-  /** The latest message that the neighbour has, or was sent. */
+  /** The highest sequence number that the neighbour has, or that we have sent to it. */
   has: number;
-  /** The lowest sequence number that it can give. */
+  /** The lowest sequence number that the neighbour can supply. */
   base: number;
-  /** When the latest message below `base` was published, if it said so. */
+  /** When the latest message below `base` was published, if the neighbour reported that. */
   lostAtMs: number | undefined;
-  /** It requested the messages up to here. */
+  /** The neighbour has requested the messages up to this sequence number. */
   askedTo: number;
-  /** Earlier messages are not retained, and do not concern a neighbour that had none. */
+  /**
+   * The first sequence number offered to a neighbour that had nothing of the log. Earlier messages are not retained,
+   * and the neighbour does not need them.
+   */
   givenFrom: number;
-  /** Our requests that it did not answer in time. */
+  /** The number of our requests that the neighbour did not answer in time. */
   unanswered: number;
 }
 
-/** A link to a neighbour. */
 export class TopicLink {
   readonly id: number;
   readonly address: string;
   /** When the link was established. */
   readonly sinceMs: number;
-  /** Whether the neighbour takes batches, which release 070bc21 does not. */
+  /** Whether the neighbour supports batches. Release 070bc21 does not. */
   readonly takesBatches: boolean;
   readonly logs = new Map<HeldLog, LogProgress>();
   /** Logs with messages that the neighbour may lack. */
   readonly toPush = new Set<HeldLog>();
   readonly toAnnounce = new Set<HeldLog>();
-  /** Logs whose heads it has yet to hear in the first exchange, the next one last. */
+  /** The logs whose heads are still to be sent in the initial exchange. They are taken from the end of the array. */
   toList: HeldLog[] = [];
   readonly pushTokens: RateLimit;
   nextPushAtMs = 0;
   announceAtMs = Number.POSITIVE_INFINITY;
-  /** When it last delivered messages that we requested. */
+  /** When the neighbour last delivered messages that we had requested. */
   answeredAtMs = Number.NEGATIVE_INFINITY;
-  /** Whether it was sent the heads of all logs. */
+  /** Whether the initial exchange, which sends the heads of all our logs, has been started on this link. */
   hasOurHeads = false;
   readonly #branches = new WeakMap<Publisher, Branch>();
   #hashes: RateLimit | undefined;
@@ -71,7 +77,7 @@ export class TopicLink {
     return branch;
   }
 
-  /** `has` is the neighbour's position if none is kept. */
+  /** Returns the neighbour's position in a log. If none is recorded, creates one at sequence number `has`. */
   progressOf(held: HeldLog, has: number): LogProgress {
     let progress = this.logs.get(held);
     if (progress === undefined) {
@@ -86,7 +92,10 @@ export class TopicLink {
     if ((this.logs.get(held)?.has ?? 0) <= held.log.head) this.logs.delete(held);
   }
 
-  /** Whether to compare one more hash: that costs a pass over all logs. */
+  /**
+   * Rate-limits the neighbour's hash frames, because comparing a hash costs a pass over all logs. Returns false above
+   * the limit.
+   */
   takeHash(now: number): boolean {
     this.#hashes ??= new RateLimit(HASHES_PER_SECOND, now);
     return this.#hashes.take(now);

@@ -21,7 +21,7 @@ function numbersIn(batches: Iterable<Batch>): (number | undefined)[] {
   return numbers;
 }
 
-test("a delayed message is kept for repairs as long as a fresh one", () => {
+test("a delayed message is kept for repairs for the full period, counted from its arrival", () => {
   const log = new TopicLog();
   log.retention = { messages: 0, bytes: 0, forMs: 0 };
   const arrivedAtMs = 2 * REPAIR_MS;
@@ -35,15 +35,18 @@ test("a delayed message is kept for repairs as long as a fresh one", () => {
 test.each([
   [{ messages: 3, bytes: 1_000 }, [8, 9, 10]],
   [{ messages: 100, bytes: 69 }, [5, 6, 7, 8, 9, 10]],
-])("the retention %o ends inside a batch", (retention, expected) => {
-  const log = new TopicLog();
-  log.retention = { ...retention, forMs: 60_000 };
-  log.add(batch(1, 5));
-  log.add(batch(6, 5));
-  expect(numbersIn(log.from(log.retainedFirst(0)))).toEqual(expected);
-  log.trim(REPAIR_MS);
-  expect(numbersIn(log.from(1))).toEqual(expected);
-});
+])(
+  "applies the retention %o exactly, even if its limit falls inside a batch",
+  (retention, expected) => {
+    const log = new TopicLog();
+    log.retention = { ...retention, forMs: 60_000 };
+    log.add(batch(1, 5));
+    log.add(batch(6, 5));
+    expect(numbersIn(log.from(log.retainedFirst(0)))).toEqual(expected);
+    log.trim(REPAIR_MS);
+    expect(numbersIn(log.from(1))).toEqual(expected);
+  },
+);
 
 test("overlapping batches in any order yield each message once, in order", () => {
   const ranges = fc.array(

@@ -1,67 +1,72 @@
-// One publisher's messages on one topic, as far as this peer has them: a tail without holes, and the batches that
-// came early. The result does not depend on the order or repetition in which batches arrive.
+// This peer's copy of one publisher's messages on one topic: a contiguous tail, plus batches that arrived out of order.
+// The result is the same whatever the order in which batches arrive, and however often they are repeated.
 
 import { type Batch, BatchReader, batchFrom, compacted, heldBytesOf } from "./message-batch.js";
 import type { Retention } from "./topic-frames.js";
 import { LAG_MS, REPAIR_MS } from "./topic-timing.js";
 
-/** What is kept unless a topic's options say otherwise. */
+/** The retention that applies unless a topic's options override it. */
 export const DEFAULT_RETENTION: Retention = { messages: 256, bytes: 1_048_576, forMs: 60_000 };
 
-/** Kept beyond the retention for {@link REPAIR_MS}, so that a relay can pass on a publisher's whole queue. */
+/**
+ * Up to this many bytes are kept beyond the retention for {@link REPAIR_MS}, so that a relay can forward a publisher's
+ * whole queue.
+ */
 const REPAIR_BYTES = 32 * 1_024 * 1_024;
-/** Batches beyond a hole that are kept until it is filled, and their bytes. */
+/**
+ * Limits on the number and the total size of out-of-order batches that are buffered until the hole before them is
+ * filled.
+ */
 const MAX_EARLY = 1_024;
 const MAX_EARLY_BYTES = 4 * 1_024 * 1_024;
 const NO_BATCHES: readonly Batch[] = [];
 
-/** Messages that a subscriber will not get. */
+/** A range of messages that were lost, and that subscribers will not receive. */
 export interface LostMessages {
-  /** The sequence number of the first one. */
+  /** The sequence number of the first lost message. */
   readonly first: number;
   readonly count: number;
-  /** When the latest of them was published, if known. */
+  /** When the last lost message was published, if known. */
   readonly publishedAtMs: number | undefined;
   /** When the first message of the log was published, if known. */
   readonly bornAtMs: number | undefined;
 }
 
-/** What a log grew by. */
+/** An advance of a log's head: either new messages, or a range of lost messages. */
 export type LogUpdate = Batch | LostMessages;
 
-/** True for messages that were lost. */
 export function isLost(update: LogUpdate): update is LostMessages {
   return !("bytes" in update);
 }
 
-/** The log of one publisher on one topic. A peer holds very many, so an empty one allocates nothing. */
+/** The log of one publisher on one topic. A peer may hold very many logs, so an empty log allocates no arrays. */
 export class TopicLog {
   retention = DEFAULT_RETENTION;
   /** When its first message was published, if known. */
   bornAtMs: number | undefined;
   /** The latest sequence number up to which nothing is missing. */
   head = 0;
-  /** The lowest sequence number that is held; one above the head if none is. */
+  /** The lowest sequence number in memory, or `head + 1` if the log holds no messages. */
   first = 1;
   /** The approximate memory of its messages. */
   byteLength = 0;
-  /** The publisher keeps its messages from this one on until they are confirmed. */
+  /** Set at the publisher: messages from this sequence number on are unconfirmed, and must not be dropped. */
   pinnedFrom: number | undefined;
-  /** Those before `#start` are dropped. */
+  /** The contiguous batches, oldest first. The slots before `#start` belong to dropped batches. */
   #batches: (Batch | undefined)[] | undefined;
   #start = 0;
   #payloadBytes = 0;
   #lostAtMs: number | undefined;
   #laggedAtMs: number | undefined;
-  /** Sorted by their first sequence number. */
+  /** Batches that arrived beyond a hole, sorted by their first sequence number. */
   #early: Batch[] | undefined;
 
-  /** The lowest sequence number beyond a hole, if there is one. */
+  /** The lowest sequence number received beyond a hole, or undefined if there is no hole. */
   get firstEarly(): number | undefined {
     return this.#early?.[0]?.first;
   }
 
-  /** True until the log has a message or a loss. */
+  /** True until the log has received a message or recorded a loss. */
   get isFresh(): boolean {
     return this.head === 0;
   }
@@ -78,7 +83,10 @@ export class TopicLog {
     return this.head + 1;
   }
 
-  /** The first message for a peer that has none: the oldest retained one, or an earlier one published after `sinceMs`. */
+  /**
+   * The sequence number from which to serve a peer that has nothing of this log: the oldest retained message, or an
+   * earlier message that is still in memory and was published after `sinceMs`.
+   */
   firstSince(sinceMs: number, now: number): number {
     let first = this.retainedFirst(now);
     for (;;) {
@@ -88,18 +96,18 @@ export class TopicLog {
     }
   }
 
-  /** When the latest message before that one was published, if known. */
+  /** When the message before `sequence` was published, if known. */
   lostBefore(sequence: number): number | undefined {
     return this.batchAt(sequence - 1)?.publishedAtMs ?? this.#lostAtMs;
   }
 
-  /** The batch that holds a message. */
+  /** Returns the batch that contains a sequence number, if it is in memory. */
   batchAt(sequence: number): Batch | undefined {
     if (sequence < this.first || sequence > this.head) return undefined;
     return this.#batches?.[this.#indexOf(sequence)];
   }
 
-  /** The held messages from that one on. */
+  /** Yields the messages in memory from `sequence` on, as batches. */
   *from(sequence: number): Generator<Batch> {
     if (sequence > this.head) return;
     for (let index = this.#indexOf(sequence); ; index += 1) {
@@ -109,7 +117,10 @@ export class TopicLog {
     }
   }
 
-  /** The approximate bytes of the values after that message. It stops counting above `enough`. */
+  /**
+   * The approximate payload size of the messages after sequence number `before`. Counting stops once the size exceeds
+   * `enough`.
+   */
   bytesAfter(before: number, enough: number): number {
     let bytes = 0;
     if (before >= this.head) return 0;
@@ -121,7 +132,10 @@ export class TopicLog {
     return bytes;
   }
 
-  /** Stores a batch that ends above the head, and returns what the tail grew by. */
+  /**
+   * Stores a batch that ends above the head. Returns the batches by which the contiguous tail grew: none if this batch
+   * lies beyond a hole.
+   */
   add(batch: Batch): readonly Batch[] {
     if (batch.first > this.head + 1) {
       this.#keepEarly(batch);
@@ -132,14 +146,17 @@ export class TopicLog {
     return added;
   }
 
-  /** Gives up what is missing below that sequence number. `publishedAtMs` is the time of the latest of it. */
+  /**
+   * Declares the missing messages below `sequence` lost, and returns the resulting updates. `publishedAtMs` is the
+   * publish time of the last lost message.
+   */
   loseBefore(sequence: number, publishedAtMs: number | undefined): LogUpdate[] {
     const updates: LogUpdate[] = [];
     while (this.head + 1 < sequence) {
       const first = this.head + 1;
       const end = Math.min(this.firstEarly ?? sequence, sequence);
       updates.push({ first, count: end - first, publishedAtMs, bornAtMs: this.bornAtMs });
-      // A tail has no holes.
+      // The tail must be contiguous, so drop the messages before the lost range.
       while (this.first <= this.head) this.dropOldest();
       this.first = end;
       this.head = end - 1;
@@ -149,13 +166,16 @@ export class TopicLog {
     return updates;
   }
 
-  /** A neighbour is sent the messages from that one on. While it catches up, none is dropped for its age. */
+  /**
+   * Called when a neighbour is sent the messages from `sequence` on. If the neighbour is lagging, this extends the
+   * repair period, so that messages do not expire while it catches up.
+   */
   onSent(sequence: number, now: number): void {
     const waitedMs = now - (this.batchAt(sequence)?.arrivedAtMs ?? now);
     if (waitedMs >= LAG_MS && sequence < this.retainedFirst(now)) this.#laggedAtMs = now;
   }
 
-  /** Drops the messages that neither the retention nor a repair needs. */
+  /** Drops the messages that are outside the retention and are not needed for repairs. */
   trim(now: number): void {
     for (;;) {
       const oldest = this.#batches?.[this.#start];
@@ -170,7 +190,10 @@ export class TopicLog {
     }
   }
 
-  /** Drops the oldest batch, retained or not; without one, all early batches. False if nothing is left. */
+  /**
+   * Drops the oldest batch, even if it is within the retention. If the tail is empty, drops all out-of-order batches.
+   * Returns false if there was nothing to drop.
+   */
   dropOldest(): boolean {
     const batches = this.#batches;
     const oldest = batches?.[this.#start];
@@ -190,7 +213,10 @@ export class TopicLog {
     return true;
   }
 
-  /** Above the batch's last message if none is retained. `bytesLeft` counts the values from this batch on. */
+  /**
+   * Returns the batch's first retained sequence number, or a number beyond the batch if none is retained. `bytesLeft`
+   * is the payload size of this batch and all later batches.
+   */
   #firstRetainedOf(batch: Batch, bytesLeft: number, now: number): number {
     const { messages, bytes, forMs } = this.retention;
     const isExpired = now - batch.publishedAtMs >= forMs;
@@ -219,7 +245,9 @@ export class TopicLog {
     return batch;
   }
 
-  /** A batch that finds no place is requested again. */
+  /**
+   * Buffers a batch that arrived beyond a hole. If the buffer is full, the batch is dropped and requested again later.
+   */
   #keepEarly(batch: Batch): void {
     const early = this.#early ?? [];
     const bytes = early.reduce((sum, each) => sum + each.bytes.length, batch.bytes.length);
@@ -249,7 +277,9 @@ export class TopicLog {
     this.#payloadBytes += sign * batch.payloadBytes;
   }
 
-  /** The last batch that begins at or below that sequence number, or the oldest. */
+  /**
+   * Returns the index of the last batch that starts at or below `sequence`, or of the oldest batch if there is none.
+   */
   #indexOf(sequence: number): number {
     let low = this.#start;
     let high = (this.#batches?.length ?? 0) - 1;

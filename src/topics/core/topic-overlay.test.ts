@@ -6,7 +6,7 @@ import { DEFAULT_RETENTION } from "./topic-log.js";
 
 const VALUE = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
-/** The links used when a message is published. */
+/** Publishes a message, and returns the IDs of the links on which the peer then sends frames. */
 function linksUsed(lone: LoneMessagesCore): number[] {
   lone.publish("t", VALUE, DEFAULT_RETENTION);
   const used = lone.wait(100).flatMap((effect) => (effect.type === "send" ? [effect.linkId] : []));
@@ -35,7 +35,7 @@ it("a peer temporarily uses the link of a member that considers it a neighbour",
   expect(linksUsed(lone)).toEqual([]);
 });
 
-it("a peer uses the newest link to a neighbour, and the previous one after that ends", () => {
+it("a peer uses the newest link to a neighbour, and falls back to the older link when the newest closes", () => {
   const lone = new LoneMessagesCore();
   lone.link(1, OTHER, 3);
   lone.link(2, OTHER, 3);
@@ -65,7 +65,7 @@ it("a peer accepts only a few self-declared neighbours, and only if they are mem
   expect(new Set(linksUsed(lone)).size).toBe(16);
 });
 
-it("a peer requests links past a member without topics, but only after its first publish", () => {
+it("a peer whose neighbour does not support topics opens a link to a member that does, but only after its first publish", () => {
   const lone = new LoneMessagesCore();
   lone.liveMembers.set("10.0.0.3:7946", { generation: 1, capabilities: 0 });
   lone.neighbours = new Set(["10.0.0.3:7946"]);

@@ -1,5 +1,5 @@
-// The links that carry topics: one to each overlay neighbour. None is used before the first publish, so a
-// cluster without topics pays nothing for them.
+// Selects the links that carry retained topics: one to each overlay neighbour. No link is used before the first
+// publish, so a cluster that does not use topics has no overhead from them.
 
 import { CAPABILITIES } from "../../base/core/capabilities.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -9,10 +9,13 @@ import type { SpreadFrame } from "./topic-frames.js";
 import type { TopicSpread } from "./topic-spread.js";
 import { GUEST_MS } from "./topic-timing.js";
 
-/** Maximum number of guests. Each one receives everything that is published. */
+/**
+ * The limit on guests: members that treat us as their neighbour although they are not ours. Each guest receives
+ * everything that is published.
+ */
 const MAX_GUESTS = 16;
 
-/** Opens and closes links for the topics of a peer. */
+/** Decides which links carry a peer's topics, and reports changes to `TopicSpread`. */
 export class TopicOverlay {
   readonly #context: ServiceContext;
   readonly #spread: TopicSpread;
@@ -20,7 +23,7 @@ export class TopicOverlay {
   readonly #ready = new Map<number, ReadyLink & { readonly sinceMs: number }>();
   /** The links in use, by address. */
   readonly #used = new Map<string, number>();
-  /** Members that consider us their neighbour although we do not, and until when we serve them. */
+  /** Members that treat us as their neighbour although they are not ours, and the time until which we serve each. */
   readonly #guests = new Map<string, number>();
   readonly #members: CapableMembers;
   #neighbours: ReadonlySet<string> | undefined;
@@ -63,12 +66,13 @@ export class TopicOverlay {
       this.#neighbours = undefined;
     }
     this.update(now);
-    // If there are two links, the two sides may have chosen different ones.
+    // Handle the frame as if it had arrived on the link that we use. If there are two links to a member, each side may
+    // have chosen a different one.
     const used = this.#used.get(address);
     if (used !== undefined) this.#spread.onFrame(used, frame, now);
   }
 
-  /** Something is about to be published here. */
+  /** Starts using links. Called before this peer publishes. */
   activate(now: number): void {
     if (this.#isActive) return;
     this.#isActive = true;

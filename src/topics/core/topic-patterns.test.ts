@@ -9,14 +9,20 @@ test.each([
   ["a.b.c", [">", "a.*.c", "a.>"]],
   ["a.*", [">", "a.*", "a.>"]],
   ["b.c", [">"]],
-])("%s matches %j, and nothing once those are deleted", (topic, expected) => {
-  const index = new SelectorIndex<string>();
-  for (const pattern of PATTERNS) index.add(selectorOf(pattern), pattern);
-  expect([...index.match(topic)].sort()).toEqual(expected);
-  for (const pattern of expected) expect(index.delete(selectorOf(pattern), pattern)).toBe(true);
-  expect(index.match(topic)).toEqual([]);
-});
+])(
+  "the topic %s matches the patterns %j, and nothing after those patterns are deleted",
+  (topic, expected) => {
+    const index = new SelectorIndex<string>();
+    for (const pattern of PATTERNS) index.add(selectorOf(pattern), pattern);
+    expect([...index.match(topic)].sort()).toEqual(expected);
+    for (const pattern of expected) expect(index.delete(selectorOf(pattern), pattern)).toBe(true);
+    expect(index.match(topic)).toEqual([]);
+  },
+);
 
-test.each(["a..b", ".a", "a.", "a.>.b", "a*", "a.b>"])("%s is malformed", (pattern) => {
-  expect(patternFault(pattern)).toBeTypeOf("string");
-});
+test.each(["a..b", ".a", "a.", "a.>.b", "a*", "a.b>"])(
+  "rejects the malformed pattern %s",
+  (pattern) => {
+    expect(patternFault(pattern)).toBeTypeOf("string");
+  },
+);

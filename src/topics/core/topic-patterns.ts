@@ -15,7 +15,7 @@ interface TrieNode<Value> {
 
 const NO_VALUES: readonly never[] = [];
 
-/** What is wrong with a pattern; undefined if it is well-formed. */
+/** Returns a description of what is wrong with a pattern, or undefined if it is well-formed. */
 export function patternFault(pattern: string): string | undefined {
   const tokens = pattern.split(".");
   if (tokens.includes("")) return "it has an empty token";
@@ -24,17 +24,17 @@ export function patternFault(pattern: string): string | undefined {
   return mixed === undefined ? undefined : `a wildcard must be a whole token, unlike in "${mixed}"`;
 }
 
-/** The selector of a well-formed pattern. One without wildcards selects a single topic. */
+/** Converts a well-formed pattern to a selector. A pattern without wildcards selects a single topic. */
 export function selectorOf(pattern: string): Selector {
   return { name: pattern, isPattern: /[*>]/u.test(pattern) };
 }
 
-/** Values by selector, looked up by topic name. */
+/** Stores values under selectors, and finds the values whose selectors match a topic name. */
 export class SelectorIndex<Value> {
   readonly #exact = new Map<string, Set<Value>>();
   readonly #root: TrieNode<Value> = { children: undefined, values: undefined };
 
-  /** The number of literal names. */
+  /** The number of selectors that are literal topic names. */
   get exactCount(): number {
     return this.#exact.size;
   }
@@ -43,7 +43,7 @@ export class SelectorIndex<Value> {
     return this.#exact.has(topic);
   }
 
-  /** Returns true for the first value of a selector. */
+  /** Adds a value. Returns true if it is the selector's only value. */
   add({ name, isPattern }: Selector, value: Value): boolean {
     if (!isPattern) {
       const values = this.#exact.get(name) ?? new Set();
@@ -61,14 +61,17 @@ export class SelectorIndex<Value> {
     return node.values.add(value).size === 1;
   }
 
-  /** Returns true for the last value of a selector. */
+  /** Removes a value. Returns true if it was the selector's last value. */
   delete({ name, isPattern }: Selector, value: Value): boolean {
     if (isPattern) return deleteBelow(this.#root, name.split("."), value);
     const values = this.#exact.get(name);
     return values?.delete(value) === true && values.size === 0 && this.#exact.delete(name);
   }
 
-  /** The values of all selectors that match. A value with several of them is repeated. */
+  /**
+   * Returns the values of all selectors that match the topic. A value stored under several matching selectors is
+   * returned once for each.
+   */
   match(topic: string): readonly Value[] {
     const exact = this.#exact.get(topic);
     if (this.#root.children === undefined) return exact === undefined ? NO_VALUES : [...exact];

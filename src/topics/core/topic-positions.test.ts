@@ -4,7 +4,7 @@ import { MAX_POSITIONS, TopicPositions } from "./topic-positions.js";
 const TOPIC = { name: "t", isPattern: false };
 const PATTERN = { name: ">", isPattern: true };
 
-it("the positions of only the most recently heard publishers are kept", () => {
+it("evicts the positions of the least recently active publishers when the limit is exceeded", () => {
   const positions = new TopicPositions(TOPIC);
   const logOf = (publisher: number) => ({ topic: "t", origin: `a:${publisher}`, generation: 1 });
   const hear = (publisher: number) => positions.moveTo({ log: logOf(publisher), next: 2 });
@@ -15,14 +15,14 @@ it("the positions of only the most recently heard publishers are kept", () => {
   expect([1, 2, MAX_POSITIONS, MAX_POSITIONS + 1].map(isKnown)).toEqual([true, false, true, true]);
 });
 
-it("the latest four generations of a publisher are kept", () => {
+it("keeps positions for only the latest four generations of a publisher", () => {
   const positions = new TopicPositions(TOPIC);
   const logs = [1, 2, 3, 4, 5].map((generation) => ({ topic: "t", origin: "a:1", generation }));
   for (const log of logs) positions.moveTo({ log, next: 2 });
   expect(logs.map((log) => positions.of(log)?.next)).toEqual([undefined, 2, 2, 2, 2]);
 });
 
-it("the cursor of a pattern survives a round trip with any topic names", () => {
+it("a pattern subscription's cursor survives serializing and parsing, even if topic names contain separators or Unicode", () => {
   const positions = new TopicPositions(PATTERN);
   for (const topic of ["a,b@c~d/e", "%0041", "ä😀"]) {
     positions.moveTo({ log: { topic, origin: "[::1]:1", generation: 7, isDirect: true }, next: 3 });
@@ -31,7 +31,7 @@ it("the cursor of a pattern survives a round trip with any topic names", () => {
   expect(parsed.all()).toEqual(positions.all());
 });
 
-it("a cursor of release 070bc21 is accepted, and a cursor of another topic is refused", () => {
+it("parses a cursor of release 070bc21, and rejects a malformed cursor or one from another topic", () => {
   const parsed = TopicPositions.parse("10.0.0.1:7946@a~z", TOPIC) as TopicPositions;
   expect(parsed.all()).toEqual([
     { log: { topic: "t", origin: "10.0.0.1:7946", generation: 10 }, next: 35 },

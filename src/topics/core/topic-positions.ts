@@ -1,4 +1,5 @@
-// A subscriber's position in each log that it reads. As text it is the cursor from which a later subscriber resumes.
+// A subscriber's position in each log that it reads. Serialized, the positions are the cursor from which a later
+// subscriber resumes.
 
 import { hashText } from "../../base/core/fingerprint.js";
 import type { LogId } from "./topic-frames.js";
@@ -7,34 +8,44 @@ import type { Selector } from "./topic-patterns.js";
 /** A position in a log. */
 export interface Position {
   readonly log: LogId;
-  /** The sequence number that comes next; 0 removes the position. */
+  /** The next sequence number to read. Passing 0 to `moveTo` removes the position. */
   readonly next: number;
 }
 
-/** The publishers (of each topic, for a pattern) that a subscriber remembers: those heard last. */
+/**
+ * The limit on publishers whose positions a subscriber remembers. For a pattern, each pair of publisher and topic
+ * counts. The least recently active are evicted.
+ */
 export const MAX_POSITIONS = 262_144;
-/** The generations of one publisher that are remembered, the latest. */
+/** How many generations of one publisher are remembered. The oldest is dropped first. */
 const MAX_GENERATIONS = 4;
 const MAX_CURSOR_LENGTH = 2 ** 27;
 /**
- * The parts of a cursor: `[TOPIC/][!]ORIGIN@GENERATION~NEXT` for each log, where `!` marks one without retention,
- * and `#HASH@SINCE~0` for the subscription. Release 070bc21 takes the latter for a publisher, and so accepts it.
+ * Matches one comma-separated part of a cursor. Each log has a part `[TOPIC/][!]ORIGIN@GENERATION~NEXT`, where `!`
+ * marks a log without retention. The part `#HASH@SINCE~0` identifies the subscription. Release 070bc21 parses that part
+ * as a publisher's position, and so accepts it.
  */
 const CURSOR_PART = /^(?:([^,@~/]+)\/)?(!?)([^,@~/]+)@([0-9a-z]{1,11})~([0-9a-z]{1,11})$/u;
 
-/** The positions of one subscription, by publisher. Those that moved last come last. */
+/** The positions of one subscription, by publisher, ordered from least to most recently advanced. */
 export class TopicPositions<Kept extends Position = Position> {
   readonly selector: Selector;
-  /** When the first subscription of this line began, in milliseconds since 2024; 0 for one that read the past too. */
+  /**
+   * When the original subscription began, in milliseconds since 2024. Resuming from a cursor preserves it. It is 0 if
+   * that subscription also read earlier, retained messages.
+   */
   sinceWallMs = 0;
-  /** The latest generation last. */
+  /** Each publisher's positions, sorted by ascending generation. */
   readonly #generations = new Map<string, readonly Kept[]>();
 
   constructor(selector: Selector) {
     this.selector = selector;
   }
 
-  /** Reads a cursor; `malformed` or `foreign` if it is none, or belongs to another subscription. */
+  /**
+   * Parses a cursor. Returns `malformed` if the text is not a cursor, and `foreign` if it belongs to another topic or
+   * pattern.
+   */
   static parse(cursor: string, selector: Selector): TopicPositions | "malformed" | "foreign" {
     if (cursor.length > MAX_CURSOR_LENGTH) return "malformed";
     const positions = new TopicPositions(selector);
@@ -66,12 +77,15 @@ export class TopicPositions<Kept extends Position = Position> {
     return this.#generations.size;
   }
 
-  /** The cursor. */
+  /** Serializes the positions as a cursor. */
   toString(): string {
     return this.#text(undefined);
   }
 
-  /** The cursor before and after the sequence number of one log; only the first part if the log has no position. */
+  /**
+   * Returns the cursor text before and after the sequence number of one log. If that log has no position, returns the
+   * whole cursor as a single part.
+   */
   textAround(log: LogId): string[] {
     return this.#text(this.of(log)).split("~~");
   }
@@ -98,7 +112,7 @@ export class TopicPositions<Kept extends Position = Position> {
     return [...this.#generations.values()].flat();
   }
 
-  /** The positions in all remembered generations of that log, the latest last. */
+  /** Returns the positions in all remembered generations of the log, oldest generation first. */
   generationsOf(log: LogId): readonly Kept[] {
     return this.#generations.get(this.keyOf(log)) ?? [];
   }
@@ -107,7 +121,7 @@ export class TopicPositions<Kept extends Position = Position> {
     return this.generationsOf(log).find((each) => each.log.generation === log.generation);
   }
 
-  /** Names a log without its generation. */
+  /** Returns a key that identifies a log regardless of its generation. */
   keyOf(log: LogId): string {
     return this.selector.isPattern ? `${sourceOf(log)} ${log.topic}` : sourceOf(log);
   }
@@ -123,7 +137,7 @@ export class TopicPositions<Kept extends Position = Position> {
     this.#generations.delete(key);
     if (kept.length > 0) this.#generations.set(key, kept);
     if (this.#generations.size <= MAX_POSITIONS) return;
-    // Many at once: a Map is slow to find its first key after deletions.
+    // Evict many entries at once, because a Map is slow to find its first key after deletions.
     for (const idle of [...this.#generations.keys()].slice(0, MAX_POSITIONS / 16))
       this.#generations.delete(idle);
   }
@@ -137,7 +151,7 @@ function tagOf({ name, isPattern }: Selector): string {
   return `#${(hashText(name, isPattern ? 1 : 2) >>> 0).toString(36)}`;
 }
 
-/** Leaves only ASCII without the cursor's separators. */
+/** Escapes a topic name so that it contains only ASCII, and none of the cursor's separators. */
 function escapedName(topic: string): string {
   return topic.replace(
     /[^\w.:-]/g,

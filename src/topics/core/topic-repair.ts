@@ -1,4 +1,5 @@
-// Repairs holes in logs: decides which neighbour to ask, and when to give up. Each repair covers a whole range.
+// Repairs holes in logs: decides which neighbour to ask for the missing messages, and when to declare them lost. Each
+// request covers a whole range.
 
 import { backoffMs } from "../../base/core/random.js";
 import type { HeldLog } from "./log-table.js";
@@ -16,14 +17,16 @@ import {
 } from "./topic-timing.js";
 import type { TopicsContext } from "./topics-context.js";
 
-/** Passes over the incomplete logs are this far apart for each of them, so that they take little of our time. */
+/**
+ * The pause between passes over the incomplete logs is this many milliseconds per log, so that the passes use little
+ * CPU time.
+ */
 const PASS_PAUSE_MS_PER_LOG = 0.005;
 
-/** The dependencies of {@link TopicRepair}. */
 export interface RepairContext extends Pick<TopicsContext, "membership"> {
   readonly links: ReadonlyMap<number, TopicLink>;
   send(linkId: number, request: TopicRequest): void;
-  /** Gives up the missing messages below `end`, of which the latest was published at `lostAtMs`. */
+  /** Declares the missing messages below `end` lost. The last of them was published at `lostAtMs`. */
   lose(held: HeldLog, end: number, lostAtMs: number | undefined, now: number): void;
 }
 
@@ -35,43 +38,55 @@ interface Claim {
 
 /** The repair of one log. */
 interface Repair {
-  /** Since when messages are known to be missing. */
+  /** When we noticed that messages are missing. */
   sinceMs: number;
   askAtMs: number;
-  /** Nothing is given up before this time. */
+  /** No message is declared lost before this time. */
   keptUntilMs: number;
-  /** The neighbour that was asked, when it was asked or last gave something, and its latest duplicate. */
+  /**
+   * The pending request: the neighbour that was asked, when it was asked or last made progress, and the last sequence
+   * number that it sent as a duplicate.
+   */
   asked: { readonly link: TopicLink; atMs: number; repeated: number } | undefined;
 }
 
-/** The logs of which messages are missing. */
+/** Tracks the logs with missing messages, and requests those messages from neighbours. */
 export class TopicRepair {
   readonly #context: RepairContext;
   readonly #repairs = new Map<HeldLog, Repair>();
   readonly #wanted = new Map<TopicLink, (LogId & { readonly from: number })[]>();
   #dueAtMs = Number.POSITIVE_INFINITY;
   #pausedUntilMs = Number.NEGATIVE_INFINITY;
-  /** Until then our own timers came late, so answers may wait unread. */
+  /**
+   * Set when our own timer fires late. Until this time this peer counts as busy and uses a longer timeout, because
+   * answers may be waiting unread.
+   */
   #busyUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: RepairContext) {
     this.#context = context;
   }
 
-  /** When {@link onTimeout} has something to do. */
+  /** When {@link onTimeout} next has work to do. */
   get nextAtMs(): number {
     return this.#repairs.size === 0
       ? Number.POSITIVE_INFINITY
       : Math.max(this.#dueAtMs, this.#pausedUntilMs);
   }
 
-  /** When we asked that link for the log, if we did. */
+  /**
+   * When the pending request for the log was sent on this link, or last made progress. Undefined if there is no such
+   * request.
+   */
   askedAtMs(held: HeldLog, link: TopicLink): number | undefined {
     const asked = this.#repairs.get(held)?.asked;
     return asked?.link === link ? asked.atMs : undefined;
   }
 
-  /** A neighbour has more of that log, or it has a hole: requests the missing messages after a delay. */
+  /**
+   * Schedules a request for a log's missing messages after `delayMs`. Called when a neighbour is ahead of us, or the
+   * log has a hole.
+   */
   begin(held: HeldLog, delayMs: number, now: number): void {
     if (this.#repairs.size === 0) this.#dueAtMs = Number.POSITIVE_INFINITY;
     const repair = this.#repairs.get(held) ?? {
@@ -86,7 +101,10 @@ export class TopicRepair {
     this.#dueAtMs = Math.min(this.#dueAtMs, repair.askAtMs);
   }
 
-  /** The neighbour that we asked has answered: it may have given the next messages, or no longer have them. */
+  /**
+   * Handles an answer from the neighbour that we asked. It either supplied the next messages (`hasGiven`), or may have
+   * dropped them already.
+   */
   onAnswer(held: HeldLog, progress: LogProgress, hasGiven: boolean, now: number): void {
     const repair = this.#repairs.get(held);
     if (repair?.asked === undefined) return;
@@ -97,7 +115,10 @@ export class TopicRepair {
     progress.unanswered = 0;
   }
 
-  /** A publisher that is working through a repeated request will get to the missing messages. */
+  /**
+   * Called when the publisher sends duplicates. If they advance, it is working through a repeated request and will
+   * reach the missing messages, so the timeout restarts.
+   */
   onRepeated(held: HeldLog, link: TopicLink, last: number, now: number): void {
     const asked = this.#repairs.get(held)?.asked;
     if (asked?.link !== link) return;
@@ -111,7 +132,7 @@ export class TopicRepair {
     if (held.log.firstEarly === undefined && this.#claims(held).length === 0) this.forget(held);
   }
 
-  /** Has another neighbour bring a publisher's messages, since the link that brought them is gone. */
+  /** Asks another neighbour to push a publisher's messages, after the link that delivered them has closed. */
   graft(held: HeldLog): void {
     const links = [...this.#context.links.values()];
     const link =
@@ -124,7 +145,8 @@ export class TopicRepair {
   onLinkClosed(link: TopicLink, now: number): void {
     this.#wanted.delete(link);
     for (const [held, repair] of this.#repairs) {
-      // Its claim has gone with it, and comes back on the next link.
+      // The neighbour's claim to have the messages is lost with the link. Allow time for it to be repeated on a new
+      // link.
       if (link.logs.has(held)) {
         repair.keptUntilMs = now + RELINK_MS;
         if (link.address === held.id.origin) held.publisher.unlinkedAtMs = now;
@@ -151,7 +173,7 @@ export class TopicRepair {
     this.#repairs.delete(held);
   }
 
-  /** Sends the requests, those to one neighbour together. */
+  /** Sends the pending requests, batched by neighbour. */
   flush(): void {
     if (this.#wanted.size === 0) return;
     for (const [link, all] of this.#wanted) {
@@ -164,8 +186,9 @@ export class TopicRepair {
   #repair(held: HeldLog, repair: Repair, now: number): void {
     const { log, publisher } = held;
     const { asked } = repair;
-    // A neighbour that is working through our requests, or through a burst, gets more time: a second sender would
-    // double the load. The parent's own claim shows a hole that its burst will not fill.
+    // Allow more time while a neighbour is answering our requests or delivering a burst, because a second sender would
+    // double the load. But if the parent itself claims messages that we lack, there is a hole that its burst will not
+    // fill.
     const isHole = this.#claims(held).some(({ link }) => link.id === publisher.parent);
     const heardAtMs = Math.max(
       asked === undefined
@@ -174,7 +197,8 @@ export class TopicRepair {
       isHole ? Number.NEGATIVE_INFINITY : publisher.burstAtMs,
     );
     const silent = asked?.link.logs.get(held);
-    // On a slow link the answer waits behind earlier messages, and each request makes the sender start again.
+    // Back off when asking the publisher. On a slow link the answer is queued behind earlier messages, and each new
+    // request makes the sender start over.
     const doublings = asked?.link.address === held.id.origin ? (silent?.unanswered ?? 0) : 0;
     const timeoutMs = Math.max(
       backoffMs(1 + doublings, { baseMs: ANSWER_TIMEOUT_MS, maxMs: Infinity }),
@@ -204,7 +228,10 @@ export class TopicRepair {
     }
   }
 
-  /** A publisher keeps what we have not confirmed, and offers it again over its next link. */
+  /**
+   * Whether to wait for a live publisher to reconnect. It keeps the messages that we have not confirmed, and offers
+   * them again on its next link.
+   */
   #awaitsPublisher({ id, publisher }: HeldLog, claims: readonly Claim[], now: number): boolean {
     const { statusOf, generationOf } = this.#context.membership;
     if (now >= publisher.unlinkedAtMs + PUBLISHER_RELINK_MS) return false;
@@ -212,7 +239,10 @@ export class TopicRepair {
     return isRunning && !claims.some(({ link }) => link.address === id.origin);
   }
 
-  /** No neighbour has the next message, so the log continues with the first that exists. */
+  /**
+   * Declares messages lost because no neighbour has the next one. The log continues at the first message that is still
+   * available.
+   */
   #lose(held: HeldLog, claims: readonly Claim[], now: number): void {
     let end = held.log.firstEarly ?? Number.POSITIVE_INFINITY;
     let lostAtMs: number | undefined;
@@ -246,7 +276,10 @@ export class TopicRepair {
   }
 }
 
-/** The neighbour with the next message that has answered best; among equals, the parent. */
+/**
+ * Chooses the neighbour to ask: among those that have the next message, the one with the fewest unanswered requests.
+ * The parent wins a tie.
+ */
 function giverOf(claims: readonly Claim[], { log, publisher }: HeldLog): Claim | undefined {
   let giver: Claim | undefined;
   let lowest = Number.POSITIVE_INFINITY;

@@ -1,16 +1,22 @@
-// Builds what a neighbour is sent of a log: runs of messages, and the log's position.
+// Builds the parts of frames that describe a log to a neighbour: runs of messages, and heads.
 
 import type { HeldLog } from "./log-table.js";
 import { batchFrom, type Entries } from "./message-batch.js";
 import type { LogBase, SentBatch, TopicHead, TopicRun } from "./topic-frames.js";
 import type { TopicLog } from "./topic-log.js";
 
-/** The approximate bytes on the wire of a run beside its batches, and of a batch or an unpacked message. */
+/**
+ * The approximate wire overhead of a run (`RUN_HEAD_BYTES`), and of each batch or unpacked message in it
+ * (`PART_HEAD_BYTES`).
+ */
 export const RUN_HEAD_BYTES = 80;
 const PART_HEAD_BYTES = 24;
 const FROM_THE_FIRST: LogBase = { base: 1, lostAgeMs: 0, bornAgeMs: 0 };
 
-/** The batches of a log from one message on: as many as fit the room, and at least one if it is still held. */
+/**
+ * Builds a run from sequence number `first` on, with as many batches as fit in `room` bytes. The first batch is
+ * included even if it is larger, provided that it is still in memory.
+ */
 export function runOf(
   { log, id }: HeldLog,
   { first, base, isSpare, isPacked }: Pick<TopicRun, "first" | "base" | "isSpare" | "isPacked">,
@@ -27,7 +33,7 @@ export function runOf(
     batches.push({ entries, ageMs: Math.max(0, now - whole.publishedAtMs) });
     next += entries.count;
   }
-  // Written out, here and below: V8 spreads several objects into one slowly.
+  // The fields are listed one by one, here and below, because V8 is slow to spread several objects into one.
   const { topic, origin, generation } = id;
   const { lostAgeMs, bornAgeMs } = baseOf(log, base, now);
   const { retention } = log;
@@ -60,7 +66,7 @@ export function lastIn({ first, batches }: TopicRun): number {
   return last;
 }
 
-/** Our position in a log. */
+/** Describes our position in a log, for an announcement or a check. */
 export function headOf({ log, id }: HeldLog, now: number): TopicHead {
   const { topic, origin, generation } = id;
   const { base, lostAgeMs, bornAgeMs } = baseOf(log, log.first, now);

@@ -15,7 +15,7 @@ import {
 
 const LARGE = { encoding: "bytes", payload: new Uint8Array(SMALL_BYTES + 1) } as const;
 
-/** A core with the links 1 and 2 to two neighbours. */
+/** Creates a core with two neighbours, on links 1 and 2. */
 function linked(): LoneMessagesCore {
   const lone = new LoneMessagesCore();
   lone.statuses.set(BOB, "live");
@@ -31,7 +31,7 @@ function linksWith(type: TopicFrame["type"], effects): number[] {
   );
 }
 
-test("another neighbour is asked when the link that delivered a busy log ends", () => {
+test("a peer requests an active log from another neighbour when the link that delivered it closes", () => {
   const lone = linked();
   lone.hear({
     type: "topic-messages",
@@ -48,7 +48,7 @@ test("a publisher pushes even a large message to all its neighbours at once", ()
 
 const SMALL = { encoding: "bytes", payload: Uint8Array.of(1) } as const;
 
-/** The number of frames on link 2 after each of a series of messages that are `pauseMs` apart. */
+/** Adds `count` messages, `pauseMs` apart. Returns the number of message frames sent on link 2 for each. */
 function framesAfterEach(count, pauseMs, addMessage): number[] {
   const lone = linked();
   return Array.from({ length: count }, (_, index) => {
@@ -69,14 +69,14 @@ function relaySmall(lone, first) {
 test.each([
   ["a publisher", 1, publishSmall],
   ["a relay", 3, relaySmall],
-])("%s sends each message at once if one comes every %i ms", (_, pauseMs, addMessage) => {
+])("%s sends each message immediately when messages are %i ms apart", (_, pauseMs, addMessage) => {
   expect(framesAfterEach(400, pauseMs, addMessage)).toEqual(Array(400).fill(1));
 });
 
 test.each([
   ["a publisher", 0.1, publishSmall],
   ["a relay", 0.6, relaySmall],
-])("%s batches messages if one comes every %d ms", (_, pauseMs, addMessage) => {
+])("%s batches messages when they are %d ms apart", (_, pauseMs, addMessage) => {
   const steady = framesAfterEach(600, pauseMs, addMessage).slice(-300);
   expect(steady.filter(Boolean).length).toBeGreaterThan(0);
   expect(steady.filter(Boolean).length).toBeLessThan(steady.length / 4);
@@ -90,7 +90,7 @@ test("a message that arrives through a relay is not sent back to its publisher",
   ]);
 });
 
-test("the age of a log is taken from a head only if its first message is lost", () => {
+test("a peer takes a log's age from an announced head only if the sender has dropped the log's first message", () => {
   const births = [1, 2].map((base) => {
     const lone = linked();
     lone.hear({
@@ -104,7 +104,7 @@ test("the age of a log is taken from a head only if its first message is lost", 
   expect(births).toEqual([undefined, linked().now - 400]);
 });
 
-test("a duplicate prunes its link, unless that link delivers the log first", () => {
+test("a peer prunes a link that delivers a duplicate, unless that link is the one that delivered the original", () => {
   const lone = linked();
   const frame = { type: "topic-messages", runs: [runOf()] } as const;
   lone.hear(frame, 1);
@@ -112,7 +112,7 @@ test("a duplicate prunes its link, unless that link delivers the log first", () 
   expect(linksWith("topic-prune", lone.hear(frame, 2))).toEqual([2]);
 });
 
-test("a relay that overtakes the publisher's own burst is pruned", () => {
+test("a peer prunes a relay that delivers ahead of a burst that the publisher is sending directly", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   const burst = (first: number) =>
@@ -121,7 +121,7 @@ test("a relay that overtakes the publisher's own burst is pruned", () => {
   expect(linksWith("topic-prune", lone.hear(burst(6), 2))).toEqual([2]);
 });
 
-test("a relay announces a large message until the neighbour asks for it", () => {
+test("a relay only announces a large message, and sends it when the neighbour requests it", () => {
   const lone = linked();
   const effects = lone.hear({
     type: "topic-messages",
@@ -139,7 +139,7 @@ function headAt(head: number): TopicFrame {
   return { type: "topic-heads", heads: [{ ...runOf(), head }], isUrgent: true, isAsking: false };
 }
 
-test("no other neighbour is asked while one delivers a burst, until it falls silent", () => {
+test("a peer does not request messages from a second neighbour until the neighbour that is sending a burst falls silent", () => {
   const lone = linked();
   const messages = Array.from({ length: 5 }, () => ({ clock: 1, ageMs: 0, ...LARGE }));
   lone.hear({ type: "topic-messages", runs: [runOf({ messages })] }, 1);
@@ -151,7 +151,7 @@ test("no other neighbour is asked while one delivers a burst, until it falls sil
 test.each([
   ["at once if its timer is on time", 0, [2]],
   ["later if its timer is late, since the answer may wait unread", LATE_TIMER_MS + 1, []],
-])("a peer without an answer asks another neighbour %s", (_, lateMs, asked) => {
+])("a peer whose request is not answered asks another neighbour %s", (_, lateMs, asked) => {
   const lone = linked();
   expect(linksWith("topic-request", lone.hear(headAt(3), 1))).toEqual([1]);
   lone.hear(headAt(3), 2);
@@ -159,7 +159,7 @@ test.each([
   expect(linksWith("topic-request", lone.wait(BUSY_ANSWER_TIMEOUT_MS))).toHaveLength(1);
 });
 
-test("a log does not keep a message's frame in memory", () => {
+test("a log copies a small batch, so that it does not keep the whole received frame in memory", () => {
   const lone = linked();
   const run = runOf();
   const batches = run.batches.map(({ entries, ageMs }) => {

@@ -1,5 +1,6 @@
-// Spreads retained logs to all peers (Plumtree, over logs). Each publisher has a tree of the quickest links; the
-// other links carry announcements, and a peer requests whole ranges that it misses.
+// Broadcasts retained logs to all peers, using Plumtree on logs instead of single messages. Each publisher has a tree
+// of the fastest links. The other links carry only announcements, and a peer requests any range of messages that it has
+// missed.
 
 import { RateLimit } from "../../base/core/rate-limit.js";
 import type { ReadyLink } from "../../membership/core/links/link-details.js";
@@ -21,13 +22,12 @@ import {
 } from "./topic-timing.js";
 import { knowsBatches } from "./topics-context.js";
 
-/** The dependencies of {@link TopicSpread}. */
 export interface SpreadContext extends IntakeContext {
-  /** Our own logs with messages that were published before this peer had joined, and are not confirmed yet. */
+  /** Our own logs that contain unconfirmed messages published before this peer had joined. */
   readonly unjoinedLogs: ReadonlySet<HeldLog>;
 }
 
-/** Spreads the logs of a table over the links to the neighbours. */
+/** Pushes and announces the logs of a `LogTable` to the neighbours, and answers their requests. */
 export class TopicSpread {
   readonly #context: SpreadContext;
   readonly #links = new Map<number, TopicLink>();
@@ -46,7 +46,7 @@ export class TopicSpread {
     );
   }
 
-  /** When {@link onTimeout} has something to do. */
+  /** When {@link onTimeout} next has work to do. */
   nextTimeoutAtMs(): number {
     let atMs = this.#intake.repair.nextAtMs;
     for (const link of this.#links.values()) {
@@ -61,12 +61,13 @@ export class TopicSpread {
     this.flush(now);
   }
 
-  /** Begins to use a link to a neighbour, which exists since `sinceMs`. */
+  /** Starts using a link to a neighbour. The link itself was established at `sinceMs`. */
   onLinkOpened({ linkId, address, capabilities }: ReadyLink, sinceMs: number): void {
     const { send, table, unjoinedLogs } = this.#context;
     const link = new TopicLink(linkId, address, sinceMs, knowsBatches(capabilities));
     this.#links.set(linkId, link);
-    // Also for an empty table: we ignored what the neighbour sent before we listed it.
+    // Send the hash even if our table is empty, because we ignored whatever the neighbour sent before we started using
+    // this link.
     send(linkId, { type: "topics-hash", hash: table.hash });
     for (const held of unjoinedLogs) {
       const first = held.log.pinnedFrom ?? held.log.first;
@@ -83,13 +84,13 @@ export class TopicSpread {
     this.flush(now);
   }
 
-  /** A link that was full takes more. */
+  /** Resumes pushing when a full link has drained. */
   onRoom(linkId: number, now: number): void {
     const link = this.#links.get(linkId);
     if (link !== undefined && link.toPush.size > 0) this.#push(link, now);
   }
 
-  /** The table has dropped a log. */
+  /** Called when the table has dropped a log. */
   forget(held: HeldLog): void {
     this.#intake.repair.forget(held);
     for (const link of this.#links.values()) link.forget(held);
@@ -133,12 +134,12 @@ export class TopicSpread {
       const { has } = link.progressOf(held, before);
       if (has >= log.head) link.settle(held);
       else link.toPush.add(held);
-      // A full frame gains nothing by waiting.
+      // Push a large amount of our own data immediately, since it gains nothing from batching.
       if (isOwn && log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES) link.nextPushAtMs = now;
     }
   }
 
-  /** Whether the neighbours that cannot confirm have been sent these logs up to these heads. */
+  /** Whether the logs have been sent, up to the given heads, to the neighbours that do not support confirmations. */
   hasSent(heads: ReadonlyMap<HeldLog, number>): boolean {
     for (const link of this.#links.values()) {
       if (link.takesBatches) continue;
@@ -149,7 +150,7 @@ export class TopicSpread {
     return true;
   }
 
-  /** Sends what is due. */
+  /** Sends the requests, pushes and announcements that are due. */
   flush(now: number): void {
     this.#intake.repair.flush();
     for (const link of this.#links.values()) {
@@ -158,14 +159,17 @@ export class TopicSpread {
     }
   }
 
-  /** While messages are few and small, a copy over each link hides packet loss. */
+  /**
+   * Whether to send the new messages to all neighbours as spare copies. While messages are few and small, this
+   * redundancy masks packet loss.
+   */
   #isSpare({ log }: HeldLog, before: number, now: number): boolean {
     const bytes = log.bytesAfter(before, SMALL_BYTES);
     if (bytes > SMALL_BYTES || log.first > log.head) return false;
     const copies = this.#links.size;
     const left = this.#spareCopies.left(now);
-    // Use up the budget even if it is too small: under steady load it then never accumulates, and all messages follow
-    // the tree.
+    // Consume the remaining budget even if it is insufficient. Under steady load it then never accumulates, so all
+    // messages follow the tree.
     this.#spareCopies.use(Math.min(copies, left), now);
     if (left < copies || this.#spareBytes.left(now) < copies * bytes) return false;
     this.#spareBytes.use(copies * bytes, now);
@@ -180,7 +184,8 @@ export class TopicSpread {
     let tokens = 0;
     for (const held of link.toPush) {
       if (budget <= 0) break;
-      // One log after the other: a publisher's next generation must not overtake the rest of this one.
+      // Finish one log before starting the next, so that a publisher's next generation does not overtake the rest of
+      // this generation.
       while (budget > 0) {
         const run = this.#nextRun(link, held, room, now);
         if (run === undefined) {
@@ -199,19 +204,23 @@ export class TopicSpread {
       this.#yieldTurn(link, held);
     }
     if (runs.length > 0) send(link.id, { type: "topic-messages", runs });
-    // Requested and large pushes do not wait for a token. They must not leave a debt for later messages.
+    // Take tokens only if they are available. Requested and large pushes do not wait for a token, and must not leave a
+    // debt that delays later messages.
     link.pushTokens.take(now, tokens);
     const isFull = link.toPush.size > 0;
     link.nextPushAtMs = isFull ? now + ROOM_PERIOD_MS : link.pushTokens.nextAtMs(now);
   }
 
-  /** Puts an unfinished log behind the others, so that one busy topic does not starve them. */
+  /** Moves an unfinished log to the back of the push queue, so that one busy topic does not starve the others. */
   #yieldTurn(link: TopicLink, held: HeldLog): void {
     const isLatest = held.publisher.logs.get(held.id.topic) === held;
     if (isLatest && link.toPush.delete(held)) link.toPush.add(held);
   }
 
-  /** The next messages of a log for that link; undefined when there are none, or they are announced instead. */
+  /**
+   * Returns the log's next run to push on the link. Returns undefined if nothing is left, or if the messages are
+   * announced instead.
+   */
   #nextRun(link: TopicLink, held: HeldLog, room: number, now: number): TopicRun | undefined {
     const { log, spareHead, isOwn } = held;
     const progress = link.logs.get(held);
@@ -219,7 +228,7 @@ export class TopicSpread {
     const isAsked = progress.has < progress.askedTo;
     // The publisher has its own messages, even if another relay has brought them here first.
     const isSpare = !isAsked && spareHead >= log.head && link.address !== held.id.origin;
-    // A publisher pushes to all its neighbours: no path to them is shorter, and it may be about to leave.
+    // A publisher always pushes to all its neighbours, because no path to them is shorter and it may be about to leave.
     if (!isAsked && !isSpare && !isOwn && !isPushed(link, progress, held, now)) {
       return void this.#heads.later(link, held, now);
     }
@@ -241,7 +250,7 @@ export class TopicSpread {
     const sinceMs = unjoinedLogs.has(held) ? Number.NEGATIVE_INFINITY : link.sinceMs;
     const from = wanted.from === 0 ? log.firstSince(sinceMs, now) : wanted.from;
     if (from > log.head) {
-      // Nothing is retained: the neighbour must know that it need not wait.
+      // If the neighbour asked for all retained messages and there are none, send our head so that it stops waiting.
       if (wanted.from === 0)
         this.#heads.send(link, [{ ...id, ...baseOf(log, from, now), head: log.head }], true);
       return;
@@ -255,7 +264,10 @@ export class TopicSpread {
   }
 }
 
-/** Whether unrequested messages go over a link at once. */
+/**
+ * Whether unrequested messages are pushed on this link, rather than only announced. Also decides the mode of an untried
+ * link.
+ */
 function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: number): boolean {
   const branch = link.branchOf(held);
   const { mode, triedAtMs } = branch;
@@ -264,7 +276,8 @@ function isPushed(link: TopicLink, { has }: LogProgress, held: HeldLog, now: num
   branch.triedAtMs ??= now;
   const isLarge = held.log.bytesAfter(has, SMALL_BYTES) > SMALL_BYTES;
   if (triedAtMs === undefined || now - triedAtMs < SETTLED_MS) return !isLarge;
-  // The neighbour neither pruned what was sent, nor requested what was announced.
+  // The trial period is over, and the neighbour has neither pruned our pushes nor requested what we announced. Keep
+  // doing the same.
   branch.mode = isLarge ? "lazy" : "eager";
   return !isLarge;
 }

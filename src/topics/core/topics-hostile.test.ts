@@ -41,7 +41,7 @@ it("a peer stays within maxTopics when a member names 100,000 topics, and keeps 
   expect([reader.take(), reader.take()]).toMatchObject([{ type: "message" }, { type: "message" }]);
 });
 
-it("a new publisher gets a slot even if another member took all publisher slots", () => {
+it("a full log table admits a new publisher by evicting a log of the member that filled it", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();
@@ -54,7 +54,7 @@ it("a new publisher gets a slot even if another member took all publisher slots"
   expect(lone.core.topics.table.size).toBe(100);
 });
 
-it("an unlisted publisher cannot take the slot of a member", () => {
+it("a publisher that is not a member cannot evict a member's log from a full table", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 2 });
   lone.link();
   for (const topic of ["a", "b"]) lone.hear(messages(runOf({ topic })));
@@ -153,7 +153,7 @@ it("a peer limits how often it sends the heads of all its logs to a neighbour", 
   expect(told).toBeLessThan(50);
 });
 
-it("a self-declared neighbour is accepted each time it links, not only the first time", () => {
+it("a member that treats us as its neighbour is accepted again each time it reconnects", () => {
   const lone = new LoneMessagesCore();
   lone.statuses.set(THIRD, "live");
   const hearsOf = (topic: string): boolean => {
@@ -173,7 +173,7 @@ it("a publisher generation in the far future is rejected", () => {
   expect(rejectionsIn(effects)).toEqual(["generation-out-of-range"]);
 });
 
-it("a listed publisher is accepted even if its clock is more than a day ahead of ours", () => {
+it("a publisher that is a known member is accepted even if its clock is more than a day ahead of ours", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   const generation = 2 ** 40;
@@ -221,7 +221,7 @@ it("a publisher keeps few of its own generations, however many another member fo
   expect(lone.core.topics.table.size).toBeLessThan(2);
 });
 
-it("only the publisher can change the retention of its log", () => {
+it("only the publisher can lower the retention of its log", () => {
   const lone = new LoneMessagesCore();
   lone.link();
   lone.link(2, THIRD);
@@ -243,7 +243,7 @@ function forge(net: MessagesNet, from: number, run: TopicRun): void {
   for (const to of net.nodes[from].pipes.keys()) net.deliver(from, to, messages(run));
 }
 
-it("a publisher is heard again soon after a member forged messages far ahead in its name", () => {
+it("subscribers soon receive a publisher's messages again after another member forged a high sequence number in its name", () => {
   const net = new MessagesNet(8, "overlay", { seed: 7 });
   const readers = net.nodes.map((_, index) => net.subscribe(index));
   net.publish(0, "a1");
@@ -261,7 +261,7 @@ it("a publisher is heard again soon after a member forged messages far ahead in 
   }
 });
 
-it("a publisher is heard even after another member forged later generations of it", () => {
+it("subscribers receive a publisher's messages even after another member forged later generations in its name", () => {
   const net = new MessagesNet(6, "overlay", { seed: 3 });
   const readers = [1, 2, 3].map((index) => net.subscribe(index));
   const { address, generation } = net.nodes[0];
@@ -277,7 +277,7 @@ it("a publisher is heard even after another member forged later generations of i
     expect(heardBy(reader).filter((text) => text === "m")).toHaveLength(5);
 });
 
-it("slots that another member took in our name are given to real publishers", () => {
+it("logs that another member forged under our address are evicted to make space for real publishers", () => {
   const lone = new LoneMessagesCore({ maxPublishers: 100 });
   lone.statuses.set(THIRD, "live");
   lone.link();

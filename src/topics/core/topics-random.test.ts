@@ -1,5 +1,5 @@
-// Whatever happens to links and peers, a subscriber that stays gets every message once and in order, or a gap
-// that states exactly how many are missing.
+// A randomized test. Whatever happens to links and peers, a subscriber that keeps running gets every message once and
+// in order, or a gap that states exactly how many messages are missing.
 
 import { expect, it } from "vitest";
 import { heardBy, MessagesNet } from "../../../test/support/messages-net.js";
@@ -10,7 +10,10 @@ const RUNS = Number(process.env["TOPIC_RUNS"] ?? 25);
 const FIRST = Number(process.env["TOPIC_FIRST"] ?? 1);
 const NODES = 8;
 
-/** A subscriber's position in one publisher's log, after its messages and gaps. */
+/**
+ * Counts one publisher's messages that a subscriber received or was told it missed. Adds any message that is out of
+ * sequence to `problems`.
+ */
 function countOf(heard: readonly string[], publisher: string, problems: string[]): number {
   let count = 0;
   for (const text of heard) {

@@ -123,7 +123,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual([...texts(`${long}a`, 100), "n0!0", ...texts("b", 10)]);
   });
 
-  it("keeps a newcomer's hole open while the link that offered its messages is replaced", () => {
+  it("a new member waits for missing messages, rather than reporting a gap, while the link that offered them is replaced", () => {
     const net = new MessagesNet(1);
     for (const text of texts("a", 5)) net.publish(0, text);
     const reader = net.subscribe(net.add(), "retained");
@@ -152,7 +152,7 @@ describe("Topics", () => {
     expect(heardBy(reader)).toEqual(["a1", "n0!0", "b1"]);
   });
 
-  it("publishes under a new generation after the clock was corrected", () => {
+  it("a publisher starts a new log when its member generation changes after a clock correction", () => {
     const net = new MessagesNet(3, "overlay", { seed: 8 });
     const reader = net.subscribe(2);
     net.publish(0, "a1");
