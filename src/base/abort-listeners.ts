@@ -1,5 +1,5 @@
-// Lets any number of calls share one AbortSignal. Node warns about a signal with more than ten listeners, and
-// scans all of them to add or remove one, so each signal gets a single listener that calls ours.
+// Lets any number of calls share one AbortSignal. Node warns about a signal with more than ten listeners, and scans all
+// listeners to add or remove one. So each signal gets a single listener, which dispatches to our callbacks.
 
 interface Listeners {
   readonly callbacks: Set<() => void>;

@@ -15,7 +15,7 @@ afterEach(() => {
   renewTimers();
 });
 
-test("an alarm goes off once, at its time", () => {
+test("an alarm fires exactly once, at the time that it was set for", () => {
   const onTime = vi.fn();
   setAlarm(Date.now() + HOUR_MS, onTime);
   vi.advanceTimersByTime(HOUR_MS - 1);
@@ -26,7 +26,7 @@ test("an alarm goes off once, at its time", () => {
   expect(onTime).toHaveBeenCalledTimes(1);
 });
 
-test("a clock change is noticed at the next check, within a minute", () => {
+test("an alarm fires within a minute after the system clock jumps to its time", () => {
   const onTime = vi.fn();
   setAlarm(Date.now() + HOUR_MS, onTime);
   vi.setSystemTime(Date.now() + HOUR_MS);
@@ -36,7 +36,7 @@ test("a clock change is noticed at the next check, within a minute", () => {
   expect(onTime).toHaveBeenCalledTimes(1);
 });
 
-test("a cancelled alarm does not go off", () => {
+test("a cancelled alarm does not fire", () => {
   const onTime = vi.fn();
   setAlarm(Date.now() + HOUR_MS, onTime)();
   vi.advanceTimersByTime(2 * HOUR_MS);

@@ -1,5 +1,5 @@
-// A timer for a wall-clock time, such as the expiry of a certificate. It follows the clock when that is set,
-// and can wait longer than a plain timer. It does not keep the process alive.
+// A timer for a wall-clock time, such as the expiry of a certificate. It takes changes of the system clock into
+// account, and can wait longer than `setTimeout` allows. It does not keep the process alive.
 
 import { clearTimeout, setTimeout } from "./platform-timers.js";
 

@@ -1,7 +1,10 @@
-// The type of what applications read with `for await`.
+// The type of the streams that applications read with `for await`.
 
-/** An `AsyncIterableIterator` that ends with `undefined`; TypeScript before 5.6 cannot say that. */
+/**
+ * An `AsyncIterableIterator` whose final value is `undefined`. Read it with `for await`. It is a separate type because
+ * `AsyncIterableIterator` has no return type parameter before TypeScript 5.6.
+ */
 export interface AsyncItems<Item> extends AsyncIterator<Item, undefined> {
-  /** Returns itself. */
+  /** Returns this iterator, so that it can be used in `for await`. */
   [Symbol.asyncIterator](): AsyncItems<Item>;
 }

@@ -1,5 +1,5 @@
-// Checks the options of a call. One that the call does not use may be a typo, or may belong to another call that
-// shares the object, so it causes a warning and no error.
+// Checks the options of an API call. An unknown option causes a warning and not an error: it may be a typo, but it may
+// also belong to another call that shares the same options object.
 
 import { type Logger, SILENT_LOGGER, warnOnce } from "./logger.js";
 import { mostLike } from "./typo-suggestions.js";
@@ -8,7 +8,7 @@ import { typeText } from "./wrong-input.js";
 const NO_CALLBACK = "it calls no callback, so read its result with await or for await";
 
 const LIFETIME = { option: "ttlMs", advice: "give ttlMs, in milliseconds" };
-/** The options of Redis clients, by their names in lower case. */
+/** The option names of Redis clients, in lower case, each with our equivalent option and the advice to log. */
 const REDIS_OPTIONS = new Map([
   ["ex", LIFETIME],
   ["px", LIFETIME],
@@ -18,21 +18,23 @@ const REDIS_OPTIONS = new Map([
 ]);
 
 const FLAG_ADVICE = 'give true or false, because even "false" counts as true';
-/** The options for which some calls accept a string, as `process.env` gives it. */
+/**
+ * Options that callers may pass as a string by mistake, for example from `process.env`, each with the advice to log.
+ */
 const STRING_ADVICE = new Map([
   ["timeoutMs", "give a number"],
   ["idempotent", FLAG_ADVICE],
   ["untilRestart", "give true or false"],
 ]);
 
-/** Returns the options that are among the `names` of this call, and warns of the others. */
+/** Returns only the options that are listed in `names`, and logs a warning for each unknown option. */
 export function knownOptions<Options extends object>(
   call: string,
   options: Options,
   names: readonly string[],
   logger: Logger = SILENT_LOGGER,
 ): Options {
-  // `condition && { … }` is no mistake.
+  // A falsy value, such as the result of `condition && { … }`, is a legitimate way to pass no options.
   if (!options) return options;
   if (typeof options !== "object" || Array.isArray(options)) {
     const advice =
@@ -58,10 +60,13 @@ export function knownOptions<Options extends object>(
   return Object.fromEntries(given.map((name) => [name, Reflect.get(options, name)])) as Options;
 }
 
-/** Warns of a callback, a second key or a flag of Redis after a call's last argument. */
+/**
+ * Logs a warning if a call was given an extra argument in the style of a Redis client: a callback, a second key or a
+ * flag.
+ */
 export function warnOfExtra(call: string, key: string, extra: unknown, logger: Logger): void {
   if (typeof extra === "function") warnOnce(logger, `${call} calls no callback: use its result`);
-  // `forEach` passes an index, or the key again, which is no mistake.
+  // Do not warn if the call is used as a `forEach` callback, whose second argument is an index or the same key.
   else if (typeof extra === "string" && extra !== key)
     warnOnce(logger, `${call} ignores a further string: it takes one key, and no flags`);
 }

@@ -1,4 +1,4 @@
-// Calls the application's functions. It catches and counts what they throw or reject with.
+// Calls functions that the application supplies, and catches and counts their exceptions and rejections.
 
 import { thrownText } from "./core/thrown.js";
 import { keepContext } from "./empty-context.js";
@@ -7,17 +7,16 @@ import { printable } from "./printable-text.js";
 
 const LEVELS = ["debug", "info", "warn", "error"] as const;
 
-/** Calls the application's callbacks. */
 export class Callbacks {
   /** The number of failed callbacks. */
   failed = 0;
 
   /**
-   * Wraps a logger so that it never throws. Lost lines are reported once it works again. Messages may contain text from
-   * other peers, so line breaks and terminal controls are escaped.
+   * Wraps a logger so that it never throws. When a failing logger works again, the number of lost lines is logged. Line
+   * breaks and terminal control characters are escaped, because messages may contain text from other peers.
    */
   logger(logger: Logger): Logger {
-    // Keep its identity, so that callers can skip building messages for it.
+    // Return the silent logger unwrapped, so that callers can recognise it and skip building messages.
     if (logger === SILENT_LOGGER) return logger;
     let lost = 0;
     let reason = "";
@@ -61,7 +60,10 @@ export class Callbacks {
     }
   }
 
-  /** Wraps an allow rule so that it never throws. A rule that fails denies the link, since its answer is unknown. */
+  /**
+   * Wraps an allow rule so that it never throws. If the rule throws, the link is denied, because the rule's answer is
+   * unknown.
+   */
   rule<Candidate>(allow: (candidate: Candidate) => boolean): (candidate: Candidate) => boolean {
     return keepContext(
       (candidate) =>
@@ -72,7 +74,10 @@ export class Callbacks {
     );
   }
 
-  /** `isDone` is false if the function threw. A rejection is reported only to `onFailed`. */
+  /**
+   * Calls a function, and passes any exception or rejection to `onFailed`. `isDone` is false only if the function threw
+   * synchronously.
+   */
   #call<T>(
     call: () => T,
     onFailed: (error: unknown) => void,

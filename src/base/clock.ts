@@ -8,17 +8,25 @@ export interface Clock {
   wallClockMs(): number;
   /** Calls `onTimeout` once after `delayMs`. The returned function cancels the timer. */
   setTimer(onTimeout: () => void, delayMs: number): () => void;
-  /** Calls soon, even if earlier timers have stopped firing. Absent where timers always fire. */
+  /**
+   * Schedules a callback to run soon, even if timers that were set earlier have stopped firing. Undefined for clocks
+   * whose timers always fire.
+   */
   callSurely?(onTime: () => void): () => void;
-  /** Calls at the end of the current tick. Without it, a timer of 0 ms is used. */
+  /** Runs the callback at the end of the current tick. If the clock lacks this function, a timer of 0 ms is used. */
   defer?: ((callback: () => void) => void) | undefined;
-  /** Resolves in the next turn of the event loop. Without it, a timer of 0 ms is used. */
+  /** Resolves in the next event-loop iteration. If the clock lacks this function, a timer of 0 ms is used. */
   nextTurn?: (() => Promise<void>) | undefined;
-  /** Calls once the input that is pending has been read. Without it, a timer of 0 ms is used. */
+  /**
+   * Runs the callback after the pending input has been read. If the clock lacks this function, a timer of 0 ms is used.
+   */
   afterInput?: ((callback: () => void) => void) | undefined;
 }
 
-/** Calls `onEnd` once this turn of the event loop has ended, and then resolves. A simulated turn takes `simulatedMs`. */
+/**
+ * Calls `onEnd` after the current event-loop iteration, and then resolves. With a simulated clock, the iteration takes
+ * `simulatedMs`.
+ */
 export function endOfTurn(clock: Clock, onEnd: () => void, simulatedMs = 0): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {

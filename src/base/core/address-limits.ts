@@ -13,7 +13,7 @@ export interface AddressLimits extends Pick<Limits, "maxAddressLength"> {
 /** The limits on incoming records. */
 export type RecordLimits = AddressLimits & Pick<Limits, "maxNameBytes">;
 
-/** Why an address is rejected, if it is. */
+/** Returns the reason for rejecting an address, or undefined if the address is acceptable. */
 export function addressRejection(
   address: string,
   { maxAddressLength, isAllowed }: AddressLimits,

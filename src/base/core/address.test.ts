@@ -106,7 +106,7 @@ describe("an invalid address is rejected for dialling and listening", () => {
     expect(parseListenAddress(address)).toBeUndefined();
   });
 
-  test("a megabyte of text", () => {
+  test("rejects an address that is a megabyte long", () => {
     for (const part of ["a", "1", ".", ":", "[", "::", "1:", "%", "a."]) {
       const long = part.repeat(2 ** 20 / part.length);
       for (const address of [long, `${long}:7946`, `[${long}]:7946`]) {
@@ -124,7 +124,7 @@ test.each(["127.0.0.1:0", "localhost:0", "[::1]:0"])(
   },
 );
 
-test("every IP address is parsed, with the same family as in Node", () => {
+test("parses any IP address, and detects the same address family as Node's isIP", () => {
   const hosts = fc.oneof(fc.ipV4(), fc.ipV6());
   fc.assert(
     fc.property(hosts, fc.integer({ min: 1, max: 65_535 }), (host, port) => {
@@ -134,7 +134,7 @@ test("every IP address is parsed, with the same family as in Node", () => {
   );
 });
 
-test("a near-miss IP address is accepted exactly when Node accepts it", () => {
+test("accepts an almost valid IP address only if Node's isIP accepts it, and vice versa", () => {
   const parts = fc.constantFrom("0", "1", "10", "010", "00", "255", "256", "1000", "");
   const ipv4 = fc.array(parts, { minLength: 3, maxLength: 5 }).map((all) => all.join("."));
   const groups = fc.constantFrom("0", "1", "0001", "ffff", "12345", "", ":", "10.0.0.1", "10.0.1");
@@ -148,7 +148,7 @@ test("a near-miss IP address is accepted exactly when Node accepts it", () => {
   );
 });
 
-test("parsing never throws, and a parsed address survives a round trip", () => {
+test("parsing never throws, and a parsed address survives formatting and parsing again", () => {
   const almost = fc
     .array(fc.constantFrom("[", "]", ":", "::", "%", ".", "-", "a", "f", "1", "65536", "\n", "é"))
     .map((parts) => parts.join(""));
@@ -171,11 +171,11 @@ test.each([
   ["fd77::beef", "write the IPv6 address in brackets, and a port: [fd77::beef]:7946"],
   ["name", "write it like a:1"],
   ["", "write it like a:1"],
-])("the hint for %s is: %s", (address, hint) => {
+])("for the invalid address '%s', the hint is: %s", (address, hint) => {
   expect(addressHint(address, "a:1")).toBe(hint);
 });
 
-test("loopback hosts are localhost, the names under it, and the loopback addresses", () => {
+test("isLoopback accepts localhost, its subdomains and loopback IP addresses, and rejects other hosts", () => {
   const hosts = ["localhost", "app.localhost", "::1", "127.1.2.3"];
   expect([...hosts, "notlocalhost", "10.0.0.1"].filter(isLoopback)).toEqual(hosts);
 });

@@ -1,11 +1,11 @@
-// Addresses: `host:port` with an IPv4 address, a DNS name, or an IPv6 address in brackets.
-// An address is an identity, compared as it is written: nothing here normalises.
+// Parses and formats addresses: `host:port`, where the host is an IPv4 address, a DNS name, or an IPv6 address in
+// brackets. An address identifies a member and is compared literally, so nothing here normalises it.
 
 /** The parts of an address. `host` is without brackets. */
 export interface HostAndPort {
   readonly host: string;
   readonly port: number;
-  /** What kind of host it is; only a `name` has to be looked up. */
+  /** The kind of host. Only a `name` needs a DNS lookup. */
   readonly hostType: "ipv4" | "ipv6" | "name";
 }
 
@@ -15,7 +15,7 @@ const MAX_NAME_LENGTH = 253;
 const IPV4 = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
 const ZONE = /^[A-Za-z0-9_.-]{1,32}$/;
 
-/** The parts of `address`, or undefined when it is no `host:port` that could be dialled. */
+/** Splits an address into host and port. Returns undefined unless it is a valid `host:port` that can be dialled. */
 export function parseAddress(address: string): HostAndPort | undefined {
   const parts = parseListenAddress(address);
   return parts === undefined || parts.port === 0 ? undefined : parts;
@@ -29,19 +29,25 @@ export function isOwnHost(host: string): boolean {
   return OWN_HOSTS.includes(host);
 }
 
-/** True for `localhost`, names under it, and the loopback addresses; the host is in lower case. */
+/** Whether the host is `localhost`, a subdomain of it, or a loopback address. The host must be in lower case. */
 export function isLoopback(host: string): boolean {
   if (host === "localhost" || host.endsWith(".localhost") || host === "::1") return true;
   return /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
 }
 
-/** Strips the zone of an IP address, and unwraps an IPv4-mapped address as an IPv6 socket reports it. */
+/**
+ * Strips the zone from an IP address, and converts an IPv4-mapped address (`::ffff:a.b.c.d`), which an IPv6 socket
+ * reports for IPv4 clients, to plain IPv4.
+ */
 export function bareIp(ip: string): string {
   const [bare = ""] = ip.split("%");
   return /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(bare)?.[1] ?? bare;
 }
 
-/** The aliases of a local address, such as 127.0.0.1 for localhost. Other addresses have none. */
+/**
+ * Returns the aliases of a local address, such as `127.0.0.1:7946` for `localhost:7946`. Returns an empty array for any
+ * other address.
+ */
 export function otherNamesOf(address: string): string[] {
   const parts = parseAddress(address);
   if (parts === undefined || !isOwnHost(parts.host)) return [];
@@ -69,12 +75,15 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Advice on how to write an unparsable address, for an error message. It usually shows the example. */
+/**
+ * Returns advice for an error message on how to write an address that could not be parsed. The advice shows `example`,
+ * unless the address is an IPv6 address without brackets.
+ */
 export function addressHint(address: string, example: string, usualPort = 7946): string {
   return bracketsHint(address, usualPort) ?? `write it like ${example}`;
 }
 
-/** How to write an IPv6 address that lacks its brackets; undefined for everything else. */
+/** Returns advice on adding the brackets if `address` is an IPv6 address that lacks them, and otherwise undefined. */
 export function bracketsHint(address: string, usualPort = 7946): string | undefined {
   const colon = address.lastIndexOf(":");
   const [host, port] = [address.slice(0, colon), parsePort(address.slice(colon + 1))];
@@ -101,7 +110,7 @@ function isDnsName(host: string): boolean {
   const name = host.endsWith(".") ? host.slice(0, -1) : host;
   if (name.length === 0 || name.length > MAX_NAME_LENGTH) return false;
   const labels = name.split(".");
-  // A last label of digits alone is a mistyped IPv4 address, never a name.
+  // If the last label is all digits, the host is a mistyped IPv4 address and not a DNS name.
   return labels.every((label) => LABEL.test(label)) && !/^\d+$/.test(labels.at(-1) ?? "");
 }
 

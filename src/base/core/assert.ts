@@ -1,5 +1,5 @@
-// Checks of invariants. They fail only in tests and simulations: in production, an exception in the middle of a step
-// could do more harm than the fault.
+// Assertions of invariants. They throw only in tests and simulations: in production, an exception in the middle of a
+// state change could do more harm than the broken invariant.
 
 let isEnabled = false;
 
@@ -7,12 +7,15 @@ export function enableAssertions(): void {
   isEnabled = true;
 }
 
-/** Guards a check that takes more than a few comparisons. */
+/** Whether assertions are enabled. Use it to skip an expensive check in production. */
 export function isAsserting(): boolean {
   return isEnabled;
 }
 
-/** The invariant must hold whatever other members send. */
+/**
+ * Throws if assertions are enabled and `holds` is false. Assert only invariants that no input from other members can
+ * break.
+ */
 export function assert(holds: boolean, invariant: string): void {
   if (!holds && isEnabled)
     throw new Error(`an invariant is broken, please report it: ${invariant}`);

@@ -1,10 +1,11 @@
-// A map for entries that come and go by the thousand. A Map replaces its table every few changes. Once one table is in
-// the old generation, all later ones keep their entries alive until a full collection. So this map starts a new Map
-// from time to time, which dies young.
+// A map for short-lived entries that are added and deleted at a high rate. V8 reallocates a Map's hash table every few
+// changes. Once one table is promoted to the old generation, all later tables keep their entries alive until a full
+// garbage collection. So this class periodically copies its entries to a new Map, which is collected in the young
+// generation.
 
 const DELETES_UNTIL_RENEWAL = 16;
 
-/** The part of Map that calls under way need. */
+/** Implements the subset of `Map` that is needed to track calls in flight. */
 export class BusyMap<Key, Value> {
   #entries = new Map<Key, Value>();
   #deletes = 0;
@@ -32,7 +33,7 @@ export class BusyMap<Key, Value> {
     if (value === undefined) return undefined;
     this.#entries.delete(key);
     this.#deletes += 1;
-    // The limit grows with the size, so that copying costs little for each delete.
+    // The threshold grows with the map's size, so that the amortised cost of copying stays low for each delete.
     if (this.#deletes >= DELETES_UNTIL_RENEWAL * (1 + this.size)) {
       this.#entries = new Map(this.#entries);
       this.#deletes = 0;
@@ -40,7 +41,7 @@ export class BusyMap<Key, Value> {
     return value;
   }
 
-  /** Skips the entries that are taken meanwhile. */
+  /** Iterates over the keys, and skips entries that are removed during the iteration. */
   *keys(): Generator<Key> {
     for (const key of this.#entries.keys()) if (this.has(key)) yield key;
   }

@@ -1,10 +1,15 @@
-// Bytes as a string with one character for each. It takes less memory than an array, and needs no TextDecoder.
+// Converts between bytes and a string with one character per byte. Such a string takes less memory than a typed array,
+// and needs no TextDecoder.
 
-/** A call takes only so many arguments. */
+/**
+ * The most bytes to pass to one `String.fromCharCode` call, because a function call accepts a limited number of
+ * arguments.
+ */
 const MAX_ARGUMENTS = 4_096;
 
 export function textOfBytes(bytes: Uint8Array): string {
-  // A view of a small array would move its bytes out of the heap, which costs more than the rest.
+  // Avoid `subarray` for a small array: creating a view makes V8 move the bytes off the heap, which costs more than the
+  // conversion itself.
   if (bytes.length <= MAX_ARGUMENTS) return Reflect.apply(String.fromCharCode, undefined, bytes);
   const parts: string[] = [];
   for (let at = 0; at < bytes.length; at += MAX_ARGUMENTS) {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { CallerAccounts, callerAt } from "./caller-accounts.js";
 import { DEFAULT_LIMITS } from "./limits.js";
 
-test("a throttled caller is reported, and counted by resource", () => {
+test("reports each throttled caller, and counts the throttling per resource", () => {
   const told: string[] = [];
   const limits = {
     ...DEFAULT_LIMITS,
@@ -34,6 +34,6 @@ test.each([
   ["2001:db8::6", "2001:db8:0:0::/64"],
   ["::1", "0:0:0:0::/64"],
   ["fe80::1%eth0", "fe80:0:0:0::/64"],
-])("the caller at %s is %s", (ip, caller) => {
+])("a caller at the IP address %s is accounted as %s", (ip, caller) => {
   expect(callerAt(ip)).toBe(caller);
 });

@@ -1,5 +1,6 @@
-// Accounts for the resources that callers use; all code that admits input asks here first. A caller is an IP
-// address, or the identity in its certificate. No caller is throttled while plenty is left (docs/reference/api.md).
+// Tracks each caller's use of shared resources. All code that admits input checks these accounts first. A caller is an
+// IP address, or the identity in its certificate. No caller is throttled while the resource is plentiful (see
+// docs/reference/api.md).
 
 import { bareIp } from "./address.js";
 import { CallerShares } from "./caller-shares.js";
@@ -8,9 +9,9 @@ import { SharedRate } from "./shared-rate.js";
 
 /** A resource that callers share, named as in `peer.stats()`. */
 export type SharedResource =
-  /** Connections that others opened. */
+  /** Inbound connections, which other peers opened to this peer. */
   | "inboundConnections"
-  /** Links that others opened. */
+  /** Inbound links, which other peers opened to this peer. */
   | "inboundLinks"
   /** Bytes of incomplete inbound calls and messages, plus a fixed cost for each inbound call and link. */
   | "unfinishedBytes"
@@ -41,7 +42,10 @@ export type SharedLimits = Pick<
   | "maxRequestsOfAllPerSecond"
 >;
 
-/** Decompression costs far more than receiving the input, so it must be authorised here first. */
+/**
+ * A caller's decompression budget. Decompression costs far more than receiving the input, so check `isOpen` before
+ * decompressing.
+ */
 export interface Inflation {
   /** Whether decompression is allowed now. */
   isOpen(): boolean;
@@ -55,7 +59,7 @@ export const ANY_INFLATION: Inflation = { isOpen: () => true, onInflated: () => 
 /** The share of all links that may be inbound. The rest is reserved for links to our neighbours and seeds. */
 const INBOUND_LINKS = 7 / 8;
 
-/** The accounts of one peer. */
+/** One peer's accounts of the shared resources that its callers use. */
 export class CallerAccounts {
   readonly inboundConnections: CallerShares;
   readonly inboundLinks: CallerShares;
@@ -95,7 +99,7 @@ export class CallerAccounts {
     return isTaken;
   }
 
-  /** A caller's decompression budget; `now` is the clock. */
+  /** Returns a caller's decompression budget. `now` is a function that returns the current time. */
   inflationOf(caller: string, now: () => number): Inflation {
     const { inflatedBytes } = this.#rates;
     return {
@@ -136,7 +140,10 @@ export class CallerAccounts {
   }
 }
 
-/** The name of a caller without a certificate. IPv6 callers are grouped by /64, since one host may own all of it. */
+/**
+ * Returns the account name for a caller without a certificate. IPv6 callers are grouped by their /64 prefix, because
+ * one host may own all addresses in it.
+ */
 export function callerAt(ip: string): string {
   const bare = bareIp(ip);
   if (!bare.includes(":")) return bare;

@@ -1,4 +1,5 @@
-// No caller is throttled while there is plenty. When the resource runs out, the largest holder is evicted.
+// Tests that no caller is throttled while a resource is plentiful, and that the caller that uses the most is evicted
+// when it runs out.
 
 import { expect, test } from "vitest";
 import { CallerShares, type Holder } from "./caller-shares.js";
@@ -20,7 +21,7 @@ test("one caller may hold the whole resource while no other caller needs it", ()
   expect(shares.total).toBe(10);
 });
 
-test("over the limit, the largest holder of the largest caller is evicted", () => {
+test("when the limit is exceeded, the caller that uses the most loses its largest allocation", () => {
   const { shares, holder, released, heldBack } = sharesOf(10);
   shares.hold(holder("small"), "greedy", 3);
   shares.hold(holder("large"), "greedy", 4);
@@ -42,7 +43,7 @@ test("a released amount is available to other callers", () => {
   expect(shares.total).toBe(8);
 });
 
-test("a newcomer evicts a spare holder of the largest caller", () => {
+test("at the limit, a new caller evicts a spare allocation of the caller that uses the most", () => {
   const { shares, holder, released } = sharesOf(4);
   expect(shares.makeRoomFor("new")).toBe("free");
   shares.hold(holder("spare of one", true), "one", 1);
@@ -53,7 +54,7 @@ test("a newcomer evicts a spare holder of the largest caller", () => {
   expect(released).toEqual(["first"]);
 });
 
-test("if all holders are busy, a newcomer evicts one of a larger caller, or else waits", () => {
+test("at the limit with no spare allocations, a caller evicts the newest allocation of a much larger caller, or is refused", () => {
   const { shares, holder, released, heldBack } = sharesOf(3);
   for (const name of ["first", "second", "third"]) shares.hold(holder(name), "many", 1);
   expect(shares.makeRoomFor("many")).toBe("none");
@@ -61,6 +62,6 @@ test("if all holders are busy, a newcomer evicts one of a larger caller, or else
   shares.hold(holder("newcomer"), "new", 1);
   expect(released).toEqual(["third"]);
   expect(heldBack).toEqual(["many"]);
-  // With two against one, an eviction would only swap the callers' positions.
+  // The callers hold 2 and 1, so an eviction would only swap their positions.
   expect(shares.makeRoomFor("new")).toBe("none");
 });

@@ -1,17 +1,17 @@
-// Tracks how much of a limited resource each caller holds. No caller is throttled while there is plenty; when
+// Tracks how much of a limited resource each caller holds. No caller is throttled while the resource is plentiful. When
 // it runs out, the caller that holds the most must release some.
 
 /** Something that holds part of the resource: a connection, a call or a link. */
 export interface Holder {
-  /** True if it can be evicted at no loss. */
+  /** True if evicting this holder loses no work. */
   readonly isSpare?: boolean;
-  /** Releases all that it holds, because others need it more. */
+  /** Called when the holder is evicted. It must release all that it holds. */
   letGo(): void;
 }
 
 interface Caller {
   amount: number;
-  /** The oldest first. */
+  /** The amount that each of the caller's holders holds, oldest holder first. */
   readonly holders: Map<Holder, number>;
 }
 
@@ -23,13 +23,16 @@ export class CallerShares {
   /** The amount held by all callers. */
   total = 0;
 
-  /** `onHeldBack` is called with the caller of each evicted holder. */
+  /** `onHeldBack` is called for each eviction, with the name of the caller that owned the evicted holder. */
   constructor(limit: number, onHeldBack: (caller: string) => void) {
     this.limit = limit;
     this.#onHeldBack = onHeldBack;
   }
 
-  /** Sets the amount that a holder holds; 0 releases it. A holder's caller must stay the same. */
+  /**
+   * Sets the amount that a holder holds. An amount of 0 releases the holder. Always pass the same `caller` for one
+   * holder.
+   */
   hold(holder: Holder, caller: string, amount: number): void {
     const held = this.#callers.get(caller) ?? { amount: 0, holders: new Map<Holder, number>() };
     const growth = amount - (held.holders.get(holder) ?? 0);
@@ -44,8 +47,10 @@ export class CallerShares {
   }
 
   /**
-   * Makes room for one more holder of a caller. At the limit it evicts a spare holder, largest caller first, or else
-   * the newest holder of a caller that has more than this one. There may be nothing to evict.
+   * Makes room for one more holder of `caller`. Below the limit it returns "free". At the limit it evicts a spare
+   * holder, trying the largest caller first. Failing that, it evicts the newest holder of the largest caller, if that
+   * caller holds at least two more than `caller`. Returns "made" after an eviction, and "none" if nothing could be
+   * evicted.
    */
   makeRoomFor(caller: string): "free" | "made" | "none" {
     if (this.total < this.limit) return "free";
@@ -61,7 +66,7 @@ export class CallerShares {
     return this.#letGo(name, newest);
   }
 
-  /** Evicts the largest holder of the largest caller until the total is within the limit. */
+  /** While the total exceeds the limit, evicts the largest holder of the caller that holds the most. */
   #takeBack(): void {
     while (this.total > this.limit) {
       const [name, caller] = largest(this.#callers, ({ amount }) => amount);

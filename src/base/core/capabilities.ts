@@ -1,33 +1,44 @@
-// The features that a peer announces beside membership.
+// The optional protocol features that a peer announces in addition to membership.
 
-/** Optional features, as the bits whose sum a hello carries. */
+/** One bit for each optional feature. A hello carries the sum of the bits that its sender supports. */
 export const CAPABILITIES = {
   requests: 1,
   topics: 2,
-  /** Batches, headers, topics without retention, and confirmations. */
+  /** Topics support message batches, headers, delivery without retention, and confirmations. */
   topicBatches: 8,
   registry: 4,
   maps: 16,
   requestHeaders: 32,
-  /** Shards and singletons, and the owner rules that came with them. */
+  /** Shards and singletons, and the rules for key owners that belong to them. */
   shards: 64,
-  /** Tunnels through other members, as their end and as a relay. */
+  /** Tunnels through other members. The peer can be both the endpoint of a tunnel and a relay. */
   tunnels: 128,
-  /** The positions of a publisher that has left, from other members. */
+  /** After a publisher has left, other members can report its last positions in its topics. */
   topicFarewells: 1_024,
-  /** Frames of messages of up to 64 KiB, however low the limits are. */
+  /** The peer accepts message frames of up to 64 KiB, even if its configured limits are lower. */
   longFrames: 2_048,
-  /** Terms in the records of stores, leases, and the operations from `take` on. */
+  /** Stores support terms in their records, leases, and `take` and all later operations. */
   storeTerms: 8_192,
-  /** A store's shards follow their copies, which are sent before the hand-over. */
+  /**
+   * A store sends a shard's copy to the next holder before the hand-over, and assigns shards to the members that have
+   * their copies.
+   */
   storeMoves: 16_384,
-  /** Changes of the registry that carry their siblings. */
+  /** One registry change can carry a bundle of related changes, called its siblings. */
   registryBundles: 32_768,
-  /** Subscriptions that travel ahead of messages and requests, and groups of batches. */
+  /**
+   * New subscriptions are sent ahead of the messages and requests that follow them. The peer also accepts groups of
+   * batches.
+   */
   topicOrder: 65_536,
-  /** A store's holder needs a lease of its own to answer the reads of members that hold nothing. Receipts have ages. */
+  /**
+   * A store's holder needs its own lease to answer reads from members that hold no shards. Receipts carry their age.
+   */
   storeReadLeases: 131_072,
-  /** A store keeps a copy of each shard away from the old replicas of a deploy, once as many new ones have joined. */
+  /**
+   * During a deploy, once as many new holders have joined as there are old ones, a store keeps at least one copy of
+   * each shard off the old holders.
+   */
   storeOutgoing: 262_144,
 } as const;
 /** All capabilities of this version. */

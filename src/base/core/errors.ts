@@ -1,5 +1,5 @@
-// The one error class of the package, with a code from GOSSIP_ERROR_CODES.
-// The comments on the codes are the table in docs/reference/api.md.
+// The package's only error class, which carries a code from GOSSIP_ERROR_CODES. The comments on the codes are copied
+// into the table in docs/reference/api.md.
 
 /** Every code that a {@link GossipError} can carry. docs/reference/api.md explains each. */
 export const GOSSIP_ERROR_CODES = [
@@ -10,8 +10,8 @@ export const GOSSIP_ERROR_CODES = [
   /** The name or the metadata is malformed, or exceeds a limit. */
   "INVALID_INFO",
   /**
-   * A certificate or key is unreadable, or does not match the other or the advertised address. A
-   * failed reload changes nothing.
+   * A certificate or key is unreadable, the two do not match, or the certificate does not match the advertised address.
+   * A failed reload changes nothing.
    */
   "INVALID_TLS",
   /** Another socket listens at `address`. Choose another port, or set `listenRetryMs`. */
@@ -22,9 +22,9 @@ export const GOSSIP_ERROR_CODES = [
   "LISTEN_FAILED",
   /** A DNS name did not resolve. This is the `cause` of `SEED_UNREACHABLE`. */
   "LOOKUP_FAILED",
-  /** The seed did not answer `addSeed`. The peer keeps dialling it. */
+  /** The seed that was passed to `addSeed` did not answer. The peer keeps dialling it. */
   "SEED_UNREACHABLE",
-  /** The seeds exceed `limits.maxSeeds`. A few are enough. */
+  /** The number of seeds exceeds `limits.maxSeeds`. A few seeds are enough. */
   "TOO_MANY_SEEDS",
   /** The address is not a known member, live or dead. */
   "UNKNOWN_MEMBER",
@@ -32,31 +32,40 @@ export const GOSSIP_ERROR_CODES = [
   "MEMBER_LIVE",
   /** The other side did not answer in time. */
   "CALL_TIMEOUT",
-  /** The member is dead, the connection failed, or no member serves. */
+  /** The member is dead, the connection failed, or no member is available to serve the call. */
   "CALL_UNREACHABLE",
-  /** The program at that address lacks the method: it is a legacy peer, or not a peer. */
+  /** The program at that address does not implement the method: it is a legacy peer, or not a peer at all. */
   "CALL_UNSUPPORTED",
-  /** The other side ended the call with another error. See its log. */
+  /** The remote side ended the call with some other error. See its log. */
   "CALL_FAILED",
   /** A request, or a call to a store, got no answer. `reason` says whether the handler may have run. */
   "REQUEST_FAILED",
-  /** The member does not own the key, or nobody does. No handler ran, but a store's write may have happened. Use `requestOwner`, or retry. */
+  /**
+   * The member does not own the key, or the key has no owner. No handler ran, but a store's write may have been
+   * applied. Use `requestOwner`, or retry.
+   */
   "NOT_OWNER",
   /** A wait such as `ready` or `waitFor` timed out. The message says what was missing. */
   "NOT_READY",
   /** A value is too large, cannot be encoded, or does not match its schema. */
   "INVALID_VALUE",
-  /** This peer's subscriptions, handlers, shards and presence exceed their limit in bytes. */
+  /** This peer's subscriptions, handlers, shards and presence entries together exceed the registry's size limit. */
   "REGISTRY_FULL",
   /** A map exceeds `limits.maxMapBytes`, or all maps together exceed eight times that (at least 256 MiB). Raise the limit. */
   "MAP_FULL",
-  /** A store or its process has no room. Raise `maxBytes` or the memory, give keys a lifetime, or set `whenFull`. */
+  /**
+   * A store is full, or its process is short of memory. Raise `maxBytes` or the memory, give keys a lifetime, or set
+   * `whenFull`.
+   */
   "STORE_FULL",
-  /** Publishing outran its limit, and the message was not sent. Retry later. */
+  /** The publishing rate or queue limit was exceeded, and the message was not sent. Retry later. */
   "TOO_MANY_MESSAGES",
   /** A shard's `open` or `close`, or a singleton's function, threw or took too long. */
   "SHARD_FAILED",
-  /** The state of a shard, or a part of a store, reached no next holder. The message names the shards and the cause. */
+  /**
+   * The state of a shard, or part of a store's data, could not be handed over to another holder. The message names the
+   * shards and the cause.
+   */
   "STATE_LOST",
   /** A singleton's lease cannot be read or written, or was lost. The singleton keeps trying. */
   "LEASE_FAILED",
@@ -68,14 +77,14 @@ export const GOSSIP_ERROR_CODES = [
 export type GossipErrorCode = (typeof GOSSIP_ERROR_CODES)[number];
 
 /**
- * Why a request has no answer. With `not-sent`, `no-handler`, `refused` and `unsupported` nothing ran; with
- * `handler-failed` the handler ran, and failed; with `timed-out`, `member-failed` and `member-left` it may
- * have run.
+ * Why a request failed, which also shows whether its handler ran. With `not-sent`, `no-handler`, `refused` and
+ * `unsupported`, the handler did not run. With `handler-failed`, it ran and failed. With `timed-out`, `member-failed`
+ * and `member-left`, it may have run.
  */
 export type FailureReason =
   /** No link to the member could be opened, or the member is not live. */
   | "not-sent"
-  /** Nothing handles requests of that name there. */
+  /** The member has no handler for requests of that name. */
   | "no-handler"
   /** The handler is overloaded, or rejects the value. */
   | "refused"
@@ -83,26 +92,29 @@ export type FailureReason =
   | "timed-out"
   | "member-failed"
   | "member-left"
-  /** The member is a legacy peer, or its version has no requests. */
+  /** The member is a legacy peer, or runs a version that does not support requests. */
   | "unsupported";
 
-/** What all copies of the class have, of whatever realm: symbols of this registry are shared. */
+/**
+ * Marks the errors of every loaded copy of this class, for `instanceof`. `Symbol.for` returns the same symbol in all
+ * realms.
+ */
 const BRAND = Symbol.for("gossip.GossipError");
 
 /** The optional fields of a {@link GossipError}. */
 export interface GossipErrorOptions {
-  /** The error underneath. */
+  /** The underlying error. */
   readonly cause?: unknown;
   readonly reason?: FailureReason | undefined;
   readonly handlerCode?: string | undefined;
 }
 
 /**
- * The only error that this package throws or rejects with. `code` is for programs, `message` is
- * for people and says what to do, `cause` is the error underneath, where there is one.
+ * The only error class that this package throws or rejects with. Branch on `code` in programs. `message` is for people,
+ * and says what to do. `cause` is the underlying error, if there is one.
  *
- * `instanceof` holds for the errors of every copy of this package in a process, also of one that a test
- * runner loaded into a context of its own.
+ * `instanceof` recognises errors from every copy of this package in the process, including a copy that a test runner
+ * loaded into a separate VM context.
  */
 export class GossipError extends Error {
   /** Always `"GossipError"`. */
@@ -111,7 +123,7 @@ export class GossipError extends Error {
   /** What went wrong, for programs to branch on. */
   readonly code: GossipErrorCode;
 
-  /** For REQUEST_FAILED: why the request failed, which also tells whether it may have run. */
+  /** For REQUEST_FAILED: why the request failed. The reason also shows whether the handler may have run. */
   readonly reason?: FailureReason;
 
   /** For a request whose handler failed: the `code` of the handler's error, if it has one. */
@@ -128,16 +140,16 @@ export class GossipError extends Error {
 Object.defineProperty(GossipError.prototype, BRAND, { value: true });
 Object.defineProperty(GossipError, Symbol.hasInstance, {
   value(this: unknown, thrown: unknown): boolean {
-    // A class that extends this one is asked for as classes are.
+    // For a subclass, use the standard `instanceof` check of the prototype chain.
     if (this !== GossipError) return Function.prototype[Symbol.hasInstance].call(this, thrown);
     return typeof thrown === "object" && thrown !== null && BRAND in thrown;
   },
 });
 
-/** Why a server is no peer that gives back whatever it is told. */
+/** The error message for a server that echoes its input, and therefore is not a peer. */
 export const ECHO = "the port echoes what it receives, so no peer listens there";
 
-/** The error for a call that comes too late. */
+/** Creates the error for a call that is made after the peer has stopped or begun to leave. */
 export function stopped(): GossipError {
   return new GossipError("STOPPED", "the peer has stopped or is leaving: start a new one");
 }

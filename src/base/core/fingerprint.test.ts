@@ -7,7 +7,7 @@ import type { PeerRecord } from "./record.js";
 
 const OWN: PeerRecord = { address: "10.0.0.1:7946", version: 1, deleted: false, name: "me" };
 
-/** Few values of each kind, so that lists are often equal. */
+/** Generates records from a few values per field, so that two generated lists are often equal. */
 const records: fc.Arbitrary<PeerRecord> = fc.record({
   address: fc.constantFrom("10.0.0.2:7946", "10.0.0.3:7946"),
   version: fc.oneof(fc.nat({ max: 2 }), fc.nat(2 ** 31 - 1)),
@@ -72,7 +72,7 @@ describe("the fingerprint detects a difference", () => {
     ["in the version", { version: 2 }],
     ["in the deleted flag", { deleted: true }],
     ["in the name", { name: "b" }],
-    ["between version and name", { version: 11, name: "" }],
+    ["where the version and the name both change", { version: 11, name: "" }],
   ])("%s", (_, change) => {
     const a = fingerprintOf([record]);
     const b = fingerprintOf([{ ...record, ...change }]);
@@ -85,7 +85,7 @@ describe("the fingerprint detects a difference", () => {
     expect(sameFingerprint(sum.fingerprintWith(OWN), sum.fingerprintWith(renamed))).toBe(false);
   });
 
-  test("even where two equal errors would cancel under XOR", () => {
+  test("where a duplicated record would cancel itself out under XOR", () => {
     const other = { ...record, name: "b" };
     const none = fingerprintOf([]);
     expect(sameFingerprint(fingerprintOf([record, record]), none)).toBe(false);

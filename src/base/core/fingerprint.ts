@@ -1,20 +1,20 @@
-// A fingerprint of a whole list that changes in constant time with each record: the sum of the
-// records' hashes. Sums do not depend on order, and unlike XOR they keep two equal errors apart.
+// A fingerprint of a member list that is updated in constant time when a record changes. It is the sum of the records'
+// hashes. A sum does not depend on order, and unlike with XOR, two equal hashes do not cancel out.
 
 import type { PeerRecord } from "./record.js";
 
-/** Four 32-bit numbers and the count of records; equal for equal lists. */
+/** A 128-bit hash, as four 32-bit lanes, and the number of records. Equal lists have equal fingerprints. */
 export interface Fingerprint {
   readonly lanes: readonly [number, number, number, number];
   readonly count: number;
 }
 
-/** True if the two lists are equal, as far as 128 bits can tell. */
+/** Whether two fingerprints are equal, which means that their lists are equal unless the 128-bit hashes collide. */
 export function sameFingerprint(a: Fingerprint, b: Fingerprint): boolean {
   return a.count === b.count && a.lanes.every((lane, index) => lane === b.lanes[index]);
 }
 
-/** The sum of a changing set of records. */
+/** The running sum of the hashes of a changing set of records. */
 export class RecordSum {
   readonly #lanes = new Uint32Array(4);
   #count = 0;
@@ -29,13 +29,13 @@ export class RecordSum {
     this.#count -= 1;
   }
 
-  /** Adds all that another sum holds. */
+  /** Adds all records of another sum to this sum. */
   addSum(other: RecordSum): void {
     this.#combine(other.#lanes, 1);
     this.#count += other.#count;
   }
 
-  /** The fingerprint of these records and one more. */
+  /** Returns the fingerprint of the summed records plus `record`, without changing the sum. */
   fingerprintWith(record: PeerRecord): Fingerprint {
     const hash = hashOf(record);
     const lane = (index: number): number => ((this.#lanes[index] ?? 0) + (hash[index] ?? 0)) >>> 0;
@@ -49,13 +49,14 @@ export class RecordSum {
   }
 }
 
-/** Records are immutable, and one is summed in many lists. */
+/** Caches each record's hash. Records are immutable, and the same record is added to many sums. */
 const HASHES = new WeakMap<PeerRecord, Uint32Array>();
 
 function hashOf(record: PeerRecord): Uint32Array {
   let hash = HASHES.get(record);
   if (hash === undefined) {
-    // A NUL cannot occur in an address, so that no two records have the same text.
+    // Separate the fields with NUL, which cannot occur in an address, so that different records never produce the same
+    // text.
     const text = `${record.address}\0${record.version}\0${record.deleted ? 1 : 0}\0${record.name}`;
     hash = Uint32Array.from(hashLanes(text));
     HASHES.set(record, hash);
@@ -63,14 +64,17 @@ function hashOf(record: PeerRecord): Uint32Array {
   return hash;
 }
 
-/** The hash of a text by each of the lanes' seeds, all in one pass: a record may be 64 KiB long. */
+/**
+ * Hashes a text with four different seeds, giving the four lanes. It makes a single pass, because a record may be 64
+ * KiB long.
+ */
 export function hashLanes(text: string): readonly [number, number, number, number] {
   const hash = new LaneHash();
   hash.add(text);
   return hash.lanes;
 }
 
-/** The code units of the digits of hexadecimal. */
+/** The character codes of the hexadecimal digits. */
 const HEX_CODES = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
 
 /** Like {@link hashLanes}, for text that arrives in pieces and is never concatenated. */
@@ -104,7 +108,10 @@ export class LaneHash {
   }
 }
 
-/** Murmur-like: multiply and shift each unit in, and mix the end. */
+/**
+ * A 32-bit hash in the style of MurmurHash: it mixes in each code unit with a multiplication and a shift, and then
+ * applies a final mix.
+ */
 export function hashText(text: string, seed: number): number {
   let hash = seed;
   for (let index = 0; index < text.length; index += 1) {
@@ -113,7 +120,7 @@ export function hashText(text: string, seed: number): number {
   return ended(hash);
 }
 
-/** What {@link hashText} gives for these bytes as Latin-1 text. */
+/** Returns the same hash as {@link hashText} would for these bytes read as Latin-1 text. */
 export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: number): number {
   let hash = seed | 0;
   for (let index = start; index < end; index += 1) hash = mixed(hash, bytes[index] as number);

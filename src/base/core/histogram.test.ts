@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { addedUp, Histogram } from "./histogram.js";
 
-test("a duration is counted at the first bound that it does not exceed", () => {
+test("counts a duration in the first bucket whose upper bound it does not exceed", () => {
   const histogram = new Histogram([1, 10]);
   for (const durationMs of [0, 1, 1.1, 10, 10.1, 1_000]) histogram.add(durationMs);
   expect(histogram.figures).toEqual({
@@ -15,7 +15,7 @@ test("a duration is counted at the first bound that it does not exceed", () => {
   });
 });
 
-test("the figures are a snapshot that later durations do not change", () => {
+test("a snapshot of a histogram does not change when more durations are added", () => {
   const histogram = new Histogram();
   const before = histogram.figures;
   histogram.add(3);

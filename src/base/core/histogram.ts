@@ -1,14 +1,17 @@
 // A histogram of durations with fixed buckets, so that its cost does not grow with the number of samples.
 
-/** What a histogram has seen so far. */
+/** A snapshot of a histogram of durations. */
 export interface HistogramFigures {
-  /** The upper bounds of the buckets, in milliseconds, ascending; the last bucket has none. */
+  /**
+   * The inclusive upper bounds of the buckets in milliseconds, in ascending order. One further bucket counts all larger
+   * values.
+   */
   readonly boundsMs: readonly number[];
   /** The count of each bucket (not cumulative). It has one more entry than `boundsMs`. */
   readonly counts: readonly number[];
-  /** The sum of all values. */
+  /** The sum of all recorded durations, in milliseconds. */
   readonly sumMs: number;
-  /** The number of values. */
+  /** The number of recorded durations. */
   readonly count: number;
 }
 
@@ -38,7 +41,7 @@ export class Histogram {
     this.#count += 1;
   }
 
-  /** A copy of what was counted. */
+  /** A snapshot of the current counts. */
   get figures(): HistogramFigures {
     return {
       boundsMs: this.#boundsMs,
@@ -49,7 +52,7 @@ export class Histogram {
   }
 }
 
-/** The figures of two histograms with the same bounds, together. */
+/** Merges the snapshots of two histograms that have the same bucket bounds. */
 export function addedUp(a: HistogramFigures, b: HistogramFigures): HistogramFigures {
   return {
     boundsMs: a.boundsMs,

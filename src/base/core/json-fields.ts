@@ -1,4 +1,4 @@
-// A list of fields as JSON with all but ASCII escaped, because a core has no TextEncoder.
+// Encodes a list of fields as JSON. Non-ASCII characters are escaped, because core modules cannot use TextEncoder.
 
 import { bytesOfText, textOfBytes } from "./byte-text.js";
 
@@ -9,7 +9,7 @@ export function fieldsText(fields: readonly unknown[]): string {
   );
 }
 
-/** Malformed text has no fields. */
+/** Parses a JSON list of fields. Returns an empty list if the text is malformed. */
 export function fieldsIn(text: string): readonly unknown[] {
   try {
     const fields: unknown = JSON.parse(text);

@@ -1,8 +1,12 @@
-// Distinguishes a legacy peer's record from ours by its version, since the legacy protocol has no field for that.
+// Distinguishes a legacy peer's record from a native peer's by its version number, because the legacy protocol has no
+// field for the peer's type.
 
 import type { PeerRecord } from "./record.js";
 
-/** A legacy peer counts from 0 at each start. Our versions start at the seconds since 2024, and never below this. */
+/**
+ * Versions below this value belong to legacy peers, which count from 0 at each start. A native peer's version starts at
+ * the number of seconds since 2024, and is never below this value.
+ */
 export const LEGACY_VERSION_END = 2 ** 24;
 
 /** True for the placeholder that a legacy peer lists for an address that has only answered a ping. */
@@ -11,14 +15,15 @@ export function isUnwritten({ version, name }: PeerRecord): boolean {
 }
 
 /**
- * True if `said` may come from a legacy peer that has replaced the native peer that we hold at this address. Version 0
- * proves nothing: legacy peers use it for any address that merely answered a ping.
+ * Whether the received record `said` may come from a legacy peer that has replaced the native peer whose record we hold
+ * for this address. Version 0 is no evidence, because legacy peers use it for any address that has merely answered a
+ * ping.
  */
 export function mayHaveReplaced(said: PeerRecord, held: PeerRecord): boolean {
   return !said.deleted && said.version > 0 && mayBeLegacy(said) && !mayBeLegacy(held);
 }
 
-/** True if the record may be a legacy peer's own. A native peer has a far higher version. */
+/** Whether the record's version is low enough to come from a legacy peer. A native peer's version is always higher. */
 export function mayBeLegacy(record: PeerRecord): boolean {
   return record.version < LEGACY_VERSION_END;
 }

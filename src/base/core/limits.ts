@@ -1,4 +1,5 @@
-// Every limit of a peer, with its default. All state that grows with input from others has its bound here.
+// All limits of a peer, with their defaults. Any state that grows with input from other peers is bounded by one of
+// these limits.
 
 /**
  * The bounds on what a peer accepts, stores and does at once. Set them with the option `limits`.
@@ -6,32 +7,35 @@
  * clusters of a few thousand peers.
  */
 export interface Limits {
-  /** Live members, including this peer. Default 10,000. More are rejected as `members-full`. */
+  /**
+   * The maximum number of live members, including this peer. Default 10,000. Further members are rejected as
+   * `members-full`.
+   */
   readonly maxMembers: number;
   /**
-   * Failed and left members that are remembered. Default 1,024. May be 0. The oldest are evicted
+   * The maximum number of failed and left members that are remembered. Default 1,024. May be 0. The oldest are evicted
    * first.
    */
   readonly maxDeadMembers: number;
-  /** Members that are saved in `dataDir` and dialled after a restart. Default 1,024. */
+  /** The maximum number of members that are saved in `dataDir` and dialled after a restart. Default 1,024. */
   readonly maxFormerMembers: number;
   /**
-   * Addresses that wait to be dialled. Default 1,024. A new one then replaces a random one, so that
-   * invented addresses cannot keep a real one out.
+   * The maximum number of addresses waiting to be dialled. Default 1,024. At the limit a new address replaces a random
+   * one, so that forged addresses cannot keep a real one out.
    */
   readonly maxCandidates: number;
   /**
-   * Legacy protocol: records accepted from one call. Default 16,384. Keep it at or above
-   * `maxMembers`, so that whole lists fit.
+   * Legacy protocol: the maximum number of records accepted from one call. Default 16,384. Keep it at or above
+   * `maxMembers`, so that a complete member list fits.
    */
   readonly maxRecordsPerCall: number;
-  /** Bytes of a member's name in UTF-8. Default 1,024. */
+  /** The maximum size of a member's name, in bytes of UTF-8. Default 1,024. */
   readonly maxNameBytes: number;
-  /** Characters of an address. Default 262. */
+  /** The maximum length of an address, in characters. Default 262. */
   readonly maxAddressLength: number;
   /**
-   * The highest version that is accepted from a third party. Default 2^30. At most 2,147,483,646.
-   * The room above it lets a member outbid a forged version.
+   * The highest version that is accepted from a third party. Default 2^30. At most 2,147,483,646. The range above it is
+   * reserved, so that a member can refute a forged version with a higher one.
    */
   readonly maxVersion: number;
   /**
@@ -40,160 +44,170 @@ export interface Limits {
    */
   readonly maxVersionJump: number;
   /**
-   * Legacy protocol: how far ahead of the clock this peer raises its version to be listed again.
-   * Default 2^28. That is eight years of seconds, enough for a clock that resets at each start.
+   * Legacy protocol: how far ahead of the clock this peer may raise its version, so that a legacy peer that has deleted
+   * it lists it again. Default 2^28. That is eight years in seconds, enough for a clock that resets at each start.
    */
   readonly maxVersionLead: number;
-  /** Legacy protocol: concurrent exchanges. Default 8. At the limit the peer skips its turn. */
+  /**
+   * Legacy protocol: the maximum number of concurrent exchanges. Default 8. At the limit the peer skips its next
+   * scheduled exchange.
+   */
   readonly maxExchanges: number;
   /**
-   * Concurrent dials to addresses that are not live members. Default 16. Seeds have a separate
+   * The maximum number of concurrent dials to addresses that are not live members. Default 16. Seeds have a separate
    * budget of the same size.
    */
   readonly maxDials: number;
-  /** Dials a second to addresses that are not live members. Default 100. The rest wait. */
+  /** The maximum number of dials per second to addresses that are not live members. Default 100. Further dials wait. */
   readonly maxDialsPerSecond: number;
-  /** Seeds. Default 256. More are refused with `TOO_MANY_SEEDS`. */
+  /** The maximum number of seeds. Default 256. More are refused with `TOO_MANY_SEEDS`. */
   readonly maxSeeds: number;
-  /** Addresses that are dialled for one seed's DNS name. Default 64. */
+  /** The maximum number of addresses that are dialled for one seed's DNS name. Default 64. */
   readonly maxAddressesPerSeed: number;
   /**
-   * Legacy protocol: pooled outbound connections. Default 64. At least `maxExchanges` + 2 ×
-   * `maxDials`. The least recently used idle one is closed first.
+   * Legacy protocol: the maximum number of pooled outbound connections. Default 64. At least `maxExchanges` + 2 ×
+   * `maxDials`. The least recently used idle connection is closed first.
    */
   readonly maxConnections: number;
   /**
-   * Inbound connections. Default 4,096. At the limit, connections that have made no call are closed
-   * first.
+   * The maximum number of inbound connections. Default 4,096. At the limit, connections that have made no call are
+   * closed first.
    */
   readonly maxInboundConnections: number;
-  /** Concurrent inbound TLS handshakes. Default 256. At the limit the oldest is aborted. */
+  /** The maximum number of concurrent inbound TLS handshakes. Default 256. At the limit the oldest is aborted. */
   readonly maxHandshakes: number;
   /**
-   * Links in both directions. Default 4,096. At least 32. At the limit the peer refuses inbound
-   * links, and dials only seeds and neighbours.
+   * The maximum number of links, inbound and outbound together. Default 4,096. At least 32. At the limit the peer
+   * refuses inbound links, and dials only seeds and neighbours.
    */
   readonly maxLinks: number;
   /**
-   * Bytes queued on one link. Default 4 MiB. At least 64 KiB. A link with more is closed
-   * (`reader-too-slow`).
+   * The maximum number of bytes queued for sending on one link. Default 4 MiB. At least 64 KiB. A link that exceeds it
+   * is closed (`reader-too-slow`).
    */
   readonly maxUnsentBytes: number;
   /**
-   * Bytes queued on all links. Default 64 MiB. The caller with the most loses its fullest link. Answers to requests
-   * count for an eighth of their size.
+   * The maximum number of bytes queued for sending on all links. Default 64 MiB. Beyond it, the caller with the most
+   * queued bytes has its fullest link closed. Answers to requests count for an eighth of their size.
    */
   readonly maxUnsentBytesOfAll: number;
   /**
-   * Bytes of all partly received messages, plus 4 KiB for each call and link. Default 64 MiB. The
-   * caller with the most loses a connection.
+   * The maximum number of bytes in partly received messages, plus 4 KiB for each call and link. Default 64 MiB. Beyond
+   * it, the caller that uses the most has a connection closed.
    */
   readonly maxUnfinishedBytes: number;
   /**
-   * Bytes decompressed a second, for all callers. Default 32 MiB. Once half is used, no caller gets
-   * more than a quarter (`over-share`).
+   * The maximum number of bytes decompressed per second, for all callers together. Default 32 MiB. Once half is used,
+   * no caller gets more than a quarter (`over-share`).
    */
   readonly maxInflatedBytesPerSecond: number;
-  /** Records accepted from one frame. Default 1,024. */
+  /** The maximum number of records accepted from one frame. Default 1,024. */
   readonly maxRecordsPerFrame: number;
   /**
-   * Probes and other membership requests a second on one link; application requests do not count.
-   * Default 500. A request that scans the table counts once per hundred records.
+   * The maximum number of probes and other membership requests per second on one link; application requests do not
+   * count. Default 500. A request that scans the member list counts once per hundred records.
    */
   readonly maxRequestsPerSecond: number;
   /**
-   * Probes and other membership requests a second on all links. Default 20,000. Callers share it as
-   * they share `maxInflatedBytesPerSecond`.
+   * The maximum number of probes and other membership requests per second on all links. Default 20,000. It is shared
+   * among callers in the same way as `maxInflatedBytesPerSecond`.
    */
   readonly maxRequestsOfAllPerSecond: number;
   /**
-   * Promptly refuted failure claims within ten minutes that cost a reporter this peer's trust. Default 4.
-   * Its later claims wait for the member to refute them.
+   * How many of a reporter's failure claims may be promptly refuted within ten minutes before this peer stops trusting
+   * that reporter. Default 4. Its later claims take effect only after the accused member has had time to refute them.
    */
   readonly maxRefutedReports: number;
-  /** Pending failure reports from one reporter. Default 1,024. */
+  /** The maximum number of pending failure reports from one reporter. Default 1,024. */
   readonly maxFailureReports: number;
-  /** Keys in one member's metadata, and as many deleted keys. Default 128. */
+  /**
+   * The maximum number of keys in one member's metadata. The same limit applies separately to its deleted keys. Default
+   * 128.
+   */
   readonly maxMetadataKeys: number;
-  /** Bytes of one member's metadata, keys and values together. Default 65,536. */
+  /** The maximum size of one member's metadata in bytes, keys and values together. Default 65,536. */
   readonly maxMetadataBytes: number;
   /**
-   * Bytes of all members' metadata, plus 256 for each key. Default 128 MiB. Half is first come,
-   * first served; half is split equally among `maxMembers`.
+   * The maximum size of all members' metadata in bytes, plus 256 for each key. Default 128 MiB. Half is allocated first
+   * come, first served; the other half is divided equally among `maxMembers` members.
    */
   readonly maxMetadataOfAllBytes: number;
-  /** Bytes of one metadata key in UTF-8. Default 256. */
+  /** The maximum size of one metadata key, in bytes of UTF-8. Default 256. */
   readonly maxMetadataKeyBytes: number;
   /**
-   * Bytes of one gRPC message, also after decompression. Default 4 MiB. A link always accepts 64
-   * KiB, and the longest record.
+   * The maximum size of one gRPC message in bytes, before and after decompression. Default 4 MiB. Even with a lower
+   * value, a link accepts 64 KiB, and the largest valid record.
    */
   readonly maxMessageBytes: number;
-  /** Concurrent inbound calls on one connection. Default 100. Further calls wait at the caller. */
+  /**
+   * The maximum number of concurrent inbound calls on one connection. Default 100. Further calls wait at the caller.
+   */
   readonly maxCallsPerConnection: number;
   /**
-   * Inbound calls a second on one connection. Default 2,000. A faster connection is closed. A
-   * legacy peer makes up to 1,000, and permanently deletes a peer that closes its connection.
+   * The maximum number of inbound calls per second on one connection. Default 2,000. A connection that exceeds it is
+   * closed. A legacy peer makes up to 1,000, and permanently deletes a peer that closes its connection.
    */
   readonly maxCallsPerSecond: number;
   /**
-   * Inbound frames a second on one link. Default 4,000. Frames with applications' messages may come 25 times
-   * as often. A faster link is closed.
+   * The maximum number of inbound frames per second on one link. Default 4,000. Frames that carry application messages
+   * may arrive at 25 times this rate. A link that exceeds the limit is closed.
    */
   readonly maxFramesPerSecond: number;
   /**
-   * Events queued for one reader of `events()`. Default 1,024. The oldest are dropped, and
-   * `events-dropped` reports their count.
+   * The maximum number of events queued for one reader of `events()`. Default 1,024. Beyond it the oldest are dropped,
+   * and `events-dropped` reports their count.
    */
   readonly maxQueuedEvents: number;
   /**
-   * Bytes of one request, answer or topic message. Default 65,536. At most 1,048,576. Sending more
-   * fails with `INVALID_VALUE`.
+   * The maximum size of one request, answer or topic message, in bytes. Default 65,536. At most 1,048,576. Sending a
+   * larger one fails with `INVALID_VALUE`.
    */
   readonly maxPayloadBytes: number;
   /**
-   * Incoming requests that are waiting, running or recently answered; also outgoing requests.
-   * Default 131,072. More fail as `refused` or `not-sent`.
+   * The maximum number of incoming requests that are waiting, running or recently answered. The same limit applies to
+   * outgoing requests. Default 131,072. Further requests fail as `refused` or `not-sent`.
    */
   readonly maxRequests: number;
   /**
-   * Unanswered requests from one member; also questions relayed for it, each counted once per hundred
-   * targets. Default 16,384. An asker queues its further requests; a receiver refuses them.
+   * The maximum number of unanswered requests from one member. It also limits the questions relayed for that member,
+   * each of which counts once per hundred targets. Default 16,384. At the limit the sender queues further requests, and
+   * the receiver refuses them.
    */
   readonly maxRequestsPerMember: number;
   /**
-   * Topics that this peer holds or uses. Default 16,777,216. `maxRetainedBytes` is usually reached
-   * first. A new topic evicts an idle one, or is rejected.
+   * The maximum number of topics that this peer stores or uses. Default 16,777,216. `maxRetainedBytes` is usually
+   * reached first. At the limit a new topic evicts an idle one, or is rejected.
    */
   readonly maxTopics: number;
   /**
-   * Publishers that this peer holds, counted once for each topic. Default 16,777,216. A new
-   * one evicts an idle one, or is rejected.
+   * The maximum number of publishers that this peer tracks, where a member counts once for each topic that it publishes
+   * on. Default 16,777,216. At the limit a new publisher evicts an idle one, or is rejected.
    */
   readonly maxPublishers: number;
   /**
-   * Memory of all retained messages and of their logs; the publish queue may come on top. Default
-   * 128 MiB. At least 1 MiB. The largest logs lose their oldest messages first.
+   * The maximum memory for all retained messages and their logs, in bytes; the publish queue may need additional
+   * memory. Default 128 MiB. At least 1 MiB. Beyond it, the oldest messages of the largest logs are evicted first.
    */
   readonly maxRetainedBytes: number;
   /**
-   * Messages queued for one subscriber, within a quarter of `maxRetainedBytes`. Default 1,048,576.
-   * The oldest are dropped, and a gap reports their count.
+   * The maximum number of messages queued for one subscriber. The queue is also limited to a quarter of
+   * `maxRetainedBytes`. Default 1,048,576. Beyond it the oldest are dropped, and a gap reports their count.
    */
   readonly maxQueuedMessages: number;
   /**
-   * Messages that this peer publishes a second. Default 1,000,000,000. Beyond it
-   * `send` waits, and `publish` throws `TOO_MANY_MESSAGES`.
+   * The maximum number of messages that this peer publishes per second. Default 1,000,000,000. Beyond it `send` waits,
+   * and `publish` throws `TOO_MANY_MESSAGES`.
    */
   readonly maxPublishedPerSecond: number;
   /**
-   * Memory of published messages that one receiver has not confirmed yet. Default 32 MiB. `send` waits from
-   * half of it on, and `publish` throws `TOO_MANY_MESSAGES` beyond it.
+   * The maximum memory for published messages that one receiver has not yet acknowledged, in bytes. Default 32 MiB.
+   * `send` waits when half of it is used, and `publish` throws `TOO_MANY_MESSAGES` when it is exceeded.
    */
   readonly maxPublishQueueBytes: number;
   /**
-   * Bytes of one map: keys and values, plus 128 for each key, deleted keys included. Default 32 MiB.
-   * A new key beyond it throws `MAP_FULL`. All maps together may take eight times as much, and at least 256 MiB.
+   * The maximum size of one map in bytes: its keys and values, plus 128 for each key, deleted keys included. Default 32
+   * MiB. Adding a key beyond it throws `MAP_FULL`. All maps together may take eight times as much, and at least 256
+   * MiB.
    */
   readonly maxMapBytes: number;
 }
@@ -254,8 +268,8 @@ export const DEFAULT_LIMITS: Limits = {
 
 /** How full a queue is. */
 export interface QueueFill {
-  /** Its current size. */
+  /** The queue's current size, in the same unit as `limit`. */
   readonly length: number;
-  /** Its maximum size. */
+  /** The queue's maximum size. */
   readonly limit: number;
 }

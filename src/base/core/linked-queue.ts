@@ -1,9 +1,10 @@
-// A first-in, first-out queue whose entries can also be removed in constant time. A Set does both, but finding
-// its first entry takes longer with each one that was deleted before it.
+// A FIFO queue that can also remove any entry in constant time. A Set offers both operations, but finding its first
+// entry gets slower with each entry that was deleted before it.
 
 /**
- * The position of a value in a queue. It is no object literal: after one slow queue, V8 would allocate the nodes of all
- * queues in the old generation, where they keep their values alive.
+ * A node of the linked list. It is a class and not an object literal to avoid V8's pretenuring: after one queue with
+ * long-lived nodes, V8 would allocate the nodes of all queues in the old generation, where they keep their values
+ * alive.
  */
 class QueueNode<Value> {
   declare readonly value: Value;
@@ -38,7 +39,7 @@ export class LinkedQueue<Value> {
     return node;
   }
 
-  /** Puts a value before all others. */
+  /** Inserts a value at the front of the queue. */
   unshift(value: Value): void {
     const node = new QueueNode(value, undefined);
     node.next = this.#first;
@@ -55,10 +56,11 @@ export class LinkedQueue<Value> {
     return node?.value;
   }
 
-  /** The node must be in this queue. */
+  /** Removes a node, which must belong to this queue. */
   remove(node: QueueNode<Value>): void {
     const { previous, next } = node;
-    // A dead node in the old generation would keep all later ones alive until a full collection.
+    // Clear the node's pointers. Otherwise a removed node in V8's old generation would keep all later nodes alive until
+    // a full garbage collection.
     node.previous = undefined;
     node.next = undefined;
     if (previous === undefined) this.#first = next;
@@ -68,7 +70,7 @@ export class LinkedQueue<Value> {
     this.size -= 1;
   }
 
-  /** Remove no node meanwhile. */
+  /** Iterates from first to last. Do not remove nodes during the iteration. */
   *[Symbol.iterator](): Generator<Value> {
     for (let node = this.#first; node !== undefined; node = node.next) yield node.value;
   }

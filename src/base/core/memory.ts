@@ -1,6 +1,6 @@
 // The memory of a process, real or simulated.
 
-/** How much of a limit is taken. */
+/** A memory limit, and how much of it is in use. */
 interface MemoryUse {
   readonly usedBytes: number;
   readonly limitBytes: number;
@@ -8,33 +8,36 @@ interface MemoryUse {
 
 /** A limit on resident memory. */
 export interface MemoryLimit extends MemoryUse {
-  /** What sets it, in words for an operator. */
+  /** A description of where the limit comes from, for messages to an operator. */
   readonly source?: string;
 }
 
-/** The old generation of the JavaScript heap. */
+/** The usage and limit of the JavaScript heap's old generation. */
 export interface HeapUse extends MemoryUse {
-  /** The young generation, whose survivors will need room in the old one. */
+  /** The bytes used in the young generation. Objects that survive there will need space in the old generation. */
   readonly youngBytes: number;
 }
 
-/** Bytes outside the JavaScript heap. */
+/** A block of memory outside the JavaScript heap. */
 export interface MemoryPage {
   readonly bytes: Uint8Array;
   read(encoding: "latin1" | "utf16le", start: number, end: number): string;
   write(encoding: "latin1" | "utf16le", start: number, text: string): void;
-  /** Gives the bytes back to the system. The page must not be used afterwards. */
+  /** Returns the page's memory to the operating system. The page must not be used afterwards. */
   release(): void;
 }
 
-/** Allocates pages, and says how close the process is to its limits. */
+/** Allocates memory pages, and reports how close the process is to its memory limits. */
 export interface Memory {
-  /** The size in which pages are best allocated. */
+  /** The preferred size of a page. */
   readonly pageBytes: number;
   allocate(bytes: number): MemoryPage;
   heap(): HeapUse;
-  /** The container, or without one this process on its machine. A given limit applies to this process. */
+  /**
+   * Returns the usage and limit of the container's resident memory. Without a container, it compares this process with
+   * the machine's memory. `givenBytes` is an explicit limit, which applies to this process.
+   */
   resident(givenBytes?: number): MemoryLimit;
-  /** The limits that this process shares with others. */
+  /** Returns the memory limits that this process shares with other processes. */
   shared?(): MemoryLimit[];
 }

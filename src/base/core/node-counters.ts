@@ -2,21 +2,21 @@
 
 /** Counts since the peer started. */
 export class NodeCounters {
-  /** Exchanges that this peer began over links. */
+  /** Exchanges that this peer started over its links. */
   probesSent = 0;
   /** Probes, including those of exchanges, that were answered in time. */
   probesTimely = 0;
   /** Probes that were not answered in time. */
   probesLate = 0;
-  /** Probes of others that this peer answered. */
+  /** Probes from other members that this peer answered. */
   probesServed = 0;
-  /** Exchanges in which the two lists were not the same. */
+  /** Exchanges that found a difference between the two member lists. */
   differencesFound = 0;
-  /** Whole lists sent because the difference was too large for a sketch. */
+  /** Complete member lists that were sent because the difference was too large for a sketch. */
   wholeListsSent = 0;
-  /** Rumors that came in. */
+  /** Rumors that this peer received. */
   rumorsReceived = 0;
-  /** Received rumors that were new. */
+  /** Received rumors that contained new information. */
   rumorsNew = 0;
   /** Rumors sent, counted once per link. */
   rumorsSent = 0;
@@ -26,14 +26,14 @@ export class NodeCounters {
   suspicions = 0;
   /** Suspicions that were cleared. */
   suspicionsCleared = 0;
-  /** Suspicions that ended with a declaration. */
+  /** Suspicions that ended with this peer declaring the member failed. */
   failuresDeclared = 0;
-  /** Indirect probes that this peer ran for others. */
+  /** Indirect probes that this peer ran on behalf of other members. */
   indirectProbesServed = 0;
   /** Stalls of this process or its machine. */
   stalls = 0;
-  /** Links with a peer of another cluster, which were refused. */
+  /** Links that were refused because the other peer belongs to a different cluster. */
   otherClustersMet = 0;
-  /** Times that this peer refuted a declaration about itself. */
+  /** The number of times that this peer refuted a claim that it had failed. */
   nativeRefutations = 0;
 }

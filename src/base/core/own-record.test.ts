@@ -1,5 +1,5 @@
-// A peer's own record: its first version, and how it rises above claims about it without ever falling or following them
-// to the end of the range.
+// Tests a peer's own record: its initial version, and how the version is raised to refute claims. The version never
+// decreases, and does not follow a forged claim to the end of the range.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -32,7 +32,7 @@ describe("the start version", () => {
     ["rises by one each second", "2026-01-01T00:00:01.000Z", 731 * 86_400 + 1],
     ["stays above legacy versions if the clock is behind", "2024-01-02T00:00:00.000Z", LOWEST],
     [
-      "stays above legacy versions if the clock resets at each boot",
+      "stays above legacy versions if the clock resets to 1970 at each host reboot",
       "1970-01-01T00:00:00.000Z",
       LOWEST,
     ],
@@ -42,7 +42,7 @@ describe("the start version", () => {
     expect(startVersion(Date.parse(time))).toBe(version);
   });
 
-  test("is above the previous boot's version, at up to one update per second", () => {
+  test("exceeds the last version of the previous process, if that process updated its record at most once per second", () => {
     const boot = ownRecord(startVersion(Date.parse("2026-01-01T00:00:00Z")));
     for (let second = 0; second < 60; second += 1) boot.updateInfo({ name: `name ${second}` });
     const restart = startVersion(Date.parse("2026-01-01T00:01:01Z"));
@@ -50,7 +50,7 @@ describe("the start version", () => {
   });
 });
 
-describe("writing", () => {
+describe("changing the peer's own record", () => {
   test("leaving raises the version and marks the record deleted", () => {
     const own = ownRecord(100);
     own.leave();
@@ -65,18 +65,28 @@ describe("writing", () => {
   });
 });
 
-describe("refuting", () => {
+describe("a claim about the peer's own record", () => {
   test.each([
-    ["the peer's own record needs no refutation", claim(100, "me"), false, 100],
-    ["an older record needs no refutation", claim(99, "forged"), false, 100],
-    ["an older deletion needs no refutation", claim(99, "me", true), false, 100],
-    ["another name at the same version is refuted", claim(100, "forged"), true, 101],
+    ["a claim that equals the peer's record is not refuted", claim(100, "me"), false, 100],
+    ["a claim with an older version is not refuted", claim(99, "forged"), false, 100],
+    ["a deletion with an older version is not refuted", claim(99, "me", true), false, 100],
+    [
+      "a claim with the same version but a different name is refuted",
+      claim(100, "forged"),
+      true,
+      101,
+    ],
     ["a deletion at the same version is refuted", claim(100, "me", true), true, 101],
-    ["a higher version is refuted", claim(500, "me"), true, 501],
+    ["a claim with a higher version is refuted", claim(500, "me"), true, 501],
     ["a deletion at a higher version is refuted", claim(500, "me", true), true, 501],
-    ["the highest accepted version is refuted", claim(maxVersion, "x"), true, maxVersion + 1],
-    ["a version above the limit is ignored", claim(maxVersion + 1, "x"), false, 100],
-    ["the int32 maximum is ignored", claim(MAX_INT32, "x", true), false, 100],
+    [
+      "a claim with a version of exactly maxVersion is refuted",
+      claim(maxVersion, "x"),
+      true,
+      maxVersion + 1,
+    ],
+    ["a claim with a version above maxVersion is ignored", claim(maxVersion + 1, "x"), false, 100],
+    ["a claim with the maximum int32 version is ignored", claim(MAX_INT32, "x", true), false, 100],
   ] as const)("%s", (_, said, rises, version) => {
     const own = ownRecord(100);
     expect(own.refute(said)).toBe(rises);
@@ -91,14 +101,14 @@ describe("refuting", () => {
   });
 });
 
-describe("a legacy peer that does not list us", () => {
-  test("raises our version by 2, because it deleted us at our version plus 1", () => {
+describe("when a legacy peer does not list this peer", () => {
+  test("the version rises by 2, because the legacy peer's tombstone has our version plus 1", () => {
     const own = ownRecord(100);
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(102, "me"));
   });
 
-  test("doubles the increase each time, so that our version soon passes any earlier boot's", () => {
+  test("the version step doubles on each attempt, so that it soon exceeds the version of an earlier process", () => {
     const own = ownRecord(100);
     const deletedAt = 100 + 86_400;
     let answers = 0;
@@ -112,14 +122,14 @@ describe("a legacy peer that does not list us", () => {
     expect(own.record.version).toBe(version + 2);
   });
 
-  test("does not raise our version if it was sent an outdated record", () => {
+  test("the version does not rise if the record that was sent to the legacy peer is already outdated", () => {
     const own = ownRecord(100);
     own.updateInfo({ name: "new" });
     expect(own.onUnlisted(LEGACY, 100, START_MS)).toBe(true);
     expect(own.record).toEqual(claim(101, "new"));
   });
 
-  test("raises our version at most maxVersionLead ahead of the clock", () => {
+  test("the version rises at most maxVersionLead ahead of the clock", () => {
     const own = ownRecord(100, { maxVersionLead: 16 });
     const unlist = (now: number) => own.onUnlisted(LEGACY, own.record.version, now);
     expect([unlist(START_MS), unlist(START_MS), unlist(START_MS)]).toEqual([true, true, true]);
@@ -130,14 +140,14 @@ describe("a legacy peer that does not list us", () => {
     expect(own.record.version).toBe(130);
   });
 
-  test("never raises our version out of range", () => {
+  test("the version never rises beyond the int32 range", () => {
     const own = ownRecord(MAX_INT32 - 1);
     expect(own.onUnlisted(LEGACY, MAX_INT32 - 1, START_MS)).toBe(false);
     expect(own.record.version).toBe(MAX_INT32 - 1);
   });
 });
 
-test("the version never falls, and only the owner changes the name", () => {
+test("the version of a peer's own record never decreases, and claims by other peers never change its name", () => {
   const steps = fc.oneof(
     fc.record({ type: fc.constant("update" as const), name: fc.string({ maxLength: 3 }) }),
     fc.record({

@@ -5,7 +5,7 @@ import { LEGACY_VERSION_END } from "./legacy-versions.js";
 import type { Limits } from "./limits.js";
 import { MAX_VERSION_ON_WIRE, type PeerInfo, type PeerRecord, sameRecord } from "./record.js";
 
-/** Where versions and generations begin: 2024-01-01T00:00:00Z, in milliseconds since 1970. */
+/** The epoch from which versions and generations are counted: 2024-01-01T00:00:00Z, in milliseconds since 1970. */
 export const GENERATION_EPOCH_MS = 1_704_067_200_000;
 /** How far another peer's generation may be ahead of our clock and still be accepted. */
 export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
@@ -13,16 +13,19 @@ export const MAX_GENERATION_LEAD_MS = 24 * 3_600_000;
 export const MAX_CLOCK_ERROR_MS = 12 * 3_600_000;
 
 /**
- * A boot's first version: the seconds since 2024-01-01. A restart is then newer than the previous boot without a file,
- * unless the clock was set back, in which case other peers report the old version. It is never low enough to be a
- * legacy peer's.
+ * Returns the initial version for a new process: the seconds since 2024-01-01. A restarted peer thus has a higher
+ * version than its previous process, without persisting anything. If the clock was set back, other peers report the old
+ * version, and the peer then refutes it. The version is never low enough to be mistaken for a legacy peer's.
  */
 export function startVersion(wallClockMs: number): number {
   const seconds = Math.floor((wallClockMs - GENERATION_EPOCH_MS) / 1_000);
   return Math.min(Math.max(seconds, LEGACY_VERSION_END), MAX_VERSION_ON_WIRE);
 }
 
-/** The generation of a boot: the milliseconds since 2024-01-01, so that a later one is higher. */
+/**
+ * Returns the generation of a new process: the milliseconds since 2024-01-01, so that a later process has a higher
+ * generation.
+ */
 export function startGeneration(wallClockMs: number): number {
   return Math.max(1, Math.floor(wallClockMs - GENERATION_EPOCH_MS));
 }
@@ -32,7 +35,7 @@ export class OwnRecord {
   readonly #limits: Limits;
   readonly #startVersion: number;
   readonly #startMs: number;
-  /** The version that we last wrote, or refuted another's claim with. */
+  /** The version of our last update or refutation. It excludes the increases that `onUnlisted` makes. */
   #writtenVersion: number;
   /** The last version step taken for each legacy peer that did not list us. */
   readonly #steps = new Map<string, number>();
@@ -50,7 +53,7 @@ export class OwnRecord {
     this.#write({ name: info.name });
   }
 
-  /** Raises the version to this one, if it is higher. */
+  /** Raises the record's version to `version`, unless it is already at least that high. */
   raiseTo(version: number): void {
     if (version > this.record.version) this.#setVersion(version);
   }
@@ -73,11 +76,13 @@ export class OwnRecord {
   }
 
   /**
-   * The legacy peer `by` was sent our record at `sentVersion` and does not list us, so it holds us as deleted at that
-   * version or above. Usually that is one above the version it held, so a step of two is enough. But it may have
-   * deleted an earlier boot whose clock was ahead, so each step doubles. The version stays within `maxVersionLead` of
-   * the clock, or of our last written version if that is higher. Returns whether our record is now newer than the one
-   * sent.
+   * Handles a legacy peer, `by`, that was sent our record at `sentVersion` but does not list us. It must hold a
+   * tombstone for us at that version or higher. The tombstone's version is usually one above the version that it held,
+   * so raising ours by two is enough. But the tombstone may be for an earlier process whose clock was ahead, so the
+   * step doubles on each attempt.
+   *
+   * The version stays within `maxVersionLead` of the clock, or of our last written version if that is higher. Returns
+   * whether our record is now newer than the record that was sent.
    */
   onUnlisted(by: string, sentVersion: number, now: number): boolean {
     if (sentVersion < this.record.version) return true;
@@ -91,7 +96,7 @@ export class OwnRecord {
     return true;
   }
 
-  /** The legacy peer `by` lists us, or is dead. */
+  /** Resets the version step for the legacy peer `by`, because it lists us again or is dead. */
   onListed(by: string): void {
     this.#steps.delete(by);
   }

@@ -1,12 +1,12 @@
-// The values of applications, as every feature carries them.
+// The payload type in which all features carry application values.
 
-/** How a value is written; `none` is no value at all. */
+/** How a value is encoded. `none` means that there is no value. */
 export type Encoding = "none" | "bytes" | "json";
 
 /** Payload encodings, by wire number. */
 export const ENCODINGS = ["none", "bytes", "json"] as const;
 
-/** What an application sends, as bytes. */
+/** An application value, encoded as bytes. */
 export interface Payload {
   readonly encoding: Encoding;
   readonly data: Uint8Array;
@@ -15,10 +15,10 @@ export interface Payload {
 /** The maximum size of the encoded headers of one message or request. */
 export const MAX_HEADER_BYTES = 8_192;
 
-/** No value. */
+/** The payload that represents the absence of a value. */
 export const NO_PAYLOAD: Payload = { encoding: "none", data: new Uint8Array(0) };
 
-/** Bytes of the name of a topic, map or presence set, in UTF-8. */
+/** The maximum size of the name of a topic, map or presence set, in bytes of UTF-8. */
 export const MAX_TOPIC_BYTES = 256;
-/** Bytes of a key in UTF-8. */
+/** The maximum size of a key, in bytes of UTF-8. */
 export const MAX_KEY_BYTES = 1_024;

@@ -1,14 +1,18 @@
-// Finds keys by a prefix, and observers by a key, at a cost that follows the number of matches.
+// Indexes for finding the keys that have a given prefix, and the observers whose prefix matches a given key. A lookup's
+// cost depends mainly on the number of matches.
 
-/** A longer run is halved, so that an insert moves few keys. */
+/**
+ * The maximum length of a run (a sorted chunk of keys). A longer run is split in half, so that an insert moves few
+ * keys.
+ */
 const MAX_RUN_KEYS = 256;
 
 /** A set of keys in the order of `Array.prototype.sort`. */
 export class SortedKeys {
-  /** Consecutive parts of the order. None is empty. */
+  /** The keys, split into consecutive sorted chunks. No chunk is empty. */
   readonly #runs: string[][] = [];
 
-  /** The key must be absent. */
+  /** Adds a key, which must not be in the set yet. */
   add(key: string): void {
     const at = this.#runIndexOf(key);
     const run = this.#runs[at];
@@ -18,7 +22,7 @@ export class SortedKeys {
     this.#runs.splice(at, 1, run.slice(0, MAX_RUN_KEYS / 2), run.slice(MAX_RUN_KEYS / 2));
   }
 
-  /** The key must be present. */
+  /** Removes a key, which must be in the set. */
   delete(key: string): void {
     const at = this.#runIndexOf(key);
     const run = this.#runs[at] ?? [];
@@ -58,9 +62,9 @@ function countWhile(length: number, test: (index: number) => boolean): number {
   return low;
 }
 
-/** The observers of tables, each for the keys with one prefix. */
+/** An index of observers. Each observer watches the keys of one table that have a given prefix. */
 export class PrefixObservers<Observer> {
-  /** By table, length of the prefix, and prefix. */
+  /** The observers, keyed by table, then by prefix length, then by prefix. */
   readonly #tables = new Map<string, Map<number, Map<string, Set<Observer>>>>();
 
   /** Returns a function that removes the observer. */

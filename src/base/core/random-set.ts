@@ -15,7 +15,7 @@ export class RandomSet {
     return this.#indexes.has(item);
   }
 
-  /** Adds an item; does nothing when it is there. */
+  /** Adds an item, unless it is already in the set. */
   add(item: string): void {
     if (this.#indexes.has(item)) return;
     this.#indexes.set(item, this.#items.length);
@@ -35,7 +35,7 @@ export class RandomSet {
     return true;
   }
 
-  /** One of the items, all equally likely; undefined when there are none. */
+  /** Returns a uniformly random item, or undefined if the set is empty. */
   pick(random: Random): string | undefined {
     return this.#items[randomIndex(this.#items.length, random)];
   }

@@ -1,4 +1,5 @@
-// Fair choice of an index, and backoff with jitter, so that peers that failed together do not retry together.
+// Tests the uniform choice of an index, and backoff with jitter, which keeps peers that failed together from retrying
+// together.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -8,7 +9,7 @@ import { backoffMs, randomIndex } from "./random.js";
 /** The largest number that a random generator returns. */
 const ALMOST_ONE = 1 - 2 ** -53;
 
-describe("a random index", () => {
+describe("randomIndex", () => {
   test.each([
     [1, 0, 0],
     [1, ALMOST_ONE, 0],
@@ -16,12 +17,12 @@ describe("a random index", () => {
     [4, 0.25, 1],
     [4, 0.5, 2],
     [4, ALMOST_ONE, 3],
-  ])("below %d, for the random value %d, is %d", (end, chance, index) => {
+  ])("with a length of %d and the random value %d, returns index %d", (end, chance, index) => {
     expect(randomIndex(end, () => chance)).toBe(index);
   });
 });
 
-describe("a back-off", () => {
+describe("the backoff delay", () => {
   const range = { baseMs: 250, maxMs: 5_000 };
 
   test.each([
@@ -34,7 +35,7 @@ describe("a back-off", () => {
     [7, 2_500, 5_000],
     [1_000, 2_500, 5_000],
     [Number.MAX_SAFE_INTEGER, 2_500, 5_000],
-  ])("before attempt %d is from %d ms to %d ms", (attempt, leastMs, mostMs) => {
+  ])("before attempt %d is between %d ms and %d ms", (attempt, leastMs, mostMs) => {
     expect(backoffMs(attempt, range, () => 0)).toBe(leastMs);
     expect(backoffMs(attempt, range, () => ALMOST_ONE)).toBeCloseTo(mostMs, 6);
   });
@@ -47,7 +48,7 @@ describe("a back-off", () => {
     expect(Math.max(...waits)).toBeGreaterThan(4_750);
   });
 
-  test("is never longer than the maximum, nor shorter than half of the base or the maximum", () => {
+  test("is at most maxMs, and at least half of the smaller of baseMs and maxMs", () => {
     const ranges = fc.record({
       baseMs: fc.integer({ min: 1, max: 10_000 }),
       maxMs: fc.nat(100_000),

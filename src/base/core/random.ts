@@ -1,8 +1,8 @@
-// The injected source of randomness, and the two things that the core does with it.
+// The injected source of randomness, and two helpers that use it: a random index, and backoff with jitter.
 
 import type { BackoffRange } from "./shared-timing.js";
 
-/** A source of random numbers: each call gives one from 0 (included) to 1 (excluded). */
+/** A source of random numbers. Each call returns a number from 0 (inclusive) to 1 (exclusive), like `Math.random`. */
 export type Random = () => number;
 
 /** A whole number from 0 up to, but not including, `end`. */
@@ -11,8 +11,9 @@ export function randomIndex(end: number, random: Random): number {
 }
 
 /**
- * The delay before attempt number `attempt` (from 1). It doubles up to the maximum. With `random` it is jittered over
- * its upper half, so that peers that failed together do not retry together.
+ * Returns the delay before the given attempt, counted from 1. The delay doubles with each attempt, up to the maximum.
+ * If `random` is given, the delay is jittered to between 50% and 100%, so that peers that failed together do not retry
+ * together.
  */
 export function backoffMs(attempt: number, range: BackoffRange, random?: Random): number {
   const doublings = Math.min(attempt - 1, 30);

@@ -1,4 +1,5 @@
-// The token bucket allows a burst and then a fixed rate, and has a token at the time that it promises one.
+// Tests that the token bucket allows a burst and then a fixed rate, and that a token is available at the time that
+// `nextAtMs` returns.
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
@@ -10,8 +11,8 @@ function takeAll(limit: RateLimit, now: number): number {
   return taken;
 }
 
-describe("a limit of 10 a second", () => {
-  test("allows one more each 100 ms after a burst", () => {
+describe("a token bucket with a rate of 10 per second", () => {
+  test("grants one token every 100 ms after the burst is used up", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);
     expect(takeAll(limit, 599)).toBe(0);
@@ -20,7 +21,7 @@ describe("a limit of 10 a second", () => {
     expect(takeAll(limit, 900)).toBe(1);
   });
 
-  test("allows only one burst, however long it was idle", () => {
+  test("accumulates at most one burst of tokens, however long it is idle", () => {
     const limit = new RateLimit(10, 500);
     takeAll(limit, 500);
     expect(takeAll(limit, 3_600_000)).toBe(10);
@@ -36,7 +37,7 @@ describe("a limit of 10 a second", () => {
   });
 });
 
-/** Sequences of waits, on clocks with any start time. */
+/** Generates a rate, an arbitrary start time and a sequence of waits. */
 const histories = fc.record({
   perSecond: fc.oneof(fc.constantFrom(1, 3, 7, 10, 100), fc.integer({ min: 1, max: 500 })),
   startMs: fc.oneof(fc.constant(0), fc.nat(1e9), fc.double({ min: 0, max: 1e9, noNaN: true })),
@@ -46,7 +47,7 @@ const histories = fc.record({
   ),
 });
 
-test("no interval allows more than one burst plus the rate", () => {
+test("the tokens granted in any interval never exceed one burst plus the rate times the interval's length", () => {
   fc.assert(
     fc.property(histories, ({ perSecond, startMs, waitsMs }) => {
       const limit = new RateLimit(perSecond, startMs);
@@ -88,7 +89,7 @@ test("a token is always available at the time that nextAtMs returns", () => {
   );
 });
 
-test("an out-of-order timestamp does not grant a token twice", () => {
+test("a timestamp that goes backwards does not grant extra tokens", () => {
   const limit = new RateLimit(10, 0);
   takeAll(limit, 0);
   let taken = 0;

@@ -1,6 +1,9 @@
 // A token bucket; the caller passes in the time.
 
-/** Tolerance for rounding: adding up fractions of a token loses a little. */
+/**
+ * The balance that counts as one token. It is slightly below 1, because adding up fractions of a token has rounding
+ * errors.
+ */
 const WHOLE_TOKEN = 1 - 1e-6;
 
 /** Allows `perSecond` events per second, with a burst that defaults to the same number. */
@@ -17,7 +20,10 @@ export class RateLimit {
     this.#filledAtMs = now;
   }
 
-  /** Takes `amount` tokens if at least one is available, and returns whether it did. Any excess becomes a debt. */
+  /**
+   * If at least one token is available, takes `amount` tokens, going into debt if necessary. Returns whether the tokens
+   * were taken.
+   */
   take(now: number, amount = 1): boolean {
     this.#fill(now);
     if (this.#tokens < WHOLE_TOKEN) return false;
@@ -42,16 +48,17 @@ export class RateLimit {
     this.#tokens += amount;
   }
 
-  /** When the next token is available; `now` if one already is. */
+  /** Returns the time at which the next token is available, or `now` if a token is available already. */
   nextAtMs(now: number): number {
     this.#fill(now);
     if (this.#tokens >= WHOLE_TOKEN) return now;
-    // A whole number of milliseconds, so that a wake-up at that time always finds the token whole.
+    // Round the wait up to whole milliseconds, so that a complete token is always available when the timer fires.
     return this.#filledAtMs + Math.ceil(((WHOLE_TOKEN - this.#tokens) * 1_000) / this.#perSecond);
   }
 
   #fill(now: number): void {
-    // On a busy machine, timestamps can arrive out of order. No time may count twice.
+    // On a busy machine, timestamps can arrive out of order. Ignore older timestamps, so that no interval is credited
+    // twice.
     if (now <= this.#filledAtMs) return;
     const elapsedMs = now - this.#filledAtMs;
     this.#filledAtMs = now;

@@ -1,21 +1,24 @@
-// A record: the state of one peer at one moment, in the form that the legacy protocol sends.
+// The record type, which holds the state of one peer at one moment in the form that the legacy protocol sends.
 
 /** The largest version that the wire's int32 holds. */
 export const MAX_VERSION_ON_WIRE = 2 ** 31 - 1;
 
 /**
- * What one message says of one peer (`PeerData` on the wire). Immutable: a change is a new record.
+ * The state of one peer as reported in one message (`PeerData` on the wire). It is immutable: a change creates a new
+ * record.
  */
 export interface PeerRecord {
   /** The peer's advertised address, `host:port`: its identity. */
   readonly address: string;
-  /** How often the owner wrote its record, counted from where its boot began. */
+  /**
+   * A counter that the peer raises whenever it changes its record. Each process chooses its initial value at startup.
+   */
   readonly version: number;
-  /** True when the peer is said to be dead. */
+  /** True if the record reports the peer as dead. */
   readonly deleted: boolean;
   /** The `name` of the peer's {@link PeerInfo}. */
   readonly name: string;
-  /** Fields that this version does not know, as protobuf wrote them: they are passed on with the record. */
+  /** Protobuf fields that this release does not know, in their encoded form. They are forwarded with the record. */
   readonly unknownFields?: Uint8Array;
 }
 
@@ -26,9 +29,9 @@ export interface PeerInfo {
   /** A display name; empty by default, at most `limits.maxNameBytes` bytes of UTF-8. */
   readonly name: string;
   /**
-   * Further data about this peer, by key. Default none. At most `limits.maxMetadataKeys` keys and
-   * `limits.maxMetadataBytes` bytes. Only the keys that changed travel. It needs the native protocol: peers
-   * of the legacy protocol see the name alone.
+   * Key-value data about this peer. Default none. At most `limits.maxMetadataKeys` keys and `limits.maxMetadataBytes`
+   * bytes. An update sends only the keys that changed. Metadata needs the native protocol: legacy peers see only the
+   * name.
    */
   readonly metadata?: PeerMetadata | undefined;
 }

@@ -1,9 +1,9 @@
-// Rejections are summarised: a million bad records make one line of bounded length.
+// Tests that rejections are aggregated, so that a million bad records produce one log line of bounded length.
 
 import { expect, test } from "vitest";
 import { RejectionCounter } from "./rejection.js";
 
-test("each reason is counted, with its first example", () => {
+test("counts rejections per reason, and keeps the first example of each reason", () => {
   const rejections = new RejectionCounter();
   rejections.add("address-malformed", "first");
   rejections.add("name-too-long", "10.0.0.1:7946");
@@ -26,7 +26,7 @@ test("taking the rejections resets the counter", () => {
   expect(rejections.take()).toEqual([{ reason: "alias", count: 1, example: "10.0.0.2:7946" }]);
 });
 
-test("a long example is truncated", () => {
+test("truncates the example of a rejection to 80 characters", () => {
   const rejections = new RejectionCounter();
   rejections.add("address-too-long", "a".repeat(2 ** 20));
   expect(rejections.take()).toEqual([

@@ -24,7 +24,8 @@ export const REJECTION_REASONS = [
   /** A frame exceeds `maxRecordsPerFrame`, or a call exceeds `maxRecordsPerCall` or 64 MiB. */
   "too-many-records",
   /**
-   * An address lost its place among `maxCandidates`, or its reporter already has an eighth of them.
+   * An address was evicted because `maxCandidates` was reached, or was refused because its reporter has already
+   * supplied an eighth of that limit.
    */
   "candidates-full",
   /** A new member would exceed `maxMembers`. */
@@ -37,30 +38,33 @@ export const REJECTION_REASONS = [
    * A legacy peer answered at an address that it does not advertise. That address is not listed.
    */
   "alias",
-  /** This version does not know the frame. The link stays open. */
+  /** This release does not know the frame's type. The link stays open. */
   "frame-unknown",
   /**
-   * A link exceeds `maxRequestsPerSecond`, or asks for the peer's links or topic positions more
-   * than ten times a second.
+   * A link exceeds `maxRequestsPerSecond`, or requests the peer's list of links or its topic positions more than ten
+   * times a second.
    */
   "frame-too-often",
   /** A caller exceeds its share of a rate that all callers share. */
   "over-share",
-  /** A failure claim comes from a reporter past `maxRefutedReports`. It waits for a refutation. */
+  /**
+   * A failure claim comes from a reporter that has reached `maxRefutedReports`. The claim is held back, so that the
+   * accused member can refute it.
+   */
   "reporter-often-wrong",
   /** A reporter exceeds `maxFailureReports`. */
   "too-many-failure-reports",
   /** A frame decompresses to more than `maxMessageBytes`. */
   "inflated-too-long",
-  /** A partial record came in a frame for whole records. */
+  /** A partial record arrived in a frame that must contain only complete records. */
   "record-partial",
   /** A member's start time or a tombstone's expiry is too far ahead. Check the clocks. */
   "generation-out-of-range",
-  /** This version does not know a record's status. */
+  /** This release does not know the member status in a record. */
   "status-unknown",
   /**
-   * A metadata key is empty, repeated, not UTF-8, longer than `maxMetadataKeyBytes`, or deleted in
-   * a whole record.
+   * A metadata key is empty, repeated, not UTF-8 or longer than `maxMetadataKeyBytes`, or is marked as deleted in a
+   * complete record, where only partial records may do that.
    */
   "key-malformed",
   /** A record exceeds `maxMetadataKeys`. */
@@ -69,7 +73,7 @@ export const REJECTION_REASONS = [
    * A record exceeds `maxMetadataBytes`, or a legacy record's unknown fields exceed `maxNameBytes`.
    */
   "metadata-too-large",
-  /** A record exceeds its share of `maxMetadataOfAllBytes`. The peer warns. */
+  /** A record's metadata exceeds the member's share of `maxMetadataOfAllBytes`. The peer logs a warning. */
   "metadata-full",
   /** A peer claims an address that its certificate does not name. The link is refused. */
   "identity-mismatch",
@@ -77,40 +81,49 @@ export const REJECTION_REASONS = [
   "not-allowed",
   /** A legacy call reached a peer that has the legacy protocol turned off. */
   "dialect-off",
-  /** A new topic exceeds `maxTopics`. */
+  /** A new topic would exceed `maxTopics`. */
   "too-many-topics",
-  /** A new publisher exceeds `maxPublishers`. */
+  /** A new publisher would exceed `maxPublishers`. */
   "too-many-publishers",
   /** Retained messages exceed `maxRetainedBytes`. The oldest are evicted. */
   "retained-full",
-  /** A message's number is invalid, or was relayed and is more than 2^32 ahead. Or a store's stamp or shard is. */
+  /**
+   * A topic message's sequence number is invalid, or is more than 2^32 ahead in a relayed message. Also counted when a
+   * store's frame has a stamp or shard number that is out of range.
+   */
   "sequence-out-of-range",
   /** A topic's name is empty or longer than 256 bytes. */
   "topic-malformed",
   /** A topic message is longer than 1 MiB. */
   "payload-too-long",
-  /** A message of this peer was dropped for a member that failed or stalled, or because this peer never joined. */
+  /**
+   * A message that this peer published was dropped, because its receiver failed or stalled, or because this peer never
+   * joined a cluster.
+   */
   "undelivered",
-  /** Maps of other members exceed sixteen times `maxMapBytes`, and 512 MiB. The peer asks again after a minute. */
+  /**
+   * The maps received from other members exceed sixteen times `maxMapBytes`, or 512 MiB if that is more. The peer
+   * requests them again after a minute.
+   */
   "maps-full",
-  /** A member sends a store more calls than its window allows, or does not read the answers. */
+  /** A member sends more calls to a store than its flow-control window allows, or does not read the answers. */
   "store-overloaded",
 ] as const;
 
 /** One of {@link REJECTION_REASONS}. */
 export type RejectionReason = (typeof REJECTION_REASONS)[number];
 
-/** How often one reason applied within one call, and to what for instance. */
+/** The number of rejections for one reason within one call, with an example. */
 export interface Rejection {
   readonly reason: RejectionReason;
   readonly count: number;
-  /** One of the addresses (cut short) or decoding errors concerned. */
+  /** The address or decoding error of the first rejection, truncated. */
   readonly example: string;
 }
 
 const MAX_EXAMPLE_LENGTH = 80;
 
-/** What is collected of one reason. */
+/** The count and first example for one rejection reason. */
 interface Collected {
   count: number;
   readonly example: string;
@@ -118,9 +131,9 @@ interface Collected {
 
 const NOTHING_REJECTED: readonly Rejection[] = [];
 
-/** Collects rejections, so that a million bad records make one line in the log and not a million. */
+/** Aggregates rejections by reason, so that a million bad records produce one log line. */
 export class RejectionCounter {
-  /** Undefined while there is nothing: each message has a counter of its own, and hardly one needs it. */
+  /** Allocated on the first rejection. Each message has its own counter, and almost none has a rejection. */
   #counts: Map<RejectionReason, Collected> | undefined;
 
   add(reason: RejectionReason, example: string, count = 1): void {
@@ -133,7 +146,7 @@ export class RejectionCounter {
     }
   }
 
-  /** Gives what was collected, and starts anew. */
+  /** Returns the collected rejections, and resets the counter. */
   take(): readonly Rejection[] {
     const counts = this.#counts;
     if (counts === undefined) return NOTHING_REJECTED;

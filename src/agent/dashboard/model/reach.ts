@@ -4,15 +4,15 @@ import { signal } from "@preact/signals";
 import type { Link, Reach } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { lengthMs } from "./member-view.js";
 
-/** One member's probe result for another. */
+/** The result of one member's latest probe of another member. */
 interface Reached {
   readonly isOk: boolean;
   readonly roundTripMs: number | undefined;
 }
 
-/** One member's report. */
+/** One member's report of the members that it has probed. */
 export interface Told {
-  /** False if the member did not answer. */
+  /** False if the member did not answer the agent's request for its report. */
   readonly hasAnswered: boolean;
   readonly reached: ReadonlyMap<string, Reached>;
 }
@@ -20,18 +20,18 @@ export interface Told {
 /** The reports of all members, by address. */
 export type ReachMap = ReadonlyMap<string, Told>;
 
-/** The latest reports. */
+/** The latest probe report of each member. */
 export const reachMap = signal<ReachMap>(new Map());
 
 /** Whether one member reaches another. */
 export type ReachState =
-  /** The member reaches the other. */
+  /** The probing member reaches the target. */
   | "ok"
-  /** The member does not reach the other, but the other reaches it. */
+  /** The probing member does not reach the target, but the target reaches it. */
   | "one-way"
-  /** The member does not reach the other, and the way back is not known to work. */
+  /** The probing member does not reach the target, and the reverse direction is not known to work. */
   | "cut"
-  /** The member has not probed the other lately. */
+  /** There is no recent probe result for this direction. */
   | "none"
   /** The member sent no report, so nothing is known. */
   | "silent";
@@ -55,7 +55,7 @@ export function reachState(map: ReachMap, from: string, to: string): ReachState 
   return map.get(to)?.reached.get(from)?.isOk === true ? "one-way" : "cut";
 }
 
-/** Each pair of members of which one probes the other, once. */
+/** Lists the pairs of members in which at least one member probes the other. Each pair appears once. */
 export function pairs(map: ReachMap): Pair[] {
   const found: Pair[] = [];
   for (const [from, told] of map) {
@@ -71,12 +71,15 @@ export function pairs(map: ReachMap): Pair[] {
 
 /** A connectivity problem. */
 export type Trouble =
-  /** `from` does not reach `to`, which reaches it. */
+  /** `from` does not reach `to`, but `to` reaches `from`. */
   | { readonly type: "one-way"; readonly from: string; readonly to: string }
   /** No member of `from` reaches `to`, and `to` is not known to reach them. */
   | { readonly type: "cut"; readonly from: readonly string[]; readonly to: string };
 
-/** The problems: one-way links first, then unreached members, those that most members miss first. */
+/**
+ * Lists the connectivity problems. One-way links come first. Unreachable members follow, sorted by the number of
+ * members that cannot reach them, highest first.
+ */
 export function troubles(found: readonly Pair[]): Trouble[] {
   const oneWay: Trouble[] = [];
   const cut = new Map<string, string[]>();
@@ -92,7 +95,7 @@ export function troubles(found: readonly Pair[]): Trouble[] {
   return [...oneWay, ...cuts.map(([to, from]) => ({ type: "cut", from, to }) as const)];
 }
 
-/** Converts a member's report. */
+/** Converts a member's probe report from the admin API's message to the dashboard's model. */
 export function toldFrom(reach: Reach): Told {
   const reached = reach.reached.map(
     ({ address, ok, roundTrip }) =>
@@ -101,7 +104,10 @@ export function toldFrom(reach: Reach): Told {
   return { hasAnswered: reach.answered, reached: new Map(reached) };
 }
 
-/** A report from this agent's own links. Each counts as reached: only a reach report judges silence. */
+/**
+ * Builds a probe report from this agent's own links. Every linked member counts as reached, because the list of links
+ * does not show whether a member has stopped answering probes.
+ */
 export function toldFromLinks(links: readonly Link[]): Told {
   const reached = links.map(
     (link) => [link.address, { isOk: true, roundTripMs: lengthMs(link.roundTrip) }] as const,

@@ -11,16 +11,16 @@ test.each([
   ["#/member/", { type: "members" }],
   ["#/member/%E0%A4%A", { type: "members" }],
   ["#/member/%5B%3A%3A1%5D%3A7946", { type: "member", address: "[::1]:7946" }],
-])("%s leads to %o", (hash, route) => {
+])('parses the URL hash "%s" as the route %o', (hash, route) => {
   expect(parseRoute(hash)).toEqual(route);
 });
 
-test("an address comes back as it went out", () => {
+test("a member's IPv6 address survives a round trip through the URL hash", () => {
   const address = "[fe80::1%25eth0]:7946";
   expect(parseRoute(hrefTo({ type: "member", address }))).toEqual({ type: "member", address });
 });
 
-test("what was asked to be seen of the members comes back as it went out", () => {
+test("a member list query with special characters survives a round trip through the URL hash", () => {
   const query = { ...WHOLE_LIST, search: "a/b?c#d &e" };
   expect(parseRoute(hrefTo({ type: "members", query }))).toEqual({ type: "members", query });
 });

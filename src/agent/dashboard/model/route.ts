@@ -6,17 +6,17 @@ import type { ListQuery } from "./member-list.js";
 import { ownList } from "./own-columns.js";
 import { readQuery, writeQuery } from "./query-text.js";
 
-/** A map or a presence set. */
+/** Identifies the map or presence set that the user has selected in the State view. */
 export interface StateChoice {
   readonly kind: "map" | "presence";
   readonly name: string;
-  /** 0 if keys never expire. */
+  /** The lifetime of a key, or 0 if keys never expire. */
   readonly lifetimeMs: number;
 }
 
-/** The views that the navigation leads to, and the page of one member. */
+/** A view that the navigation links to, or the page of one member. */
 export type Route =
-  /** Without a query, the user's own list is shown. */
+  /** The member list. Without a query, it shows all members with the columns that the user chose last. */
   | { readonly type: "members"; readonly query?: ListQuery }
   | { readonly type: "overview" }
   | { readonly type: "graph" }
@@ -29,14 +29,13 @@ export type Route =
   | { readonly type: "owners" }
   | { readonly type: "member"; readonly address: string };
 
-/** The current route. */
 export const route = signal<Route>({ type: "overview" });
 
-/** The timer of the pending URL update, and the time of the last one. */
+/** The timer of the pending URL update. `writtenAtMs` is the time of the last update. */
 let writing: ReturnType<typeof setTimeout> | undefined;
 let writtenAtMs = Number.NEGATIVE_INFINITY;
 
-/** The view that a hash names; an unknown one leads to the overview. */
+/** Parses a URL hash into a route. An unknown hash yields the overview. */
 export function parseRoute(hash: string): Route {
   const [path = "", query] = hash.replace(/^#[/]?/, "").split(/[?](.*)/s);
   const [type, rest] = path.split(/[/](.*)/s);
@@ -81,7 +80,7 @@ function memberRoute(encoded: string): Route {
   }
 }
 
-/** The hash that leads to a view. */
+/** Returns the URL hash of a route. */
 export function hrefTo(to: Route): string {
   switch (to.type) {
     case "member":
@@ -106,7 +105,7 @@ export function hrefTo(to: Route): string {
   }
 }
 
-/** Starts following changes of the URL hash. */
+/** Sets `route` from the URL hash, at once and whenever the hash changes. */
 export function followHash(): void {
   const read = (): void => {
     clearTimeout(writing);
@@ -118,12 +117,15 @@ export function followHash(): void {
   read();
 }
 
-/** Goes to a view. */
+/** Navigates to a view. */
 export function goTo(to: Route): void {
   location.hash = hrefTo(to);
 }
 
-/** Shows this query. It replaces the history entry, so that Back does not replay each typed letter. */
+/**
+ * Shows the member list for this query. The URL update is throttled, and replaces the current history entry, so that
+ * Back does not step through each typed letter.
+ */
 export function showMembers(query: ListQuery): void {
   route.value = { type: "members", query };
   clearTimeout(writing);

@@ -1,5 +1,5 @@
-// Runs the health polling and the two streams while the page is open. A hidden page closes its
-// streams, and later resumes them from their cursors.
+// Polls the agent's health and follows the member and event streams while the page is open. A hidden page closes its
+// streams, and resumes them from their cursors when it becomes visible again.
 
 import type {
   WatchEventsResponse,

@@ -7,7 +7,7 @@ const line = adjacencyOf([
   ["b", "c"],
 ]);
 
-test("a change goes from its origin, hop by hop, and is over when the last has glowed", () => {
+test("the animation of a change moves hop by hop from its origin, and ends when the last member stops glowing", () => {
   const spread = new Spread("updated", "a", line, 1_000);
   const half = 1_000 + HOP_MS / 2;
   expect(spread.sparks(half)).toEqual([{ from: "a", to: "b", share: 0.5 }]);
@@ -16,7 +16,7 @@ test("a change goes from its origin, hop by hop, and is over when the last has g
   expect(spread.isOver(1_000 + 2 * HOP_MS + GLOW_MS)).toBe(true);
 });
 
-test("a member glows from the moment at which the change reaches it", () => {
+test("a member starts to glow when the animated change reaches it", () => {
   const spread = new Spread("updated", "a", line, 0);
   expect(spread.glows(0)).toEqual([{ address: "a", share: 1 }]);
   const reached = spread.glows(HOP_MS).map(({ address }) => address);
@@ -24,7 +24,7 @@ test("a member glows from the moment at which the change reaches it", () => {
   expect(spread.glows(HOP_MS - 1).map(({ address }) => address)).toEqual(["a"]);
 });
 
-test("a change of a member without links glows there and ends", () => {
+test("for a member without links, the animation shows no sparks and ends after one glow", () => {
   const spread = new Spread("failed", "lost", line, 0);
   expect(spread.sparks(10)).toEqual([]);
   expect(spread.isOver(GLOW_MS)).toBe(true);

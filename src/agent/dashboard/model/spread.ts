@@ -1,28 +1,28 @@
-// Animates a change along the known links, hop by hop, as a rumor travels. Only its arrival at the
-// agent is measured; the path is drawn slowly enough to be seen.
+// Animates a change along the known links, hop by hop, to illustrate how a rumor spreads. The path is not measured:
+// only the change's arrival at the agent is observed. The animation is slowed down so that it can be seen.
 
 import { type Adjacency, hopsFrom } from "./adjacency.js";
 
-/** How long a spark takes from one member to the next. */
+/** The time in which a spark (the moving dot that represents a change) travels from one member to the next. */
 export const HOP_MS = 420;
 /** How long a member glows after a spark has arrived. */
 export const GLOW_MS = 900;
 
-/** A spark on its way from one member to the next. */
+/** The moving dot that represents a change as it travels from one member to the next. */
 export interface Spark {
   readonly from: string;
   readonly to: string;
-  /** From 0, as it leaves, to 1, as it arrives. */
+  /** The fraction of the link that the spark has covered, from 0 to 1. */
   readonly share: number;
 }
 
-/** A member that a spark has reached. `share` fades from 1 to 0. */
+/** The highlight on a member that a spark has reached. `share` is its intensity, which fades from 1 to 0. */
 export interface Glow {
   readonly address: string;
   readonly share: number;
 }
 
-/** One change on its way through the graph. */
+/** The animation of one change as it spreads through the graph. */
 export class Spread {
   readonly type: string;
   readonly #beganMs: number;
@@ -47,7 +47,7 @@ export class Spread {
     return nowMs >= this.#endsMs;
   }
 
-  /** The sparks that are on their way. */
+  /** Returns the sparks that are travelling along a link at `nowMs`. */
   sparks(nowMs: number): Spark[] {
     const passedMs = nowMs - this.#beganMs;
     return this.#hops
@@ -55,7 +55,7 @@ export class Spread {
       .filter(({ share }) => share >= 0 && share < 1);
   }
 
-  /** The members that glow. */
+  /** Returns the members that are highlighted at `nowMs` because the change has just reached them. */
   glows(nowMs: number): Glow[] {
     const passedMs = nowMs - this.#beganMs;
     return [{ to: this.#origin, atMs: 0 }, ...this.#hops]

@@ -16,7 +16,7 @@ export const STATUS_NAMES: Readonly<Record<Status, string>> = {
   left: "Left",
 };
 
-/** An unknown value comes from a newer agent, and is shown as live. */
+/** Converts the admin API's member status. An unknown value, which a newer agent may send, is shown as live. */
 export function statusFrom(status: MemberStatus): Status {
   switch (status) {
     case MemberStatus.SUSPECTED:
@@ -35,7 +35,7 @@ export function isPresent(status: Status): boolean {
   return status === "live" || status === "suspected";
 }
 
-/** Whether a member takes work, as it declares itself. */
+/** The lifecycle phase that a member announces. Only a ready member takes work. */
 export type Phase = "joining" | "ready" | "cordoned";
 
 /** All phases, in the order in which a member goes through them. */
@@ -59,12 +59,15 @@ const HEALTH_NAMES: ReadonlyMap<string, string> = new Map([
   ["not-serving", "Not serving"],
 ]);
 
-/** The display name of a health. An unknown value comes from a newer agent, and is shown unchanged. */
+/** Returns the display name of a health status. An unknown value, which a newer agent may send, is shown unchanged. */
 export function healthName(health: string): string {
   return HEALTH_NAMES.get(health) ?? health;
 }
 
-/** The phase and health of a member, where they are unusual. Empty when it is ready and serving, or dead. */
+/**
+ * Describes a member's phase unless it is ready, and its health unless it is serving. Returns an empty string if there
+ * is nothing to report, or if the member is dead.
+ */
 export function conditionOf({
   phase,
   health,

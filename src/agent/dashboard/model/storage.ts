@@ -14,6 +14,6 @@ export function storeText(key: string, text: string): void {
   try {
     localStorage.setItem(key, text);
   } catch {
-    // Nothing else depends on it.
+    // The storage is unavailable or full. The page works without it.
   }
 }

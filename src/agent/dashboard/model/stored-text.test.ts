@@ -21,11 +21,14 @@ test.each([
   [data(new TextEncoder().encode("é\nb")), "bytes, as UTF-8", "é\nb"],
   [data(Uint8Array.of(255, 65)), "bytes, in hexadecimal", "ff 41"],
   [data(Uint8Array.of(0, 1)), "bytes, in hexadecimal", "00 01"],
-])("shows a value in the format that suits it: %#", (value, format, text) => {
-  expect(shownValue(value)).toEqual({ format, text, isCut: false });
-});
+])(
+  "shows a stored value as JSON, UTF-8 text or hexadecimal, depending on its content: case %#",
+  (value, format, text) => {
+    expect(shownValue(value)).toEqual({ format, text, isCut: false });
+  },
+);
 
-test("cuts a large value, and says so", () => {
+test("truncates a large value and marks it as truncated", () => {
   for (const value of [json("x".repeat(100_000)), data(new Uint8Array(100_000))]) {
     const { text, isCut } = shownValue(value);
     expect([text.length, isCut]).toEqual([VALUE_CHARACTERS, true]);

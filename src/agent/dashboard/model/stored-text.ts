@@ -1,4 +1,5 @@
-// The keys and values of a store as text for the page. An application's visitors may have written them.
+// Formats a store's keys and values as text for the page. They are untrusted, because the application's end users may
+// have written them.
 
 import { toJson } from "@bufbuild/protobuf";
 import { ValueSchema } from "@bufbuild/protobuf/wkt";
@@ -7,7 +8,7 @@ import { VALUE_CHARACTERS } from "./limits.js";
 
 /** Characters that a browser would hide, or that would reorder the text around them. */
 const INVISIBLE = /[\p{Cc}\p{Bidi_Control}\u200b\u2028\u2029\ufeff]/gu;
-/** Two digits and a space. */
+/** The characters that one byte takes in hexadecimal: two digits and a space. */
 const HEX_CHARACTERS = 3;
 
 export interface ShownValue {
@@ -16,7 +17,7 @@ export interface ShownValue {
   readonly isCut: boolean;
 }
 
-/** Escapes invisible characters, in the notation of the command. */
+/** Escapes invisible characters as `\uXXXX`, as the `gossip` command does. */
 export function visible(text: string): string {
   return text.replace(
     INVISIBLE,
@@ -40,7 +41,7 @@ function shown(format: ShownValue["format"], whole: string): ShownValue {
   return { format, text, isCut: whole.length > VALUE_CHARACTERS };
 }
 
-/** Undefined for binary data. */
+/** Decodes the bytes as UTF-8 text. Returns undefined if they appear to be binary data. */
 function textIn(data: Uint8Array): string | undefined {
   const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(data);
   return /\ufffd|(?![\t\r\n])\p{Cc}/u.test(text) ? undefined : text;

@@ -1,4 +1,5 @@
-// Reads the figures of the stores, and keeps them for the charts. The agent keeps none, because each reading asks all members.
+// Polls the statistics of the stores, and keeps their history for the charts. The agent keeps no such history, because
+// each reading queries all members.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { signal } from "@preact/signals";
@@ -6,7 +7,7 @@ import type { ListStoresResponse, StoreSummary } from "../../gen/gossip/admin/v1
 import { admin } from "./admin-client.js";
 import { type Sample, withTold } from "./figures.js";
 
-/** By the name of the store, oldest first. */
+/** The samples of each store, keyed by store name, oldest first. */
 export const storeSamples = signal<ReadonlyMap<string, readonly Sample[]>>(new Map());
 
 export async function readStores(options: CallOptions): Promise<ListStoresResponse> {
@@ -19,7 +20,10 @@ export async function readStores(options: CallOptions): Promise<ListStoresRespon
   return answer;
 }
 
-/** Sums that lack a member would fall and then leap, so they give no rates. */
+/**
+ * Builds a chart sample. The counters are omitted if a member did not answer, because their sums would drop and then
+ * jump, which would produce false rates.
+ */
 function sampleOf(
   { hits, misses, writes, evictions, fullness }: StoreSummary,
   isComplete: boolean,

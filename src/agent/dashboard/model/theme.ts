@@ -10,7 +10,7 @@ const KEY = "gossip-theme";
 
 const theme = signal<Theme>(stored());
 
-/** Whether the dark theme is active, which canvas drawing needs to know. */
+/** Whether the dark theme is active. Code that draws on a canvas uses this to update its colours. */
 export const isDark = signal(false);
 
 function stored(): Theme {
@@ -18,7 +18,9 @@ function stored(): Theme {
   return value === "light" || value === "dark" ? value : "system";
 }
 
-/** Starts applying the user's choice and the system's preference. */
+/**
+ * Applies the theme to the page, and applies it again whenever the user's choice or the system's preference changes.
+ */
 export function followTheme(): void {
   const system = window.matchMedia("(prefers-color-scheme: dark)");
   const apply = (): void => {

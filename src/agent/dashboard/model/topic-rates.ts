@@ -1,8 +1,8 @@
-// Message rates, from two consecutive readings of the agent's counts.
+// Computes message rates from two consecutive readings of the agent's message counts.
 
 import type { TopicStats } from "../../gen/gossip/admin/v1/admin_pb.js";
 
-/** The counts of all topics at one time. */
+/** The message counts of all topics at one point in time. */
 export interface TopicReading {
   readonly atMs: number;
   readonly topics: readonly Pick<TopicStats, "name" | "messages">[];

@@ -1,6 +1,6 @@
 // Replaces addresses with names, because people know their machines by name.
 
-/** A possible address: a host or a bracketed IPv6 address, and a port. */
+/** Matches text that looks like an address: a host or a bracketed IPv6 address, followed by a port. */
 const ADDRESS = /(?:\[[\da-fA-F:.%]+\]|[\w.-]+):\d{1,5}(?!\d)/g;
 
 /** The text with each address that `nameOf` knows replaced by its name. */

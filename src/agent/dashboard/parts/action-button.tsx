@@ -7,12 +7,12 @@ import { Icon, type IconName } from "./icon.js";
 interface ActionButtonProps {
   readonly action: Action;
   readonly icon: IconName;
-  /** A further class. */
+  /** An additional CSS class. */
   readonly look?: string;
   readonly children: string;
 }
 
-/** The button of one action. */
+/** A button that opens the dialog of one action. */
 export function ActionButton({ action, icon, look = "", children }: ActionButtonProps) {
   if (isReadOnly.value) return null;
   return (

@@ -1,4 +1,5 @@
-// The dialogs for join, cordon, uncordon, forget and leave. The others have their own files.
+// The dialogs for join, cordon, uncordon, forget and leave. The dialogs for set-info, publish and ask are in separate
+// files.
 
 import { admin, asked } from "../model/admin-client.js";
 import { askForHealth } from "../model/connection.js";
@@ -10,7 +11,7 @@ import { InfoDialog } from "./info-dialog.js";
 import { AskDialog, PublishDialog } from "./message-dialogs.js";
 import { tell } from "./notice.js";
 
-/** The dialog that is open, if any. */
+/** Renders the dialog of the current action, if there is one. */
 export function ActionDialogs() {
   const current = action.value;
   if (current === undefined) return null;
@@ -45,7 +46,7 @@ function JoinDialog() {
     // No timeout here: the agent limits the wait for each seed.
     const { outcomes } = await admin.join({ addresses });
     for (const { address, answered } of outcomes) if (answered) tell(`${address} answered`);
-    // The dialog stays open with the error, because an address may only have a typo.
+    // Throwing keeps the dialog open with the error, so that the user can correct a mistyped address.
     const faults = outcomes.filter(({ answered }) => !answered).map(({ reason }) => reason);
     if (faults.length > 0) throw new Error(faults.join("\n"));
   };

@@ -1,4 +1,4 @@
-// The actions of the page: which dialog is open, and whether the agent takes actions at all.
+// The state of the user's actions: which action's dialog is open, and whether the agent accepts actions.
 
 import { computed, signal } from "@preact/signals";
 import { connection, health } from "../model/connection.js";
@@ -14,16 +14,16 @@ export type Action =
   | { readonly type: "forget"; readonly address: string; readonly title: string }
   | { readonly type: "leave" };
 
-/** The dialog that is open, if any. */
+/** The action whose dialog is open, if any. */
 export const action = signal<Action | undefined>(undefined);
 
-/** Whether the agent refuses actions. True until its health is known. */
+/** Whether the agent refuses actions. It is assumed to be read-only until its first health response arrives. */
 export const isReadOnly = computed(() => health.value?.readOnly ?? true);
 
 /** Whether an action can start now. */
 export const canAct = computed(() => !isReadOnly.value && connection.value.type === "connected");
 
-/** Opens a dialog. */
+/** Opens the dialog of an action. */
 export function begin(next: Action): void {
   action.value = next;
 }

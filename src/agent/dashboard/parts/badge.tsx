@@ -1,8 +1,9 @@
-// Badges for members and events. Each has a word, a shape and a colour, so that none has to suffice alone.
+// Badges for members and events. Each badge has a label, a shape and a colour, so that its meaning never depends on
+// colour or shape alone.
 
 import { STATUS_NAMES, type Status } from "../model/status.js";
 
-/** `type` is a status or a kind of event. */
+/** A badge. `type` is a member status or an event type, and selects the shape and colour. */
 export function Badge({ type, label }: { readonly type: string; readonly label: string }) {
   return (
     <span class={`badge is-${type}`}>
@@ -12,7 +13,6 @@ export function Badge({ type, label }: { readonly type: string; readonly label: 
   );
 }
 
-/** The status of a member. */
 export function StatusBadge({ status }: { readonly status: Status }) {
   return <Badge type={status} label={STATUS_NAMES[status]} />;
 }

@@ -1,4 +1,4 @@
-// A chart of lines over time, with the latest values in words above it.
+// A line chart over time, with the latest value of each line shown as text above it.
 
 import { effect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";

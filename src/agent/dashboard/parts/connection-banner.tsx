@@ -1,11 +1,13 @@
-// Shows that the agent does not answer, for how long, and that the page is retrying.
+// A banner that shows that the agent is not answering, for how long, and that the page is retrying.
 
 import { nowMs } from "../model/clock.js";
 import { connection } from "../model/connection.js";
 import { duration } from "../model/format.js";
 import { Icon } from "./icon.js";
 
-/** The banner. Its live region always exists, so that screen readers announce a change. */
+/**
+ * The ARIA live region is rendered even without a banner, so that screen readers announce the banner when it appears.
+ */
 export function ConnectionBanner() {
   const state = connection.value;
   return (
@@ -23,7 +25,9 @@ export function ConnectionBanner() {
   );
 }
 
-/** Hidden from screen readers, which would read it every second. */
+/**
+ * Shows how long the connection has been lost. It is hidden from screen readers, which would announce it every second.
+ */
 function LostFor({ sinceMs }: { readonly sinceMs: number }) {
   return <span aria-hidden="true">, for {duration(nowMs.value - sinceMs)} now</span>;
 }

@@ -50,7 +50,7 @@ export function Dialog(props: DialogProps) {
   );
 }
 
-/** Shown once the agent has rejected an action for lack of a token. */
+/** The input for the admin token. It is shown after the agent has rejected an action for lack of a token. */
 export function TokenField() {
   return (
     <label class="field">

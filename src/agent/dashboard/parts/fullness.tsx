@@ -2,12 +2,12 @@
 
 import { UNKNOWN } from "../model/format.js";
 
-/** From here on the doctor warns. */
+/** The fill level at which `gossip doctor` starts to warn. */
 const NEARLY_FULL_PERCENT = 80;
 
 interface FullnessProps {
   readonly fullness: number | undefined;
-  /** A full store that evicts is normal. */
+  /** Whether the store evicts keys. Such a store is expected to be full, so no warning colour is shown. */
   readonly isEvicting: boolean;
 }
 

@@ -1,4 +1,4 @@
-// The page's line icons. Each always comes with a text label.
+// The page's line icons. An icon is always used together with a text label.
 
 const PATHS = {
   members: "M4 6h16M4 12h16M4 18h10",
@@ -27,7 +27,6 @@ const PATHS = {
   pulse: "M3 12h4l3-7 4 14 3-7h4",
 } as const;
 
-/** The name of an icon. */
 export type IconName = keyof typeof PATHS;
 
 /** An icon in the size and colour of the surrounding text. */

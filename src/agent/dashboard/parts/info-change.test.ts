@@ -7,7 +7,7 @@ const before = [
 ];
 const row = (key: string, value: string, id = 0) => ({ id, key, value });
 
-test("only what differs is asked for", () => {
+test("the SetInfo request contains only the metadata entries that were changed or added", () => {
   const rows = [row("zone", "riga"), row("role", "web"), row(" note ", "x")];
   expect(infoChange("a", before, "a", rows)).toEqual({
     metadata: {
@@ -18,7 +18,7 @@ test("only what differs is asked for", () => {
   });
 });
 
-test("a key that is gone from the dialog is removed; a new name is set", () => {
+test("the SetInfo request removes a key that was deleted in the dialog, and sets a changed name", () => {
   expect(infoChange("a", before, "b", [row("role", "web")])).toEqual({
     name: "b",
     metadata: {},
@@ -26,6 +26,6 @@ test("a key that is gone from the dialog is removed; a new name is set", () => {
   });
 });
 
-test("a key without a name is passed over", () => {
+test("ignores a metadata row whose key is blank", () => {
   expect(infoChange("a", [], "a", [row("  ", "x")])).toEqual({ metadata: {}, removedKeys: [] });
 });

@@ -1,5 +1,5 @@
-// Computes the `SetInfo` request for the dialog's contents. It holds only the differences, so that
-// concurrent changes by others are kept.
+// Computes the `SetInfo` request from the dialog's contents. The request contains only the differences, so that it does
+// not overwrite concurrent changes to other keys.
 
 import type { MetadataEntry } from "../model/member-view.js";
 
@@ -10,7 +10,7 @@ export interface InfoRow {
   readonly value: string;
 }
 
-/** The difference, as a `SetInfo` request. */
+/** The changes that the user made, in the form of a `SetInfo` request. */
 export interface InfoChange {
   readonly name?: string;
   readonly metadata: Record<string, { kind: { case: "text"; value: string } }>;

@@ -1,4 +1,5 @@
-// Shows why the agent is alone, what its seeds answered, and any warnings that need an operator.
+// Banners that show why the agent is alone, the result of contacting each seed, and any warnings that need an
+// operator's attention.
 
 import type { GetHealthResponse, SeedAttempt } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { nowMs } from "../model/clock.js";
@@ -6,7 +7,7 @@ import { health } from "../model/connection.js";
 import { joinStateOf, nextTryWords, seedWords } from "../model/join-state.js";
 import { Icon } from "./icon.js";
 
-/** The banner. Its live region always exists, so that screen readers announce a change. */
+/** The ARIA live region is rendered even without a banner, so that screen readers announce a banner when it appears. */
 export function JoinStateBanner() {
   const its = health.value;
   return (
@@ -56,7 +57,7 @@ function NotJoined({ its: { reason, seeds } }: { readonly its: GetHealthResponse
   );
 }
 
-/** Hidden from screen readers, which would read it every second. */
+/** Shows when the seed will be retried. It is hidden from screen readers, which would announce it every second. */
 function NextTry({ attempt }: { readonly attempt: SeedAttempt }) {
   const words = nextTryWords(attempt, nowMs.value);
   return words === undefined ? null : <span aria-hidden="true">; {words}</span>;

@@ -1,4 +1,5 @@
-// A key or a prefix of a store that the user can choose. It is no link, so that no key enters the browser's history.
+// A clickable key or key prefix of a store. It is a button and not a link, so that keys stay out of the browser's
+// history.
 
 import { visible } from "../model/stored-text.js";
 

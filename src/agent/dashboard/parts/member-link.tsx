@@ -6,7 +6,7 @@ import { MemberName } from "./member-name.js";
 
 const NAMES_SHOWN = 5;
 
-/** A link to the page of a member, by its name where it is known. */
+/** A link to a member's page. It shows the member's name if that is known, and otherwise its address. */
 export function MemberLink({ address }: { readonly address: string }) {
   const member = table.value?.get(address);
   const title = member?.title ?? address;
@@ -17,7 +17,7 @@ export function MemberLink({ address }: { readonly address: string }) {
   );
 }
 
-/** The first few members by name, and how many more there are. */
+/** Links to the first few members, followed by the number of remaining members. */
 export function MemberList({ addresses }: { readonly addresses: readonly string[] }) {
   const more = addresses.length - NAMES_SHOWN;
   return (

@@ -1,8 +1,9 @@
-// A member's name in a narrow space: its middle or end is cut, and the distinguishing part stays.
+// Shows a member's name in a narrow space. A long name is truncated in the middle or at the end, so that the part that
+// distinguishes it from other names stays visible.
 
 import { nameParts } from "../model/member-snapshot.js";
 
-/** Shorter names fit everywhere. */
+/** Names up to this length fit everywhere, and are never truncated. */
 const LONG_NAME = 16;
 
 /** The name, with the full text as its tooltip. */

@@ -1,4 +1,4 @@
-// The dialogs that publish a message and ask the members.
+// The dialogs for publishing a message and for sending a question to the members.
 
 import { fromJsonString } from "@bufbuild/protobuf";
 import { durationFromMs, ValueSchema } from "@bufbuild/protobuf/wkt";
@@ -12,12 +12,12 @@ import { endAction } from "./action.js";
 import { Dialog } from "./dialog.js";
 import { tell } from "./notice.js";
 
-/** The last question of this page, with its replies. */
+/** The last question that was sent from this page, with its replies. */
 export const lastQuestion = signal<(AskAllResponse & { readonly name: string }) | undefined>(
   undefined,
 );
 
-/** Publishes a value, then shows its topic. */
+/** The dialog that publishes a value, and then navigates to its topic. */
 export function PublishDialog(props: { readonly topic: string }) {
   const publish = async (form: FormData): Promise<void> => {
     const topic = String(form.get("topic"));
@@ -36,7 +36,7 @@ export function PublishDialog(props: { readonly topic: string }) {
   );
 }
 
-/** Asks all members, or those that a filter picks. */
+/** The dialog that sends a question to all members, or to the members that match a filter. */
 export function AskDialog() {
   const ask = async (form: FormData): Promise<void> => {
     const name = String(form.get("name"));

@@ -4,7 +4,7 @@ import type { MetadataEntry } from "../model/member-view.js";
 
 const SHOWN = 3;
 
-/** The first few keys with their values, and how many more there are. */
+/** Shows the first few metadata entries, followed by the number of remaining entries. */
 export function MetadataChips({ entries }: { readonly entries: readonly MetadataEntry[] }) {
   const more = entries.length - SHOWN;
   return (

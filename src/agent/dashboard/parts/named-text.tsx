@@ -1,9 +1,9 @@
-// Shows the agent's text with member names in place of addresses.
+// Shows text from the agent with member names in place of addresses.
 
 import { table } from "../model/member-snapshot.js";
 import { withNames } from "../model/with-names.js";
 
-/** The text, with the original as its tooltip. */
+/** If any address was replaced, the original text is shown as a tooltip. */
 export function NamedText({ text }: { readonly text: string }) {
   const members = table.value;
   const named = withNames(text, (address) => members?.get(address)?.title);

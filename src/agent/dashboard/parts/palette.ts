@@ -10,7 +10,7 @@ export interface Palette {
   readonly muted: string;
   readonly line: string;
   readonly lineStrong: string;
-  /** As #rrggbb, because the link's alpha is appended to it. */
+  /** The colour of the graph's links. It must have the form #rrggbb, because an alpha value is appended to it. */
   readonly link: string;
   readonly accent: string;
   readonly live: string;

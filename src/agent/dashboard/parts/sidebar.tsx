@@ -1,4 +1,5 @@
-// The sidebar, or on a phone the top and bottom bars: the navigation and the agent's identity.
+// The sidebar, which contains the navigation and the agent's identity. On a phone it is laid out as a top bar and a
+// bottom bar.
 
 import { connection, health } from "../model/connection.js";
 import { diagnosis, toneOf } from "../model/diagnosis.js";
@@ -31,7 +32,6 @@ const PLACES: readonly Place[] = [
   { to: { type: "state" }, name: "State", icon: "columns" },
 ];
 
-/** The sidebar. */
 export function Sidebar() {
   return (
     <div class="side">
@@ -119,7 +119,7 @@ function AgentCard() {
   );
 }
 
-/** The doctor's verdict on the whole cluster. */
+/** A badge with the result of the doctor's latest diagnosis of the cluster. */
 function Verdict() {
   if (diagnosis.value === undefined) return <p class="muted">Not examined yet</p>;
   const { findings } = diagnosis.value;

@@ -1,14 +1,14 @@
-// The buttons that choose how far back a view goes.
+// The buttons that select the time span that a view shows.
 
 import type { Signal } from "@preact/signals";
 
 const MINUTE_MS = 60_000;
 const SPANS_MIN = [5, 15, 60] as const;
 
-/** A span that can be chosen, in minutes. */
+/** A selectable time span, in minutes. */
 export type SpanMin = (typeof SPANS_MIN)[number];
 
-/** A span in milliseconds. */
+/** Converts a time span from minutes to milliseconds. */
 export function spanMsOf(spanMin: SpanMin): number {
   return spanMin * MINUTE_MS;
 }
@@ -18,7 +18,6 @@ interface SpanChoiceProps {
   readonly spanMin: Signal<SpanMin>;
 }
 
-/** A button for each span. */
 export function SpanChoice({ label, spanMin }: SpanChoiceProps) {
   return (
     <fieldset class="span-choice" aria-label={label}>

@@ -11,11 +11,13 @@ interface TableCardProps<Row> {
   /** What to show when there are no rows. */
   readonly empty: string;
   readonly rows: readonly Row[];
-  /** The cell of each column, by its heading. The first column names the row. */
+  /**
+   * The function that renders each column's cell, keyed by the column's heading. The first column is the row header.
+   */
   readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
 }
 
-/** Shows the first rows, and says when there are more. */
+/** Shows at most `CARD_ROWS` rows, with a note if there are more. */
 export function TableCard<Row>({ title, note, empty, rows, columns }: TableCardProps<Row>) {
   const cells = Object.entries(columns);
   return (

@@ -1,4 +1,4 @@
-// The outcome of a call that a view makes once, because it is too costly to repeat.
+// A hook for an admin call that a view makes only one time, because it is too expensive to poll.
 
 import { useEffect, useState } from "preact/hooks";
 
@@ -7,7 +7,10 @@ export interface Outcome<T> {
   readonly error?: unknown;
 }
 
-/** Empty while the call runs. A different `call` cancels it, and so does leaving the view. */
+/**
+ * Runs `call` and returns its outcome, which is empty while the call is pending. The call is cancelled when `call`
+ * changes or the component unmounts.
+ */
 export function useCall<T>(call: (signal: AbortSignal) => Promise<T>): Outcome<T> {
   const [state, setState] = useState<Outcome<T> & { readonly call?: unknown }>({});
   useEffect(() => {

@@ -2,7 +2,9 @@
 
 import { useEffect } from "preact/hooks";
 
-/** Runs `look` while the component is shown on a page that is not hidden. */
+/**
+ * Runs the polling task `look` while the component is mounted and the page is visible. Otherwise its signal is aborted.
+ */
 export function useLooking(look: (signal: AbortSignal) => Promise<void>): void {
   useEffect(() => {
     let stop: AbortController | undefined;

@@ -1,4 +1,4 @@
-// The latest answer to a call that a view repeats while it is visible.
+// A hook that polls an admin call while the view is visible.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback, useState } from "preact/hooks";
@@ -8,7 +8,7 @@ import { pause } from "../model/pause.js";
 import { useLooking } from "./use-looking.js";
 
 export interface Polled<T> {
-  /** The last good answer. A failure keeps it. */
+  /** The last successful response. It is kept when a later call fails. */
   readonly answer?: T | undefined;
   /** What to show while there is no answer. */
   readonly placeholder: string;
@@ -16,7 +16,9 @@ export interface Polled<T> {
 
 const WAITING = { placeholder: "Waiting for the agent …" };
 
-/** Repeats `call`, which gets its previous answer. A different `call` starts without an answer. */
+/**
+ * Polls `call`, and passes it the previous response each time. When `call` changes, the previous response is discarded.
+ */
 export function usePolled<T>(call: (options: CallOptions, previous?: T) => Promise<T>): Polled<T> {
   const [state, setState] = useState<Polled<T> & { readonly call?: unknown }>(WAITING);
   const look = async (signal: AbortSignal): Promise<void> => {

@@ -1,10 +1,10 @@
-// Measures round trips to visible members that the agent has no link to.
+// Measures the round-trip times to the members on screen to which the agent has no link.
 
 import { useEffect } from "preact/hooks";
 import { lookAtRoundTrips, seenMembers } from "../model/looking.js";
 import { useLooking } from "./use-looking.js";
 
-/** Measures the missing round trips of these members while they are shown. */
+/** Measures the missing round-trip times of these members while they are on screen. */
 export function useRoundTrips(addresses: readonly string[]): void {
   useLooking(lookAtRoundTrips);
   useEffect(() => {

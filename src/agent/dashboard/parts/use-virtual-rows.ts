@@ -12,7 +12,7 @@ import { useLayoutEffect, useMemo, useReducer } from "preact/hooks";
 
 const OVERSCAN = 8;
 
-/** The rows to draw. */
+/** The rows to render, and the heights of the spacers above and below them. */
 export interface VirtualRows {
   readonly items: readonly VirtualItem[];
   readonly abovePx: number;

@@ -1,4 +1,4 @@
-// The frame of each view: its heading, which takes the focus on navigation, and its tools.
+// The frame around each view: a heading, which receives the focus on navigation, and the view's controls.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -15,12 +15,11 @@ interface ViewProps {
 
 let hasShown = false;
 
-/** A view. */
 export function View({ title, about, tools, fills = false, children }: ViewProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${title} · gossip`;
-    // Not on page load, when the focus belongs at the top.
+    // Move the focus to the heading on navigation, but not on page load, when the focus belongs at the top of the page.
     if (hasShown) heading.current?.focus({ preventScroll: true });
     hasShown = true;
   }, [title]);

@@ -1,4 +1,5 @@
-// The agent's figures over the last hour: its stored history, and live updates while the view is visible.
+// Charts of the agent's metrics over the last hour. The view loads the agent's stored history, and updates it live
+// while visible.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { chartsFor } from "../model/charts.js";
@@ -10,7 +11,6 @@ import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 import { useLooking } from "../parts/use-looking.js";
 import { Empty, View } from "../parts/view.js";
 
-/** The view. */
 export function ChartsView() {
   useLooking(lookAtFigures);
   const spanMin = useSignal<SpanMin>(60);

@@ -1,4 +1,4 @@
-// Chooses the columns of the member table: the built-in ones, and any metadata key.
+// The dialog for choosing the columns of the member table from the built-in columns and the metadata keys.
 
 import { useState } from "preact/hooks";
 import {
@@ -21,7 +21,7 @@ interface ColumnsProps {
   onChange(part: Partial<ListQuery>): void;
 }
 
-/** Opens the dialog. */
+/** The button that opens the columns dialog. */
 export function ColumnsButton(props: ColumnsProps) {
   const [isOpen, setOpen] = useState(false);
   return (
@@ -40,7 +40,7 @@ function ColumnsDialog({
   onChange,
   onClose,
 }: ColumnsProps & { onClose(): void }) {
-  // Fixed when the dialog opens: otherwise the checkboxes would move as members come and go.
+  // Capture the keys when the dialog opens. Otherwise the checkboxes would move as members join and leave.
   const [offered] = useState(keys);
   const choose = async (form: FormData): Promise<void> => {
     const chosen = form.getAll("column").map(String).filter(isColumnField);

@@ -1,5 +1,5 @@
-// Recent events on a strip: one lane per kind, with time from left to right. The table below has
-// the same data, so screen readers skip the strip.
+// Plots recent events on a strip, with one lane per event type and time from left to right. The strip is hidden from
+// screen readers, because the table below it has the same data.
 
 import { useSignal } from "@preact/signals";
 import { nowMs } from "../model/clock.js";
@@ -15,10 +15,9 @@ import { SpanChoice, type SpanMin, spanMsOf } from "../parts/span-choice.js";
 
 const LANE_PX = 20;
 const TICKS = 5;
-/** More marks would only overlap. */
+/** The maximum number of marks. More marks would only overlap. */
 const MARKS_SHOWN = 300;
 
-/** The strip. */
 export function EventStrip({ shown }: { readonly shown: readonly Happening[] }) {
   const spanMin = useSignal<SpanMin>(5);
   const spanMs = spanMsOf(spanMin.value);
@@ -58,7 +57,7 @@ interface TicksProps {
   left(atMs: number): string;
 }
 
-/** The times at whole minutes. */
+/** The labels of the time axis, placed at whole minutes. */
 function StripTicks({ startMs, endMs, left }: TicksProps) {
   const stepMs = (endMs - startMs) / TICKS;
   const first = Math.ceil(startMs / stepMs) * stepMs;

@@ -1,4 +1,4 @@
-// The graph's canvas, which follows the members, the theme and the size of its container.
+// The graph's canvas. It is updated when the members, the theme or the size of its container change.
 
 import { effect, type ReadonlySignal, type Signal } from "@preact/signals";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -16,7 +16,9 @@ import { Icon, type IconName } from "../parts/icon.js";
 import { palette } from "../parts/palette.js";
 import type * as SceneModule from "./graph-scene.js";
 
-/** A label falls back to the next length where the longer one has no room. */
+/**
+ * The maximum lengths of a label, in order of preference. The shorter label is used where the longer one does not fit.
+ */
 const LABEL_LENGTHS = [22, 10];
 const ZOOM_STEP = 1.4;
 const REDUCED_MOTION = "(prefers-reduced-motion: reduce)";
@@ -27,7 +29,7 @@ interface GraphCanvasProps {
   readonly label: string;
 }
 
-/** The canvas and its buttons. */
+/** The graph's canvas and its zoom buttons. */
 export function GraphCanvas({ model, hovered, label }: GraphCanvasProps) {
   const place = useRef<HTMLDivElement>(null);
   const [scene, setScene] = useState<SceneModule.GraphScene>();
@@ -66,7 +68,7 @@ function ZoomButton({ icon, name, onClick }: ZoomButtonProps) {
   );
 }
 
-/** Loads the library and keeps the scene up to date. Returns a function that closes the scene. */
+/** Loads the graph library, creates the scene and keeps it up to date. Returns a function that closes the scene. */
 function open(
   element: HTMLElement,
   model: ReadonlySignal<GraphModel>,
@@ -93,10 +95,10 @@ function open(
   };
 }
 
-/** Cached, so that the next graph opens immediately. */
+/** The scene module is cached, so that the graph opens immediately the next time. */
 let loaded: typeof SceneModule | undefined;
 
-/** Retries until the module loads; undefined if `closing` aborts first. */
+/** Loads the scene module, and retries until it succeeds. Returns undefined if `closing` is aborted first. */
 async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   while (!closing.aborted) {
     loaded ??= await tryToLoad(closing);
@@ -107,8 +109,8 @@ async function loadScene(closing: AbortSignal): Promise<typeof SceneModule | und
 }
 
 /**
- * Some browsers never retry a module that once failed to load, so it is requested only when the
- * agent has just answered.
+ * Imports the scene module only if the agent has just answered a health request, because some browsers never retry a
+ * module whose import has failed.
  */
 async function tryToLoad(closing: AbortSignal): Promise<typeof SceneModule | undefined> {
   await askForHealth();
@@ -153,7 +155,7 @@ function show(scene: SceneModule.GraphScene, { links, places }: GraphModel): voi
   scene.show(nodes, places, shown);
 }
 
-/** Animates an event from its member. A dead member has no links, so it only glows. */
+/** Animates an event as it spreads from the member that it concerns. A dead member has no links, so it only glows. */
 function spread(
   scene: SceneModule.GraphScene,
   { adjacency }: GraphModel,

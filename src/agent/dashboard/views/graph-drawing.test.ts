@@ -4,14 +4,14 @@ import { linkLooks } from "./graph-drawing.js";
 
 const PALETTE = { link: "#6c7f93", failed: "#f5766b" } as Palette;
 
-/** How strong links are drawn among so many, from 0 to 1. */
+/** Returns the opacity of a normal link, from 0 to 1, in a graph with `among` links. */
 function strength(among: number): number {
   const { color } = linkLooks(among, PALETTE).usual;
   expect(color).toMatch(/^#6c7f93[\da-f]{2}$/);
   return Number.parseInt(color.slice(-2), 16) / 255;
 }
 
-test("links are seen among 60 members too, and are fainter where there are thousands", () => {
+test("links stay clearly visible in a graph of 240 links, and are faded in a graph of thousands", () => {
   expect(strength(0)).toBe(1);
   expect(strength(12)).toBe(1);
   expect(strength(240)).toBeGreaterThan(0.7);

@@ -8,10 +8,10 @@ import type { Palette } from "../parts/palette.js";
 /** A member in the graph. */
 export interface GraphNode {
   readonly id: string;
-  /** Its possible labels, the best first. */
+  /** The candidate labels, in order of preference. */
   readonly labels: readonly string[];
   readonly status: Status;
-  /** Whether the member is live, but takes no work. */
+  /** Whether the member is alive, but is not ready or not healthy. */
   readonly isUnavailable: boolean;
   readonly isSelf: boolean;
   x?: number;
@@ -30,14 +30,14 @@ export interface Brush {
 const FULL_TURN = 2 * Math.PI;
 const RADIUS = 7;
 const SELF_RADIUS = 11;
-/** The minimum radius on screen of a member that needs attention, at any zoom. */
+/** The minimum on-screen radius, at any zoom level, of a member that is suspected, dead or unavailable. */
 const LEAST_PX = 4;
 const SPARK_RADIUS = 3.4;
 const GLOW_RADIUS = 16;
 const TITLE_PX = 12;
-/** The zoom buttons cover this much of the right edge. */
+/** The width of the strip at the canvas's right edge that the zoom buttons cover. */
 const TOOLS_PX = 52;
-/** With more members in sight, only those that need attention get a label. */
+/** When more members than this are on screen, only this agent and the members that need attention get a label. */
 const MAX_LABELLED = 250;
 
 function radiusOf(node: GraphNode): number {
@@ -55,19 +55,22 @@ export interface LinkLook {
   readonly widthPx: number;
 }
 
-/** Up to this many links are drawn at full strength; more are faded, or they would hide the members. */
+/**
+ * Up to this many links are drawn fully opaque. In a larger graph the links are faded, so that they do not hide the
+ * members.
+ */
 const STRONG_LINKS = 150;
 const LEAST_STRENGTH = 0.1;
 const LINK_PX = 1.5;
 const ONE_WAY_PX = 2.5;
 
-/** The look of links that work one way only, and of all others. */
+/** The styles of one-way links and of normal links. */
 export interface LinkLooks {
   readonly oneWay: LinkLook;
   readonly usual: LinkLook;
 }
 
-/** The look of the links in a graph with `among` links. */
+/** Returns the link styles for a graph with `among` links. */
 export function linkLooks(among: number, { failed, link }: Palette): LinkLooks {
   const strength = Math.min(1, Math.max(LEAST_STRENGTH, Math.sqrt(STRONG_LINKS / among)));
   const alpha = Math.round(strength * 255).toString(16);
@@ -160,7 +163,7 @@ function drawSelfRing(
   context.stroke();
 }
 
-/** Draws the labels that have room. Members that need attention choose first. */
+/** Draws the labels that fit without overlapping. The labels of members that need attention are placed first. */
 export function drawLabels(nodes: Iterable<GraphNode>, { context, scale, palette }: Brush): void {
   const { clientWidth: width, clientHeight: height } = context.canvas;
   const { a, e, f } = context.getTransform();
@@ -214,7 +217,7 @@ export function hitNode(node: GraphNode, color: string, context: CanvasRendering
   context.fill();
 }
 
-/** Draws the sparks of a change, and the members that it has reached. */
+/** Draws one frame of a change's animation: the moving dots, and the glow around the members that it has reached. */
 export function drawSpread(
   spread: Spread,
   nowMs: number,

@@ -1,4 +1,4 @@
-// The graph on its canvas: the members, which glide to new places, their links, and the spread animations.
+// The graph's scene: the members, which move smoothly to new positions, their links, and the animations of changes.
 
 import ForceGraph from "force-graph";
 import { type Frame, frameOf } from "../model/frame.js";
@@ -41,7 +41,7 @@ const FIT_MS = 500;
 const EASE = 0.14;
 const NEAR_PX = 0.3;
 
-/** The scene, which runs until it is closed. */
+/** The graph as drawn on the canvas. It keeps rendering until it is closed. */
 export class GraphScene {
   readonly #graph: ForceGraph<GraphNode, GraphLink>;
   readonly #nodes = new Map<string, GraphNode>();
@@ -51,7 +51,7 @@ export class GraphScene {
   #palette: Palette;
   #looks: LinkLooks;
   #isMoving = false;
-  /** The automatic frame, which applies until the user pans or zooms. */
+  /** The current automatic viewport (centre and zoom). It is applied until the user pans or zooms. */
   #frame: Frame | undefined;
   #isFollowing = true;
 
@@ -87,7 +87,7 @@ export class GraphScene {
     });
   }
 
-  /** Shows these members, each at its place, and these links. */
+  /** Replaces the displayed members and links. `places` gives the position of each member. */
   show(
     nodes: readonly GraphNode[],
     places: ReadonlyMap<string, Place>,
@@ -100,7 +100,7 @@ export class GraphScene {
     this.#graph.graphData({ nodes: [...this.#nodes.values()], links: this.#links });
     this.#isMoving = true;
     this.#redraw();
-    // New link reports move members to other rings; keep all of them in view.
+    // New link reports can move members to other rings of the layout. Adjust the viewport to keep all members in view.
     this.#follow(this.#frame === undefined ? 0 : FIT_MS);
   }
 
@@ -122,7 +122,7 @@ export class GraphScene {
     this.#graph.linkColor((link) => this.#lookOf(link).color);
   }
 
-  /** Fits the scene into its element. */
+  /** Resizes the canvas to the size of its element. */
   resize(widthPx: number, heightPx: number): void {
     this.#graph.width(widthPx).height(heightPx);
     this.#frame = undefined;
@@ -156,7 +156,7 @@ export class GraphScene {
     Object.assign(held, fresh, { x: held.x, y: held.y, goalX: x, goalY: y });
   }
 
-  /** Unchanged links keep their objects, so that the library need not process them again. */
+  /** Replaces the link objects only if the links have changed, so that the library need not process them again. */
   #setLinks(links: readonly SceneLink[]): void {
     const key = links.map(({ from, to, isOneWay }) => `${from} ${to} ${isOneWay}`).join("\n");
     if (key === this.#linksKey) return;
@@ -165,7 +165,7 @@ export class GraphScene {
     this.#looks = linkLooks(links.length, this.#palette);
   }
 
-  /** Each frame brings the members nearer to their places. */
+  /** Moves each member one animation step towards its target position. Called before each frame. */
   #move(): void {
     if (!this.#isMoving) return;
     let far = 0;
@@ -188,12 +188,16 @@ export class GraphScene {
     this.#redraw();
   }
 
-  /** The library redraws only when its own data changes; force continuous redrawing during animations. */
+  /**
+   * Forces continuous redrawing while an animation runs. Otherwise the library redraws only when its own data changes.
+   */
   #redraw(): void {
     this.#graph.autoPauseRedraw(!this.#isMoving && this.#spreads.length === 0);
   }
 
-  /** Frames the target places of all members, unless the user has moved the view. */
+  /**
+   * Centres and zooms the viewport to show the target positions of all members, unless the user has panned or zoomed.
+   */
   #follow(durationMs: number): void {
     if (!this.#isFollowing) return;
     const goals = Array.from(this.#nodes.values(), ({ goalX = 0, goalY = 0 }) => ({

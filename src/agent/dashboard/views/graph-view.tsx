@@ -1,4 +1,4 @@
-// The live graph of links. Its library is loaded when the view is first opened.
+// The view with the live graph of members and links. The graph library is loaded when the view is first opened.
 
 import { useComputed, useSignal } from "@preact/signals";
 import { counted, milliseconds } from "../model/format.js";
@@ -13,7 +13,6 @@ import { useLooking } from "../parts/use-looking.js";
 import { View } from "../parts/view.js";
 import { GraphCanvas } from "./graph-canvas.js";
 
-/** The view. */
 export function GraphView() {
   useLooking(lookAtReach);
   useLooking(lookAtLinks);

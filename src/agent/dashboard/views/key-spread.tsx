@@ -1,4 +1,5 @@
-// A sample of keys as a map with one cell for each key, and each member's share as a table.
+// Shows how a sample of keys is distributed over the members: a grid with one cell per key, and a table with each
+// member's share.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { admin } from "../model/admin-client.js";
@@ -10,17 +11,16 @@ import { usePolled } from "../parts/use-polled.js";
 import { Empty } from "../parts/view.js";
 
 const MAP_COLUMNS = 64;
-/** Steps by this angle keep any number of hues apart. */
+/** Stepping around the colour wheel by this angle keeps any number of hues well separated. */
 const GOLDEN_ANGLE = 137.5;
 
 interface Share {
   readonly address: string;
   readonly colour: string;
-  /** Positions in the sample. */
+  /** The indexes of the sample keys that this member owns. */
   readonly keys: number[];
 }
 
-/** The map and the table. */
 export function KeySpread() {
   const { answer, placeholder } = usePolled(readSpread);
   if (answer === undefined) return <Empty>{placeholder}</Empty>;
@@ -74,7 +74,10 @@ function readSpread(options: CallOptions) {
   return admin.getKeySpread({}, options);
 }
 
-/** The largest first. Colours follow the list of all members, so a cordon recolours only the keys that move. */
+/**
+ * Groups the sample keys by owner, largest share first. Colours are assigned from the list of all members, not only the
+ * owners, so that cordoning a member recolours only the keys that move.
+ */
 function sharesOf(owners: readonly string[]): Share[] {
   const addresses = new Set([...(table.value?.keys() ?? []), ...owners]);
   const shares = new Map<string, Share>();

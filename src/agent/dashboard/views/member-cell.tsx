@@ -15,7 +15,6 @@ interface CellProps {
   readonly member: MemberView;
 }
 
-/** The content of a cell. */
 export function MemberCell({ field, member }: CellProps) {
   switch (field) {
     case "status":

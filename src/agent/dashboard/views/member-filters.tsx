@@ -1,4 +1,4 @@
-// The counts of members by status, phase and metadata; each count is also the button that shows its members.
+// The member counts by status, phase and metadata. Each count is a button that filters the table to those members.
 
 import { useMemo } from "preact/hooks";
 import { type Choice, type Choices, choicesOf, offeredFields } from "../model/choices.js";
@@ -13,7 +13,6 @@ interface FiltersProps {
   onChange(part: Partial<ListQuery>): void;
 }
 
-/** All counts. */
 export function MemberFilters({ all, query, onChange }: FiltersProps) {
   const { filters } = query;
   const fields = useMemo(() => offeredFields(query), [query]);

@@ -6,7 +6,7 @@ import { epochMs } from "../model/member-view.js";
 import { NamedText } from "../parts/named-text.js";
 import { Empty } from "../parts/view.js";
 
-/** The colour class of each kind of step. */
+/** The CSS colour class for each type of history entry. */
 const TONES: ReadonlyMap<string, string> = new Map([
   ["cleared", "is-live"],
   ["refuted", "is-refuted"],
@@ -19,7 +19,6 @@ const TONES: ReadonlyMap<string, string> = new Map([
   ["changed", "is-updated"],
 ]);
 
-/** The history. */
 export function MemberHistory({ steps }: { readonly steps: readonly Step[] }) {
   return (
     <section class="card">

@@ -9,7 +9,6 @@ import { MemberLink } from "../parts/member-link.js";
 import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";
 
-/** The links of the member at `address`. */
 export function MemberLinks({ address }: { readonly address: string }) {
   const { answer, placeholder } = usePolled(
     useCallback((options: CallOptions) => admin.listLinks({ address }, options), [address]),

@@ -20,7 +20,6 @@ import { Empty, View } from "../parts/view.js";
 import { MemberHistory } from "./member-history.js";
 import { MemberLinks } from "./member-links.js";
 
-/** The page of the member at `address`. */
 export function MemberPage({ address }: { readonly address: string }) {
   const { answer, placeholder } = usePolled(
     useCallback((options: CallOptions) => admin.explain({ address }, options), [address]),

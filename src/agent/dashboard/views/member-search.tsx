@@ -53,7 +53,7 @@ export function MemberSearch({ all, shown, query, onChange }: SearchProps) {
 
 interface GroupMenuProps {
   readonly keys: readonly string[];
-  /** Empty for none. */
+  /** The metadata key by which members are grouped, or an empty string for no grouping. */
   readonly chosen: string;
   onChoose(key: string): void;
 }

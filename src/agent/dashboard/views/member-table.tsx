@@ -36,7 +36,6 @@ interface TableProps {
   onChange(part: Partial<ListQuery>): void;
 }
 
-/** The table. */
 export function MemberTable({ members, query, empty, onChange }: TableProps) {
   const { group, columns = USUAL_COLUMNS } = query;
   const scroller = useRef<HTMLElement>(null);
@@ -113,7 +112,7 @@ function SortHeader({ field, query, onChange }: SortHeaderProps) {
   );
 }
 
-/** All metadata keys share one class, because a key can be any text. */
+/** Returns a column's CSS class. All metadata columns share one class, because a metadata key can be any text. */
 function columnClass(field: SortField): string {
   return `column-${isKeyField(field) ? "key" : field}`;
 }
@@ -125,7 +124,10 @@ interface GroupRowProps {
   readonly index: number;
 }
 
-/** A group's header. Its text overflows into empty cells, so that hidden columns stay hidden. */
+/**
+ * The header row of a group. Its text overflows into empty cells instead of using `colspan`, so that hidden columns
+ * stay hidden.
+ */
 function GroupRow({ group: { value, counts }, name, columns, index }: GroupRowProps) {
   return (
     <tr aria-rowindex={index + 2} class="group" data-group={value}>
@@ -155,7 +157,10 @@ interface RowProps {
   readonly index: number;
 }
 
-/** One member's row. It rerenders only when the member changes; its cells update on their own. */
+/**
+ * One member's row. It is rendered again only when its props change. Cells that depend on the clock or on round-trip
+ * times update themselves.
+ */
 const MemberRow = memo(function MemberRow({ member, columns, index }: RowProps) {
   const isFresh = agentNowMs() - (member.changedAtMs ?? 0) < FRESH_MS;
   return (

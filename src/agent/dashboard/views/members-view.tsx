@@ -15,7 +15,6 @@ interface ViewProps {
   readonly query: ListQuery;
 }
 
-/** The view. */
 export function MembersView({ query }: ViewProps) {
   const all = useMemo(() => [...(table.value?.values() ?? [])], [table.value]);
   const asked = askedRoundTrips.value;

@@ -1,4 +1,4 @@
-// The first view: the doctor's findings, then members, stores, shards and singletons.
+// The landing view: the doctor's findings, followed by summaries of the members, stores, shards and singletons.
 
 import type { Finding } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { diagnosis, toneOf } from "../model/diagnosis.js";
@@ -18,7 +18,6 @@ import { StoreCard } from "./store-card.js";
 
 const FINDINGS_SHOWN = 20;
 
-/** The view. */
 export function Overview() {
   const { answer } = usePolled(readShards);
   return (
@@ -42,7 +41,7 @@ function Findings() {
       </p>
     );
   }
-  // Every member reports a full map, for example.
+  // Merge identical findings from different members. For example, every member reports the same full map.
   const alike = new Map<string, { finding: Finding; addresses: Set<string> }>();
   for (const finding of findings) {
     const key = `${finding.problem}\n${finding.remedy}`;

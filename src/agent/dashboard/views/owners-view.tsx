@@ -1,4 +1,5 @@
-// The owners of a key, how keys spread over the members, and the members that are not ready or not healthy.
+// The Owners view: who owns a key, how keys are distributed over the members, and which members are not ready or not
+// healthy.
 
 import type { CallOptions } from "@connectrpc/connect";
 import { useCallback, useState } from "preact/hooks";
@@ -20,7 +21,6 @@ interface KeyQuery {
   readonly where: string;
 }
 
-/** The view. */
 export function OwnersView() {
   return (
     <View

@@ -1,5 +1,5 @@
-// The matrix of a large cluster: one square per pair on a canvas, with names if there is room. The
-// problems are also listed in words above it.
+// The reachability matrix of a large cluster, drawn on a canvas with one square per pair of members. Names are shown if
+// they fit. The view also lists the problems as text above the matrix.
 
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
@@ -13,11 +13,11 @@ import { MemberName } from "../parts/member-name.js";
 import { palette } from "../parts/palette.js";
 import { drawMatrix } from "./reach-drawing.js";
 
-/** A cell is as wide as a line of names is high. */
+/** The side of a cell in a matrix with names. It equals the line height of the names. */
 const CELL_PX = 14;
-/** The drawing size of a matrix without names, which is scaled to the page. */
+/** The canvas size of a matrix without names. The browser scales the canvas to fit the page. */
 const SIDE_PX = 1_000;
-/** On a touch screen, a tap shows the tooltip instead of navigating. */
+/** Detects a pointer that can hover. On a touch screen, a tap shows the tooltip instead of navigating. */
 const CAN_HOVER = "(hover: hover)";
 
 /** The cell under the pointer. */
@@ -33,7 +33,7 @@ interface ReachCanvasProps {
   readonly members: readonly MemberView[];
 }
 
-/** The matrix; a click on a row leads to its member. */
+/** The reachability matrix. Clicking a row opens that member's page. */
 export function ReachCanvas({ members }: ReachCanvasProps) {
   const pointed = useSignal<Pointed | undefined>(undefined);
   const sorted = [...members].sort((a, b) => (a.title < b.title ? -1 : 1));
@@ -67,7 +67,10 @@ export function ReachCanvas({ members }: ReachCanvasProps) {
   );
 }
 
-/** Hidden from screen readers, which get the problems by name above the matrix. */
+/**
+ * The row and column labels. They are hidden from screen readers, because the list of problems above the matrix names
+ * the members.
+ */
 function Names({ members }: ReachCanvasProps) {
   const names = members.map(({ address, title }) => (
     <span key={address}>

@@ -4,9 +4,12 @@ import type { MemberView } from "../model/member-view.js";
 import { type ReachMap, type ReachState, reachState } from "../model/reach.js";
 import type { Palette } from "../parts/palette.js";
 
-/** Cells of at least this size have a gap between them. */
+/** Cells of at least this size are drawn with a gap between them. */
 const PARTED_PX = 16;
-/** Smaller cells would vanish among the empty ones. Failures are larger still, so that they stand out. */
+/**
+ * The minimum size of a cell, so that it stays visible among the empty cells. Failed probes have a larger minimum, so
+ * that they stand out.
+ */
 const LEAST_PX = 2.5;
 const LEAST_WRONG_PX = 6;
 
@@ -46,7 +49,7 @@ export function drawMatrix(context: CanvasRenderingContext2D, matrix: Matrix): v
   });
 }
 
-/** The legend has the same colours, in the style sheet. */
+/** Returns a cell's colour. The style sheet defines the same colours for the legend. */
 function colorOf(state: ReachState, colors: Palette): string {
   switch (state) {
     case "ok":

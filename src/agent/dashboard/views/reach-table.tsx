@@ -14,7 +14,6 @@ const SIGNS: Readonly<Record<ReachState, string>> = {
   silent: "?",
 };
 
-/** The table. */
 export function ReachTable({ members }: { readonly members: readonly MemberView[] }) {
   const sorted = [...members].sort((a, b) => (a.title < b.title ? -1 : 1));
   return (

@@ -1,4 +1,4 @@
-// The reach view: the problems first, then the whole matrix.
+// The Reach view: a list of connectivity problems, followed by the matrix of which member reaches which.
 
 import { useComputed } from "@preact/signals";
 import { counted } from "../model/format.js";
@@ -16,7 +16,6 @@ import { ReachTable } from "./reach-table.js";
 
 const TROUBLES_SHOWN = 50;
 
-/** The view. */
 export function ReachView() {
   useLooking(lookAtReach);
   const members = useComputed(() =>
@@ -113,7 +112,10 @@ function TroubleText({ trouble }: { readonly trouble: Trouble }) {
   }
 }
 
-/** The canvas uses stronger colours than the table, whose cells hold text. */
+/**
+ * The matrix's legend. `isDrawn` selects the colours of the canvas, which are stronger than those of the table, whose
+ * cells contain text.
+ */
 function ReachLegend({ isDrawn }: { readonly isDrawn: boolean }) {
   return (
     <ul class={isDrawn ? "reach-legend is-drawn" : "reach-legend"}>

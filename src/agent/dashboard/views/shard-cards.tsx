@@ -13,7 +13,7 @@ import { usePolled } from "../parts/use-polled.js";
 
 const MAX_LISTED_SHARDS = 256;
 
-/** Shows nothing in a cluster without shards and singletons. */
+/** Renders nothing if the cluster has neither shards nor singletons. */
 export function ShardCards() {
   const { answer } = usePolled(readShards);
   const [picked, setPicked] = useState<string>();

@@ -1,4 +1,4 @@
-// The maps and presence sets, and the first entries of a map or set. It only reads.
+// A read-only view of the maps and presence sets, and of the first entries of the selected map or set.
 
 import { toJsonString } from "@bufbuild/protobuf";
 import { durationMs, ValueSchema } from "@bufbuild/protobuf/wkt";
@@ -16,7 +16,7 @@ import { View } from "../parts/view.js";
 
 const SHOWN_ENTRIES = 200;
 
-/** The view. It shows the entries of `chosen`, or else of the first map or set. */
+/** Shows the entries of `chosen`, or of the first map or set if none is selected. */
 export function StateView({ chosen }: { readonly chosen: StateChoice | undefined }) {
   const { answer, placeholder } = usePolled(readState);
   const { maps = [], presence = [] } = answer ?? {};

@@ -1,4 +1,5 @@
-// What is in a store: its usage, its keys and one value. The agent has to allow it.
+// A browser for a store's contents: its usage, its keys and a selected value. It works only if the agent has store
+// browsing enabled.
 
 import { useCallback, useState } from "preact/hooks";
 import type { StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
@@ -17,7 +18,10 @@ import { UsageCards } from "./store-usage.js";
 
 interface StoreBrowserProps {
   readonly store: StoreSummary;
-  /** A scan loads the holders, so none starts until the user has chosen the store. */
+  /**
+   * Whether the user has explicitly selected this store. No scan starts before that, because a scan puts load on the
+   * holders.
+   */
   readonly isChosen: boolean;
 }
 
@@ -81,7 +85,10 @@ function Contents({ store }: { readonly store: StoreSummary }) {
   );
 }
 
-/** Reading every value loads the holders, and changes which keys a full store evicts next. */
+/**
+ * Whether the usage may be measured without asking the user. Measuring reads every value, which puts load on the
+ * holders and changes the eviction order of a full store.
+ */
 function isHarmlessToMeasure({ evictions }: StoreSummary, keys: number): boolean {
   return keys <= KEYS_MEASURED_UNASKED && evictions === 0;
 }
@@ -94,7 +101,8 @@ interface SearchFormProps {
 
 function SearchForm({ search, needsToken, onSearch }: SearchFormProps) {
   const [typed, setTyped] = useState({ search, text: "" });
-  // A chosen prefix is shown with escapes, but is searched as it is until the user edits it.
+  // A prefix that the user clicked is displayed with invisible characters escaped. The search uses the unescaped prefix
+  // until the user edits the field.
   const isEdited = typed.search === search;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();

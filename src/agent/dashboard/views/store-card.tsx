@@ -1,4 +1,4 @@
-// The cluster's stores. Their keys and values may be secrets, so the agent gives only figures.
+// The table of the cluster's stores. It shows only statistics, because keys and values may be confidential.
 
 import type { ListStoresResponse } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { bytes, count, counted, UNKNOWN } from "../model/format.js";

@@ -1,4 +1,4 @@
-// One value of a store, with its lifetime.
+// The dialog that shows one value of a store, and when it expires.
 
 import { timestampMs } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -11,7 +11,7 @@ import { shownValue, visible } from "../model/stored-text.js";
 import { useCall } from "../parts/use-call.js";
 import { Empty } from "../parts/view.js";
 
-/** The latest time that a `Date` can hold. A lifetime may end later. */
+/** The latest time that a `Date` can represent. A key's expiry time may be later than this. */
 const MAX_DATE_MS = 8.64e15;
 
 interface EntryDialogProps {
@@ -64,7 +64,10 @@ function Entry({ entry: { value, expiresAt } }: { readonly entry: GetStoreEntryR
   );
 }
 
-/** A component of its own, so that the clock's tick does not format the value again. */
+/**
+ * Shows the time until the key expires. It is a separate component, so that each clock tick does not format the value
+ * again.
+ */
 function Expiry({ atMs }: { readonly atMs: number }) {
   const leftMs = atMs - nowMs.value;
   const date = atMs > MAX_DATE_MS ? "" : ` (${dateTime(atMs)})`;

@@ -1,4 +1,5 @@
-// The sorted keys of a store, page by page. Each call scans the store, so one call fetches many pages.
+// A paginated list of a store's keys, in sorted order. Each request scans the store, so one request fetches the keys of
+// many pages.
 
 import { useCallback, useState } from "preact/hooks";
 import type { GetStoreKeyPageResponse } from "../../gen/gossip/admin/v1/admin_pb.js";

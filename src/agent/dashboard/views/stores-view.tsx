@@ -1,4 +1,4 @@
-// The stores, and for one of them its holders, its contents and its figures over time.
+// The Stores view: a table of all stores, and the holders, contents and charts of the selected store.
 
 import type { StoreShare, StoreSummary } from "../../gen/gossip/admin/v1/admin_pb.js";
 import { STORE_CHARTS } from "../model/charts.js";

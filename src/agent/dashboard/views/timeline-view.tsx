@@ -19,11 +19,13 @@ import { useVirtualRows } from "../parts/use-virtual-rows.js";
 import { Empty, View } from "../parts/view.js";
 import { EventStrip } from "./event-strip.js";
 
-/** Must match the style sheet. In a narrow window the reason goes below the event. */
+/**
+ * The row heights, which must match the style sheet. Rows are taller in a narrow window, where the reason is shown
+ * below the event.
+ */
 const ROW_PX = 44;
 const NARROW_ROW_PX = 84;
 
-/** The view. */
 export function TimelineView() {
   const hidden = useSignal<ReadonlySet<HappeningType>>(new Set());
   const shown = useComputed(() => happenings.value.filter(({ type }) => !hidden.value.has(type)));
@@ -111,7 +113,7 @@ interface EventRowProps {
 }
 
 function EventRow({ event, index }: EventRowProps) {
-  // The line of a move is long, and names its members itself.
+  // The description of a move is long and already names the members, so it also takes up the member column.
   const isMove = event.type === "moved";
   return (
     <tr aria-rowindex={index + 2} data-type={event.type}>

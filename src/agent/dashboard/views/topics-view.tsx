@@ -1,4 +1,5 @@
-// The topics with their figures, one topic's publishers and last messages, and the replies to a question.
+// The Topics view: the statistics of all topics, the selected topic's publishers and latest messages, and the replies
+// to the last question.
 
 import { toJsonString } from "@bufbuild/protobuf";
 import { ValueSchema } from "@bufbuild/protobuf/wkt";
@@ -18,7 +19,7 @@ import { TableCard } from "../parts/table-card.js";
 import { usePolled } from "../parts/use-polled.js";
 import { View } from "../parts/view.js";
 
-/** The view. It shows the details of `topic`, or else of the first topic. */
+/** Shows the details of `topic`, or of the first topic if none is selected. */
 export function TopicsView({ topic }: { readonly topic: string | undefined }) {
   const { answer, placeholder } = usePolled(readTopics);
   const topics = answer?.topics ?? [];
@@ -143,7 +144,7 @@ function replyText({ outcome }: Reply): string {
   if (outcome.case === "failure") return outcome.value.message;
   const kind = outcome.value?.kind;
   if (kind?.case === undefined) return UNKNOWN;
-  // Programs behind --handle answer with their output, which is text in bytes.
+  // Decode bytes as text, because a program run by `--handle` replies with its text output as bytes.
   const text =
     kind.case === "json"
       ? toJsonString(ValueSchema, kind.value)
