@@ -1,4 +1,5 @@
-// What runs behind a `Peer`: the engine, all that is built on it, and how they begin and end together.
+// The implementation behind a `Peer`. It constructs the membership engine and all features, and coordinates their
+// start, leave and stop.
 
 import { Callbacks, kept } from "../base/callbacks.js";
 import type { PeerInfo } from "../base/core/record.js";
@@ -40,7 +41,6 @@ import { NO_SNAPSHOTS } from "./storage/snapshot-saving.js";
 
 const LEAVE_STAGES: readonly LeaveStage[] = ["handOver", "finish", "flush"];
 
-/** The runtime of one peer. */
 export class PeerRuntime {
   readonly setup: PeerSetup;
   readonly callbacks: Callbacks;
@@ -59,9 +59,11 @@ export class PeerRuntime {
   readonly seeds: Seeds;
   readonly updateAcks: UpdateAcks;
   readonly watchers: ListWatchers;
-  /** Called when a shutdown, a leave or a stop begins, so that adapters send what they have held back. */
+  /** Callbacks that run when a shutdown, leave or stop begins, so that adapters can flush their buffered messages. */
   readonly beforeEnd = new Set<() => void>();
-  /** All parts that leave, stop or have figures. They stop in this order. */
+  /**
+   * All components that take part in a leave, need to be stopped, or report statistics. They are stopped in this order.
+   */
   readonly #parts: readonly Feature[];
   readonly #values: ValuesContext;
   readonly #goingAlone: GoingAlone;
@@ -69,9 +71,12 @@ export class PeerRuntime {
   /** Set by a graceful shutdown of the application, but not by a plain leave. */
   isShuttingDown = false;
   readonly #shutdown = new AbortController();
-  /** The info as the application wrote it, without the reserved keys that others also get. */
+  /** The info as the application set it. The info sent to other members also contains reserved metadata keys. */
   info: PeerInfo;
-  /** A peer that the others do not list names no owners, because they have taken over its keys. */
+  /**
+   * False while the other members do not list this peer. It then returns no owner for any key, because the other
+   * members have taken over its keys.
+   */
   #isListed = true;
   /** False until all seeds of the options have been added. */
   #hasSeeds = false;
@@ -136,7 +141,7 @@ export class PeerRuntime {
   }
 
   /**
-   * The features, for a call of the application that needs the mesh.
+   * Returns the features, after checking that the mesh can be used. It cannot with the legacy protocol.
    *
    * @throws GossipError INVALID_OPTION
    */
@@ -145,7 +150,7 @@ export class PeerRuntime {
     return this.features;
   }
 
-  /** Starts the peer's activity. */
+  /** Dials the seeds, and starts the engine, the snapshots and the readiness checks. */
   begin(): void {
     const { options, keeper } = this.setup;
     options.logger.info({ address: this.engine.address, name: options.info.name }, "started");
@@ -160,12 +165,19 @@ export class PeerRuntime {
     this.#watchWait();
   }
 
-  /** Whether the peer is leaving or stopping, or has done so. During the hand-over it still runs as usual. */
+  /**
+   * Whether the peer is leaving or stopping, or has stopped. It is still false during the first stage of a leave (the
+   * hand-over), in which the peer works as usual.
+   */
   get isEnding(): boolean {
     return this.#leaveStage === "finish" || this.#hasGone;
   }
 
-  /** While a leave waits for requests, the others still count this peer as an owner, and its handlers need owners. */
+  /**
+   * Whether the leave has reached its last stage, or the peer is stopping. Until then the peer keeps resolving key
+   * owners: while a leave waits for running requests, other members still regard this peer as an owner, and its
+   * handlers may look up owners.
+   */
   get #hasGone(): boolean {
     return this.#leaveStage === "flush" || this.isStopping;
   }
@@ -181,7 +193,10 @@ export class PeerRuntime {
     this.#tellInfo();
   }
 
-  /** Call on each read by the application, which may be the first event since a wake-up was lost. */
+  /**
+   * Reschedules overdue timers. Call it on each read by the application, because that read may be the first activity
+   * since a timer failed to fire.
+   */
   checkWake(): void {
     this.engine.checkWake();
     this.mesh.checkWake();
@@ -189,7 +204,7 @@ export class PeerRuntime {
     this.callReports.checkWake();
   }
 
-  /** The figures of the engine and of all other parts. */
+  /** Collects the statistics of the engine and of all other components. */
   stats(): PeerStats {
     const { keeper, network } = this.setup;
     const stats = this.engine.stats();
@@ -213,7 +228,7 @@ export class PeerRuntime {
     return this.#shutdown.signal;
   }
 
-  /** Lets gRPC health watchers know before any work is refused. */
+  /** Notifies the clients that watch the gRPC health check, before the peer starts to refuse work. */
   announceShutdown(): void {
     if (this.isStopping || this.shutdown.aborted) return;
     for (const send of this.beforeEnd) send();
@@ -221,14 +236,14 @@ export class PeerRuntime {
     this.setup.network.announceShutdown?.();
   }
 
-  /** Tells the others that this peer is leaving, then stops. */
+  /** Runs the stages of a leave, notifies the other members, and then stops. */
   leave(): Promise<void> {
     this.announceShutdown();
     this.#leaving ??= kept(this.#leave());
     return this.#leaving;
   }
 
-  /** Resolves when nothing is left behind. */
+  /** Stops the peer. Resolves when all its timers, sockets and files are closed. */
   stop(): Promise<void> {
     for (const send of this.beforeEnd) send();
     this.#stopping ??= kept(this.#stop());
@@ -366,7 +381,10 @@ export class PeerRuntime {
     this.events.onEvent(member === event.member ? event : { ...event, member });
   }
 
-  /** Readers hear of it after the events that the engine still holds: one of those may be that the member joined. */
+  /**
+   * Emits `member-updated` for members whose `degraded` health has changed. The events are deferred by a microtask so
+   * that they follow those still queued in the engine, which may include the member's join.
+   */
   #onDegradedChanged(addresses: readonly string[]): void {
     this.members.onChanged();
     void Promise.resolve().then(() => {
@@ -384,7 +402,7 @@ export class PeerRuntime {
     this.#onOwnersChanged();
   }
 
-  /** The owners may have changed, or this peer has started or stopped naming them. */
+  /** Called when key ownership may have changed, or when this peer has started or stopped resolving key owners. */
   #onOwnersChanged(): void {
     this.ownership.onChanged();
     this.watchers.onChanged();
@@ -406,7 +424,10 @@ export class PeerRuntime {
     await this.stop();
   }
 
-  /** It uses callbacks, so that a peer with nothing to hand over announces its leave at once. */
+  /**
+   * Runs the stages in order, and then announces the leave. It uses callbacks instead of promises, so that a peer with
+   * nothing to hand over announces its leave synchronously.
+   */
   #runLeaveStages([stage, ...later]: readonly LeaveStage[]): void {
     if (this.isStopping) return;
     const { leaveTimeoutMs } = this.setup.options.timing;

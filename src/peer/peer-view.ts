@@ -1,4 +1,4 @@
-// What an application reads of a peer: members, owners, events and figures.
+// The read-only part of the peer API: members, key owners, events and statistics.
 
 import type { AsyncItems } from "../base/async-items.js";
 import { knownOptions } from "../base/call-options.js";
@@ -38,7 +38,7 @@ export class PeerView {
   }
 
   /**
-   * For the adapters.
+   * Gives the adapters access to the peer's internals.
    *
    * @internal
    */
@@ -51,39 +51,43 @@ export class PeerView {
     return this.#runtime.setup.options.logger;
   }
 
-  /** The advertised address, `host:port`: what others dial, and this peer's identity. */
+  /**
+   * The advertised address, as `host:port`. Other peers dial this address, and it identifies this peer in the cluster.
+   */
   get address(): string {
     return this.#runtime.engine.address;
   }
 
-  /** This peer's info, as it last set it. */
+  /** This peer's current name and metadata. */
   get info(): PeerInfo {
     return this.#runtime.engine.self.info;
   }
 
-  /** The seeds in the order in which they were given, and how the latest attempt at each ended. */
+  /**
+   * Returns the seeds in the order in which they were added, each with the outcome of the latest attempt to dial it.
+   */
   seeds(): readonly SeedAttempt[] {
     return this.#runtime.seeds.latest;
   }
 
   /**
-   * The live members by address, this peer included and first: a snapshot that does not change. A
-   * member is listed once this peer has heard of it, from itself or from others that list it, and until it
-   * fails or leaves. With `failureDetection: "immediate"` it is listed once it has answered this peer itself.
+   * Returns an immutable snapshot of the live members, keyed by address, with this peer first. A member is listed from
+   * the time this peer learns of it, directly or through other members, until it fails or leaves. With
+   * `failureDetection: "immediate"`, a member is listed only after it has answered this peer directly.
    */
   members(options: { readonly where?: MemberFilter | undefined } = {}): MemberMap {
     return this.#runtime.members.live(withWhere("members", options, ["where"], this.logger).where);
   }
 
   /**
-   * Yields each current member, and then each change. A slow reader gets only the newest state of each
+   * Yields each current member, and then each change to a member. A slow reader gets only the newest state of each
    * member.
    *
    * ```ts
    * for await (const { address, before, after } of peer.watch({ where: "role=api" })) console.log(address, after?.phase);
    * ```
    *
-   * @throws {@link GossipError} INVALID_OPTION for a filter that cannot be read.
+   * @throws {@link GossipError} INVALID_OPTION if the filter cannot be parsed.
    */
   watch(options: WatchOptions = {}): AsyncItems<MemberChange> {
     return this.#runtime.watchers.watch(
@@ -92,10 +96,11 @@ export class PeerView {
   }
 
   /**
-   * Resolves with the member list once it meets the condition: `peer.waitFor((members) => members.size ===
-   * 3)`.
+   * Waits until the member list satisfies the predicate, and resolves with that list. For example:
+   * `peer.waitFor((members) => members.size === 3)`.
    *
-   * @throws {@link GossipError} NOT_READY when `timeoutMs` is over; STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. If the signal aborts, the call rejects with the
+   * signal's reason.
    */
   waitFor(
     predicate: (members: MemberMap) => boolean,
@@ -106,8 +111,9 @@ export class PeerView {
   }
 
   /**
-   * The owner of a key, among the members that are ready and serving; undefined if there is none. Peers with
-   * the same member list name the same owner. A member's metadata `weight` gives it more keys, or fewer.
+   * Returns the owner of a key, chosen among the members that are ready and serving, or undefined if there is no such
+   * member. Peers with the same member list return the same owner. The metadata key `weight` raises or lowers a
+   * member's share of the keys.
    */
   owner(key: string, options?: OwnerOptions): Member | undefined {
     // `keys.map(peer.owner, peer)` passes an index here.
@@ -118,52 +124,67 @@ export class PeerView {
     );
   }
 
-  /** Several owners of a key, in their order; `spread: "zone"` takes members with different values of that key first. */
+  /**
+   * Returns several owners of a key, in order of preference. With `spread: "zone"`, members with different values of
+   * the metadata key `zone` are chosen first.
+   */
   owners(key: string, options: OwnersOptions = {}): readonly Member[] {
     withWhere("owners", options, ["where", "count", "spread"], this.logger);
     return this.#runtime.ownership.owners(key, options);
   }
 
-  /** Whether this peer owns that key. */
+  /** Returns whether this peer is the current owner of the key. */
   isOwner(key: string, options?: OwnerOptions): boolean {
     return this.owner(key, options)?.address === this.address;
   }
 
-  /** A hash of the members that own keys. Two peers with the same epoch name the same owners. */
+  /** A hash of the set of members that own keys. Two peers with the same epoch agree on the owner of every key. */
   get epoch(): string {
     return this.#runtime.ownership.epoch;
   }
 
-  /** Yields the owners of these keys, and then each change of owner: what to take over, and what to give up. */
+  /**
+   * Yields the current owner of each of the given keys, and then each change of owner. Use it to learn which keys this
+   * peer should take over or release.
+   */
   moves(options: MovesOptions): AsyncItems<KeyMove> {
     withWhere("moves", options, ["keys", "where", "signal"], this.logger);
     return this.#runtime.watchers.moves(options);
   }
 
   /**
-   * All that this peer knows of each member, those that failed or left included: this peer first,
-   * the others by address. A snapshot that does not change.
+   * Returns an immutable snapshot of everything that this peer knows about each member, including members that failed
+   * or left. This peer comes first, and the other members are sorted by address.
    */
   details(): readonly MemberDetail[] {
     return this.#runtime.members.details();
   }
 
-  /** All that this peer knows of one member; undefined for one that it does not know. */
+  /** Returns everything that this peer knows about one member, or undefined if the address is unknown. */
   detail(address: string): MemberDetail | undefined {
     return this.#runtime.members.detail(address);
   }
 
-  /** The addresses of a member's watchers: its neighbours in the overlay. Empty for a dead member. */
+  /**
+   * Returns the addresses of a member's watchers: its neighbours in the overlay, which detect its failure. Empty for a
+   * dead member.
+   */
   watchersOf(address: string): readonly string[] {
     return this.#watched.engine.watchersOf(address);
   }
 
-  /** This peer's open links, by address. The legacy protocol has no links. */
+  /**
+   * Returns this peer's open links, with the address of the member at the other end of each. The legacy protocol has no
+   * links.
+   */
   links(): readonly LinkDetail[] {
     return this.#watched.engine.linkDetails();
   }
 
-  /** Whether this peer is part of a cluster, and how far it trusts its own timers. */
+  /**
+   * Returns this peer's health: whether it is part of a cluster, the progress of its join, warnings for the operator,
+   * and its local health score.
+   */
   health(): PeerHealth {
     const health = healthOf(this.#watched);
     const { shards, stores } = this.#runtime.features;
@@ -172,9 +193,9 @@ export class PeerView {
   }
 
   /**
-   * Yields member events from now on, until the peer stops or the reader ends its loop. Each reader
-   * has its own queue of `limits.maxQueuedEvents`. A slow reader loses the oldest events, and gets
-   * `events-dropped` with their count.
+   * Yields member events from the time of the call until the peer stops or the reader exits its loop. Each reader has
+   * its own queue of up to `limits.maxQueuedEvents` events. A slow reader loses the oldest events, and receives an
+   * `events-dropped` event with their count.
    */
   events(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<PeerEvent> {
     const { signal } = knownOptions("events", options, ["signal"], this.logger);
@@ -196,28 +217,31 @@ export class PeerView {
     return withDeprecatedStats(this.#watched.stats());
   }
 
-  /** Figures of each topic that this peer holds, has published on or has read from, sorted by name. */
+  /** Returns statistics for each topic whose messages this peer holds, has published or has read, sorted by name. */
   topicStats(): readonly TopicStats[] {
     return this.#watched.features.topics.stats();
   }
 
-  /** The holder of each shard and singleton of the cluster, and their moves; sorted by kind and name. */
+  /**
+   * Returns statistics for the cluster's shard sets and singletons, including their holders and moves, sorted by kind
+   * and name.
+   */
   shardStats(): readonly ShardStats[] {
     return this.#watched.features.shards.stats();
   }
 
-  /** The stores of the cluster, sorted by name, with this member's part in each. */
+  /** Returns statistics for the cluster's stores, including this member's share of each, sorted by name. */
   storeStats(): readonly StoreStats[] {
     return this.#watched.features.stores.stats();
   }
 
-  /** The maps and presence sets of the cluster, sorted by kind and name. */
+  /** Returns statistics for the cluster's maps and presence sets, sorted by kind and name. */
   stateStats(): readonly StateStats[] {
     const { maps, presence } = this.#watched.features;
     return [...maps.stats(), ...presence.stats()];
   }
 
-  /** The runtime for a read by the application, after a check for a lost wake-up. */
+  /** Returns the runtime for a read by the application, after rescheduling any timers that failed to fire. */
   get #watched(): PeerRuntime {
     this.#runtime.checkWake();
     return this.#runtime;

@@ -1,4 +1,4 @@
-// The public class `Peer`: a running participant, as an application holds it.
+// The public class `Peer`, through which an application joins a cluster and uses all of its features.
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
@@ -74,13 +74,23 @@ const ASK_OPTIONS = [...SEND_OPTIONS, "where"];
 const ANY_REQUEST_OPTIONS = [...ASK_OPTIONS, "near", "idempotent"];
 
 /**
- * A running participant of a cluster: it finds the others from its seeds, compares its membership table with
- * theirs, and keeps the list of live members.
+ * This process's participant in a cluster, and the entry point to all features. Create it with `Peer.start`. The peer
+ * finds other members through its seeds and detects their failures, without a leader or a server.
+ *
+ * - `store`: a replicated key-value store for sessions, counters and caches.
+ * - `topic`, `subscribe`: publish and subscribe across all members.
+ * - `handle`, `request`, `requestAny`, `requestOwner`, `ask`: requests to one member or to many.
+ * - `shards`: your own in-memory objects, spread over the members by key.
+ * - `singleton`: a job that runs at one member and fails over to another.
+ * - `map`: a few shared values, such as flags, that every member holds.
+ * - `presence`: entries that disappear with the member that set them.
+ * - `members`, `watch`, `events`, `owner`: the live members, their changes, and the owner of a key.
  *
  * ```ts
  * const peer = await Peer.start({ address: "127.0.0.1:0", info: { name: "peer0" } });
  * await peer.addSeed("127.0.0.1:7946");
  * for (const member of peer.members().values()) console.log(member.address, member.info.name);
+ * await peer.store("sessions").set("id", { user: "ada" });
  * await peer.leave();
  * ```
  */
@@ -108,11 +118,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Starts a peer: resolves once it listens. It waits for the seeds only with `waitForSeeds`.
+   * Starts a peer, and resolves as soon as it is listening. It waits for a seed to answer only if `waitForSeeds` is
+   * set.
    *
-   * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS
-   * for invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE when it cannot get its port or
-   * directory. Whatever the signal was aborted with.
+   * @throws {@link GossipError} INVALID_OPTION, INVALID_ADDRESS, INVALID_INFO, INVALID_TLS or TOO_MANY_SEEDS for
+   * invalid options; ADDRESS_IN_USE, LISTEN_FAILED or DATA_DIR_IN_USE if it cannot acquire its port or data directory.
+   * If the signal aborts, the call rejects with the signal's reason.
    */
   static start(options: PeerOptions): Promise<Peer> {
     const newPeer = (setup: PeerSetup): Peer => {
@@ -124,7 +135,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Starts a peer in an environment that listens for it: a real one, or a simulated one.
+   * Starts a peer that opens no port itself. The given environment, real or simulated, delivers its inbound calls and
+   * links.
    *
    * @internal
    */
@@ -133,16 +145,16 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Changes this peer's info: a name, and keys of its metadata; `undefined` deletes a key, and keys that are
-   * left out stay. The others are told as by {@link Peer.setInfo}; with `seenBy` it resolves once they
-   * acknowledge the update.
+   * Changes this peer's name or individual metadata keys. A value of `undefined` deletes a key, and omitted keys are
+   * unchanged. The change spreads to other members as with {@link Peer.setInfo}. With `seenBy`, the call returns a
+   * promise that resolves when those members have acknowledged the update.
    *
    * ```ts
    * await peer.update({ metadata: { leader: "yes" } }, { seenBy: "all", timeoutMs: 1_000 });
    * ```
    *
-   * @throws {@link GossipError} INVALID_INFO, or STOPPED. With `seenBy` INVALID_OPTION, and NOT_READY where too few have
-   * it in time. Whatever the signal was aborted with.
+   * @throws {@link GossipError} INVALID_INFO, or STOPPED. With `seenBy`, also INVALID_OPTION, and NOT_READY if too few
+   * members acknowledge the update in time. If the signal aborts, the call rejects with the signal's reason.
    */
   update(change: InfoChange): void;
   update(change: InfoChange, options: SeenOptions): Promise<void>;
@@ -153,8 +165,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Replaces this peer's info, and deletes the metadata keys that are left out. The change spreads
-   * at once, or with the next exchanges in the legacy protocol.
+   * Replaces this peer's whole info, so omitted metadata keys are deleted. The change is sent to other members
+   * immediately; with the legacy protocol, it is sent in the next exchanges.
    *
    * @throws {@link GossipError} INVALID_INFO, or STOPPED.
    */
@@ -172,10 +184,10 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Resolves once this peer is part of its cluster, its list matches another member's, and it takes work.
-   * With `timeoutMs` it may reject; the error says how its seeds answered.
+   * Resolves when this peer has joined its cluster, its member list matches another member's, and it takes work. With
+   * `timeoutMs` it may reject; the error then explains what the peer is waiting for, such as how its seeds answered.
    *
-   * @throws {@link GossipError} NOT_READY, or STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} NOT_READY, or STOPPED. If the signal aborts, the call rejects with the signal's reason.
    */
   ready(options: WaitOptions = {}): Promise<void> {
     knownOptions("ready", options, WAIT_OPTIONS, this.logger);
@@ -188,22 +200,26 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Reports a fault that keeps this process from doing its work; without an argument, clears it. The option
-   * `health` does the same automatically. The others learn of it at once.
+   * Marks this peer as `not-serving`, with `fault` as the reason. Without an argument, it marks the peer as serving
+   * again. Other members are notified immediately. The option `health` does this automatically, from a periodic check.
    *
-   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
-   * it; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce health;
+   * STOPPED.
    */
   setHealth(fault?: string): void {
     this.#running.readiness.setHealth(fault);
   }
 
   /**
-   * Reports how a call of the application to a member ended; `gossip/grpc` and `gossip/undici` do so by
-   * themselves. A caller finds a member failing while most of its last five calls failed, and for 10 s after
-   * the last. Where most of its callers find that, and at least two, its health is `degraded` everywhere: it
-   * stays a member, and routers and {@link Peer.owner} skip it. Does nothing for an address that is no other
-   * live member, after the peer has stopped, or with `failureDetection: "immediate"`.
+   * Reports the outcome of a call that the application made to another member. The adapters `gossip/grpc` and
+   * `gossip/undici` do this automatically.
+   *
+   * A caller considers a member to be failing if most of its last five calls to the member failed, until 10 s after the
+   * last one. If most of the member's callers, and at least two, consider it failing, its health becomes `degraded` at
+   * all peers. It stays a member, but routers and {@link Peer.owner} skip it.
+   *
+   * The call does nothing if the address is not that of another live member, if the peer has stopped, or with
+   * `failureDetection: "immediate"`.
    *
    * @throws {@link GossipError} INVALID_OPTION.
    */
@@ -212,13 +228,15 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Stops taking new work: this peer owns no keys, and routers skip it. It stays a member, and running work
-   * goes on. All members learn the reason. With a `dataDir` the cordon survives restarts, unless
-   * `untilRestart` is true. Resolves once its shards and singletons have moved; those that no other member
-   * can take stay. It never rejects, and need not be awaited.
+   * Stops taking new work: this peer owns no keys, and routers skip it. It stays a member, and work in progress
+   * continues. The reason is visible to all members. With a `dataDir` the cordon survives restarts, unless
+   * `untilRestart` is true.
    *
-   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce
-   * it; STOPPED.
+   * The promise resolves when this peer's shards and singletons have moved to other members; those that no other member
+   * can take remain here. It never rejects, and need not be awaited.
+   *
+   * @throws {@link GossipError} INVALID_OPTION with `failureDetection: "immediate"`, which cannot announce a cordon;
+   * STOPPED.
    */
   cordon(reason = "", options: CordonOptions = {}): Promise<void> {
     const { readiness, features } = this.#running;
@@ -226,19 +244,19 @@ export class Peer extends PeerView implements AsyncDisposable {
     return features.shards.handedOver();
   }
 
-  /** Takes work again. */
+  /** Lifts the cordon set by `cordon`, so that this peer takes work again. */
   uncordon(): void {
     this.#running.readiness.uncordon();
   }
 
   /**
-   * Adds a seed and dials it. Resolves once the seed answers, or for a DNS name one of its addresses. The
-   * peer keeps dialling the seed for ever, even after a rejection. You need not await the promise: the peer
-   * logs the outcome.
+   * Adds a seed and dials it. Resolves when the seed answers; for a DNS name, when one of its addresses answers. The
+   * peer keeps dialling the seed for as long as it runs, even if the promise rejects. You need not await the promise,
+   * because the peer logs the outcome.
    *
-   * @throws {@link GossipError} INVALID_ADDRESS or TOO_MANY_SEEDS when it cannot be added; SEED_UNREACHABLE
-   * when it did not answer this time; STOPPED. Whatever the signal was aborted with, which only ends the
-   * wait.
+   * @throws {@link GossipError} INVALID_ADDRESS or TOO_MANY_SEEDS if the seed cannot be added; SEED_UNREACHABLE if it
+   * did not answer this attempt; STOPPED. If the signal aborts, the call rejects with the signal's reason, but the seed
+   * stays added.
    */
   addSeed(seed: string, options: WaitOptions = {}): Promise<void> {
     const added = this.#whileRunning(({ seeds }) =>
@@ -253,11 +271,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Asks another member for its links, over the link to it or over a temporary one. The peer asks a few
-   * members at once and queues the rest. `timeoutMs` includes that wait, and defaults to 5,000.
+   * Fetches the list of another member's open links, over the existing link to that member or over a temporary one. The
+   * peer runs a few such queries concurrently and queues the rest. `timeoutMs` includes the time in the queue, and
+   * defaults to 5,000.
    *
-   * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is dead or cannot be
-   * reached; CALL_UNSUPPORTED for a legacy peer; CALL_TIMEOUT; STOPPED.
+   * @throws {@link GossipError} UNKNOWN_MEMBER; CALL_UNREACHABLE for a member that is dead or cannot be reached;
+   * CALL_UNSUPPORTED for a legacy peer; CALL_TIMEOUT; STOPPED.
    */
   askLinks(address: string, options: AskLinksOptions = {}): Promise<readonly LinkDetail[]> {
     return kept(
@@ -268,16 +287,16 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Answers requests of that name, from other members and from this peer itself, until the returned function
-   * is called. Each request runs once, however often it comes. At a `sharedPeer` with `dev`, it replaces an
-   * earlier handler of that name.
+   * Registers a handler for requests with this name, from other members and from this peer itself. Returns a function
+   * that removes the handler. Retransmitted requests are deduplicated, so the handler runs only once for each request.
+   * On a `sharedPeer` with `dev`, the handler replaces an earlier handler of the same name.
    *
    * ```ts
    * peer.handle("reindex", { schema, concurrency: 4 }, async (task, { from, signal }) => result);
    * ```
    *
-   * @throws {@link GossipError} INVALID_OPTION, also where something handles that name already, and with
-   * `failureDetection: "immediate"`, which has no requests; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for invalid options, if the name already has a handler, or with
+   * `failureDetection: "immediate"`, which does not support requests; STOPPED.
    */
   handle<
     Task extends StandardSchema | undefined = undefined,
@@ -295,11 +314,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Asks the handler of that name at a member, or at an address. Bytes are sent as they are, and all else as JSON. Resolves
-   * with the answer. It is answered once, or fails for a `reason` that tells whether it may have run.
+   * Sends a request to the handler with this name at one member, given as a `Member` or an address, and resolves with
+   * the answer. Bytes are sent unchanged, and any other value as JSON. If the request fails, the error's `reason` shows
+   * whether the handler may have run.
    *
-   * @throws {@link GossipError} REQUEST_FAILED; INVALID_VALUE for what cannot be sent; INVALID_OPTION;
-   * STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} REQUEST_FAILED; INVALID_VALUE if the value cannot be sent; INVALID_OPTION; STOPPED. If
+   * the signal aborts, the call rejects with the signal's reason.
    */
   request<
     Result extends StandardSchema | undefined = undefined,
@@ -327,10 +347,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Sends a request to one of the members that handle it, this peer included: the less busy of two random ones.
-   * If that member does not run it, because it is busy or leaves, the peer asks another.
+   * Sends a request to any one member that has a handler for it, which may be this peer. The peer picks two such
+   * members at random, and uses the less busy one. If that member does not run the request because it is busy or
+   * leaving, the peer retries at another member.
    *
-   * @throws {@link GossipError} As {@link Peer.request}; the `reason` is `no-handler` if no member handles it.
+   * @throws {@link GossipError} As {@link Peer.request}; the `reason` is `no-handler` if no member has a handler.
    */
   requestAny<
     Result extends StandardSchema | undefined = undefined,
@@ -350,11 +371,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Sends a request to the owner of a key. If the owner has changed when the request arrives, the peer
-   * retries with the new owner, until one answers or the time is over. No request runs twice, unless
-   * `idempotent` is set: then the peer also retries a request that may have run.
+   * Sends a request to the owner of a key. If the owner has changed by the time the request arrives, the peer retries
+   * at the new owner, until it gets an answer or times out. A request never runs twice, unless `idempotent` is set:
+   * then the peer also retries a request that may already have run.
    *
-   * @throws {@link GossipError} NOT_OWNER where nobody owns the key; all else as {@link Peer.request}.
+   * @throws {@link GossipError} NOT_OWNER if no member owns the key; otherwise as {@link Peer.request}.
    */
   requestOwner<
     Result extends StandardSchema | undefined = undefined,
@@ -384,8 +405,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Asks the handlers of that name at all members, this peer included, or at those that `where` picks. Gives
-   * the reply of each as it comes, and ends as soon as each has answered, failed or left.
+   * Sends a request to the handler with this name at all members, including this peer, or at those that match `where`.
+   * Yields each member's reply as it arrives, and completes when every member has answered, failed or left.
    *
    * ```ts
    * for await (const reply of peer.ask("cache-size", undefined, { where: (m) => m.info.metadata.role === "api" })) {
@@ -393,8 +414,8 @@ export class Peer extends PeerView implements AsyncDisposable {
    * }
    * ```
    *
-   * @throws {@link GossipError} INVALID_VALUE for what cannot be sent; INVALID_OPTION; STOPPED. Whatever the
-   * signal was aborted with.
+   * @throws {@link GossipError} INVALID_VALUE if the value cannot be sent; INVALID_OPTION; STOPPED. If the signal
+   * aborts, its reason is thrown.
    */
   ask<
     Result extends StandardSchema | undefined = undefined,
@@ -414,9 +435,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * A topic: what any member publishes on it reaches all that subscribe to it, each message once and in the
-   * order of its publisher, or as a gap that tells how many are missing. Nothing is sent for a topic on which
-   * nobody publishes.
+   * Opens a topic for publishing and subscribing. A message published at any member reaches all subscribers, once each
+   * and in the order in which its publisher sent it. A subscriber that misses messages receives a gap with their count
+   * instead. A topic causes no traffic while nobody publishes on it.
    *
    * ```ts
    * const prices = peer.topic("prices", { schema, retain: { messages: 256, bytes: 1 << 20, forMs: 60_000 } });
@@ -434,11 +455,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Subscribes to all topics whose names match a pattern. Dots separate the tokens of a name; `*` matches one
-   * token, and a final `>` one or more. Each event names its `topic`.
+   * Subscribes to all topics whose names match a pattern. Dots separate the tokens of a name. `*` matches one token,
+   * and a final `>` matches one or more. Each event has the name of its `topic`.
    *
-   * @throws {@link GossipError} INVALID_OPTION for a malformed pattern or a cursor of another one; REGISTRY_FULL;
-   * STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for a malformed pattern, or for a cursor that belongs to a different
+   * pattern; REGISTRY_FULL; STOPPED.
    */
   subscribe<Schema extends StandardSchema | undefined = undefined, Value = Uint8Array>(
     pattern: string,
@@ -448,10 +469,12 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Resolves once every live member that should have the messages published so far has them, or has been sent a
-   * gap for them. It does not wait for members that fail or leave, nor for subscribers to read.
+   * Waits for the delivery of all messages that this peer has published so far. Resolves when every live member that
+   * should receive them has done so, or has been sent a gap in their place. It does not wait for members that fail or
+   * leave, nor for subscribers to read the messages.
    *
-   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. Whatever the signal was aborted with.
+   * @throws {@link GossipError} NOT_READY after `timeoutMs`; STOPPED. If the signal aborts, the call rejects with the
+   * signal's reason.
    */
   flush(options: WaitOptions = {}): Promise<Confirmation> {
     knownOptions("flush", options, WAIT_OPTIONS, this.logger);
@@ -461,8 +484,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * A key-value store for sessions, counters and caches. Each member that opens it holds a part, and an acknowledged
-   * write is at two members, so it survives a crash.
+   * Opens a replicated key-value store for sessions, counters and caches. The keys are spread over the members that
+   * open the store. An acknowledged write is stored at two members, so it survives the crash of one.
    *
    * ```ts
    * const sessions = peer.store("sessions", { ttlMs: 86_400_000 });
@@ -479,8 +502,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * A set of shards. Each is open at one of the members that pass `open`, and moves with its state when members
-   * join, leave or are cordoned. In a network split both sides may open a shard.
+   * Opens a set of shards, which spreads your own in-memory state over the cluster by key. Each shard is open at one of
+   * the members that pass the `open` option, and moves with its state when members join, leave or are cordoned. During
+   * a network split, both sides may open the same shard.
    *
    * ```ts
    * const carts = peer.shards("carts", { count: 256, open: (shard, bytes) => load(bytes), close: (state) => save(state) });
@@ -495,8 +519,9 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Runs a function at one of the members that call this with the same name. It stays there until that member
-   * fails, leaves or is cordoned. Without a lease, both sides of a network split run it.
+   * Runs `work` at one of the members that call this method with the same name. It keeps running there until that
+   * member fails, leaves or is cordoned, and then starts at another member. Without a lease, it runs on both sides of a
+   * network split.
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
@@ -505,7 +530,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Entries that each member sets for itself and all members read. They vanish when their member fails, leaves or restarts.
+   * Opens a presence set. Each member sets its own entries, and all members can read all entries. A member's entries
+   * are removed when it fails, leaves or restarts.
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
@@ -517,7 +543,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * A map that any member writes and every member holds whole. Of concurrent writes to a key, only one is kept.
+   * Opens a replicated map. Any member can write to it, and every member holds all of its entries. If several members
+   * write a key concurrently, only one of the writes is kept.
    *
    * @throws {@link GossipError} INVALID_OPTION; STOPPED.
    */
@@ -538,8 +565,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Removes a failed or left member from this peer's list and, as that spreads, from all lists. A member that
-   * is alive after all comes back by itself. A legacy peer is removed from this peer's list only.
+   * Removes a member that failed or left from this peer's list. The removal spreads to all other members, except that a
+   * legacy peer is removed from this peer's list only. If the member is in fact alive, it rejoins automatically.
    *
    * @throws {@link GossipError} UNKNOWN_MEMBER, MEMBER_LIVE, or STOPPED.
    */
@@ -548,12 +575,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Rereads the files of {@link PeerOptions.tls}, or takes other certificates in their place. New links use
-   * them; existing links stay until the other side's certificate expires. Unusable certificates change
-   * nothing.
+   * Rereads the files of {@link PeerOptions.tls}, or switches to the given certificates. New links use the new
+   * certificates; existing links stay open until the other side's certificate expires. If the new certificates are
+   * unusable, the call rejects and the current ones stay in use.
    *
-   * @throws {@link GossipError} INVALID_TLS; INVALID_OPTION for a peer that was started without TLS;
-   * STOPPED.
+   * @throws {@link GossipError} INVALID_TLS; INVALID_OPTION for a peer that was started without TLS; STOPPED.
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup }) => {
@@ -565,10 +591,11 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Takes other shared keys, or without an argument rereads {@link PeerOptions.keysFile}. Links made with a
-   * withdrawn key are replaced. Unusable keys change nothing.
+   * Switches to the given shared keys or, without an argument, rereads {@link PeerOptions.keysFile}. Links that were
+   * established with a removed key are replaced. If the new keys are unusable, the call rejects and the current ones
+   * stay in use.
    *
-   * @throws {@link GossipError} INVALID_OPTION, also for a peer that was started without keys; STOPPED.
+   * @throws {@link GossipError} INVALID_OPTION for unusable keys, or for a peer that was started without keys; STOPPED.
    */
   reloadKeys(keys?: SharedKeys): Promise<void> {
     const reloaded = this.#whileRunning(async ({ setup: { network } }) => {
@@ -583,18 +610,22 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Stops without telling the others, so that it looks like a crash to them. Resolves when no timer, socket
-   * or pending promise is left. Can be called twice, and at any moment.
+   * Stops the peer without notifying the other members, which see it as a crash. Use `leave` for a graceful exit.
+   * Resolves when no timer, socket or pending promise is left. It is safe to call at any time, and more than once.
    */
   stop(): Promise<void> {
     return this.#runtime.stop();
   }
 
   /**
-   * Hands over its shards and singletons.
-   * Finishes the requests that are under way, for at most `leaveTimeoutMs`. Sends what this peer published and answered, for at most half of `leaveTimeoutMs`, and tells the others that it goes,
-   * for at most `leaveTimeoutMs`. Then it stops. Can be called
-   * twice, and at any moment.
+   * Leaves the cluster gracefully, in these steps:
+   *
+   * - It hands over its shards and singletons.
+   * - It waits for the requests in flight, for at most `leaveTimeoutMs`.
+   * - It flushes its published messages and its answers, for at most half of `leaveTimeoutMs`.
+   * - It notifies the other members, for at most `leaveTimeoutMs`, and then stops.
+   *
+   * It is safe to call at any time, and more than once.
    */
   leave(): Promise<void> {
     return this.#runtime.leave();
@@ -610,7 +641,8 @@ export class Peer extends PeerView implements AsyncDisposable {
   }
 
   /**
-   * Calls an adapter's callback. A fault in it is logged and counted, and stops nothing.
+   * Runs an adapter's callback. If the callback throws or rejects, the error is logged and counted, and the peer keeps
+   * running.
    *
    * @internal
    */
@@ -627,23 +659,26 @@ export class Peer extends PeerView implements AsyncDisposable {
     return this.#runtime.isEnding;
   }
 
-  /** `await using` leaves at the end of the block. */
+  /** Calls `leave`, so that a peer declared with `await using` leaves the cluster at the end of the block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.leave();
   }
 
-  /** For methods that need a running peer. */
+  /** Returns the runtime, or throws STOPPED if the peer is leaving or has stopped. */
   get #running(): PeerRuntime {
     if (!this.#runtime.isEnding) return this.#runtime;
     throw stopped();
   }
 
-  /** A leaving peer still sends requests while it waits for its handlers, which may need them. */
+  /**
+   * Like `#running`, but also succeeds while a leaving peer waits for its handlers, because those handlers may need to
+   * send requests.
+   */
   get #asking(): PeerRuntime {
     return this.#runtime.features.requests.isFinishingWork ? this.#runtime : this.#running;
   }
 
-  /** The same for methods that return a promise, which then rejects. */
+  /** Like `#running`, for methods that return a promise: STOPPED becomes a rejection instead of a synchronous throw. */
   async #whileRunning<T>(act: (running: PeerRuntime) => Promise<T>): Promise<T> {
     return await act(this.#running);
   }

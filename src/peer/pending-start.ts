@@ -1,23 +1,29 @@
-// Lets adapters wait for a start without handling its rejection, which belongs to the application.
+// Lets adapters wait for `Peer.start` without marking its promise as handled. A failed start thus remains an unhandled
+// rejection unless the application handles it.
 
 import { GossipError } from "../base/core/errors.js";
 import { isThenable } from "../base/traces.js";
 
-/** Registered, because a bundler may load a second copy of this package. */
+/** The symbol is in the global registry, because a bundler may load a second copy of this package. */
 const INNER = Symbol.for("gossip.start");
 
-/** The application's promise of a start. It stays unhandled however many adapters wait for it. */
+/**
+ * Derives the promise that the application receives from `start`. Adapters wait for the original promise, so they never
+ * mark the derived one as handled.
+ */
 export function pendingStart<Started>(start: Promise<Started>): Promise<Started> {
   return Object.defineProperty(start.then(), INNER, { value: start });
 }
 
-/** The start behind a promise of {@link pendingStart}; undefined for any other promise. */
+/**
+ * Returns the original promise from which {@link pendingStart} derived this one, or undefined for any other promise.
+ */
 export function startBehind<Started>(promise: PromiseLike<Started>): Promise<Started> | undefined {
   return Reflect.get(promise, INNER);
 }
 
 /**
- * For calls that need a peer which has started.
+ * Throws if the caller passed a promise of a peer to a function that needs a started peer.
  *
  * @throws GossipError INVALID_OPTION
  */

@@ -1,5 +1,5 @@
-// In development, the processes of a project find each other through its data directory, and not through a port. So
-// two projects on one machine stay apart.
+// In development mode, the processes of a project find each other through the project's data directory instead of a
+// well-known port. Two projects on one machine therefore form separate clusters.
 
 import { rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -16,9 +16,12 @@ import { noteFolder } from "./storage/project-folders.js";
 
 const ADDRESS_FILE = "address";
 
-/** The ports of the processes that share a data directory. Each writes its address into its own folder. */
+/**
+ * Port selection and discovery for the processes that share a data directory. Each process writes its address to a file
+ * in its own folder.
+ */
 export class ProjectPorts {
-  /** Where this process may listen. */
+  /** The addresses that this process may listen on, in order of preference. */
   readonly addresses: string[];
   readonly #options: ResolvedOptions;
   readonly #sharedDir: string;
@@ -27,7 +30,7 @@ export class ProjectPorts {
   /** `options.dataDir` is the folder that this process has locked. */
   static async of(options: ResolvedOptions, sharedDir: string): Promise<ProjectPorts> {
     const ports = new ProjectPorts(options, sharedDir);
-    // A crash leaves its address behind.
+    // Remove the address file that a crashed process may have left behind.
     ports.release();
     await noteFolder(sharedDir, ports.#ownDir);
     const { host = "" } = parseListenAddress(options.address) ?? {};
@@ -44,28 +47,32 @@ export class ProjectPorts {
   }
 
   /**
-   * Announces the port that this process got. Returns the source of the others, if any run. It writes before it reads,
-   * so of two that start together, at least one finds the other.
+   * Publishes the port that this process has bound. If other processes are running, returns a seed source that lists
+   * them. The address is written before the others are read, so if two processes start at the same time, at least one
+   * finds the other.
    */
   async occupy(port: number): Promise<SeedSource[]> {
     const address = advertisedAddress(this.#options, port);
-    // The snapshot reports a folder that cannot be written.
+    // Ignore a write error here, because saving the snapshot reports an unwritable folder.
     await replaceRegularFile(join(this.#ownDir, ADDRESS_FILE), address, 0o600).catch(() => {});
     const others = (): Promise<string[]> => addressesIn(this.#sharedDir, this.#ownDir);
     return (await others()).length === 0 ? [] : [namedSource(PROJECT_SOURCE, others)];
   }
 
-  /** It is synchronous, so that it ends before the next process gets the folder. */
+  /** Removes the address file. This is synchronous, so that it completes before the next process locks the folder. */
   release(): void {
     try {
       rmSync(join(this.#ownDir, ADDRESS_FILE));
     } catch {
-      // Nobody reads the address in a folder that is not locked.
+      // A leftover file is harmless, because address files are read only in locked folders.
     }
   }
 }
 
-/** Lists the processes of a project for a peer that takes no folder in it. */
+/**
+ * Returns a seed source that lists a project's processes, for a peer that has no folder of its own in the project's
+ * data directory.
+ */
 export function observedProject(sharedDir: string): SeedSource {
   return namedSource(OBSERVED_PROJECT_SOURCE, () => addressesIn(sharedDir));
 }

@@ -17,46 +17,46 @@ import type { CordonFile } from "./storage/cordon-file.js";
 
 /** Options of {@link Peer.cordon}. */
 export interface CordonOptions {
-  /** Whether the next process with this `dataDir` takes work again. Default false. */
+  /** If true, the cordon is not saved in `dataDir`, so the peer takes work again after a restart. Default false. */
   readonly untilRestart?: boolean | undefined;
 }
 
-/** The dependencies of {@link Readiness}. */
 export interface ReadinessContext {
   readonly environment: WakeUpEnvironment;
   readonly mode: ReadyMode | undefined;
   readonly ownsKeys: OwnsKeys;
   readonly ownerId: string | undefined;
-  /** The application's own check. */
+  /** The application's health check. */
   readonly health: HealthCheckOptions | undefined;
   /** Whether phase and health can be announced. The legacy protocol has no fields for them. */
   readonly isTelling: boolean;
-  /** The cordon that the peer starts with, and the file that keeps it for the next process. */
+  /** The file that persists the cordon across restarts. It also supplies the cordon that the peer starts with. */
   readonly cordonFile: CordonFile | undefined;
   /** Why this peer is not part of a cluster; undefined if it is. */
   whyNotJoined(): string | undefined;
   readonly join: Join;
   /** The number of joining members whose address sorts before ours. */
   joiningBefore(): number;
-  /** The entries that this peer announces have changed. */
+  /** Called when the reserved metadata entries that this peer announces have changed. */
   onChanged(): void;
-  /** From now on this peer names owners. */
+  /** Called when this peer has finished joining, and so begins to resolve key owners. */
   onAgreed(): void;
-  /** The application has begun to wait. */
+  /** Called when a `ready()` call of the application has to wait. */
   onWait(): void;
 }
 
-/** The time for all members to hear that the previous peer is ready. */
+/** The time allowed for all members to learn that the preceding peer has become ready. */
 const HEARD_MS = 20;
 /**
- * Each peer that becomes ready moves keys, and members disagree on those until all have heard of it. So peers that join
- * at once take turns, in address order. A peer waits this long for each earlier one that does not become ready.
+ * Each peer that becomes ready moves keys, and members disagree on the owners of those keys until all have received the
+ * change. Peers that join at the same time therefore become ready one after another, in address order. A peer waits at
+ * most this long for each peer that is ahead of it.
  */
 const TURN_MS = 100;
 /** The maximum length of an announced reason. */
 const MAX_REASON_LENGTH = 200;
 
-/** The readiness of one peer. */
+/** Tracks a peer's phase (joining, ready or cordoned) and health, and announces them in reserved metadata keys. */
 export class Readiness {
   readonly #context: ReadinessContext;
   readonly #waits: Waits;
@@ -67,9 +67,11 @@ export class Readiness {
   #ownsKeys: OwnsKeys;
   #hasChecked = false;
   #hasAgreed = false;
-  /** When this peer stops waiting for the earlier ones; undefined if there were none. */
+  /**
+   * The deadline after which this peer stops waiting for the joining peers ahead of it. Undefined if there were none.
+   */
   #turnAtMs: number | undefined;
-  /** When all members have heard of the last peer that was ahead of this one. */
+  /** The time by which all members should know that the last peer ahead of this one is ready. */
   #heardAtMs: number | undefined;
   #written: string;
   readonly #nextLook: WakeUpTimer;
@@ -91,14 +93,17 @@ export class Readiness {
     this.#healthCheck = new ApplicationCheck(health, environment, (fault) => this.onChecked(fault));
   }
 
-  /** Adds this peer's reserved keys to the application's info. By default a peer that takes work has none. */
+  /**
+   * Returns the application's info with this peer's reserved metadata keys added. With default options, a peer that
+   * takes work has no such keys.
+   */
   addedTo(info: PeerInfo): PeerInfo {
     const entries = this.#entries;
     if (!this.#context.isTelling || Object.keys(entries).length === 0) return info;
     return { ...info, metadata: { ...info.metadata, ...entries } };
   }
 
-  /** Whether the peer must first agree with the others, and does not yet. */
+  /** Whether the `ready` option is set and the peer's member list does not yet agree with another member's. */
   get isJoining(): boolean {
     return this.#context.mode !== undefined && !this.#hasAgreed;
   }
@@ -112,7 +117,7 @@ export class Readiness {
     return !this.#isApplicationReady;
   }
 
-  /** Whether a call of {@link ready} waits while the peer is cordoned. */
+  /** Whether a call of {@link ready} is pending while the peer is cordoned. */
   get isAwaitedInCordon(): boolean {
     return this.#waits.size > 0 && this.#cordonReason !== undefined;
   }
@@ -122,13 +127,14 @@ export class Readiness {
     this.#healthCheck?.begin();
   }
 
-  /** Marks the application as ready. */
   setReady(): void {
     this.#isApplicationReady = true;
     this.#tell();
   }
 
-  /** A peer with a handler is more than an observer, so it owns keys. */
+  /**
+   * With `ownsKeys: "auto"`, a peer stops being a mere observer when it registers a handler, and starts to own keys.
+   */
   onHandlerAdded(): void {
     if (this.#ownsKeys !== "auto") return;
     this.#ownsKeys = "always";
@@ -160,14 +166,17 @@ export class Readiness {
     return ready;
   }
 
-  /** Call when the join, the members or the peer's own faults may have changed. */
+  /** Re-evaluates readiness. Call it when the join, the members or this peer's own health may have changed. */
   look(): void {
     if (this.#isOver) return;
     if (this.isJoining) this.#agrees();
     if (this.#waits.size > 0) this.#waits.look();
   }
 
-  /** Call on any activity: it may have ended a fault, and a wake-up may have been lost. */
+  /**
+   * Call it on any activity of the peer. The activity may have cleared a condition that blocks readiness, and a timer
+   * may have failed to fire.
+   */
   checkWake(): void {
     this.#nextLook.check();
     this.#waits.lookSoon();
@@ -197,7 +206,9 @@ export class Readiness {
     return this.#hasAgreed && this.#isApplicationReady ? "ready" : "joining";
   }
 
-  /** This peer's reports on the members that it calls travel with its own phase and health. */
+  /**
+   * Sets this peer's reports on the members that it calls. They are announced together with its own phase and health.
+   */
   setReports(entries: Readonly<Record<string, string>>): void {
     if (!this.#context.isTelling) return;
     this.#reports = entries;
@@ -211,8 +222,8 @@ export class Readiness {
   }
 
   /**
-   * Records the result of a health check; undefined means healthy. The first reason stays until the fault clears, since
-   * each change goes to every member.
+   * Records the result of a health check; undefined means healthy. While the peer stays unhealthy, the first reason is
+   * kept, because every change of the reason would be sent to all members.
    */
   onChecked(fault: string | undefined): void {
     const isKnown = this.#healthFault !== undefined && this.#hasChecked;
@@ -223,7 +234,10 @@ export class Readiness {
     this.#waits.look();
   }
 
-  /** A peer that only listens takes work meanwhile. Once true, this stays true. */
+  /**
+   * Checks whether the peer has joined and may become ready, and announces the change if so. The join stage `listening`
+   * is sufficient to take work. After the result has become true, it stays true.
+   */
   #agrees(): boolean {
     if (this.#hasAgreed) return true;
     const { join, whyNotJoined } = this.#context;
@@ -276,7 +290,10 @@ export class Readiness {
   }
 }
 
-/** Half a surrogate pair at the end would reach other members as different text. */
+/**
+ * Truncates a reason. If the cut splits a surrogate pair, the remaining half is replaced, because other members would
+ * otherwise receive a different string.
+ */
 function shortened(reason: string): string {
   return reason.slice(0, MAX_REASON_LENGTH).toWellFormed();
 }

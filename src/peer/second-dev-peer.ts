@@ -2,13 +2,16 @@
 
 import type { PeerView } from "./peer-view.js";
 
-/** Registered and global, because a reload may evaluate this module again. */
+/** The list is kept on `globalThis` under a registered symbol, because a hot reload may evaluate this module again. */
 const DEV_PEERS = Symbol.for("gossip.dev.peers");
 
 const SECOND_PEER =
   "this process already runs a peer with dev: if a reload started this second one, call sharedPeer in place of Peer.start, or the earlier peer keeps running the old code";
 
-/** Call it with each peer that has started. */
+/**
+ * Records a started peer, and warns if another development peer is still running in this process. Call it for every
+ * started peer.
+ */
 export function warnOfSecondDevPeer(peer: PeerView): void {
   if (!peer.runtime.setup.options.isDev) return;
   const earlier: PeerView[] = Reflect.get(globalThis, DEV_PEERS) ?? [];

@@ -1,4 +1,5 @@
-// What a member tells `gossip doctor` about itself. It measures only while it is asked.
+// Produces the report that a member sends to `gossip doctor`. Its measurements run only while a report is being
+// requested.
 
 import { networkInterfaces } from "node:os";
 import { onAbort } from "../base/abort-listeners.js";
@@ -24,7 +25,10 @@ import { isPrivateIp } from "./options/own-address.js";
 
 const WATCH_MS = 3_000;
 const TICK_MS = 50;
-/** In address order, a member dials this many members on each side, so that both ends of a pair try. */
+/**
+ * With the members in a ring sorted by address, each member dials this many members before and after itself. Each pair
+ * is thus tested in both directions.
+ */
 const DIALLED_PER_SIDE = 32;
 const MAX_TEXT_LENGTH = 1_000;
 const DIAL_SPACING_MS = 30;
@@ -32,29 +36,29 @@ const DIAL_TIMEOUT_MS = 1_500;
 const LOSS_REPORTED_MS = 3_600_000;
 const MAX_WORK_WARNINGS = 100;
 
-/** A member's answer. Times are in milliseconds since 1970, by its own clock. */
+/** A member's report on itself. Timestamps are in milliseconds since 1970, by that member's clock. */
 export interface SelfReport {
   readonly version: string;
   readonly askedAt: number;
   readonly answeredAt: number;
-  /** The longest block of its event loop while it watched. */
+  /** The longest time for which the member's event loop was blocked during the measurement. */
   readonly blockedMs: number;
-  /** The blocks of its event loop in the last minutes. */
+  /** How the member's event loop has been blocked in the last few minutes. */
   readonly recentBlocks?: Blocks | undefined;
-  /** The other members that it sees crash again and again. */
+  /** The other members that this member has seen crash repeatedly. */
   readonly crashLoops?: readonly Pick<CrashLoop, "address" | "crashes" | "spanMs">[] | undefined;
-  /** The members whose port it could not open. */
+  /** The members to whose port this member could not connect. */
   readonly unreachable: readonly string[];
-  /** A public IP address at which it accepts plain text. */
+  /** A public IP address at which the member accepts unencrypted connections, if there is one. */
   readonly exposedAt?: string | undefined;
   readonly certificateExpiresAt?: number | undefined;
-  /** The public names of its shared keys. */
+  /** The IDs of the member's shared keys. They are not secret. */
   readonly keyIds?: readonly string[] | undefined;
   /** The seed sources whose latest poll failed, each with its error. */
   readonly sourceFaults?: readonly string[] | undefined;
   readonly queues: Readonly<Record<string, { readonly length: number; readonly limit: number }>>;
   readonly warnings: readonly string[];
-  /** Its latest reports of lost state within the last hour. */
+  /** The member's latest reports of lost shard state, from the last hour. */
   readonly losses?: readonly { readonly message: string; readonly at: number }[] | undefined;
 }
 
@@ -68,7 +72,10 @@ interface Reporter {
   stats(): PeerStats;
 }
 
-/** Answers the question. Measurements run one at a time, which bounds the dials that members can cause. */
+/**
+ * Registers the handler that produces the report. Only one measurement runs at a time, which limits the dials that
+ * other members can trigger.
+ */
 export function serveSelfReport(peer: Reporter, requests: Requests): void {
   requests.handlers.add(DIAGNOSIS_QUESTION, { concurrency: 1, maxWaiting: 2 }, (_, { signal }) =>
     selfReport(peer, signal),
@@ -107,7 +114,10 @@ async function selfReport(peer: Reporter, signal: AbortSignal): Promise<SelfRepo
   };
 }
 
-/** What only this member knows about the application's work. Each is a problem, a colon and a remedy. */
+/**
+ * Returns warnings about this member's shards, stores and maps, which other members cannot see. Each has the form
+ * "problem: remedy".
+ */
 function workWarnings({ features: { maps, shards, stores } }: Reporter): string[] {
   const { limits } = shards.context;
   const all = [...shards.warnings, ...stores.warnings];
@@ -123,7 +133,10 @@ function workWarnings({ features: { maps, shards, stores } }: Reporter): string[
   return all.slice(0, MAX_WORK_WARNINGS).map((text) => text.slice(0, MAX_TEXT_LENGTH));
 }
 
-/** How to make room in a store. Up to three holders give it the capacity of one, and a fourth adds little. */
+/**
+ * Returns advice for a full store. Adding holders is suggested only above three: with up to three holders the store has
+ * the capacity of one, and a fourth adds little.
+ */
 export function roomRemedy(holders: number): string {
   const remedy = "raise maxBytes or the holders' memory, or give keys a shorter lifetime";
   return holders > 3 ? `${remedy}, or add holders` : remedy;
@@ -139,7 +152,7 @@ async function longestBlockMs(signal: AbortSignal): Promise<number> {
   return Math.round(longestMs);
 }
 
-/** The members that a member dials for its report. They also dial it. */
+/** Returns the members that the member at `address` dials for its report. The relation is symmetric. */
 export function dialPartners(address: string, sorted: readonly string[]): string[] {
   const own = sorted.indexOf(address);
   return sorted.filter((_, index) => {
@@ -154,7 +167,8 @@ async function unreachableMembers(
   signal: AbortSignal,
 ): Promise<string[]> {
   const { allowedAddresses } = setup.options;
-  // The transport's dial budget would take these probes for failed dials, and delay real ones.
+  // Probe the ports without the transport. Its dial budget would count these probes as failed dials, and delay real
+  // dials.
   const dial = { names, filter: allowedAddresses && new AddressFilter(allowedAddresses, () => {}) };
   const accepts = (address: string): Promise<boolean> =>
     untilAborted(signal, true, (resolve) => {

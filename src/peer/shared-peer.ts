@@ -1,4 +1,5 @@
-// The one peer of a process whose modules are evaluated more than once.
+// Keeps a single peer for the process, even if its modules are evaluated more than once, as with hot reloading or
+// bundling.
 
 import { kept } from "../base/callbacks.js";
 import { warnOnce } from "../base/logger.js";
@@ -7,13 +8,16 @@ import { Peer } from "./peer.js";
 import { pendingStart } from "./pending-start.js";
 import { SHARED } from "./shared-slot.js";
 
-/** Each evaluation of a module creates new objects for these options. */
+/** Options that are not compared between calls, because each evaluation of a module creates new objects for them. */
 const UNCOMPARED_OPTIONS = ["logger", "signal"];
 
 interface Shared {
   /** The promise that all callers get. */
   readonly promise: Promise<Peer>;
-  /** Settles like `promise`. Waiting for it does not hide a failed start from the application. */
+  /**
+   * Settles together with `promise`. Internal code waits for this one, so that a failed start still surfaces as an
+   * unhandled rejection of `promise`.
+   */
   readonly start: Promise<Peer>;
   readonly optionTexts: ReadonlyMap<string, string>;
   /** Undefined until the peer has started. */
@@ -21,10 +25,12 @@ interface Shared {
 }
 
 /**
- * The one peer of this process, however often the calling module is evaluated or bundled. The first call starts it.
- * Later calls return it, and warn if their options differ. After a failed start, a stop or a leave, the next call
- * starts a new peer. With `dev`, a handler, a singleton or a set of shards that is registered again under its name
- * replaces the earlier one. Each worker thread has its own peer.
+ * Returns the single peer of this process, however often the calling module is evaluated or bundled. The first call
+ * starts the peer. Later calls return the same peer, and warn if their options differ. After a failed start, a stop or
+ * a leave, the next call starts a new peer.
+ *
+ * With `dev`, registering a handler, a singleton or a set of shards again under the same name replaces the earlier one.
+ * Each worker thread has its own peer.
  *
  * ```ts
  * export const peer = await sharedPeer(optionsFromEnv());
@@ -48,7 +54,7 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
       return peer;
     },
     (error: unknown) => {
-      // The next reload may correct the options.
+      // Forget the failed start, because the next reload may bring corrected options.
       Reflect.deleteProperty(globalThis, SHARED);
       throw error;
     },
@@ -58,14 +64,19 @@ export function sharedPeer(options: PeerOptions): Promise<Peer> {
   return shared.promise;
 }
 
-/** Undefined while the peer is in use. That includes a graceful shutdown, in which running requests still need it. */
+/**
+ * If the peer is stopping or leaving, returns a promise of its end. Returns undefined while the peer is in use, which
+ * includes a graceful shutdown, because running requests still need the peer then.
+ */
 function endOf(peer: Peer): Promise<void> | undefined {
   const { isStopping, isShuttingDown, shutdown } = peer.runtime;
   if (isStopping) return peer.stop();
   return shutdown.aborted && !isShuttingDown ? peer.leave() : undefined;
 }
 
-/** The previous peer holds the port and the data directory until it has ended. */
+/**
+ * Starts a peer after the previous one has stopped, because that peer holds the port and the data directory until then.
+ */
 async function startAfter(
   previousEnd: Promise<void> | undefined,
   options: PeerOptions,
@@ -74,7 +85,10 @@ async function startAfter(
   return await Peer.start(options);
 }
 
-/** The warning shows no values, because options may hold keys. */
+/**
+ * Warns if the options differ from those of the running peer. The warning names the options but not their values, which
+ * may contain keys.
+ */
 function warnOfChanges(peer: Peer, before: Shared["optionTexts"], options: PeerOptions): void {
   const after = textsOf(options);
   const names = new Set([...before.keys(), ...after.keys()]);
@@ -84,7 +98,7 @@ function warnOfChanges(peer: Peer, before: Shared["optionTexts"], options: PeerO
   warnOnce(peer.logger, message);
 }
 
-/** The options in a form that is equal for two evaluations of the same code. */
+/** Serialises each option, so that options created by two evaluations of the same code compare equal. */
 function textsOf(options: PeerOptions): Map<string, string> {
   const texts = new Map<string, string>();
   for (const name of Object.keys(options ?? {})) {
@@ -93,7 +107,7 @@ function textsOf(options: PeerOptions): Map<string, string> {
       const value: unknown = Reflect.get(options, name);
       if (value !== undefined) texts.set(name, JSON.stringify(value) ?? typeof value);
     } catch {
-      // The start reports invalid options.
+      // Skip an option that cannot be serialised. `Peer.start` reports invalid options.
     }
   }
   return texts;

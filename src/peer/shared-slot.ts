@@ -1,6 +1,9 @@
 // Where `sharedPeer` keeps its peer.
 
-/** Registered and global, because each bundle and each reload may have its own copy of this module. */
+/**
+ * The peer is kept on `globalThis` under a registered symbol, because each bundle and each reload may have its own copy
+ * of this module.
+ */
 export const SHARED = Symbol.for("gossip.peer");
 
 /** Whether this thread has called `sharedPeer`, and so expects reloads. */

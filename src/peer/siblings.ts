@@ -1,5 +1,5 @@
-// Workers of node:cluster and PM2 share one environment, and so one port and one data directory. A worker that finds
-// them taken moves to the next free ones, and dials its siblings.
+// Workers of node:cluster and PM2 share one environment, so they are all configured with the same port and data
+// directory. A worker that finds these in use takes the next free port and folder, and dials its sibling workers.
 
 import type { Cluster } from "node:cluster";
 import { createHash } from "node:crypto";
@@ -17,7 +17,10 @@ import { markedPorts, markPort } from "./worker-markers.js";
 const MAX_WORKERS = 256;
 const OFFSETS = Array.from({ length: MAX_WORKERS }, (_, offset) => offset);
 
-/** Whether this is a worker, or a process in development, whose options leave it free to move. */
+/**
+ * Whether this process may fall back to another port and folder. It must be a node:cluster or PM2 worker, or run in
+ * development mode, and have neither `listenRetryMs` nor an explicit advertised port.
+ */
 export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOptions): boolean {
   const advertisedPort = parseAddress(advertiseAddress ?? "")?.port;
   if ((listenRetryMs ?? advertisedPort) !== undefined) return false;
@@ -27,8 +30,8 @@ export function mayMove({ listenRetryMs, advertiseAddress, isDev }: ResolvedOpti
 }
 
 /**
- * The data directory and the workers' folders under it, the latest used first. A reload leaves one more folder than
- * there are workers, and that one is out of date.
+ * Returns the data directory and the possible worker folders under it, most recently used first. The order matters
+ * because a rolling reload leaves one more folder than there are workers, and that folder is stale.
  */
 export async function workerDirs(dataDir: string): Promise<string[]> {
   const savedAtMs = new Map<string, number>();
@@ -49,7 +52,7 @@ function possibleDirs(dataDir: string): string[] {
   return OFFSETS.map((offset) => (offset === 0 ? dataDir : join(dataDir, `w${offset}`)));
 }
 
-/** The ports that the workers of one machine share. */
+/** The range of ports from which the workers on one machine each take one. */
 export class WorkerPorts {
   readonly addresses: readonly string[];
   readonly #options: ResolvedOptions;
@@ -58,7 +61,10 @@ export class WorkerPorts {
   readonly #prefix: string;
   #marker: HeldSocket | undefined;
 
-  /** Undefined on a random port, and without a name, keys or TLS, where siblings could be of another cluster. */
+  /**
+   * Returns undefined if the port is random. Also returns undefined without a cluster name, keys or TLS, because a peer
+   * on a neighbouring port could then belong to another cluster.
+   */
   static of(options: ResolvedOptions): WorkerPorts | undefined {
     const { address, cluster, keys, tls } = options;
     const isGuarded = cluster !== "" || (keys ?? tls) !== undefined;
@@ -76,12 +82,12 @@ export class WorkerPorts {
     this.#prefix = `gossip-worker-${hash.slice(0, 16)}-`;
   }
 
-  /** Announces the port that this worker got. Returns the source of its siblings, if it has any. */
+  /** Publishes the port that this worker has bound. Returns a seed source that lists its siblings, if it has any. */
   async occupy(port: number): Promise<SeedSource[]> {
     if (port === this.#first) {
       if ((await markedPorts(this.#prefix, this.#ports)).length === 0) return [];
     } else {
-      // Without the marker, siblings wait until this worker dials them.
+      // If the marker cannot be created, siblings do not discover this worker, but it still dials them.
       this.#marker = await markPort(this.#prefix, port).catch(() => undefined);
     }
     const name = `workers://${advertisedAddress(this.#options, this.#first)}`;
@@ -95,7 +101,8 @@ export class WorkerPorts {
   async #siblings(port: number): Promise<string[]> {
     const upToOwn = OFFSETS.slice(0, port - this.#first + 1).map((offset) => this.#first + offset);
     const here = [...upToOwn, ...(await markedPorts(this.#prefix, this.#ports))];
-    // The first port of a seed's machine is vacant once its worker has been scaled away.
+    // Also dial our own port number on each seed's machine. The first port there may be unused, if its worker was
+    // removed by scaling down.
     const seeds = port === this.#first ? [] : this.#options.seeds.map(parseAddress);
     return [
       ...here.map((each) => advertisedAddress(this.#options, each)),

@@ -1,4 +1,5 @@
-// Says once why a peer cannot begin its work. It watches the join itself, because nearly every call may wait for that.
+// Logs one warning that explains why a peer cannot start working. It monitors the join instead of individual calls,
+// because nearly every call may wait for the join.
 
 import { warnOnce } from "../base/logger.js";
 import { printable } from "../base/printable-text.js";
@@ -7,7 +8,10 @@ import { type HealthSources, whyNotJoined } from "./network/peer-health.js";
 import type { PeerSetup } from "./network/peer-setup.js";
 import type { Readiness } from "./readiness.js";
 
-/** They are counted one by one, so that a blocked event loop or a breakpoint does not use them up. */
+/**
+ * Seconds to wait before warning. They are counted with one timer each, so that a blocked event loop or a breakpoint
+ * counts as a single second.
+ */
 const PATIENCE_SECONDS = 10;
 
 interface Watched extends HealthSources {
@@ -17,7 +21,6 @@ interface Watched extends HealthSources {
   readonly shutdown: AbortSignal;
 }
 
-/** The warning of one peer. */
 export class StartWarning {
   readonly #peer: Watched;
   #cancel: (() => void) | undefined;
@@ -27,7 +30,7 @@ export class StartWarning {
     this.#peer = peer;
   }
 
-  /** Call when a wait may have begun. */
+  /** Starts the countdown to the warning. Call it whenever the peer may have begun to wait. */
   watch(): void {
     const isIdle = this.#cancel === undefined && !this.#isOver;
     if (isIdle && this.#peer.setup.warnsOfWaits) this.#look(0);
@@ -45,7 +48,7 @@ export class StartWarning {
     try {
       if (!shutdown.aborted) obstacle = obstacleOf(this.#peer);
     } catch {
-      // Only a worker that has died throws here, and the peer has stopped with it.
+      // This throws only if the detector's worker thread has died, in which case the peer has stopped too.
     }
     if (obstacle === undefined) return;
     if (seconds < PATIENCE_SECONDS || (join.isSeeking && seeds.seemLone)) {
@@ -58,7 +61,7 @@ export class StartWarning {
   }
 }
 
-/** The cause of the wait, with its remedy. */
+/** Describes what the peer is waiting for and how to fix it. Returns undefined if there is nothing to warn about. */
 function obstacleOf(peer: Watched): string | undefined {
   const { setup, join, seeds, members, ownership, readiness } = peer;
   const reason = whyNotJoined(peer);

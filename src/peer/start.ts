@@ -1,4 +1,4 @@
-// Starts a peer on a real network: it listens, and loads the state of an earlier boot.
+// Starts a peer on a real network: opens its port, and loads the state that an earlier run saved.
 
 import { once } from "node:events";
 import { Callbacks, kept } from "../base/callbacks.js";
@@ -35,13 +35,13 @@ import { WorkerNetwork } from "./worker/worker-network.js";
 
 /** The retry interval while the previous process still holds the port or the data directory. */
 const RETRY_PAUSE_MS = 50;
-/** Nitro terminates a replaced worker thread after 5 s. */
+/** How long to wait for a replaced worker thread to release its folder. Nitro terminates such a thread after 5 s. */
 const EARLIER_THREAD_MS = 7_000;
 
 const UNNAMED =
   "this cluster has no name, so a wrong seed would merge it with another: give all its peers the same option cluster, unless legacy peers are among them";
 
-/** What a start needs of a peer. */
+/** The methods of a peer that the start procedure uses. */
 interface StartablePeer {
   health(): PeerHealth;
   waitFor(isReached: () => boolean, options: WaitOptions): Promise<unknown>;
@@ -49,8 +49,8 @@ interface StartablePeer {
 }
 
 /**
- * Starts a peer from the application's options. `newPeer` builds it once the port is known. An abort rejects at once,
- * and whatever was started cleans itself up.
+ * Starts a peer from the application's options. `newPeer` constructs it after the port has been bound. If the signal
+ * aborts, the call rejects immediately, and the resources acquired so far are released in the background.
  */
 export async function startListening<Started extends StartablePeer>(
   given: PeerOptions,
@@ -73,7 +73,10 @@ export async function startListening<Started extends StartablePeer>(
   }
 }
 
-/** Rejects as a start would for the options and the files that they name. It takes no port and no data directory. */
+/**
+ * Validates the options and the files that they name, and rejects as a real start would. It does not bind a port or
+ * lock a data directory.
+ */
 export async function checkStart(given: PeerOptions): Promise<void> {
   const options = await withOwnAddress(resolveOptions(given));
   const network = await InThreadNetwork.open(options);
@@ -117,7 +120,8 @@ async function begin<Started extends StartablePeer>(
         mapFile = new MapFile({ disk: realDisk(dataDir), cluster, logger, environment });
       });
     }
-    // Their random ports may belong to other programs by now.
+    // In development mode, do not redial the saved members. They used random ports, which other programs may have taken
+    // since.
     if (options.isDev) beginning &&= { ...beginning, formerMembers: [] };
     if (isMovable) ports = await sharedPorts(options, resolved.dataDir);
     await cordonFile?.read();
@@ -171,7 +175,10 @@ async function sharedPorts(
   return WorkerPorts.of(options);
 }
 
-/** `sharedDir` is the data directory of all workers, if this process is one. */
+/**
+ * Creates the folder for this peer's stores. If this process is a worker, `sharedDir` is the data directory that all
+ * workers share.
+ */
 function storeFolderOf(
   { options: { dataDir, cluster }, environment }: Pick<PeerSetup, "options" | "environment">,
   sharedDir: string | undefined,
@@ -188,12 +195,15 @@ function storeFolderOf(
   });
 }
 
-/** How long a start retries while a place is taken. */
+/** The deadline until which a start retries while its port or data directory is in use. */
 interface Retry extends Pick<PeerSetup, "options" | "environment"> {
   readonly endAtMs: number;
 }
 
-/** Takes the data directory, or a folder under it. `take` rejects with DATA_DIR_IN_USE if another peer has the folder. */
+/**
+ * Locks the data directory or, for a worker, a folder under it. `take` must reject with DATA_DIR_IN_USE if another peer
+ * has locked the folder.
+ */
 async function takeDataDir(
   retry: Retry,
   sharedDir: string,
@@ -204,7 +214,8 @@ async function takeDataDir(
   const earlierDir =
     mayReplaceThread(options) && (await earlierThreadsDir(await existingWorkerDirs(sharedDir)));
   if (earlierDir) {
-    // In another folder this peer would lose the keys, because the earlier thread may end before it has sent them.
+    // Wait for the earlier thread's folder. With another folder this peer could lose the stores' keys, because the
+    // earlier thread may exit before it has handed them over.
     const patient = { ...retry, endAtMs: environment.now() + EARLIER_THREAD_MS };
     try {
       return await firstFree(patient, "DATA_DIR_IN_USE", [earlierDir], take);
@@ -218,13 +229,20 @@ async function takeDataDir(
   await firstFree(retry, "DATA_DIR_IN_USE", ranked, take);
 }
 
-/** Threads of a pool start peers beside each other, and must not wait. Nor may the wait make a start miss its signal. */
+/**
+ * Whether this peer may be replacing the peer of an earlier worker thread after a hot reload, and so should wait for
+ * its folder. Threads of a pool run peers side by side, and must not wait. A start with a `signal` does not wait
+ * either, because the signal could abort it during the wait.
+ */
 function mayReplaceThread({ isDev, signal }: ResolvedOptions): boolean {
   const isReloaded = process.env["NITRO_DEV_WORKER_ID"] !== undefined || hasSharedPeer();
   return isDev && isReloaded && signal === undefined;
 }
 
-/** Takes the first free place. It retries until `endAtMs`, because an exiting process may still hold one. */
+/**
+ * Takes the first free port or folder in `places`. It retries until `endAtMs`, because an exiting process may still
+ * hold one.
+ */
 async function firstFree<T>(
   { options, environment, endAtMs }: Retry,
   code: GossipErrorCode,
@@ -257,7 +275,7 @@ async function joined(peer: StartablePeer, signal: AbortSignal | undefined): Pro
   }
 }
 
-/** Wraps the application's callbacks in the options, so that their faults are contained. */
+/** Wraps the application's callbacks in the options, so that an error thrown by one of them cannot break the peer. */
 function guarded(options: ResolvedOptions, callbacks: Callbacks): ResolvedOptions {
   const { allow, logger, health, seedSources } = options;
   return {

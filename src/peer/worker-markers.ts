@@ -1,20 +1,21 @@
-// A worker that has moved to another port holds a local socket that is named after that port. So a worker that later
-// gets the first port can tell its siblings from unrelated peers.
+// A worker that has moved to another port holds a marker: a local socket named after that port. A worker that later
+// gets the first port uses the markers to distinguish its siblings from unrelated peers.
 
 import { readFile, rm } from "node:fs/promises";
 import { answerOf, type HeldSocket, holdSocket, PIPE_FOLDER } from "./storage/local-socket.js";
 
-/** Marks a port on which this process listens. Rejects on a system error. */
+/** Creates the marker for a port on which this process listens. Rejects on a system error. */
 export async function markPort(prefix: string, port: number): Promise<HeldSocket | undefined> {
   const path = markerPath(prefix, port);
-  // A socket that is a file outlives a crash.
+  // A socket file survives a crash, so remove any stale one.
   if (path.startsWith("/")) await rm(path, { force: true });
   return await holdSocket(path);
 }
 
-/** Those of the ports that a running process has marked. */
+/** Returns the ports for which a running process holds a marker. */
 export async function markedPorts(prefix: string, ports: readonly number[]): Promise<number[]> {
-  // Versions of Node.js pad an abstract name differently, so they cannot connect to each other's.
+  // On Linux, read the socket list instead of connecting. Node.js versions pad abstract socket names differently, so
+  // one version cannot connect to another's socket.
   if (process.platform === "linux") {
     const sockets = await readFile("/proc/net/unix", "latin1").catch(() => "");
     const matches = sockets.matchAll(new RegExp(`@${prefix}(\\d+)`, "g"));
@@ -29,6 +30,6 @@ export async function markedPorts(prefix: string, ports: readonly number[]): Pro
 
 function markerPath(prefix: string, port: number): string {
   if (process.platform === "linux") return `\0${prefix}${port}`;
-  // TMPDIR may be too long for a socket.
+  // Use /tmp, because TMPDIR may be too long for a socket path.
   return `${process.platform === "win32" ? PIPE_FOLDER : "/tmp/"}${prefix}${port}`;
 }

@@ -1,10 +1,11 @@
-// The remedy for a peer that has met no member, chosen by what the dials of its seeds have found.
+// Builds the advice for an operator whose peer has not found any member. The advice depends on how the attempts to dial
+// the seeds ended.
 
 import { isLoopback, parseAddress, parseListenAddress } from "../../base/core/address.js";
 import type { ResolvedOptions } from "../options/options.js";
 import type { SeedAttempt, Seeds } from "./seeds.js";
 
-/** The name server has answered that the name has no record. */
+/** Matches the DNS errors that mean that a name has no record. */
 const NO_RECORD = /\b(ENOTFOUND|ENODATA)\b/;
 
 const REFUSED =
@@ -13,17 +14,17 @@ const UNREACHED = "check that one of its seeds runs and can be reached from here
 const HEALTHY_ONLY =
   "If a seed's name lists only healthy replicas, the first replica waits for itself: make it list those that are not ready too (publishNotReadyAddresses in Kubernetes)";
 
-/** What the operator should check or change. */
+/** Returns what the operator should check or change so that the peer can join. */
 export function seekingAdvice(seeds: Seeds, options: ResolvedOptions): string {
   if (seeds.haveAnswer) return REFUSED;
   const ipv6 = ipv6Advice(seeds, options);
-  // Going on alone is no remedy there: every replica would do so, and keep its own sessions.
+  // Do not suggest `aloneAfterMs` here: every replica would go on alone, each with its own separate sessions.
   if (ipv6 !== undefined) return `${ipv6}. Also ${UNREACHED}`;
   const mayHideReplicas = seeds.latest.some((attempt) => mayListOnlyHealthy(attempt, seeds));
   return [UNREACHED, ...(mayHideReplicas ? [HEALTHY_ONLY] : []), aloneAdvice(options)].join(". ");
 }
 
-/** Undefined unless the peer listens on IPv4, and its seeds lead only to IPv6 addresses. */
+/** Returns advice if the peer listens on IPv4 but its seeds resolve only to IPv6 addresses, and undefined otherwise. */
 export function ipv6Advice(seeds: Seeds, { address }: ResolvedOptions): string | undefined {
   const listen = parseListenAddress(address);
   const dialled = seeds.latest.flatMap(({ seed }) => [...seeds.findingsAt(seed).keys()]);
@@ -32,7 +33,10 @@ export function ipv6Advice(seeds: Seeds, { address }: ResolvedOptions): string |
   return `its seeds have only IPv6 addresses, but ${address} accepts only IPv4, so let every replica listen on [::]:${listen.port} (GOSSIP_LISTEN)`;
 }
 
-/** Whether the seed is a DNS name that omits this peer: it has no record, or lists only programs without a peer. */
+/**
+ * Whether the seed may be a DNS name that lists only healthy replicas. The signs are that the name has no record, or
+ * that the port is closed at all of its addresses.
+ */
 function mayListOnlyHealthy({ seed, ended }: SeedAttempt, seeds: Seeds): boolean {
   const parts = parseAddress(seed);
   const isName = parts?.hostType === "name" ? !isLoopback(parts.host) : seed.startsWith("srv://");

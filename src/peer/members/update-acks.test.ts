@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import type { Requests } from "../../requests/requests.js";
 import { UpdateAcks } from "./update-acks.js";
 
-/** Each question has its own signal. */
+/** Creates a request context. Each request gets its own abort signal. */
 const asker = (from = "10.0.0.2:7946") => ({ from, signal: new AbortController().signal });
 
-test("pending questions are capped per member, without blocking other members", async () => {
+test("limits the pending update confirmations of each member, and still accepts those of other members", async () => {
   let ask: (version: Uint8Array, by: ReturnType<typeof asker>) => Promise<void> = () =>
     Promise.reject();
   const requests = {

@@ -1,4 +1,5 @@
-// Finds out which members have an update. The peer asks them, and each answers once it has the update.
+// Implements the `seenBy` option of `Peer.update`. The updating peer sends a request to other members, and each member
+// replies as soon as it has received the update.
 
 import { GossipError } from "../../base/core/errors.js";
 import { Waits } from "../../base/waits.js";
@@ -12,33 +13,37 @@ import type { RequestOptions, Requests } from "../../requests/requests.js";
 /** Options of {@link Peer.update}, to wait until other members have the update. */
 export interface SeenOptions extends Pick<RequestOptions, "signal" | "timeoutMs"> {
   /**
-   * Which members must have the update: all that this peer is linked to, all members, or a number of them.
-   * The call does not wait for members that fail or leave meanwhile, or whose version or protocol cannot
-   * acknowledge it.
+   * Which members must have received the update: `"neighbours"` (the members that this peer is linked to), `"all"`, or
+   * a number of members. The call does not wait for members that fail or leave while it is pending, or whose version or
+   * protocol cannot acknowledge updates.
    */
   readonly seenBy: "neighbours" | "all" | number;
 }
 
-/** The dependencies of {@link UpdateAcks}. */
 export interface UpdateAcksContext extends FeatureContext {
   readonly requests: Requests;
   readonly askMembers: AskMembers;
   neighbours(): readonly string[];
-  /** The latest version that we hold of a member, or 0. */
+  /** Returns the latest version of a member's info that this peer has received, or 0. */
   versionOf(address: string): number;
 }
 
-/** Maximum number of questions that may wait at one member for an update. */
+/** Maximum number of confirmation requests that may wait at this member for an update to arrive. */
 const CONCURRENCY = 1_024;
-/** The same for the questions of a single asker. */
+/** Maximum number of waiting confirmation requests from a single sender. */
 const MOST_OF_ONE = 64;
-/** The failures which mean that a member may lack the update. With any other it cannot tell, or is dead. */
+/**
+ * The failure reasons that mean a member may not have the update. Any other reason means that the member is dead or
+ * cannot acknowledge updates, so the call does not wait for it.
+ */
 const LATE: ReadonlySet<string> = new Set(["timed-out", "refused", "handler-failed"]);
 
-/** The questions of one peer, and its answers. */
+/** Asks other members to confirm this peer's updates, and confirms their updates when they ask. */
 export class UpdateAcks {
   readonly #context: UpdateAcksContext;
-  /** The waits: other members' for an update, and our own for the join. */
+  /**
+   * Pending waits of two kinds: other members' requests wait for an update to arrive, and `seen` waits for the join.
+   */
   readonly #waits: Waits;
 
   constructor(context: UpdateAcksContext) {
@@ -71,7 +76,7 @@ export class UpdateAcks {
     );
   }
 
-  /** The member table may have changed. */
+  /** Called when the member table may have changed. Checks the pending waits again. */
   onCoreChanged(): void {
     if (this.#waits.size > 0) this.#waits.look();
   }

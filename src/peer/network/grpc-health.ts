@@ -5,25 +5,24 @@ import { pause } from "../../base/platform-timers.js";
 import type { ServingStatus } from "../../transport/services/health-check.js";
 import type { PeerHealth } from "./peer-health.js";
 
-/** The polling interval of a watched status. No watcher needs it more often. */
+/** How often a `Watch` call polls the health status. No client needs it more often. */
 const LOOK_PERIOD_MS = 250;
 
 /** Reports a peer as serving from the time it is part of a cluster until it leaves. */
 export class HealthChecks {
-  /** The number of running watches. */
+  /** The number of open `Watch` calls. */
   watchers = 0;
   readonly #services: ReadonlySet<string>;
   readonly #health: () => PeerHealth;
   readonly #shutdown: AbortSignal;
 
-  /** Serves these services, and the empty name for the whole server. */
+  /** Reports the health of `services`, and of the empty service name, which stands for the whole server. */
   constructor(services: readonly string[], health: () => PeerHealth, shutdown: AbortSignal) {
     this.#shutdown = shutdown;
     this.#services = new Set(["", ...services]);
     this.#health = health;
   }
 
-  /** The present status. */
   status(service: string): ServingStatus {
     if (!this.#services.has(service)) return "unknown-service";
     return !this.#shutdown.aborted && this.#health().isJoined ? "serving" : "not-serving";
@@ -45,7 +44,7 @@ export class HealthChecks {
     }
   }
 
-  /** A shutdown ends the pause, because the port may close before the next look. */
+  /** Waits until the next poll. A shutdown cuts the wait short, because the port may close before that poll. */
   async #pause(signal: AbortSignal): Promise<void> {
     const wake = new AbortController();
     const sources = this.#shutdown.aborted ? [signal] : [signal, this.#shutdown];

@@ -1,4 +1,5 @@
-// A peer's real network in this thread: its port, its TLS and the limits on its callers.
+// The real (not simulated) network of a peer that runs in the current thread: the listening port, TLS, and the limits
+// on callers.
 
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
 import { monotonicMs, nextTurn } from "../../base/platform-timers.js";
@@ -26,18 +27,24 @@ import type { PeerHealth } from "./peer-health.js";
 import type { NetworkFigures, PeerNetwork } from "./peer-setup.js";
 import { healthChecksOf, refusedService, standardServices } from "./standard-services.js";
 
-/** How long a caller may take to send its records. A legacy peer must get its answer within 2 s. */
+/**
+ * How long a caller may take to send its records. It must leave time to answer, because a legacy peer expects the
+ * answer within 2 s.
+ */
 const RECEIVE_TIMEOUT_MS = 1_500;
 /** How long a caller may take to read our answer. */
 const SEND_TIMEOUT_MS = 10_000;
 const LEGACY_METHODS: readonly string[] = [PING_METHOD, SHARE_DATA_METHOD];
-/** The refusal of legacy calls, which cannot carry the credentials that this peer requires. */
+/** The reason given for refusing legacy calls, which cannot carry the credentials that this peer requires. */
 const LEGACY_OFF =
   "this peer takes no calls of the legacy protocol: it has a cluster name, keys, TLS or an allow rule";
 
 const STARTING: PeerHealth = { isJoined: false, score: 0, reason: "it is still starting" };
 
-/** Listens before the engine exists, and passes it all input once it does. */
+/**
+ * Opens the port before the engine exists. After the engine is created, it forwards all inbound calls and links to the
+ * engine.
+ */
 export class InThreadNetwork implements PeerNetwork {
   readonly environment: Environment;
   readonly tls: PeerTls | undefined;
@@ -51,7 +58,7 @@ export class InThreadNetwork implements PeerNetwork {
   #health = (): PeerHealth => STARTING;
   readonly #shutdown = new AbortController();
   readonly #checks = healthChecksOf(() => this.#health(), this.#shutdown.signal);
-  /** Resolves once HTTP/2 has written the last status to the health watchers. */
+  /** Resolves when HTTP/2 has written the final NOT_SERVING status to the clients that watch the health check. */
   #announced: Promise<void> | undefined;
 
   constructor(options: ResolvedOptions, tls?: PeerTls, keys?: PeerKeys) {
@@ -79,7 +86,7 @@ export class InThreadNetwork implements PeerNetwork {
     this.environment = this.barrier.environment(realEnvironment(transport, names));
   }
 
-  /** Reads the certificates or the keys; rejects with INVALID_TLS or INVALID_OPTION. */
+  /** Creates the network, after reading the certificates or shared keys. Rejects with INVALID_TLS or INVALID_OPTION. */
   static async open(options: ResolvedOptions): Promise<InThreadNetwork> {
     const { tls, keys, logger } = options;
     if (keys !== undefined)
@@ -87,7 +94,7 @@ export class InThreadNetwork implements PeerNetwork {
     return new InThreadNetwork(options, tls && (await PeerTls.open(tls, logger)));
   }
 
-  /** Resolves with the port. */
+  /** Starts listening, and resolves with the bound port. */
   async listen(address: string): Promise<number> {
     const port = await this.environment.transport.listen(this.#listenOptions(address));
     this.tls?.beAt(advertisedAddress(this.#options, port));
@@ -99,7 +106,7 @@ export class InThreadNetwork implements PeerNetwork {
     this.environment.suggested?.set(source, addresses);
   }
 
-  /** Sets the source of the gRPC health check on this port. */
+  /** Sets the function that supplies the status for the gRPC health check on this port. */
   serveHealth(health: () => PeerHealth): void {
     this.#health = health;
   }
@@ -109,7 +116,10 @@ export class InThreadNetwork implements PeerNetwork {
     if (this.#checks.watchers > 0) this.#announced = nextTurn().then(nextTurn);
   }
 
-  /** The filter for member addresses; undefined if all are allowed. The own address always passes. */
+  /**
+   * Returns a predicate for allowed member addresses, or undefined if all are allowed. This peer's own address, `own`,
+   * is always allowed.
+   */
   allowedBeside(own: string): ((address: string) => boolean) | undefined {
     const filter = this.#filter;
     return filter && ((address) => address === own || filter.allowsMember(address));

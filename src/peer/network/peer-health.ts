@@ -11,33 +11,38 @@ import type { PeerSetup } from "./peer-setup.js";
 /** The result of {@link Peer.health}. */
 export interface PeerHealth {
   /**
-   * Whether the peer is part of a cluster now. True if it lists another member, has no seeds and is the
-   * first, or all others have left. False if it has seeds but has found no member, or is alone because the
-   * others failed. Also false once its certificate expires, and once it leaves or stops.
+   * Whether the peer is currently part of a cluster. True if it lists another member, if it has no seeds and is the
+   * first member, or if all other members have left. False if it has seeds but has found no member, or if it is alone
+   * because the other members failed. Also false after its certificate has expired, and after it has begun to leave or
+   * stop.
    */
   readonly isJoined: boolean;
-  /** How far the join has come. Shards open, and maps are ready, once it is `agreed` or `alone`. */
+  /** The progress of the join. Shards open and maps become ready when the stage is `agreed` or `alone`. */
   readonly stage?: JoinStage;
-  /** What the join waits for; undefined if nothing. */
+  /** A description of what the join is waiting for, or undefined if it is not waiting. */
   readonly waitsFor?: string | undefined;
-  /** Why the peer has not joined, and what to do; undefined once it has. */
+  /** Why the peer is not part of a cluster, and what to do about it. Undefined while `isJoined` is true. */
   readonly reason?: string | undefined;
   /**
-   * True while all members that it listed have failed or are out of reach, so that it runs alone. Otherwise
+   * True while the peer runs alone because all other members that it listed have failed or are unreachable. Otherwise
    * undefined.
    */
   readonly isCutOff?: boolean;
   /**
-   * Current problems that need an operator, with what to do: this machine's clock is far from that of most
-   * others, another process uses this peer's address, or a peer of another cluster answers at a former
-   * member's address; or it went on alone after `aloneAfterMs`. Undefined if there are none.
+   * Current problems that need an operator, each with advice. A warning is given when this machine's clock differs
+   * greatly from most other members' clocks, when another process uses this peer's address, when a peer of another
+   * cluster answers at a former member's address, and when this peer went on alone after `aloneAfterMs`. Undefined if
+   * there are none.
    */
   readonly warnings?: readonly string[] | undefined;
-  /** How far it distrusts its own timers, as in Lifeguard: 0 is good, 8 is worst. */
+  /**
+   * The local health score, as in Lifeguard: from 0 (healthy) to 8 (worst). A peer with a higher score suspects that it
+   * is slow itself, and lengthens its timeouts.
+   */
   readonly score: number;
 }
 
-/** The sources of a peer's health. */
+/** The parts of a peer from which its health is computed. */
 export interface HealthSources {
   readonly setup: Pick<PeerSetup, "environment" | "network" | "options">;
   readonly engine: EngineApi;
@@ -49,7 +54,7 @@ export interface HealthSources {
 
 const CUT_OFF = "all others that it listed have failed, or it is cut off from them";
 
-/** The health of a peer now. */
+/** Computes a peer's current health. */
 export function healthOf(sources: HealthSources): PeerHealth {
   const { healthScore } = sources.engine;
   const warnings = [...sources.engine.warnings, ...(sources.join.hasGoneAlone ? [GONE_ALONE] : [])];
@@ -72,7 +77,8 @@ export function whyNotJoined(sources: HealthSources): string | undefined {
   if (sources.isEnding) return "it is leaving or has stopped";
   const fault = setup.network.tls?.fault(setup.environment.wallClockMs()) ?? engine.whyUnlisted;
   if (fault !== undefined) return fault;
-  // In development, scripts and other processes often end without a leave.
+  // In development mode, failed members do not mean that the peer is cut off, because scripts and other processes often
+  // exit without leaving.
   if (members.others === "failed" && !setup.options.isDev) return CUT_OFF;
   if (!join.isSeeking) return undefined;
   return `it has met no member: ${seekingAdvice(sources.seeds, setup.options)}`;

@@ -1,4 +1,4 @@
-// The inputs for building a peer, and the parts that result.
+// Types for constructing a peer: the inputs that it needs, and the parts that the construction returns.
 
 import type { Callbacks } from "../../base/callbacks.js";
 import { CallerAccounts } from "../../base/core/caller-accounts.js";
@@ -19,52 +19,59 @@ import type { PeerTls } from "../security/tls-reload.js";
 import type { CordonFile } from "../storage/cordon-file.js";
 import type { SnapshotKeeper } from "../storage/snapshot-saving.js";
 
-/** The inputs of a peer whose port is already open. */
+/** Everything needed to construct a peer, after its port has been opened. */
 export interface PeerSetup {
   readonly options: ResolvedOptions;
   readonly environment: Environment;
   readonly port: number;
-  /** The ports of a worker of node:cluster or PM2, or of a process in development. */
+  /** Releases the ports reserved for a worker of node:cluster or PM2, or for a process in development mode. */
   readonly workerPorts?: { release(): void } | undefined;
   readonly network: PeerNetwork;
-  /** The state that an earlier boot saved. By default it is derived from the clock. */
+  /** The initial state, as saved by an earlier run of the process. By default it is derived from the clock. */
   readonly beginning?: Beginning | undefined;
-  /** Saves snapshots for the next boot. */
+  /** Saves snapshots that the peer reads after a restart. */
   readonly keeper?: SnapshotKeeper | undefined;
   /** Stores the cordon across restarts. */
   readonly cordonFile?: CordonFile | undefined;
   readonly mapFile?: MapFile | undefined;
   readonly storeFolder?: StoreFolder | undefined;
   readonly callbacks?: Callbacks | undefined;
-  /** Whether a long wait for the join causes a warning. Simulations cause such waits on purpose. */
+  /** Whether to log a warning when a call waits a long time for the join. Simulations cause such waits on purpose. */
   readonly warnsOfWaits?: boolean | undefined;
-  /** Whether NODE_ENV is production. A simulation does not depend on it. */
+  /**
+   * Whether NODE_ENV is "production". It is passed in so that simulations do not depend on the environment variable.
+   */
   readonly isProduction?: boolean | undefined;
-  /** Receives each step, for the simulator's checkers. */
+  /** Is notified of each step that the peer takes, for the simulator's checkers. */
   readonly observer?: PeerObserver | undefined;
 }
 
-/** Where a peer's engine runs, with its port: in this thread, in a worker, or in the simulator. */
+/**
+ * Hosts a peer's engine and its port. The implementations run in this thread, in a worker thread, or in the simulator.
+ */
 export interface PeerNetwork {
   readonly tls?: Pick<PeerTls, "fault" | "reload"> | undefined;
   readonly keys?: Pick<PeerKeys, "reload" | "ids"> | undefined;
-  /** Sets the addresses that the seed source of that name stands for. */
+  /** Sets the current addresses of the seed source named `source`. */
   suggest?(source: string, addresses: readonly string[]): void;
   newEngine(order: EngineOrder, newMesh: NewMesh): EngineApi;
   figures(): NetworkFigures;
-  /** gRPC's health check answers NOT_SERVING from now on. */
+  /** Makes the gRPC health check answer NOT_SERVING from this point on. */
   announceShutdown?(): void;
   close(): Promise<void>;
 }
 
-/** What a network adds to a peer's figures. */
+/** The statistics that the network contributes to `PeerStats`. */
 export interface NetworkFigures
   extends TlsFigures,
     Pick<PeerStats, "heldBack" | "faults" | "connectionsNotAccepted"> {
   readonly queues: ReturnType<CallerAccounts["queues"]>;
 }
 
-/** The inputs of a peer whose host listens for it, as the simulator does. It has no fault barrier. */
+/**
+ * The setup of a peer that does not listen itself, because a host such as the simulator delivers its inbound calls.
+ * Such a peer has no `FaultBarrier`.
+ */
 export type HostedSetup = Omit<PeerSetup, "network"> &
   Pick<EngineSetup, "codec" | "nativeCodec" | "base" | "nativeBase">;
 
@@ -106,7 +113,10 @@ export function hasFormerMembers({ beginning }: PeerSetup): boolean {
   return (beginning?.formerMembers.length ?? 0) > 0;
 }
 
-/** Whether members may remember this address. In development, the new process finds the others itself. */
+/**
+ * Whether the peer keeps its port across restarts, so that other members may remember its address and dial it. Always
+ * false in development mode, where a restarted process finds the other processes itself.
+ */
 export function hasFixedPort({ options: { address, isDev } }: PeerSetup): boolean {
   return !isDev && !address.endsWith(":0");
 }

@@ -24,7 +24,7 @@ export function healthChecksOf(health: () => PeerHealth, shutdown: AbortSignal):
   return new HealthChecks([SEED_SERVICE, NATIVE_SERVICE], health, shutdown);
 }
 
-/** The health check and reflection. */
+/** Returns the gRPC health check and server reflection services. */
 export function standardServices(checks: HealthChecks): readonly StreamService[] {
   return [checkService(checks), watchService(checks), ...reflectionServices()];
 }
@@ -73,7 +73,9 @@ export function refusedService(
   };
 }
 
-/** The service that the one request of a call names. */
+/**
+ * Returns the service name in the first request of a health check call, or undefined if there is no readable request.
+ */
 async function firstService(requests: AsyncIterable<Uint8Array>): Promise<string | undefined> {
   for await (const request of requests) return readHealthRequest(request);
   return undefined;

@@ -1,10 +1,11 @@
-// The address that a peer goes by. Apart from the check of options, which a worker is not to load.
+// Computes the address that a peer advertises. It is separate from `options.ts`, so that a worker thread does not have
+// to load the option validation.
 
 import { formatAddress, parseListenAddress } from "../../base/core/address.js";
 import { GossipError } from "../../base/core/errors.js";
 import type { ResolvedOptions } from "./options.js";
 
-/** What others dial, once the port is known. */
+/** Returns the address that other peers dial, given the port that this peer has bound. */
 export function advertisedAddress(options: ResolvedOptions, port: number): string {
   const parts = parseListenAddress(options.advertiseAddress ?? options.address);
   if (parts === undefined) throw new GossipError("INVALID_ADDRESS", "no address to advertise");

@@ -22,7 +22,7 @@ export interface DeprecatedOptions {
   readonly goneRetentionMs?: number | undefined;
 }
 
-/** Bounds on what a peer takes in, keeps and does at once. */
+/** Limits on the input that a peer accepts, the state that it keeps, and the work that it does concurrently. */
 export interface Limits extends CurrentLimits {
   /** @deprecated Use `maxDeadMembers`. */
   readonly maxGoneMembers: number;
@@ -35,20 +35,21 @@ export interface Limits extends CurrentLimits {
 /** The defaults of {@link Limits}. */
 export const DEFAULT_LIMITS: Limits = withDeprecatedLimits(CURRENT_DEFAULTS);
 
-/** Adds the deprecated names. */
+/** Returns a copy of the limits that also has each renamed limit under its deprecated name. */
 export function withDeprecatedLimits(limits: CurrentLimits): Limits {
   return withAliases(limits, RENAMED_LIMITS);
 }
 
-/** The given limits and the defaults of the others, under their current names. */
+/** Merges the given limits with the defaults. The result uses only the current names. */
 export function resolveLimits(given: Partial<Limits>): CurrentLimits {
   const limits = withCurrentNames(given, RENAMED_LIMITS, CURRENT_DEFAULTS, "limits.");
   return { ...CURRENT_DEFAULTS, ...limits };
 }
 
 /**
- * A copy without deprecated names and undefined values. `{ ...DEFAULT_LIMITS, name: 8 }` holds both
- * names of a limit, so the one that differs from the default wins.
+ * Returns a copy in which deprecated names are replaced by current names, and undefined values are removed. An object
+ * like `{ ...DEFAULT_LIMITS, name: 8 }` contains both names of a renamed limit, so the value that differs from the
+ * default wins.
  */
 export function withCurrentNames<T extends object>(
   given: T,

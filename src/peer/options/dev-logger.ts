@@ -7,17 +7,20 @@ import { printable } from "../../base/printable-text.js";
 export const PROJECT_SOURCE = "dev://project";
 
 function print(fields: object, message: string): void {
-  // They restart at every save.
+  // Do not report seed problems for the project's other processes, because they restart whenever a file is saved.
   if ("seed" in fields && fields.seed === PROJECT_SOURCE) return;
   process.stderr.write(`gossip: ${printable(message)}\n`);
 }
 
-/** A name that is registered twice by mistake would throw in production, so each replacement is shown. */
+/**
+ * Prints the info messages about replaced registrations. Development mode replaces a name that is registered twice, but
+ * production throws, so the developer should see each replacement.
+ */
 function printReplacement(fields: object, message: string): void {
   if ("replaced" in fields) print(fields, message);
 }
 
-/** Prints warnings, errors, and the registrations that a reload replaces. */
+/** Prints warnings and errors, and a notice whenever a hot reload replaces a registration. */
 export const DEV_LOGGER: Logger = {
   ...SILENT_LOGGER,
   info: printReplacement,

@@ -1,4 +1,4 @@
-// The validation of an info: what is accepted, copied and refused.
+// Tests the validation of a peer's info (name and metadata): which values are accepted, copied and rejected.
 
 import { describe, expect, test } from "vitest";
 import { DEFAULT_LIMITS, type Limits } from "../../base/core/limits.js";
@@ -25,16 +25,19 @@ test("an info is copied without unknown fields", () => {
   expect(check({ name: "mine", metadata: undefined })).toEqual({ name: "mine" });
 });
 
-test.each([undefined, null, {}, { name: 5 }, { metadata: {} }])("%j has no name", (info) => {
-  expectRefused(info, "info.name");
-});
+test.each([undefined, null, {}, { name: 5 }, { metadata: {} }])(
+  "rejects the info %j, which has no string name",
+  (info) => {
+    expectRefused(info, "info.name");
+  },
+);
 
-test("a change of an unknown field suggests putting it in the metadata", () => {
+test("rejects an update with an unknown field, and suggests moving the field into the metadata", () => {
   const change = { zone: "a" } as InfoChange;
   expect(() => changedInfo({ name: "mine" }, change)).toThrow('{ metadata: { "zone": "..." } }');
 });
 
-test("a name is measured in bytes of UTF-8", () => {
+test("the length limit of a name counts UTF-8 bytes", () => {
   const limits = { maxNameBytes: 4 };
   expect(check({ name: "é".repeat(2) }, limits)).toEqual({ name: "éé" });
   expectRefused({ name: "é".repeat(3) }, "6 bytes", limits);
@@ -45,7 +48,7 @@ test("a name with a lone surrogate is refused", () => {
 });
 
 describe("metadata", () => {
-  test("maps keys to text or bytes", () => {
+  test("accepts strings and byte arrays as values", () => {
     const metadata = { role: "db", zone: "", "key with spaces": "é😀", id: Uint8Array.of(0, 255) };
     expect(check({ name: "", metadata })).toEqual({ name: "", metadata });
   });
@@ -64,7 +67,7 @@ describe("metadata", () => {
     expect(copied).toEqual({ role: "db", bytes: Uint8Array.of(1, 2, 3) });
   });
 
-  test("copies only the viewed part of a larger buffer", () => {
+  test("copies only the bytes of a subarray, not the whole underlying buffer", () => {
     const part = Buffer.from("0123456789").subarray(2, 5);
     const { metadata } = check({ name: "", metadata: { part } });
     expect(metadata?.["part"]).toEqual(Uint8Array.from(Buffer.from("234")));
@@ -83,14 +86,14 @@ describe("metadata", () => {
     expectRefused({ name: "", metadata: { [HALF_A_PAIR]: "" } }, "keys are well-formed");
   });
 
-  test("has keys from 1 byte up to the limit", () => {
+  test("rejects keys that are empty or longer than maxMetadataKeyBytes", () => {
     const limits = { maxMetadataKeyBytes: 4 };
     expect(check({ name: "", metadata: { éé: "" } }, limits).metadata).toEqual({ éé: "" });
     expectRefused({ name: "", metadata: { ééé: "" } }, "1 to 4 bytes", limits);
     expectRefused({ name: "", metadata: { "": "" } }, "1 to 4 bytes", limits);
   });
 
-  test("has no more keys than the limit", () => {
+  test("rejects more keys than maxMetadataKeys", () => {
     const limits = { maxMetadataKeys: 2 };
     expect(check({ name: "", metadata: { a: "", b: "" } }, limits).metadata).toEqual({
       a: "",
@@ -99,7 +102,7 @@ describe("metadata", () => {
     expectRefused({ name: "", metadata: { a: "", b: "", c: "" } }, "3 keys", limits);
   });
 
-  test("has no more bytes than the limit, keys and values together", () => {
+  test("rejects keys and values whose total size exceeds maxMetadataBytes", () => {
     const limits = { maxMetadataBytes: 10 };
     const metadata = { ab: "éé", cd: Uint8Array.of(1, 2) };
     expect(check({ name: "", metadata }, limits).metadata).toEqual(metadata);

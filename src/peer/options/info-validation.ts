@@ -1,4 +1,4 @@
-// Validates the info that an application gives.
+// Validates the info (name and metadata) that an application sets for its peer.
 
 import { isUint8Array } from "node:util/types";
 import { GossipError } from "../../base/core/errors.js";
@@ -10,13 +10,13 @@ import { OWN_KEYS } from "../../membership/core/table/availability.js";
 
 /** The change that {@link Peer.update} applies. */
 export interface InfoChange {
-  /** Another name. */
+  /** The new name. If it is omitted, the name is unchanged. */
   readonly name?: string | undefined;
-  /** Keys of the metadata; `undefined` deletes one. */
+  /** The metadata keys to set. A value of `undefined` deletes the key. Keys that are not listed are unchanged. */
   readonly metadata?: Readonly<Record<string, MetadataValue | undefined>> | undefined;
 }
 
-/** An info with a change. */
+/** Returns a new info with the change applied. */
 export function changedInfo(info: PeerInfo, change: InfoChange): PeerInfo {
   checkParts(change);
   const { name = info.name, metadata } = change;
@@ -27,7 +27,7 @@ export function changedInfo(info: PeerInfo, change: InfoChange): PeerInfo {
     : { name, metadata: Object.fromEntries(kept) as PeerMetadata };
 }
 
-/** Checks an info that a user gave, and copies it. */
+/** Validates a user-supplied info and returns a copy. Throws INVALID_INFO if it is invalid. */
 export function checkInfo(info: PeerInfo, limits: Limits): PeerInfo {
   return readGiven("INVALID_INFO", "the info", () => checkedInfo(info, limits));
 }
@@ -52,7 +52,7 @@ function checkedInfo(info: PeerInfo, limits: Limits): PeerInfo {
   return metadata === undefined ? { name } : { name, metadata: checkMetadata(metadata, limits) };
 }
 
-/** What is neither name nor metadata would change nothing, without a word. */
+/** Rejects fields other than `name` and `metadata`, which would otherwise be ignored silently. */
 function checkParts(change: InfoChange): void {
   const other = Object.keys(change).find((key) => key !== "name" && key !== "metadata");
   if (other === undefined) return;
@@ -91,7 +91,7 @@ function checkValue(key: string, value: unknown, limits: Limits): MetadataValue 
     throw new GossipError("INVALID_INFO", message);
   }
   if (typeof value === "string" && value.isWellFormed()) return value;
-  // A copy, since the application may go on writing into its own.
+  // Copy the bytes, because the application may modify its array later.
   if (isUint8Array(value)) return new Uint8Array(value);
   const is = typeof value === "string" ? "half of a surrogate pair" : String(value).slice(0, 32);
   const message = `info.metadata.${key} holds ${is}: give a well-formed string, like "3", or a Uint8Array; in peer.update undefined deletes a key`;

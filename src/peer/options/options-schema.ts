@@ -29,10 +29,13 @@ const milliseconds = (minMs: number, maxMs: number) => {
 
 const LOGGER_METHODS = ["debug", "info", "warn", "error"] as const;
 
-/** Our own version rises to one above `maxVersion`, which the wire's int32 has to hold. */
+/**
+ * The highest allowed `maxVersion`. This peer's own version can reach `maxVersion` + 1, which must still fit in the
+ * int32 on the wire.
+ */
 const HIGHEST_MAX_VERSION = 2 ** 31 - 2;
 
-/** Limits that may not be as low as 1, or may be lower. */
+/** The minimum values of the limits whose minimum is not 1. */
 const LEAST_LIMITS: Readonly<Record<string, number>> = {
   maxDeadMembers: 0,
   maxLinks: 32,
@@ -40,7 +43,7 @@ const LEAST_LIMITS: Readonly<Record<string, number>> = {
   maxRetainedBytes: 1_048_576,
 };
 
-/** Limits that have an end of their own. */
+/** The maximum values of the limits whose maximum is below `Number.MAX_SAFE_INTEGER`. */
 const MOST_LIMITS: Readonly<Record<string, number>> = {
   maxVersion: HIGHEST_MAX_VERSION,
   maxPayloadBytes: MAX_PAYLOAD_BYTES,
@@ -79,7 +82,7 @@ const MEMBERS_FAULT = "must be a whole number from 1 to 1000000";
 const MEMORY_FAULT = "must be a number of bytes, at least 1048576";
 const NETWORK_FAULT = "must be IP addresses or networks like 10.0.0.0/8";
 
-/** What {@link PeerOptions} may hold. */
+/** The validation schema of {@link PeerOptions}. */
 export const OPTIONS_SCHEMA = v.strictObject({
   address: v.string("must be a string like 127.0.0.1:7946"),
   advertiseAddress: v.optional(v.string("must be a string like 10.0.0.5:7946")),

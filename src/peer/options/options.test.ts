@@ -10,7 +10,7 @@ import { checkDialAddress, type PeerOptions, resolveOptions } from "./options.js
 
 const ADDRESS = "127.0.0.1:0";
 
-test("only the address has to be given", () => {
+test("only the address is required, and every other option has a default", () => {
   expect(resolveOptions({ address: ADDRESS })).toEqual({
     address: ADDRESS,
     advertiseAddress: undefined,
@@ -66,7 +66,7 @@ test("a given option replaces its default, and nothing else changes", () => {
   });
 });
 
-test("undefined is the same as not given", () => {
+test("an option set to undefined gets its default", () => {
   const options: PeerOptions = {
     address: ADDRESS,
     advertiseAddress: undefined,
@@ -88,7 +88,7 @@ test.each([
   ["wan", 5_000, 3_000],
   ["local", 1_000, 200],
 ] as const)(
-  "the profile %s probes every %d ms for %d ms",
+  "the profile %s sets a ping period of %d ms and a probe timeout of %d ms",
   (profile, pingPeriodMs, probeTimeoutMs) => {
     const options = resolveOptions({ address: ADDRESS, profile });
     expect(options.timing).toEqual({ ...DEFAULT_TIMING, pingPeriodMs });
@@ -102,7 +102,7 @@ test("a given option overrides the profile", () => {
   expect(options).toMatchObject({ timing: { pingPeriodMs: 300 }, probeTimeoutMs: 40 });
 });
 
-test("maxConnections must cover all calls that a peer may make at once", () => {
+test("rejects a maxConnections below the number of concurrent calls that a peer may make", () => {
   const limits = { maxExchanges: 2, maxDials: 3 };
   const withConnections = (maxConnections: number) => {
     return resolveOptions({ address: ADDRESS, limits: { ...limits, maxConnections } });
@@ -133,7 +133,7 @@ describe("the advertised address", () => {
     ["[::]:0", "[fd00::5]:0", 5_000, "[fd00::5]:5000"],
     ["127.0.0.1:0", "name.example:0", 5_000, "name.example:5000"],
   ])(
-    "listening on %s and advertising %s, with port %d, is %s",
+    "for the listen address %s, advertiseAddress %s and bound port %d, is %s",
     (address, advertise, port, expected) => {
       const options = resolveOptions({ address, advertiseAddress: advertise });
       expect(advertisedAddress(options, port)).toBe(expected);
@@ -151,7 +151,7 @@ describe("the advertised address", () => {
   });
 
   test.each(["0.0.0.0", "[::]", "[::0]", "[0::]", "[0:0:0:0:0:0:0:0]"])(
-    "is detected later when listening on %s, and cannot be that wildcard",
+    "is left to be detected at start when listening on the wildcard %s, and cannot be set to that wildcard",
     (host) => {
       const address = `${host}:7946`;
       expect(resolveOptions({ address }).advertiseAddress).toBeUndefined();

@@ -1,4 +1,4 @@
-// The options of a peer: what each means, its default, and the check of what a user gave.
+// The options of a peer, with their meanings and defaults, and the code that validates them.
 
 import { resolve } from "node:path";
 import { inspect } from "node:util";
@@ -51,10 +51,10 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly advertiseAddress?: string | undefined;
   /**
-   * The pace of exchanges: a member is probed about every two periods, and a legacy peer is called
-   * in each. Default 1,000, or by the profile. From 10 to 3,600,000. A
-   * shorter period finds vanished hosts sooner, and costs more CPU and bytes. Updates do not wait
-   * for it, except in the legacy protocol.
+   * How often a peer contacts other members: a member is probed about every two periods, and a legacy peer is called
+   * once in each period. Default 1,000, or by the profile. From 10 to 3,600,000. A shorter period detects vanished
+   * hosts sooner, and costs more CPU and traffic. Updates are sent without waiting for the next period, except in the
+   * legacy protocol.
    */
   readonly pingPeriodMs?: number | undefined;
   /**
@@ -74,11 +74,15 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly cluster?: string | undefined;
   /**
-   * One to four shared keys, the current one first: each is 32 random bytes in base64. Default none. They encrypt
-   * links and keep outsiders out. Either all peers use keys or none does. They exclude `tls` and the legacy protocol.
+   * One to four shared keys, the current one first: each is 32 random bytes in base64. Default none. They encrypt links
+   * and keep outsiders out. Either all peers use keys or none does. Keys cannot be combined with `tls`, and they turn
+   * the legacy protocol off.
    */
   readonly keys?: SharedKeys | undefined;
-  /** In place of `keys`: a file with one key on each line. Other users must not be able to read it. */
+  /**
+   * An alternative to `keys`: the path of a file with one key on each line. Other users must not be able to read the
+   * file.
+   */
   readonly keysFile?: string | undefined;
   /**
    * Mutual TLS 1.3: `{ ca, cert, key }`, each a PEM file's path, text or bytes. Default none. The
@@ -127,18 +131,20 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly exchangeTimeoutMs?: number | undefined;
   /**
-   * Legacy protocol: the time a member has to answer that ping. Default 1,000. From 10 to 600,000.
+   * Legacy protocol: the time a member has to answer the ping that follows a failed exchange. Default 1,000. From 10 to
+   * 600,000.
    */
   readonly pingTimeoutMs?: number | undefined;
   /**
-   * How long a member that failed or left is remembered. Default 86,400,000 (a day). From 1,000 to
-   * 2,147,483,647; the native protocol rounds it up to ten minutes. A failed member is redialled
-   * during that time, so a shorter split heals without seeds.
+   * How long a member that failed or left is remembered. Default 86,400,000 (a day). From 1,000 to 2,147,483,647; the
+   * native protocol rounds it up to ten minutes. A failed member is redialled during that time, so a network split that
+   * ends within it heals without seeds.
    */
   readonly deadRetentionMs?: number | undefined;
   /**
-   * The longest time that `leave` spends notifying the other members. Before that, it waits up to as long for
-   * running requests, and for a store whose copies have stopped moving. Default 5,000. From 0 to 600,000.
+   * The longest time that `leave` spends notifying the other members. The same timeout applies to the waits before
+   * that: for running requests to finish, and for a store whose handover of copies makes no progress. Default 5,000.
+   * From 0 to 600,000.
    */
   readonly leaveTimeoutMs?: number | undefined;
   /**
@@ -148,9 +154,9 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly dataDir?: string | undefined;
   /**
-   * When this peer starts to take work and own keys. Default: at once. `"auto"`: once it has joined
-   * and its list matches another member's. `"manual"`: once {@link Peer.setReady} was called as
-   * well. Set it on all peers that own keys or are routed to.
+   * When this peer starts to take work and own keys. Default: at once. `"auto"`: when it has joined and its member list
+   * matches another member's. `"manual"`: as `"auto"`, but {@link Peer.setReady} must also have been called. Set it on
+   * all peers that own keys or receive routed calls.
    */
   readonly ready?: ReadyMode | undefined;
   /**
@@ -164,23 +170,25 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly minMembers?: number | undefined;
   /**
-   * A stable name, such as that of a StatefulSet's pod, by which keys and shards are placed instead of the
-   * address. A member that returns with it gets its keys back. 1 to 200 characters, unique in the cluster.
+   * A stable name, such as the name of a StatefulSet's pod, that replaces the address in the placement of keys and
+   * shards. A member that restarts with the same `ownerId` gets its keys back. 1 to 200 characters, unique in the
+   * cluster.
    */
   readonly ownerId?: string | undefined;
   /**
-   * Whether this peer owns keys. Default `"always"`. `"auto"` is for an observer, such as an agent: until it gets a
-   * handler, it owns keys only in a cluster without an `"always"` member. `"never"`: it owns none.
+   * Whether this peer owns keys. Default `"always"`. `"auto"` is for an observer, such as an agent: until it registers
+   * a handler, it owns keys only if the cluster has no `"always"` member. `"never"`: it owns no keys.
    */
   readonly ownsKeys?: OwnsKeys | undefined;
   /**
-   * A peer that has met no member for this long goes on alone, warns, and keeps dialling its seeds. Default: never.
-   * From 0 to 2,147,483,647. If members do run elsewhere, singletons may run twice, and deleted keys may return.
+   * If the peer has found no member for this long, it logs a warning and starts working alone, while it keeps dialling
+   * its seeds. Default: never. From 0 to 2,147,483,647. If other members are in fact running, singletons may run twice,
+   * and deleted keys may return.
    */
   readonly aloneAfterMs?: number | undefined;
   /**
-   * Development mode, which `GOSSIP_DEV` sets. Default false. The peer prints warnings, skips the waits of a lone
-   * process, and joins the other processes that were given its `dataDir`.
+   * Development mode, which `GOSSIP_DEV` sets. Default false. The peer prints warnings, does not wait for other members
+   * when it runs alone, and joins the other processes that use the same `dataDir`.
    */
   readonly dev?: boolean | undefined;
   /** Whether `start` waits until a seed has answered and the peer has joined. Default false. */
@@ -202,8 +210,8 @@ export interface PeerOptions extends DeprecatedOptions {
    */
   readonly signal?: AbortSignal | undefined;
   /**
-   * The resident memory that this process may take, near which its stores evict or refuse. Default: the limits of its
-   * control groups and its machine. At least 1 MiB.
+   * The resident memory that this process may use. Near this limit, its stores evict keys or reject writes. Default:
+   * the limits of its control groups and its machine. At least 1 MiB.
    */
   readonly memoryLimitBytes?: number | undefined;
   /** Overrides of {@link DEFAULT_LIMITS}. */
@@ -212,7 +220,7 @@ export interface PeerOptions extends DeprecatedOptions {
   readonly logger?: Logger | undefined;
 }
 
-/** Options with every default filled in and everything checked. */
+/** Validated options, with all defaults filled in. */
 export interface ResolvedOptions {
   readonly address: string;
   readonly advertiseAddress: string | undefined;
@@ -226,7 +234,7 @@ export interface ResolvedOptions {
   readonly tls: TlsOptions | undefined;
   readonly allowedAddresses: readonly string[] | undefined;
   readonly allow: ((candidate: LinkCandidate) => boolean) | undefined;
-  /** Peers that speak nothing else are neither dialled nor answered. */
+  /** True if the legacy protocol is off. Peers that speak only that protocol are then neither dialled nor answered. */
   readonly isSeedDialectOff: boolean;
   readonly probeTimeoutMs: number;
   readonly failureDetection: FailureDetection;
@@ -309,14 +317,15 @@ export function checkDialAddress(address: string): void {
   throw new GossipError("INVALID_ADDRESS", `${shown} is not a host:port to dial: ${hint}`);
 }
 
-/** Whether the peer can tell its own cluster from another. */
+/** Whether the peer has a cluster name, keys or TLS, with which it can distinguish its own cluster from another. */
 function isGuarded({ cluster = "", tls, keys, keysFile }: PeerOptions): boolean {
   return cluster !== "" || (tls ?? keys ?? keysFile) !== undefined;
 }
 
 function sourcesOf(options: PeerOptions): SeedSource[] {
   const sources = options.seeds?.filter((seed) => typeof seed === "function") ?? [];
-  // A project's folders list only the processes that hold their locks, so no address is stale.
+  // The project source needs no such protection. It lists only processes that currently hold the lock of their data
+  // folder, so none of its addresses is stale.
   const areCurrent = sources.every(({ name }) => name === OBSERVED_PROJECT_SOURCE);
   if (areCurrent || isGuarded(options)) return sources;
   const message =
@@ -382,15 +391,15 @@ function checkAdvertiseAddress(options: PeerOptions): string | undefined {
   return advertiseAddress;
 }
 
-/** True for the addresses that mean all interfaces, however they are written. */
+/** Whether the address is a wildcard (all interfaces): `0.0.0.0`, or any spelling of `[::]`. */
 export function isUnspecified(address: string): boolean {
   const host = parseListenAddress(address)?.host;
   return host === "0.0.0.0" || (host !== undefined && /^[0:]*:[0:]*$/.test(host));
 }
 
 function checkLimits(limits: ResolvedLimits, seeds: readonly unknown[]): void {
-  // Calls of the rotation, of the dial queue and of the seeds have to fit in the pool: one that
-  // waits for a connection in vain would look like a member that does not answer.
+  // The connection pool must have capacity for all concurrent exchanges, queued dials and seed dials. Otherwise a call
+  // could time out while it waits for a connection, and its target would appear unresponsive.
   const most = limits.maxExchanges + 2 * limits.maxDials;
   if (limits.maxConnections < most) {
     const message = `limits.maxConnections is ${limits.maxConnections}: it must be at least maxExchanges + 2 * maxDials = ${most}`;
@@ -415,12 +424,12 @@ function optionFault(issue: v.BaseIssue<unknown>, advice: string): string {
     const isPart = part !== undefined;
     return `is not an option of a peer: ${isPart ? `write it as info: { ${part}: … }` : advice}`;
   }
-  // Of the kinds of the object itself: a key that it lacks, or that it is no object at all.
+  // The remaining issues concern the object itself: either a required key is missing, or the value is not an object.
   if (issue.expected !== "Object") return "is required: it has no default";
   return `must be an object (it is ${given})`;
 }
 
-/** Without the keys whose value is undefined, so that a spread keeps the defaults. */
+/** Returns a copy without the keys whose value is undefined, so that spreading it does not overwrite defaults. */
 function defined<T extends object>(values: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
   const entries = Object.entries(values).filter(([, value]) => value !== undefined);
   return Object.fromEntries(entries) as { [K in keyof T]?: Exclude<T[K], undefined> };

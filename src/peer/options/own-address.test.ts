@@ -14,11 +14,11 @@ test.each([
   ["IPv4 of two families", ["fd00::5", "10.0.0.5"], [], "10.0.0.5"],
   ["IPv6 if the seeds have it", ["fd00::5", "10.0.0.5"], ["fd00::5"], "fd00::5"],
   ["loopback on a machine without a network", [], ["127.0.0.1"], "127.0.0.1"],
-])("a peer advertises %s", (_, ips, routes, chosen) => {
+])("address detection chooses %s", (_, ips, routes, chosen) => {
   expect(choose(ips, routes)).toBe(chosen);
 });
 
-test("an ambiguous choice is refused with the candidates", () => {
+test("address detection fails when there is no single suitable address, and the error lists the candidates", () => {
   const ips = ["10.0.0.5", "172.17.0.1"];
   for (const routes of [[], ips])
     expect(() => choose(ips, routes)).toThrow("10.0.0.5 (eth0), 172.17.0.1 (eth1)");
@@ -26,6 +26,6 @@ test("an ambiguous choice is refused with the candidates", () => {
   expect(() => choose([], [undefined])).toThrow("no address that other machines can reach");
 });
 
-test("an IPv4 listener on an IPv6 network is told to listen on [::]", () => {
+test("the error for an IPv4 listener with IPv6-only seeds advises listening on [::]", () => {
   expect(() => chooseOwnIp("0.0.0.0:7946", [], ["fd00::5"])).toThrow("listen on [::]:7946");
 });

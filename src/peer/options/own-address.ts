@@ -14,7 +14,7 @@ import { NameResolver } from "../../transport/dns/name-resolver.js";
 import { askSource } from "../discovery/seed-source.js";
 import type { ResolvedOptions } from "./options.js";
 
-/** How long sources, and then names, may delay the start. */
+/** The timeout for querying the seed sources, and again for resolving host names. Both steps delay the start. */
 const TIMEOUT_MS = 3_000;
 /** How many addresses of each seed are examined. */
 const MAX_TARGETS = 16;
@@ -39,7 +39,7 @@ export function isPrivateIp(ip: string): boolean {
   return isInNetwork || isLoopback(ip) || LINK_LOCAL.test(ip);
 }
 
-/** The address to advertise, with port 0 for the port that the peer listens on. */
+/** Detects the address to advertise. The result has port 0, which stands for the port that the peer listens on. */
 export async function findOwnAddress(options: ResolvedOptions): Promise<string> {
   const { address, allowedAddresses } = options;
   const takesIpv6 = parseListenAddress(address)?.hostType === "ipv6";
@@ -48,13 +48,16 @@ export async function findOwnAddress(options: ResolvedOptions): Promise<string> 
     const isUsable = !isLoopback(ip) && !LINK_LOCAL.test(ip) && (takesIpv6 || !isIPv6(ip));
     return isUsable && filter?.allows(ip) !== false;
   });
-  // The usual container has nothing to choose from, and need not wait for its seeds.
+  // A typical container has a single private address. There is then no choice to make, so skip the lookup of the seeds.
   const isPlain = candidates.length === 1 && isPrivateIp(candidates[0]?.ip ?? "");
   const routes = isPlain ? [] : await routesToSeeds(options);
   return formatAddress(chooseOwnIp(address, candidates, routes), 0);
 }
 
-/** Chooses among the candidates. `routes` has the source address of the route to each seed, or undefined without a route. */
+/**
+ * Chooses the local IP address to advertise, and throws if there is no clear choice. For each seed, `routes` has the
+ * source address of the route to it, or undefined if there is no route.
+ */
 export function chooseOwnIp(
   listenAddress: string,
   candidates: readonly OwnIp[],
@@ -62,7 +65,7 @@ export function chooseOwnIp(
 ): string {
   const routed = candidates.filter(({ ip }) => routes.includes(ip));
   const likely = routed.length > 0 ? routed : candidates.filter(({ ip }) => isPrivateIp(ip));
-  // An interface with both families is one way to reach this machine.
+  // Prefer IPv4, so that an interface with both an IPv4 and an IPv6 address does not make the choice ambiguous.
   const ipv4 = likely.filter(({ ip }) => !isIPv6(ip));
   const [chosen, ...others] = ipv4.length > 0 ? ipv4 : likely;
   if (chosen !== undefined && others.length === 0) return chosen.ip;
@@ -124,7 +127,10 @@ function ipsOf(address: string, names: NameResolver): Promise<readonly string[]>
   });
 }
 
-/** Connecting a UDP socket selects a route, and sends nothing. */
+/**
+ * Returns the local address from which `ip` would be reached. Connecting a UDP socket selects a route without sending a
+ * packet.
+ */
 async function routeTo(ip: string): Promise<string | undefined> {
   const socket = createSocket(isIPv6(ip) ? "udp6" : "udp4");
   try {

@@ -1,9 +1,9 @@
-// The timing of each kind of network.
+// Timing presets for different kinds of network.
 
-/** What a peer's network is like; see {@link PeerOptions.profile}. */
+/** The name of a timing preset for a kind of network; see {@link PeerOptions.profile}. */
 export type Profile = "lan" | "wan" | "local";
 
-/** The durations of each profile. */
+/** The ping period and probe timeout of each profile. */
 export const PROFILES: Readonly<Record<Profile, { pingPeriodMs: number; probeTimeoutMs: number }>> =
   {
     lan: { pingPeriodMs: 1_000, probeTimeoutMs: 500 },

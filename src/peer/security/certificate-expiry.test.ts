@@ -42,13 +42,13 @@ test("no expiry is reported for a replaced certificate, or after close", () => {
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("an expiry in the past is not reported", () => {
+test("does not call back for a certificate that had already expired", () => {
   const { onEnd } = followed(START_MS - 1);
   vi.advanceTimersByTime(HOUR_MS);
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("the expiry message appears from the moment of expiry", () => {
+test("endedText returns a message from the moment of expiry, and none before", () => {
   expect(endedText(START_MS, START_MS - 1)).toBeUndefined();
   expect(endedText(START_MS, START_MS)).toMatch(/expired \(2030-01-01T00:00:00.000Z\).*renew/);
 });

@@ -18,7 +18,7 @@ export class CertificateExpiry {
     this.#onEnd = onEnd;
   }
 
-  /** Waits for this expiry instead of any earlier one. An expiry in the past is not reported. */
+  /** Sets the expiry time to wait for, replacing the previous one. A time in the past does not trigger the callback. */
   follow(expiresAtMs: number): void {
     this.close();
     if (Date.now() < expiresAtMs) this.#stopAlarm = setAlarm(expiresAtMs, this.#onEnd);

@@ -10,20 +10,20 @@ import {
   type TlsRefusalCause,
 } from "../../transport/tls/tls-refusal.js";
 
-/** The rate limit on lines about handshakes. A failure that is not logged is still counted. */
+/** The rate limit for log lines about failed handshakes. Failures above the limit are still counted. */
 const MAX_LINES_PER_SECOND = 10;
 
-/** A peer's TLS figures. */
+/** A peer's TLS statistics. */
 export interface TlsFigures {
   /** When this peer's own certificate expires, in milliseconds since 1970; undefined without TLS. */
   readonly certificateExpiresAt: number | undefined;
   /** TLS handshakes that this peer refused, by cause. */
   readonly tlsRefused: Readonly<Record<TlsRefusalCause, number>>;
-  /** TLS handshakes that others broke off: most of the time they refuse this peer's certificate. */
+  /** TLS handshakes that the other side aborted, usually because it rejected this peer's certificate. */
   readonly tlsRefusedByOthers: number;
 }
 
-/** The figures of a peer without TLS. */
+/** The TLS statistics of a peer that does not use TLS. */
 export const NO_TLS: TlsFigures = {
   certificateExpiresAt: undefined,
   tlsRefused: Object.fromEntries(
@@ -32,7 +32,7 @@ export const NO_TLS: TlsFigures = {
   tlsRefusedByOthers: 0,
 };
 
-/** The failed handshakes of one port. */
+/** Counts and logs the failed handshakes of one port. */
 export class HandshakeLog {
   /** The advertised address, once it is known. */
   address: string | undefined;

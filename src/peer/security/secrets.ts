@@ -1,51 +1,66 @@
-// Decides what a message may repeat of a user's input. Keys and tokens are often pasted where a path is expected,
-// and errors end up in logs. So every error and report that repeats an option asks here first.
+// Redacts secrets from user input before it is quoted in a message. Keys and tokens are often pasted where a path is
+// expected, and errors end up in logs. Every error and report that quotes an option must therefore use these functions.
 
 import { existsSync } from "node:fs";
 import { thrownCode, thrownText } from "../../base/core/thrown.js";
 import { readRegularFile } from "../../base/regular-file.js";
 
 const HIDDEN = "[hidden]";
-/** Options and settings that hold a secret, or can be given one by mistake. `options` is the whole object. */
+/**
+ * Matches the options and settings that hold a secret, or may be given one by mistake. The name `options` stands for
+ * the whole options object.
+ */
 const SECRET_OPTION = /^(?:options$|tls|token|keys?\b|keysFile|adminToken|checkHttp)/;
 const PRIVATE_KEY = /-*BEGIN [A-Z ]*PRIVATE KEY[\s\S]*/;
 const SHARED_KEY = /[\w+/-]{43}=/g;
-/** A name with an extension, which base64, hex and a JWT lack; or an absolute path that is shorter than any token. */
+/**
+ * Matches text that is clearly a path and not a secret: a file name with an extension (base64, hex and JWTs have none),
+ * or an absolute path that is shorter than any token.
+ */
 const PATH = /^(?:.{1,255}\.[a-z]{2,5}|\/.{0,14})$/;
-/** A file of certificates, a key or a token has some kilobytes. */
+/** A generous limit: files of certificates, keys and tokens are only a few kilobytes long. */
 const MAX_FILE_BYTES = 1_048_576;
 
-/** `text`, which describes the value of that option, unless it may be a secret. */
+/** Returns `text`, the printed value of `option`, with anything that may be a secret replaced by "[hidden]". */
 export function shownValue(option: string, text: string): string {
   if (!SECRET_OPTION.test(option)) return withoutPrivateKey(text);
   return /^(?:null|undefined|true|false|Object|Array|"")$/.test(text) ? text : HIDDEN;
 }
 
-/** Cuts a text where a private key in PEM begins, and hides shared keys. */
+/** Redacts shared keys, and everything from the start of a PEM private key to the end of the text. */
 export function withoutPrivateKey(text: string): string {
   return text.replace(PRIVATE_KEY, HIDDEN).replace(SHARED_KEY, HIDDEN);
 }
 
-/** A text that should be a path, if it evidently is one: by its form, or because its first part exists. */
+/**
+ * Returns the text if it is evidently a path, because it looks like one or its first component exists on disk.
+ * Otherwise it may be a secret, and "[hidden]" is returned.
+ */
 export function shownPath(text: string): string {
   if (text.includes("-----BEGIN")) return HIDDEN;
   const [start = text] = /^\/?[^/]+\//.exec(text) ?? [];
   return PATH.test(text) || exists(start) ? text : HIDDEN;
 }
 
-/** A URL without its credentials, and without the values of parameters that are named like secrets. */
+/** Redacts a URL's credentials, and the values of query parameters whose names suggest a secret. */
 export function shownUrl(url: string): string {
   return url
     .replace(/(?<=^\w+:\/\/)[^/?#]*(?=@)/, HIDDEN)
     .replace(/([?&][^=&]*(?:token|key|secret|password|auth|sig)[^=&]*=)[^&#]*/gi, `$1${HIDDEN}`);
 }
 
-/** The bytes of a file, or why there are none. Neither the fault, which begins with the path, nor its cause holds a secret. */
+/**
+ * The contents of a file, or the reason why it could not be read. `fault` is an error message that begins with the
+ * path. Neither `fault` nor `cause` contains a secret.
+ */
 export type SecretFile =
   | { readonly type: "read"; readonly bytes: Buffer }
   | { readonly type: "unfit" | "unreadable"; readonly fault: string; readonly cause?: unknown };
 
-/** Reads a file of a key, a certificate or a token. The path may be the secret itself. */
+/**
+ * Reads a file that holds a key, a certificate or a token. The user may have passed the secret itself as `path`, so
+ * errors quote it only if it is evidently a path.
+ */
 export async function readSecretFile(path: string): Promise<SecretFile> {
   try {
     const reading = await readRegularFile(path, { maxBytes: MAX_FILE_BYTES, followsLinks: true });
@@ -64,7 +79,7 @@ function exists(path: string): boolean {
   try {
     return existsSync(path);
   } catch {
-    // Node's permission model throws.
+    // `existsSync` throws if Node's permission model denies access to the path.
     return false;
   }
 }

@@ -1,4 +1,4 @@
-// A peer's shared keys: reads, checks and reloads them. No message repeats a key.
+// Reads, validates and reloads a peer's shared keys. Error and log messages never contain a key.
 
 import { stat } from "node:fs/promises";
 import { isUint8Array } from "node:util/types";
@@ -11,25 +11,27 @@ import { RUNTIME_FAULT, TransportKeys } from "../../transport/tls/transport-keys
 import { HandshakeLog } from "./handshake-log.js";
 import { readSecretFile } from "./secrets.js";
 
-/** The length of a key. */
 export const KEY_BYTES = 32;
-/** Each key that the other side lacks costs a caller one handshake. */
+/**
+ * The number of keys is limited because a dialling peer spends one failed handshake on each key that the other side
+ * lacks.
+ */
 const MAX_KEYS = 4;
 
-/** What a key has to be. */
+/** The format of a valid key, for error messages. */
 export const KEY_RULE = `must be ${KEY_BYTES} random bytes in base64 (44 characters), as gossip keys generate prints them`;
 
-/** Shared keys, the current one first: each is 32 random bytes, in base64 or as they are. */
+/** Shared keys, the current one first. Each key is 32 random bytes, given as a base64 string or a `Uint8Array`. */
 export type SharedKeys = readonly (string | Uint8Array)[];
 
-/** The bytes of a key; undefined for anything else. */
+/** Returns a copy of the key's bytes, or undefined if the value is not a valid key. */
 export function keyBytesOf(key: unknown): Uint8Array | undefined {
   if (isUint8Array(key)) return key.length === KEY_BYTES ? Uint8Array.from(key) : undefined;
   const isKey = typeof key === "string" && /^[\w+/-]{43}=?$/.test(key.trim());
   return isKey ? Uint8Array.from(Buffer.from(key.trim(), "base64")) : undefined;
 }
 
-/** Copies of the keys' bytes; throws an error that begins with `origin`. */
+/** Validates a list of keys and returns copies of their bytes. Error messages begin with `origin`. */
 export function checkedKeys(keys: unknown, origin = "keys"): Uint8Array[] {
   return readGiven("INVALID_OPTION", origin, () => {
     if (!Array.isArray(keys) || keys.length === 0 || keys.length > MAX_KEYS) {
@@ -50,7 +52,7 @@ async function readKeys(path: string): Promise<Uint8Array[]> {
     throw invalid(`keysFile ${reading.fault}: name a file with the keys in it`);
   }
   const { mode } = await stat(path).catch(() => ({ mode: 0 }));
-  // The group may read it, as Kubernetes' fsGroup needs. Windows has no such modes.
+  // Reject access by other users, but allow the group, which Kubernetes' fsGroup needs. Windows has no such file modes.
   if ((mode & 0o006) !== 0 && process.platform !== "win32") {
     throw invalid(
       `keysFile ${path} is open to other users: run chmod 600 on it, or mount the secret with mode 0440 and an fsGroup`,
@@ -65,7 +67,7 @@ export class PeerKeys {
   readonly handshakes: HandshakeLog;
   readonly #file: string | undefined;
   readonly #logger: KindLogger;
-  /** Reloads take effect in the order of their calls. */
+  /** Serialises reloads, so that they take effect in the order in which they were called. */
   #lastReload: Promise<unknown> = Promise.resolve();
 
   private constructor(keys: readonly Uint8Array[], file: string | undefined, logger: KindLogger) {
@@ -75,19 +77,22 @@ export class PeerKeys {
     this.#logger = logger;
   }
 
-  /** Takes checked keys, or the path of their file. */
+  /** `keys` is either a list of validated keys, or the path of a key file. */
   static async open(keys: readonly Uint8Array[] | string, logger: KindLogger): Promise<PeerKeys> {
     if (RUNTIME_FAULT !== undefined) process.emitWarning(RUNTIME_FAULT, "GossipWarning");
     if (typeof keys !== "string") return new PeerKeys(keys, undefined, logger);
     return new PeerKeys(await readKeys(keys), keys, logger);
   }
 
-  /** The public names of the keys, the current one first. */
+  /** Returns the key IDs, which are not secret, with the current key first. */
   ids(): Promise<string[]> {
     return Promise.resolve(this.transport.all.map(({ id }) => id));
   }
 
-  /** Takes these checked keys, or rereads the file. A failure changes nothing, and is logged too. */
+  /**
+   * Switches to the given validated keys, or rereads the key file. On failure it keeps the current keys, logs the error
+   * and rejects.
+   */
   reload(keys: readonly Uint8Array[] | undefined): Promise<void> {
     const reloaded = this.#lastReload.then(() => this.#reload(keys));
     this.#lastReload = reloaded.catch((error: unknown) => {

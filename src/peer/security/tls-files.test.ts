@@ -27,7 +27,7 @@ describe("a PEM file", () => {
     ["indented CRLF lines", (pem) => Buffer.from(pem.replaceAll("\n", "\r\n  "))],
     ["one line", (pem) => Buffer.from(pem.replaceAll("\n", " "))],
     ["escaped line ends", (pem) => Buffer.from(JSON.stringify(pem))],
-  ])("with %s reads like the clean one", async (_, saved) => {
+  ])("saved with %s is read the same as the original file", async (_, saved) => {
     const clean = await (await TestAuthority.make()).issue();
     const material = { ca: saved(clean.ca), cert: saved(clean.cert), key: saved(clean.key) };
     expect(await readTls(material)).toEqual(await readTls(clean));

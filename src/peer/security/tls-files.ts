@@ -1,4 +1,4 @@
-// Reads the user's certificates, and checks all that can be checked before a connection.
+// Reads the user's TLS certificates and key, and validates them as far as is possible without a connection.
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
@@ -12,10 +12,10 @@ import { certificatesOf, type TlsMaterial } from "../../transport/tls/transport-
 import { endedText } from "./certificate-expiry.js";
 import { readSecretFile } from "./secrets.js";
 
-/** PEM: the path of a file, its text (which holds `-----BEGIN`), or its bytes. */
+/** PEM data, given as the path of a file, as text (recognised by `-----BEGIN`), or as bytes. */
 export type TlsSource = string | Uint8Array;
 
-/** Certificates for both directions; see {@link PeerOptions.tls}. */
+/** The certificates for mutual TLS, used for both inbound and outbound links; see {@link PeerOptions.tls}. */
 export interface TlsOptions {
   /** The trusted certificate authorities: one, or several during a rotation. */
   readonly ca: TlsSource | readonly TlsSource[];
@@ -29,7 +29,10 @@ export interface TlsOptions {
 const OPTION = "tls";
 const BEGIN = "-----BEGIN ";
 
-/** Reads the files. Rejects with INVALID_TLS if one is unreadable, or if they do not fit together. */
+/**
+ * Reads the certificates and the key. Rejects with INVALID_TLS if any is unreadable, or if the key does not match the
+ * certificate.
+ */
 export async function readTls(options: TlsOptions, option = OPTION): Promise<TlsMaterial> {
   const given = givenTls(options, option);
   const ca = await Promise.all(given.ca.map((source) => readPem(source, `${option}.ca`)));
@@ -40,7 +43,7 @@ export async function readTls(options: TlsOptions, option = OPTION): Promise<Tls
   return material;
 }
 
-/** Reads the application's object once, into plain data. */
+/** Copies the application's TLS options into a plain object, reading each property only once. */
 export function givenTls(options: TlsOptions, option = OPTION) {
   return readGiven("INVALID_TLS", option, () => {
     const { ca, cert, key } = options;
@@ -61,7 +64,10 @@ export function isTlsOptions(value: unknown): value is TlsOptions {
   return isAuthority && isSource(cert) && isSource(key);
 }
 
-/** A warning if others will refuse our certificate. It is no error, since a clock may be wrong or a CA new. */
+/**
+ * Returns a warning if other peers are likely to reject our certificate. This is not an error, because the local clock
+ * may be wrong, or the certificate may come from a new CA.
+ */
 export function tlsWarning({ ca, cert }: TlsMaterial, now: number): string | undefined {
   const own = new X509Certificate(cert);
   const ended = endedText(Date.parse(own.validTo), now);

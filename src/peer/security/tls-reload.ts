@@ -8,7 +8,7 @@ import { CertificateExpiry, endedText } from "./certificate-expiry.js";
 import { HandshakeLog, type TlsFigures } from "./handshake-log.js";
 import { readTls, type TlsOptions, tlsWarning } from "./tls-files.js";
 
-/** The TLS of one peer, or of one admin service. */
+/** The TLS state of one peer or admin service: its certificates, their expiry, and the log of failed handshakes. */
 export class PeerTls {
   readonly transport: TransportTls;
   readonly #logger: KindLogger;
@@ -46,7 +46,7 @@ export class PeerTls {
     return { ...this.#handshakes.figures, certificateExpiresAt: this.transport.own.expiresAtMs };
   }
 
-  /** Why others refuse our certificate at this time of day; undefined if it has not expired. */
+  /** Returns an error message if our certificate has expired at `nowMs`, and undefined otherwise. */
   fault(nowMs: number): string | undefined {
     return endedText(this.transport.own.expiresAtMs, nowMs);
   }
@@ -56,7 +56,10 @@ export class PeerTls {
     this.#end.close();
   }
 
-  /** Checks that the certificate covers the advertised address, as other peers will. */
+  /**
+   * Sets the advertised address. Throws if the certificate does not cover that address, because other peers would
+   * reject it.
+   */
   beAt(address: string): void {
     this.#address = address;
     this.#handshakes.address = address;
@@ -64,7 +67,10 @@ export class PeerTls {
     if (fault !== undefined) throw claimError(fault);
   }
 
-  /** Rereads the files, or takes others. If they are unusable, it changes nothing, logs the error and rejects. */
+  /**
+   * Rereads the certificate files, or switches to the given options. If the new certificates are unusable, it keeps the
+   * current ones, logs the error and rejects.
+   */
   async reload(options: TlsOptions = this.#options): Promise<void> {
     try {
       await this.#reload(options);

@@ -1,6 +1,6 @@
-// The config keys and variables of earlier releases.
+// Deprecated config keys and environment variables that are still accepted.
 
-/** By the setting's current key. Where both variables are set, the current one wins. */
+/** The deprecated names, keyed by the setting's current key. If both variables are set, the current one wins. */
 export const DEPRECATED_SETTINGS: ReadonlyMap<
   string,
   { readonly key: string; readonly variable: string }

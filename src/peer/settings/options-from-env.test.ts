@@ -36,11 +36,11 @@ test.each([
   ["MIN_MEMBERS", " 3", { minMembers: 3 }],
   ["LIMITS", "maxMembers=2_000 maxSeeds=3", { limits: { maxMembers: 2_000, maxSeeds: 3 } }],
   ["KEYS", `${KEY}, ${KEY}\n`, { keys: [KEY, KEY] }],
-])("GOSSIP_%s=%j", (name, text, options) => {
+])("parses GOSSIP_%s=%j into the corresponding option", (name, text, options) => {
   expect(optionsFromEnv({ [`GOSSIP_${name}`]: text })).toMatchObject(options);
 });
 
-test("a selector keeps its commas", () => {
+test("does not split a Kubernetes selector in GOSSIP_SEEDS at its commas", () => {
   const GOSSIP_SEEDS = "a,k8s://app=shop,tier!=db?port=7000,srv://_gossip._tcp.shop";
   const { seeds = [] } = optionsFromEnv({ GOSSIP_SEEDS });
   expect(seeds.map((seed) => (typeof seed === "string" ? seed : seed.name))).toEqual([
@@ -62,7 +62,7 @@ test.each([
   ["NAME", "M\ufffdller", /UTF-8/],
   ["KEYS", "", /is empty/],
   ["KEYS", KEY.slice(4), /32 random bytes.*\(it is \[hidden]\)$/],
-])("GOSSIP_%s=%j is refused by name", (name, text, cause) => {
+])("rejects GOSSIP_%s=%j with an error that names the variable", (name, text, cause) => {
   const read = () => optionsFromEnv({ [`GOSSIP_${name}`]: text });
   expect(read).toThrow(cause);
   expect(read).toThrow(`GOSSIP_${name} `);
@@ -94,7 +94,7 @@ describe("a probable mistake causes a warning", () => {
     [{ "GOSSIP-KEYS": KEY }, /GOSSIP_KEYS is ignored.*U\+002D/],
     [{ [`GOSSIP_KEYS: ${KEY.slice(0, -1)}`]: "" }, /^(?!.*BwcH).*GOSSIP_KEYS is ignored/],
     [{ "\ufeffGOSSIP_NAME": "a", "\ufeffPORT": "1", "MY_GOSSIP_KEYS ": KEY }, /GOSSIP_NAME is/],
-  ])("%#", (variables, text) => {
+  ])("for a misspelt variable name or malformed metadata, case %#", (variables, text) => {
     const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     onTestFinished(() => warn.mockRestore());
     optionsFromEnv(variables);
@@ -102,7 +102,7 @@ describe("a probable mistake causes a warning", () => {
   });
 });
 
-test("a printed duration reads back exactly", () => {
+test("formatting a duration and parsing the text returns the same value", () => {
   for (const ms of [0, 1, 999, 1_000, 1_234, 1_500, 100_000, 5_400_000, 95_040_000, 2 ** 31 - 1]) {
     expect(durationMsOf(durationText(ms))).toBe(ms);
   }

@@ -1,4 +1,4 @@
-// A peer's options from the environment.
+// Reads a peer's options from environment variables.
 
 import * as v from "valibot";
 import { metadataHints, unquoted } from "../../base/typed-text.js";
@@ -15,7 +15,11 @@ import {
 import { hasStrayCharacters, strayCharacterHints } from "./stray-characters.js";
 import { noteProductionAddress } from "./unconfigured-peer.js";
 
-/** Slips that would leave a peer unencrypted, alone or without data. Other variables may be the agent's, or Kubernetes'. */
+/**
+ * Patterns of mistaken variable names, each with the setting that was probably meant. Only mistakes that would leave a
+ * peer unencrypted, alone or without its data are listed, because other unknown variables may belong to the agent or to
+ * Kubernetes.
+ */
 const SLIPS = [
   [/KEYS?_?(FILE|PATH)$/, "keysFile"],
   [/(?<!TLS_)KEYS?$|ENCRYPT|SECRET/, "keys"],
@@ -30,9 +34,10 @@ const IN_PRODUCTION =
   "GOSSIP_DEV is set although NODE_ENV is production: unset it, because it skips the waits that protect a restart, and by default keeps the data in node_modules";
 
 /**
- * Reads the options of {@link Peer.start} from the `GOSSIP_` variables that `gossip agent` reads, such as
- * `GOSSIP_LISTEN`, `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores those that concern only the agent. A probable
- * slip causes a process warning. `GOSSIP_DEV=true` sets `dev`, a free port, and a data directory in the project.
+ * Reads the options of {@link Peer.start} from the same `GOSSIP_` variables as `gossip agent`, such as `GOSSIP_LISTEN`,
+ * `GOSSIP_SEEDS` and `GOSSIP_KEYS`. It ignores the variables that concern only the agent. A probable mistake, such as a
+ * misspelt name, causes a process warning. `GOSSIP_DEV=true` sets `dev`, and defaults to a free port and a data
+ * directory inside the project.
  *
  * ```ts
  * const peer = await Peer.start({ ...optionsFromEnv(), logger });
@@ -70,7 +75,10 @@ export function optionsFromEnv(
   return { ...optionsOfSettings({ ...defaults, ...settings }), dev: true };
 }
 
-/** A wrong value only warns, because earlier releases ignored this variable. */
+/**
+ * Reads `GOSSIP_DEV`. An invalid value causes a warning instead of an error, for compatibility with releases that
+ * ignored this variable.
+ */
 export function isDev(variables: Variables): boolean {
   const result = v.safeParse(SWITCH_SCHEMA, unquoted(variables["GOSSIP_DEV"]?.trim() || "false"));
   if (result.success) return result.output;
@@ -78,7 +86,7 @@ export function isDev(variables: Variables): boolean {
   return false;
 }
 
-/** The setting that an unknown variable probably means. */
+/** Returns the key of the setting that an unknown variable was probably meant to set. */
 function meantBy(name: string): string | undefined {
   const keys = Object.keys(PEER_SETTINGS);
   if (keys.some((key) => variableOf(key) === name)) return undefined;
@@ -86,7 +94,10 @@ function meantBy(name: string): string | undefined {
   return misspelt ?? SLIPS.find(([pattern]) => pattern.test(name))?.[1];
 }
 
-/** A variable's name without its case, underscores, unit and plural. */
+/**
+ * Normalises a variable name for comparison: converts it to upper case, and removes underscores and a final "S" or
+ * "MS".
+ */
 function stemOf(name: string): string {
   return name.toUpperCase().replace(/M?S$|_/g, "");
 }

@@ -199,13 +199,16 @@ export const PEER_SETTINGS = {
   ),
 } as const;
 
-/** Values of those settings. */
+/** The parsed values of `PEER_SETTINGS`. */
 export type PeerSettings = SettingValues<typeof PEER_SETTINGS>;
 
-/** Where a peer listens unless a setting says otherwise. */
+/** The default listen address. */
 export const DEFAULT_LISTEN = `127.0.0.1:${DEFAULT_PORT}`;
 
-/** The variable that gives a setting, with its text. An empty variable counts as unset. */
+/**
+ * Returns the name and text of the environment variable that sets a setting, if there is one. An empty variable counts
+ * as unset.
+ */
 export function givenVariable(
   key: string,
   variables: Variables,
@@ -222,7 +225,7 @@ export function givenVariable(
   return undefined;
 }
 
-/** The options that the settings stand for. Those that no setting gives are absent. */
+/** Converts settings to peer options. Options that no setting specifies are omitted. */
 export function optionsOfSettings(settings: PeerSettings): PeerOptions {
   const options: Omit<PeerOptions, "address"> = {
     advertiseAddress: settings.advertise,
@@ -254,7 +257,7 @@ export function optionsOfSettings(settings: PeerSettings): PeerOptions {
   return { address: settings.listen ?? DEFAULT_LISTEN, ...Object.fromEntries(given) };
 }
 
-/** The certificates; undefined without TLS. */
+/** Returns the TLS options, or undefined if no TLS setting is given. Throws if only some of the three are given. */
 export function tlsOf({
   tlsCa: ca,
   tlsCert: cert,

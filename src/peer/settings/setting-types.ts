@@ -1,4 +1,5 @@
-// The types of settings. Flags, variables and config files all give text, and one schema reads it.
+// The value types of settings. Flags, environment variables and config files all supply text, so each type has one
+// schema that parses all three.
 
 import * as v from "valibot";
 import { GossipError } from "../../base/core/errors.js";
@@ -16,20 +17,20 @@ import { shownValue } from "../security/secrets.js";
 
 /** One setting: its flag, its purpose and its type. */
 export interface Setting<T> {
-  /** As commander writes flags: `--name <value>`. */
+  /** The flag in commander's syntax: `--name <value>`. */
   readonly flag: string;
   readonly description: string;
   /** Whether the flag can be given several times. */
   readonly isRepeatable?: boolean;
-  /** Whether only a variable may give it. */
+  /** Whether the value is a secret, which may be given only in an environment variable. */
   readonly isSecret?: boolean;
-  /** Whether a shell reads it, so that its quotes have a meaning. */
+  /** Whether quotes around the value are preserved, because the value is passed to a shell. */
   readonly keepsQuotes?: boolean;
-  /** Its possible values, for completion. */
+  /** The allowed values, for shell completion. */
   readonly choices?: readonly string[];
-  /** Reads a variable's text, or a config file's texts, lists and maps. */
+  /** Parses the text of an environment variable, or a string, list or map from a config file. */
   readonly schema: v.GenericSchema<unknown, T>;
-  /** The schema's input, from the texts of its flags. */
+  /** Converts the arguments of all occurrences of the flag into the input of `schema`. */
   ofFlags(texts: readonly string[]): unknown;
   /** Formats a value for display. */
   show(value: T): string;
@@ -37,7 +38,7 @@ export interface Setting<T> {
 
 type Basics = Pick<Setting<unknown>, "flag" | "description" | "isSecret" | "keepsQuotes">;
 
-/** Values of a table of settings; a missing one has its default. */
+/** The parsed values of a table of settings. A setting that is missing takes its default. */
 export type SettingValues<Table> = {
   readonly [K in keyof Table]?: (Table[K] extends Setting<infer T> ? T : never) | undefined;
 };
@@ -45,26 +46,25 @@ export type SettingValues<Table> = {
 /** Environment variables by name. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** What a text has to be. */
+/** A validation rule for a text setting. */
 export interface TextCheck {
-  /** Turns an accepted spelling into the strict one. */
+  /** Normalises an accepted spelling to the canonical one, before validation. */
   clean?(text: string): string;
   isRight(text: string): boolean;
   readonly message: string;
-  /** Advice for a text that is nearly right. */
+  /** Returns extra advice for an invalid text that is nearly valid. */
   hint?(text: string): string | undefined;
 }
 
 const ANY: TextCheck = { isRight: () => true, message: "" };
 const DURATION = `must be ${DURATION_RULE}`;
 
-/** A text that is not empty. */
 export const NOT_EMPTY: TextCheck = {
   isRight: (value) => value !== "",
   message: "must not be empty",
 };
 
-/** Text as it was written. Decoding leaves U+FFFD for bytes of another encoding. */
+/** Accepts any string without U+FFFD. That character appears when text in another encoding is decoded as UTF-8. */
 export const TEXT_SCHEMA: v.GenericSchema<unknown, string> = v.pipe(
   v.string("must be text: put it in quotes"),
   v.check((value) => !value.includes("\ufffd"), "must be UTF-8: save it in that encoding"),
@@ -82,7 +82,7 @@ function textSchema(check: TextCheck): v.GenericSchema<unknown, string> {
   );
 }
 
-/** Reads a text by a function that returns undefined for a wrong one. */
+/** Builds a schema from a parser function, which returns undefined for invalid text. */
 export function readBy<T>(
   read: (text: string) => T | undefined,
   message: string,
@@ -94,12 +94,12 @@ export function readBy<T>(
   );
 }
 
-/** Any text, or one that a check accepts. */
+/** Defines a text setting, optionally validated by `check`. */
 export function text(basics: Basics, check: TextCheck = ANY): Setting<string> {
   return single(basics, textSchema(check), printable);
 }
 
-/** One of a few words, in any case. */
+/** Defines a setting whose value is one of `choices`, matched case-insensitively. */
 export function choice<const T extends string>(basics: Basics, choices: readonly T[]): Setting<T> {
   const read = (typed: string): T | undefined => {
     const word = typed.toLowerCase().replace(/^warning$/, "warn");
@@ -109,18 +109,20 @@ export function choice<const T extends string>(basics: Basics, choices: readonly
   return { ...single<T>(basics, schema, String), choices };
 }
 
-/** A time span, in milliseconds. */
+/** Defines a duration setting, whose value is parsed to milliseconds. */
 export function duration(basics: Basics): Setting<number> {
   return single(basics, readBy(durationMsOf, DURATION), durationText);
 }
 
-/** `1.000` is refused, because it is a thousand in many locales. */
+/**
+ * Parses an integer of at least `least`, or returns undefined. `1.000` is rejected, because it means a thousand in many
+ * locales.
+ */
 export function wholeNumberOf(typed: string, least: number): number | undefined {
   const value = /^$|\.\d{3}$/.test(typed) ? NaN : Number(typed.replace(/(?<=\d)_(?=\d)/g, ""));
   return Number.isInteger(value) && value >= least ? value : undefined;
 }
 
-/** The schema of a whole number. */
 export function wholeNumber(least: number): v.GenericSchema<unknown, number> {
   return readBy(
     (typed) => wholeNumberOf(typed, least),
@@ -128,7 +130,7 @@ export function wholeNumber(least: number): v.GenericSchema<unknown, number> {
   );
 }
 
-/** A whole number from 1 on. */
+/** Defines a setting whose value is a positive integer. */
 export function count(basics: Basics): Setting<number> {
   return single(basics, wholeNumber(1), String);
 }
@@ -138,12 +140,12 @@ export const SWITCH_SCHEMA: v.GenericSchema<unknown, boolean> = readBy((typed) =
   return /^(false|no|n|off|0)$/i.test(typed) ? false : undefined;
 }, "must be true or false");
 
-/** A switch. */
+/** Defines a boolean setting. */
 export function toggle(basics: Basics): Setting<boolean> {
   return single<boolean>(basics, SWITCH_SCHEMA, String);
 }
 
-/** Texts, each accepted by a check. One text may hold several. */
+/** Defines a list setting whose items are validated by `check`. A single flag or variable may contain several items. */
 export function list(basics: Basics, check: TextCheck): Setting<readonly string[]> {
   return {
     ...basics,
@@ -159,7 +161,10 @@ export function list(basics: Basics, check: TextCheck): Setting<readonly string[
   };
 }
 
-/** Keys with values: a map, a list of `key=value`, or one text with several, which `split` separates. */
+/**
+ * Defines a setting of key-value pairs. It accepts a map, a list of `key=value` strings, or a single string that
+ * `split` divides into such a list.
+ */
 export function pairs<T>(
   basics: Basics,
   value: v.GenericSchema<unknown, T>,
@@ -186,7 +191,10 @@ export function pairs<T>(
   };
 }
 
-/** Keys with values; `v.record` would leave out those that objects have anyway, such as `constructor`. */
+/**
+ * A schema for an object of key-value pairs. It replaces `v.record`, which drops keys such as `constructor` that every
+ * object inherits.
+ */
 export function record<T>(
   value: v.GenericSchema<unknown, T>,
 ): v.GenericSchema<unknown, Readonly<Record<string, T>>> {

@@ -2,7 +2,9 @@
 
 import type { Variables } from "./setting-types.js";
 
-/** Byte-order marks, zero-width characters and the like, which may stand anywhere in a name. */
+/**
+ * Matches invisible characters, such as byte-order marks and zero-width spaces, which can appear anywhere in a name.
+ */
 const INVISIBLE = /\p{Default_Ignorable_Code_Point}/gu;
 const SETTING_NAME = /\bGOSSIP[\W_]+(\w+)/;
 
@@ -11,7 +13,10 @@ export function hasStrayCharacters(name: string): boolean {
   return /\W/.test(name);
 }
 
-/** A warning for each such variable. It never quotes the whole name, because a malformed line may put a secret there. */
+/**
+ * Returns a warning for each `GOSSIP_` variable with stray characters in its name. A warning never quotes the whole
+ * name, because a malformed line in an env file may put a secret there.
+ */
 export function strayCharacterHints(variables: Variables): string[] {
   return Object.keys(variables).flatMap((name) => {
     const [, setting] = SETTING_NAME.exec(name.replace(INVISIBLE, "")) ?? [];

@@ -1,4 +1,5 @@
-// Warns of a peer that runs in production without its variables. Each replica is then a cluster of its own.
+// Warns when a peer runs in production without its `GOSSIP_` variables. Each replica would then form a cluster of its
+// own.
 
 import { isLoopback, parseListenAddress } from "../../base/core/address.js";
 import { warnOnce } from "../../base/logger.js";
@@ -7,7 +8,10 @@ import type { ResolvedOptions } from "../options/options.js";
 const UNCONFIGURED =
   "this peer runs in production on loopback, with neither seeds nor a dataDir, so it shares nothing with replicas on other machines or in other containers, and a restart of all its processes empties the stores: set GOSSIP_LISTEN and GOSSIP_SEEDS, or GOSSIP_DATA_DIR for a single process";
 
-/** The options themselves carry no mark, because programs copy and compare them. */
+/**
+ * The addresses are tracked here instead of by a marker on the options object, because programs copy and compare that
+ * object.
+ */
 const productionAddresses = new Set<string>();
 
 /** Records the listen address that `optionsFromEnv` has returned in production. */
@@ -15,7 +19,10 @@ export function noteProductionAddress(address: string): void {
   productionAddresses.add(address);
 }
 
-/** Only the start can decide, because the program may add seeds or a dataDir to the options of its environment. */
+/**
+ * Warns if a production peer listens on loopback and has neither seeds nor a `dataDir`. The check runs at start, not in
+ * `optionsFromEnv`, because the program may add those options in between.
+ */
 export function warnIfUnconfigured(options: ResolvedOptions): void {
   const { address, seeds, seedSources, dataDir, logger } = options;
   if (!productionAddresses.has(address) || dataDir !== undefined) return;

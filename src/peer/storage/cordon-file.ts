@@ -1,4 +1,4 @@
-// The file that keeps a peer cordoned across restarts. It holds the reason.
+// The file that keeps a peer cordoned across restarts. Its content is the reason for the cordon.
 
 import { unlink } from "node:fs/promises";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { readRegularFile, replaceRegularFile } from "../../base/regular-file.js"
 const FILE_MODE = 0o600;
 const MAX_BYTES = 4_096;
 
-/** The file in one data directory, which has to be this peer's. */
+/** Reads and writes the cordon file. This peer must have locked the data directory. */
 export class CordonFile {
   readonly #file: string;
   readonly #logger: Logger;
@@ -22,20 +22,20 @@ export class CordonFile {
     this.#logger = logger;
   }
 
-  /** Reads the file that an earlier boot left. Never rejects. */
+  /** Reads the file that an earlier run left, if any. Never rejects. */
   async read(): Promise<void> {
     try {
       const found = await readRegularFile(this.#file, { maxBytes: MAX_BYTES, followsLinks: false });
       if (found.type === "read") this.reason = found.bytes.toString("utf8").trimEnd();
       else this.#tell(found.fault);
     } catch (error) {
-      // A missing directory also means no file, and is reported where the directory is created.
+      // A missing directory also means that there is no file. The code that creates the directory reports that problem.
       const isMissing = ["ENOENT", "ENOTDIR"].includes(thrownCode(error) ?? "");
       if (!isMissing) this.#tell(`cannot be read: ${thrownText(error)}`);
     }
   }
 
-  /** Writes the reason, or removes the file, after any earlier writes. */
+  /** Writes the reason, or removes the file if `reason` is undefined. Writes run in the order of the calls. */
   write(reason: string | undefined): void {
     const act = async (): Promise<void> => {
       if (reason === undefined) await unlink(this.#file);

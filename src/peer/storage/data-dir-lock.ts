@@ -16,9 +16,12 @@ import {
 import { openSocketFolder } from "./socket-folder.js";
 
 const LOCK_NAME = "lock";
-/** A second lock, held while a peer checks whether the first is stale and removes it. */
+/** A second lock, which a peer holds while it checks whether the main lock is stale and removes it. */
 const TURN_NAME = "lock.turn";
-/** A socket is bound a moment before it listens, so it counts as stale only after refusing for this long. */
+/**
+ * A socket counts as stale only after it has refused connections for this long, because a new socket is bound a moment
+ * before it listens.
+ */
 const STALE_AFTER_MS = 75;
 const LOOK_PERIOD_MS = 25;
 
@@ -49,7 +52,8 @@ export async function isLocked(dir: string): Promise<boolean> {
 }
 
 async function pipeOf(dir: string): Promise<string> {
-  // Links, short names and case give one directory many paths. Some virtual drives cannot resolve any.
+  // Resolve the path, because links, short names and letter case give one directory many paths. On some virtual drives
+  // `realpath` fails.
   const realDir = await realpath(dir).catch(() => dir);
   const hash = createHash("sha256").update(realDir.toLowerCase()).digest("hex");
   return `${PIPE_FOLDER}gossip-lock-${hash}`;
@@ -62,8 +66,8 @@ async function lockByPipe(dir: string): Promise<HeldSocket | undefined> {
 }
 
 /**
- * Replaces the lock if it is stale. Peers do this one at a time, or a second one that also found it stale would remove
- * the new lock of the first.
+ * Replaces the lock if it is stale. A second lock at `turnPath` serialises this. Otherwise two peers could both find
+ * the lock stale, and one would remove the other's new lock.
  */
 async function takeOver(path: string, turnPath: string): Promise<HeldSocket | undefined> {
   const turn = (await holdSocket(turnPath)) ?? (await listenAnew(turnPath));
@@ -79,12 +83,13 @@ async function takeOver(path: string, turnPath: string): Promise<HeldSocket | un
 async function listenAnew(path: string): Promise<HeldSocket | undefined> {
   const finding = await look(path);
   if (finding === "held" || finding === "unknown") return undefined;
-  // If there was nothing, remove nothing: another peer may have locked it since.
+  // Remove only a stale socket. If the path did not exist, another peer may have created its lock there since the
+  // check.
   if (finding === "stale") await rm(path, { force: true });
   return await holdSocket(path);
 }
 
-/** Checks whether a process listens at the path. Rejects if it is not a socket. */
+/** Checks whether a process listens at the path. Rejects if the path is a file other than a socket. */
 async function look(path: string): Promise<Finding> {
   for (let lookedMs = 0; ; lookedMs += LOOK_PERIOD_MS) {
     if (!(await isSocket(path))) return "none";
@@ -94,7 +99,10 @@ async function look(path: string): Promise<Finding> {
   }
 }
 
-/** False if nothing is there. A symbolic link is not followed, because its target is not this directory's lock. */
+/**
+ * Returns true for a socket and false for a missing file, and throws for anything else. A symbolic link is not
+ * followed, because its target is not this directory's lock.
+ */
 async function isSocket(path: string): Promise<boolean> {
   try {
     if ((await lstat(path)).isSocket()) return true;
@@ -102,7 +110,7 @@ async function isSocket(path: string): Promise<boolean> {
     if (thrownCode(error) === "ENOENT") return false;
     throw error;
   }
-  // The path may be an alias that means nothing outside this process.
+  // Report the real path, because `path` may be an alias that is valid only inside this process.
   const file = join(await realpath(dirname(path)), basename(path));
   throw new Error(`${file} is in the place of the lock, and is not a peer's lock: remove it`);
 }

@@ -38,7 +38,7 @@ describe("the snapshot", () => {
     expect(await dir.read()).toEqual({ type: "text", text: "two" });
   });
 
-  test("and its directory are accessible only to this user", async () => {
+  test("is accessible only to its owner, and so is its directory", async () => {
     needsPosix("file modes");
     const path = join(testFolder(), "data");
     const dir = await openDir(path);
@@ -85,14 +85,14 @@ describe("a snapshot path that is not a regular file", () => {
   );
 });
 
-describe("snapshots that are set aside", () => {
-  test("are capped, and the oldest is deleted first", async () => {
+describe("unusable snapshots that are moved aside", () => {
+  test("are limited in number, and the oldest is deleted first", async () => {
     const folder = testFolder();
     const dir = await openDir(folder);
     for (let number = 1; number <= MAX_KEPT_ASIDE + 1; number += 1) {
       await dir.write(`text ${number}`);
       const aside = await dir.keepAside();
-      // Further apart than the timestamp resolution of any file system.
+      // Space the modification times further apart than the timestamp resolution of any file system.
       utimesSync(aside, number * 10, number * 10);
     }
     const asides = readdirSync(folder).filter((name) => name.includes("aside"));
@@ -103,8 +103,8 @@ describe("snapshots that are set aside", () => {
   });
 });
 
-describe("opening", () => {
-  test("removes the temporary files of a crash, and nothing else", async () => {
+describe("opening a data directory", () => {
+  test("removes the temporary files that a crash left, and nothing else", async () => {
     const folder = testFolder();
     const halves = ["maps", "store-0123456789abcdef"].map((name) => `${name}.bin.0123456789ab`);
     for (const name of [...halves, "snapshot.json.123", "snapshot.json.aside-1", "notes"]) {
@@ -115,7 +115,7 @@ describe("opening", () => {
     expect(left.sort()).toEqual(["notes", "snapshot.json.aside-1"]);
   });
 
-  test("is refused to a second owner until the first has closed", async () => {
+  test("fails with DATA_DIR_IN_USE until the previous owner has closed it", async () => {
     const folder = testFolder();
     const first = await openDir(folder);
     expect(await errorCodeOf(new DataDir(folder, MAX_BYTES).open())).toBe("DATA_DIR_IN_USE");
@@ -123,7 +123,7 @@ describe("opening", () => {
     await openDir(folder);
   });
 
-  test("locks by a named pipe on Windows, under any path of the directory", async () => {
+  test("uses a named pipe as the lock on Windows, which also covers other paths to the same directory", async () => {
     needsLinux("abstract sockets, which stand in for the pipes");
     const [folder, link] = [testFolder(), join(testFolder(), "link")];
     symlinkSync(folder, link);
@@ -192,7 +192,7 @@ describe("opening", () => {
     }
   });
 
-  test("leaves another file at the lock's path alone, and says what to do", async () => {
+  test("fails with advice if the lock's path holds a file that is not a socket, and does not touch that file", async () => {
     needsPosix("symbolic links");
     const folder = testFolder();
     const elsewhere = testFolder();

@@ -13,16 +13,16 @@ import type { HeldSocket } from "./local-socket.js";
 export const SNAPSHOT_NAME = "snapshot.json";
 const ASIDE_PREFIX = `${SNAPSHOT_NAME}.aside-`;
 const TEMPORARY_NAME = /^(maps|store-[0-9a-f]{16})\.bin\.[0-9a-f]{12}$/;
-/** Maximum number of unusable files kept for inspection. The oldest is replaced. */
+/** Maximum number of unusable snapshot files kept for inspection. Beyond that, the oldest is overwritten. */
 export const MAX_KEPT_ASIDE = 5;
-/** The member list is private to the peer's user. */
+/** Only the user that runs the peer may read the saved member list. */
 const [FILE_MODE, DIR_MODE] = [0o600, 0o700];
 
 /** The result of reading the snapshot file. */
 export type SnapshotFile =
   | { readonly type: "none" }
   | { readonly type: "text"; readonly text: string }
-  /** `fault` is a phrase that follows the file's name. */
+  /** `fault` describes the problem, worded to follow the file name in a message. */
   | { readonly type: "unfit"; readonly fault: string };
 
 /** The data directory of one peer. Symbolic links in it are not followed. */
@@ -34,7 +34,7 @@ export class DataDir {
   #lock: HeldSocket | undefined;
   #isGivenUp = false;
 
-  /** A snapshot has at most `maxBytes`. */
+  /** `maxBytes` is the size limit for reading the snapshot. */
   constructor(dir: string, maxBytes: number) {
     this.#dir = dir;
     this.#maxBytes = maxBytes;
@@ -62,7 +62,6 @@ export class DataDir {
     }
   }
 
-  /** The text of the snapshot. */
   async read(): Promise<SnapshotFile> {
     try {
       const rule = { maxBytes: this.#maxBytes, followsLinks: false };
@@ -76,8 +75,8 @@ export class DataDir {
   }
 
   /**
-   * Replaces the snapshot atomically. Returns false if the system does not allow flushing it to disk, so that a power
-   * cut may tear it.
+   * Replaces the snapshot atomically. Returns false if the system does not allow flushing it to disk, in which case a
+   * power failure may corrupt the file.
    */
   async write(text: string): Promise<boolean> {
     await this.open();
@@ -93,7 +92,7 @@ export class DataDir {
     if (this.#isGivenUp) throw new Error("it took too long, and was abandoned");
   }
 
-  /** Moves the snapshot aside, and returns its new path. */
+  /** Renames an unusable snapshot file to keep it for inspection, and returns its new path. */
   async keepAside(): Promise<string> {
     const numbers = Array.from({ length: MAX_KEPT_ASIDE }, (_, index) => index + 1);
     const paths = numbers.map((number) => join(this.#dir, `${ASIDE_PREFIX}${number}`));
@@ -104,14 +103,14 @@ export class DataDir {
     return path;
   }
 
-  /** Lets another peer use the directory. */
+  /** Releases the lock, so that another peer can use the directory. */
   async close(): Promise<void> {
     await this.#lock?.release();
     this.#lock = undefined;
   }
 }
 
-/** -Infinity for a missing file. */
+/** Returns the file's modification time, or -Infinity if the file is missing. */
 async function modifiedAtMs(path: string): Promise<number> {
   try {
     return (await lstat(path)).mtimeMs;

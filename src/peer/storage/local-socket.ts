@@ -1,19 +1,23 @@
-// A local socket as a sign that a process runs: the system closes it however the process ends.
+// Uses a listening local socket as proof that a process is running. The operating system closes the socket when the
+// process exits, even in a crash.
 
 import { connect, createServer, type Server } from "node:net";
 import { thrownCode } from "../../base/core/thrown.js";
 
-/** On Windows a local socket is a named pipe, and can only be here. */
+/** On Windows a local socket is a named pipe, whose path must start with this prefix. */
 export const PIPE_FOLDER = "\\\\.\\pipe\\";
 
 export interface HeldSocket {
   release(): Promise<void>;
 }
 
-/** The state of a socket's path. It is unknown if the holder is too busy, or this process may not connect. */
+/**
+ * The result of connecting to a socket's path. It is `unknown` if the listener is too busy, or if this process lacks
+ * permission to connect.
+ */
 export type Finding = "held" | "stale" | "none" | "unknown";
 
-/** Listens at a path; undefined if it is in use. */
+/** Listens on a local socket at `path`. Resolves with undefined if the path is in use. */
 export function holdSocket(path: string): Promise<HeldSocket | undefined> {
   const server = createServer((socket) => socket.destroy());
   return new Promise((resolve, reject) => {
@@ -32,12 +36,12 @@ export function holdSocket(path: string): Promise<HeldSocket | undefined> {
   });
 }
 
-/** Removes the socket too. */
+/** Closes the server, which also removes its socket file. */
 function released(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-/** Tries to connect. */
+/** Connects to the socket to find out whether a process is listening on it. */
 export function answerOf(path: string): Promise<Finding> {
   return new Promise((resolve) => {
     const socket = connect(path, () => {

@@ -1,4 +1,4 @@
-// Where a project keeps its data in development, and which of the folders there a process takes.
+// Locates a project's data directory in development mode, and chooses which folder in it a process uses.
 
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -6,12 +6,15 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
 
-/** File watchers ignore `node_modules`. */
+/** The data is kept under `node_modules`, because file watchers ignore that folder. */
 const DATA_FOLDER = join("node_modules", ".cache", "gossip");
-/** Names the worker thread that took a folder last. */
+/** The file that records which worker thread last used a folder. */
 const THREAD_FILE = "thread";
 
-/** The data directory beside the nearest `package.json`, or else in the working directory. */
+/**
+ * Returns the data directory under the folder of the nearest `package.json`, or under the working directory if there is
+ * none.
+ */
 export function projectDataDir(workingDir: string): string {
   for (let dir = workingDir; dir !== dirname(dir); dir = dirname(dir)) {
     if (existsSync(join(dir, "package.json"))) return join(dir, DATA_FOLDER);
@@ -19,7 +22,10 @@ export function projectDataDir(workingDir: string): string {
   return join(workingDir, DATA_FOLDER);
 }
 
-/** Puts the folders first that have all stores of this program's last one. A script's folder may lack the sessions. */
+/**
+ * Reorders `dirs` to prefer folders that contain every store of the folder that this program used last. A folder last
+ * used by a script may lack some of them, such as the session store.
+ */
 export async function suitedFirst(sharedDir: string, dirs: readonly string[]): Promise<string[]> {
   const last = await readFile(programFile(sharedDir), "utf8").catch(() => "");
   const candidates = dirs.slice(0, dirs.indexOf(last) + 1);
@@ -29,7 +35,10 @@ export async function suitedFirst(sharedDir: string, dirs: readonly string[]): P
   return [...new Set([...suited, ...dirs])];
 }
 
-/** Notes the folder that this program has taken, and hides the data from git. The snapshot reports disk errors. */
+/**
+ * Records which folder this program uses, and adds a `.gitignore` for the data. Disk errors are ignored here, because
+ * saving the snapshot reports them.
+ */
 export async function noteFolder(sharedDir: string, ownDir: string): Promise<void> {
   await writeFile(programFile(sharedDir), ownDir).catch(() => {});
   const threadFile = join(ownDir, THREAD_FILE);
@@ -39,7 +48,10 @@ export async function noteFolder(sharedDir: string, ownDir: string): Promise<voi
     await writeFile(join(sharedDir, ".gitignore"), "*\n", { flag: "wx" }).catch(() => {});
 }
 
-/** The folder that an earlier worker thread of this process and program has taken. Nitro starts such a thread at each save. */
+/**
+ * Returns the folder used by an earlier worker thread of the same process and program. Nitro starts a new worker thread
+ * whenever a file is saved.
+ */
 export async function earlierThreadsDir(dirs: readonly string[]): Promise<string | undefined> {
   if (isMainThread) return undefined;
   const prefix = threadPrefix();

@@ -13,7 +13,7 @@ const SNAPSHOT: Snapshot = {
     { address: "[::1]:7946", remainingMs: 1 },
   ],
 };
-/** The limit for a peer with the default limits. */
+/** The snapshot size limit for a peer with the default limits. */
 const MAX_BYTES = 1_048_576;
 const TEXT = writeSnapshot(SNAPSHOT, OWNER, MAX_BYTES);
 
@@ -60,7 +60,7 @@ describe("a snapshot", () => {
     expect(readSnapshot(text, owner.cluster)).toMatchObject({ snapshot: { members } });
   });
 
-  test("keeps the first members if not all fit", () => {
+  test("keeps only the first members if the whole list exceeds the size limit", () => {
     const members = Array.from({ length: 1_000 }, (_, index) => {
       return { address: `10.0.0.1:${index + 1}`, remainingMs: 1_000 };
     });
@@ -74,9 +74,9 @@ describe("a snapshot", () => {
   });
 });
 
-describe("reading reports a fault for", () => {
+describe("reading a snapshot reports an error for", () => {
   test("every truncation of a file", () => {
-    // The last byte is a newline, so the text is invalid JSON only without the last two bytes.
+    // The last byte is a newline, so at least two bytes must be cut to make the JSON invalid.
     for (let length = 0; length <= TEXT.length - 2; length += 1) {
       expect(faultOf(TEXT.slice(0, length))).toContain("is damaged");
     }

@@ -1,5 +1,5 @@
-// Converts a snapshot to the text of a file, and back. Text that is incomplete, foreign or from another cluster
-// is reported as a fault.
+// Serialises and parses the snapshot file. A file that is damaged, is not a snapshot, or belongs to another cluster is
+// rejected with a reason.
 
 import { createHash } from "node:crypto";
 import * as v from "valibot";
@@ -9,7 +9,7 @@ import { MAX_FORMER_IDS } from "../../membership/core/discovery/cluster-ids.js";
 import type { KeptMember, Snapshot } from "../../membership/core/discovery/snapshot.js";
 
 const FORMAT = "gossip-snapshot";
-/** Raised when an older version could not make sense of the content. */
+/** Increment this when the content changes in a way that older versions cannot read. */
 const FORMAT_VERSION = 1;
 
 const COUNTER = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
@@ -33,16 +33,21 @@ const CONTENT = v.strictObject({
 const ENVELOPE = v.object({ format: v.literal(FORMAT), version: v.number() });
 const FILE = v.strictObject({ ...ENVELOPE.entries, checksum: v.string(), content: CONTENT });
 
-/** The most that everything but the members takes: the cluster's name, at six bytes per escaped byte, and its ids. */
+/**
+ * The maximum size of everything except the members. This is mostly the cluster's name (six bytes for each escaped
+ * byte) and its ids.
+ */
 const HEAD_BYTES = 10_240;
-/** The most that one member takes: the longest valid address, and its remaining time. */
+/** The maximum size of one member's entry: the longest valid address, and its remaining time. */
 const MEMBER_BYTES = 320;
-/** The floor of the size limit, since an earlier boot may have kept more members. */
+/** The lower bound of the size limit, because an earlier run may have been configured to save more members. */
 const LEAST_SNAPSHOT_BYTES = 1_048_576;
-/** The ceiling of the size limit: rejecting forged text takes about forty times its size. */
+/**
+ * The upper bound of the size limit, because parsing and rejecting a forged file takes about forty times its size in
+ * memory.
+ */
 const MOST_SNAPSHOT_BYTES = 4_194_304;
 
-/** The size limit of a snapshot. */
 export function maxSnapshotBytes({ maxFormerMembers }: Pick<Limits, "maxFormerMembers">): number {
   const needed = HEAD_BYTES + MEMBER_BYTES * maxFormerMembers;
   return Math.min(Math.max(needed, LEAST_SNAPSHOT_BYTES), MOST_SNAPSHOT_BYTES);
@@ -57,10 +62,10 @@ export interface SnapshotOwner {
 /** The result of parsing a snapshot. */
 export type SnapshotReading =
   | { readonly type: "snapshot"; readonly snapshot: Snapshot }
-  /** `fault` is a phrase that follows the file's name. */
+  /** `fault` describes the problem, worded to follow the file name in a message. */
   | { readonly type: "fault"; readonly fault: string };
 
-/** Serialises a snapshot, with as many of the first members as fit. */
+/** Serialises a snapshot. Members at the end of the list are omitted if the text would exceed `maxBytes`. */
 export function writeSnapshot(
   snapshot: Snapshot,
   { cluster, address }: SnapshotOwner,
@@ -71,7 +76,7 @@ export function writeSnapshot(
   let left = maxBytes - HEAD_BYTES;
   for (const { address: of, remainingMs } of snapshot.members) {
     const member = { address: of, remainingMs: Math.round(remainingMs) };
-    // With the comma after it.
+    // Add one byte for the comma after the member.
     left -= Buffer.byteLength(JSON.stringify(member)) + 1;
     if (left < 0) break;
     members.push(member);

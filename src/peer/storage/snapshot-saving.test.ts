@@ -1,5 +1,5 @@
-// When a snapshot is written, and when the clock causes a warning, with the test's own clock and timers. The snapshot's
-// content and effects are tested elsewhere.
+// Tests when a snapshot is written, and when a clock that was set back causes a warning, using a fake clock and timers.
+// The snapshot's content and effects are tested elsewhere.
 
 import { readdirSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -18,7 +18,7 @@ const CLOCK_WARNING_MS = 60_000;
 const WALL_CLOCK_MS = Date.UTC(2030, 0, 1);
 const OWN = "127.0.0.1:7946";
 
-/** A keeper for the folder, with its log and its pending timers. */
+/** Opens a `SnapshotKeeper` on the folder, and returns it with its log and its pending timers. */
 async function openKeeper(dataDir: string, wallClockMs = WALL_CLOCK_MS) {
   const logger = new RecordingLogger();
   const timers: { readonly delayMs: number; run(): void }[] = [];
@@ -57,7 +57,7 @@ test("a snapshot is written one second after a change, and otherwise once a minu
   await eventually(() => expect(keeper.figures.snapshotsWritten).toBe(2));
 });
 
-test("the last write times out if the application occupies the thread pool", async () => {
+test("the final write on close times out if the application occupies the thread pool", async () => {
   const dataDir = testFolder();
   const { keeper, beginning, timers, logger } = await openKeeper(dataDir);
   const { generation, version } = beginning;
@@ -77,7 +77,7 @@ test("the last write times out if the application occupies the thread pool", asy
   expect(next.beginning.generation).toBe(generation + 1);
 });
 
-test("a file system that cannot flush is reported once, and still written to", async () => {
+test("on a file system without fsync, snapshots are still written, and the limitation is logged once", async () => {
   vi.spyOn(DataDir.prototype, "write").mockResolvedValue(false);
   onTestFinished(() => void vi.restoreAllMocks());
   const { keeper, beginning, logger } = await openKeeper(testFolder());

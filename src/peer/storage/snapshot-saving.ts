@@ -22,41 +22,43 @@ import {
 
 /** Changes come in bursts, so one write covers all changes within this time. */
 const SAVE_DELAY_MS = 1_000;
-/** The snapshot is written at least this often, to record the time of day in case the clock is set back. */
+/** The snapshot is written at least this often, so that it has a recent timestamp in case the clock is set back. */
 const SAVE_PERIOD_MS = 60_000;
 /**
- * The timeout of the last write. It needs the process's shared thread pool, which the application may occupy
- * indefinitely.
+ * The timeout of the final write on close. The write needs the process's shared thread pool, which the application may
+ * occupy indefinitely.
  */
 const LAST_WRITE_MS = 2_000;
-/** A clock that is further than this behind the snapshot causes a warning. */
+/** A warning is logged if the clock is more than this far behind the time saved in the snapshot. */
 const CLOCK_WARNING_MS = 60_000;
 
-/** The setup of a {@link SnapshotKeeper}. */
 export interface SnapshotKeeperSetup {
   readonly dataDir: string;
   readonly options: { readonly cluster: string; readonly limits: Limits; readonly logger: Logger };
   readonly environment: Pick<Environment, "now" | "wallClockMs" | "setTimer" | "callSurely">;
 }
 
-/** A peer's snapshot figures. */
+/** Statistics about the snapshot that a peer saves in its `dataDir`. */
 export interface SnapshotFigures {
-  /** How often the snapshot was written to `dataDir`. */
+  /** The number of times that the snapshot was written to `dataDir`. */
   readonly snapshotsWritten: number;
-  /** How often a write failed, or the existing file was unusable. */
+  /** The number of times that writing the snapshot failed, or that the existing file was unusable. */
   readonly snapshotsFailed: number;
-  /** How long ago it was last written, in milliseconds; undefined before that, and without `dataDir`. */
+  /**
+   * The time since the snapshot was last written, in milliseconds. Undefined before the first write, and without
+   * `dataDir`.
+   */
   readonly snapshotAgeMs: number | undefined;
 }
 
-/** The figures of a peer without a data directory. */
+/** The snapshot statistics of a peer without a data directory. */
 export const NO_SNAPSHOTS: SnapshotFigures = {
   snapshotsWritten: 0,
   snapshotsFailed: 0,
   snapshotAgeMs: undefined,
 };
 
-/** Keeps the snapshot of one peer. */
+/** Loads a peer's snapshot at start, and schedules its writes. */
 export class SnapshotKeeper {
   readonly #dir: DataDir;
   readonly #maxBytes: number;
@@ -94,7 +96,10 @@ export class SnapshotKeeper {
     };
   }
 
-  /** Returns this boot's initial state. Rejects only with DATA_DIR_IN_USE. */
+  /**
+   * Locks the data directory, reads the snapshot, and returns the peer's initial state. Rejects only with
+   * DATA_DIR_IN_USE.
+   */
   async open(): Promise<Beginning> {
     let snapshot: Snapshot | undefined;
     try {
@@ -109,14 +114,14 @@ export class SnapshotKeeper {
     return beginning;
   }
 
-  /** Saves this boot's initial state, before any other peer hears of it. */
+  /** Saves the initial state of this run. Call it before the peer announces that state to any other peer. */
   async begin(address: string, beginning: Beginning): Promise<void> {
     this.#address = address;
     const { generation, wallMs, version, formerMembers: members, clusterIds } = beginning;
     await this.#write({ generation, version, savedAt: wallMs, members, clusterIds });
   }
 
-  /** From now on, saves the snapshots that `take` returns. */
+  /** Starts saving periodically. `take` is called to obtain each snapshot. */
   keep(take: () => Snapshot): void {
     this.#take = take;
     this.#setTimer(SAVE_PERIOD_MS, false);
@@ -130,8 +135,9 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Writes a last time, within `LAST_WRITE_MS`, and releases the directory once `others` have written too. A `longSave`
-   * has a deadline of its own.
+   * Writes the final snapshot, and then releases the data directory. It waits at most `LAST_WRITE_MS` for that write
+   * and for the writes in `others`. It waits for `longSave` without a limit, because that operation has its own
+   * deadline.
    */
   async close(others?: Promise<unknown>, longSave?: Promise<unknown>): Promise<void> {
     this.#isClosed = true;
@@ -153,7 +159,7 @@ export class SnapshotKeeper {
   #giveUp(): void {
     this.#dir.giveUp();
     this.#failed += 1;
-    // The write's outcome no longer matters.
+    // Suppress the warning about the abandoned write's failure.
     this.#hasJustFailed = true;
     const { file } = this.#dir;
     const message = `${file} lacks the latest changes: the write did not finish within ${LAST_WRITE_MS} ms`;
@@ -188,7 +194,7 @@ export class SnapshotKeeper {
 
   #onTimeout(): void {
     this.#isTimerSoon = false;
-    // A slow disk gets one write at a time.
+    // If the previous write is still running, skip this one and retry soon.
     const last = this.#writing === undefined ? this.#take?.() : undefined;
     if (last !== undefined) {
       this.#writing = this.#write(last).finally(() => {
@@ -198,7 +204,7 @@ export class SnapshotKeeper {
     this.#setTimer(last === undefined ? SAVE_DELAY_MS : SAVE_PERIOD_MS, last === undefined);
   }
 
-  /** Never rejects. */
+  /** Writes a snapshot. A failure is counted and logged, so the promise never rejects. */
   async #write(snapshot: Snapshot): Promise<void> {
     const owner: SnapshotOwner = { cluster: this.#cluster, address: this.#address };
     const takenAtMs = this.#environment.now();
@@ -224,7 +230,7 @@ export class SnapshotKeeper {
     this.#logger.info({ file }, message);
   }
 
-  /** Logs only the first failure of a series. */
+  /** Counts a failure. Of consecutive failures, only the first is logged. */
   #onFailed(error: unknown, what: string): void {
     this.#failed += 1;
     if (this.#hasJustFailed) return;

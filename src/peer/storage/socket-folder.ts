@@ -1,21 +1,25 @@
-// The path of a local socket is short, and Node.js cuts a longer one without an error. So the sockets of a deep
-// directory are reached through an alias. They stay in that directory, where every other path to it finds them.
+// The path of a local socket has a low length limit, and Node.js silently truncates a longer one. Sockets in a deeply
+// nested directory are therefore reached through a short alias of that directory. The socket files stay in the real
+// directory, so they are found through any other path to it.
 
 import { mkdtemp, open, rm, stat, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The limit of macOS and the BSDs. Linux allows a few more. */
+/** The limit on macOS and the BSDs. Linux allows a few more bytes. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
 /** A short path to a directory. */
 export interface SocketFolder {
   readonly path: string;
-  /** Close the sockets first, because they remove their files by this path. */
+  /** Removes the alias. Close the sockets first, because they delete their files through this path. */
   close(): Promise<void>;
 }
 
-/** Finds a path to the absolute `dir` that has room for a socket's name. Rejects on a system error. */
+/**
+ * Returns a path to the absolute directory `dir` that is short enough for a socket named `longestName`. Rejects on a
+ * system error.
+ */
 export async function openSocketFolder(dir: string, longestName: string): Promise<SocketFolder> {
   const fits = (path: string): boolean =>
     Buffer.byteLength(join(path, longestName)) <= MAX_SOCKET_PATH_BYTES;
@@ -24,7 +28,10 @@ export async function openSocketFolder(dir: string, longestName: string): Promis
   return folder ?? (await byLink(dir, fits));
 }
 
-/** Works without a writable temporary folder, and leaves nothing after a crash. Undefined without /proc. */
+/**
+ * Creates the alias through /proc/self/fd. This needs no writable temporary folder, and leaves nothing behind after a
+ * crash. Returns undefined if /proc is unavailable.
+ */
 async function byDescriptor(dir: string): Promise<SocketFolder | undefined> {
   const handle = await open(dir);
   const path = `/proc/self/fd/${handle.fd}`;
@@ -41,7 +48,7 @@ async function byLink(dir: string, fits: (path: string) => boolean): Promise<Soc
   const root = fits(join(tmpdir(), "gossip-XXXXXX", "dir")) ? tmpdir() : "/tmp";
   const parent = await mkdtemp(join(root, "gossip-"));
   const path = join(parent, "dir");
-  // This removes the link, and does not follow it. A link that stays does no harm.
+  // `rm` removes the link without following it. A leftover link is harmless.
   const close = (): Promise<void> => rm(parent, { recursive: true, force: true }).catch(() => {});
   try {
     await symlink(dir, path);

@@ -20,7 +20,7 @@ test.each([
   expect(thread.check(70_000)).toBe(false);
 });
 
-test("a thread that blocks again counts as blocked until it has been calm for ten seconds", () => {
+test("a thread that blocks again soon after a block counts as blocked until it has run for ten seconds without one", () => {
   const heartbeats = new Int32Array(1);
   const thread = new BlockedThread(heartbeats, 0);
   const seen = [..."..b..b..bbbbbbbbbbb..b"].map((beat, second) => {

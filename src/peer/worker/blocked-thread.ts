@@ -1,10 +1,14 @@
-// Whether the application's thread is blocked, as the worker sees it. That thread counts heartbeats in shared memory.
+// Lets the worker detect that the application's thread is blocked. The application's thread increments a heartbeat
+// counter in shared memory.
 
 /** How often the application's thread increments the heartbeat counter. */
 export const HEARTBEAT_MS = 1_000;
 /** The thread counts as blocked after this long without a heartbeat. */
 const BLOCKED_MS = 1_500;
-/** A thread that blocks again within this time counts as blocked until it has run for this long without a block. */
+/**
+ * Prevents flapping. If the thread blocks again within this time of the previous block, it counts as blocked until it
+ * has run this long without blocking.
+ */
 const CALM_MS = 10_000;
 
 /** Tracks the heartbeats. Call `check` at least once per heartbeat period. */
@@ -21,10 +25,14 @@ export class BlockedThread {
     this.#checkedAtMs = now;
   }
 
-  /** Whether the thread counts as blocked now. Each change moves keys, so a busy thread must not flap. */
+  /**
+   * Returns whether the thread currently counts as blocked. Each change of the result moves keys between members, so it
+   * must not flap for a busy thread.
+   */
   check(now: number): boolean {
     const count = Atomics.load(this.#heartbeats, 0);
-    // Cap the interval: the whole process may have been paused, and the heartbeat is about to come.
+    // Cap the elapsed time. If the whole process was paused, the application's thread has had no chance to send its
+    // heartbeat yet.
     const passedMs = Math.min(now - this.#checkedAtMs, HEARTBEAT_MS);
     const wasSilent = this.#silentMs >= BLOCKED_MS;
     this.#silentMs = count === this.#count ? this.#silentMs + passedMs : 0;

@@ -1,4 +1,5 @@
-// Both ends of the engine's operations across threads, built from the table `OPERATIONS`.
+// Forwards calls of the engine from the application's thread to the worker. Both sides are generated from the table
+// `OPERATIONS`.
 
 import { type EngineApi, OPERATIONS, type OperationName } from "../engine/engine.js";
 
@@ -12,7 +13,10 @@ export function access<T>(target: T, name: keyof T, argv: readonly unknown[]): u
   return typeof field === "function" ? Reflect.apply(field, target, argv) : field;
 }
 
-/** In the worker: the answer to every read, for use after the worker has ended. */
+/**
+ * Runs in the worker. Collects the result of every read operation, so that reads still work after the worker has
+ * exited.
+ */
 export function finalAnswers(engine: Operations): ReadonlyMap<string, unknown> {
   const answers = new Map<string, unknown>();
   const addresses = engine.details().map(({ address }) => address);
@@ -32,7 +36,7 @@ interface ProxySource {
   final(): ReadonlyMap<string, unknown> | undefined;
 }
 
-/** In the application's thread: an object with one property or method for each row of the table. */
+/** Runs in the application's thread. Builds a proxy with one property or method for each entry of `OPERATIONS`. */
 export function engineProxy({ call, cached, final }: ProxySource): Operations {
   const proxy = {};
   for (const name of NAMES) {

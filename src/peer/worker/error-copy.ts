@@ -3,15 +3,15 @@
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
 import { thrownCause, thrownText } from "../../base/core/thrown.js";
 
-/** Causes may form a cycle. */
+/** Limits the length of the copied `cause` chain, which may be cyclic. */
 const MOST_CAUSES = 8;
 
-/** An error as plain data. */
+/** An error as plain data that can be posted to another thread. */
 export interface ErrorCopy {
   readonly message: string;
   /** Set only for a `GossipError`. */
   readonly code: GossipErrorCode | undefined;
-  /** Such as Node's `code`, `errno` and `syscall`. */
+  /** The error's own string and number properties, such as Node's `code`, `errno` and `syscall`. */
   readonly fields: object;
   readonly cause: ErrorCopy | undefined;
 }

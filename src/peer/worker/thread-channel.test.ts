@@ -4,7 +4,9 @@ import { ApplicationEnd, MAX_BACKLOG_BYTES, WorkerEnd } from "./thread-channel.j
 
 const CALLS = { echo: (value: unknown) => value };
 
-/** Both ends are in this thread, so one runs while the other waits. */
+/**
+ * Creates a channel with both ends in this thread. `Atomics.wait` is mocked to run the other end instead of blocking.
+ */
 function newChannel(onNumber: (number: number) => unknown = () => {}) {
   const application = new ApplicationEnd<typeof CALLS>({ onNumber });
   const worker = new WorkerEnd<{ onNumber: typeof onNumber }>(application.handles);
@@ -23,7 +25,7 @@ function newChannel(onNumber: (number: number) => unknown = () => {}) {
   return { application, worker, wait, takeOrders };
 }
 
-test("the worker waits for an application that is too far behind, and loses nothing", async () => {
+test("the worker pauses when the application's backlog exceeds the limit, and no notification is lost", async () => {
   const heard: number[] = [];
   const { application, worker, wait } = newChannel((number) => heard.push(number));
   wait.mockImplementation(() => {
@@ -39,14 +41,14 @@ test("the worker waits for an application that is too far behind, and loses noth
   expect(heard).toEqual([1, 2, 3]);
 });
 
-test("the calls of a blocked application make no room for more notices", async () => {
+test("synchronous calls from a blocked application do not shrink its backlog of notifications", async () => {
   const { application, worker, wait } = newChannel();
   for (const number of [1, 2, 3]) {
     worker.notify("onNumber", number);
     worker.charge(MAX_BACKLOG_BYTES / 3);
     expect(application.call("echo", number)).toBe(number);
   }
-  // The worker's turn ends before the application's.
+  // The worker's microtask, which checks the backlog, runs before the application's microtask, which would drain it.
   wait.mockClear().mockImplementation(() => {
     application.catchUp();
     return "ok";
@@ -55,7 +57,7 @@ test("the calls of a blocked application make no room for more notices", async (
   expect(wait).toHaveBeenCalled();
 });
 
-test("a worker that waits for the application still answers calls", async () => {
+test("a worker that is paused by the backlog limit still answers the application's calls", async () => {
   const { application, worker, wait } = newChannel();
   worker.notify("onNumber", 1);
   worker.charge(MAX_BACKLOG_BYTES);
@@ -79,7 +81,7 @@ test("a late answer to a timed-out call is not taken as the next call's answer",
   expect(application.call("echo", "second")).toBe("second");
 });
 
-test("a notice ends before the next begins, even if its handler calls catchUp", async () => {
+test("notification handlers run in order and never nest, even if a handler calls catchUp", async () => {
   const heard: number[] = [];
   const { application, worker } = newChannel((number) => {
     application.catchUp();

@@ -1,5 +1,6 @@
-// Calls between the application's thread and the worker. The application may wait for the worker,
-// which answers at once. The worker waits for the application only when its backlog is too large.
+// A channel for calls between the application's thread and the worker. The application may block on a call, because the
+// worker answers immediately. The worker sends one-way notices, and blocks only when too many of them are still
+// unhandled.
 
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { GossipError } from "../../base/core/errors.js";
@@ -13,25 +14,31 @@ import {
   withCausesRestored,
 } from "./error-copy.js";
 
-/** The backlog limit for a blocked application. Beyond it the worker pauses too, as a peer without a worker would. */
+/**
+ * The maximum size of the notices that a blocked application has not handled yet. Above it the worker pauses too, just
+ * as a peer without a worker would.
+ */
 export const MAX_BACKLOG_BYTES = 64 * 1_024 * 1_024;
-/** The size charged for a notice, in addition to its payload. */
+/** The fixed number of bytes that each notice adds to the backlog, in addition to its payload. */
 const NOTICE_BYTES = 512;
-/** A worker that does not answer within this many waits counts as ended. */
+/** A blocking call fails with STOPPED if the worker has not answered after this many waits of `ANSWER_WAIT_MS`. */
 const ANSWER_WAITS = 300;
 const ANSWER_WAIT_MS = 100;
 /** Indexes in the shared memory: the answer count, the backlog in bytes, and a counter that wakes a paused worker. */
 const [ANSWERS, BACKLOG, BELL] = [0, 1, 2];
 const STOPPED = "the peer's worker thread does not answer: start a new peer";
 
-/** The functions that one thread offers to the other. */
+/** The functions that one thread exposes to the other. */
 type Offer<T> = Record<keyof T, (...argv: never[]) => unknown>;
 type Call = readonly [name: PropertyKey, argv: readonly unknown[]];
 type Answer = { readonly type: "answer"; readonly id: number } & (
   | { readonly value: unknown }
   | { readonly error: ErrorCopy }
 );
-/** A call to the worker. `answer` says whether the caller wants no answer, blocks for it, or awaits it. */
+/**
+ * A call to the worker. `answer` is "none" if the caller wants no result, "now" if it blocks for the result, and
+ * "later" if it awaits a promise.
+ */
 type Order = {
   readonly id: number;
   readonly call: Call;
@@ -48,7 +55,7 @@ export interface ChannelHandles {
   readonly shared: Int32Array;
 }
 
-/** The end in the application's thread. */
+/** The application thread's end of the channel. */
 export class ApplicationEnd<Calls extends Offer<Calls>> {
   readonly handles: ChannelHandles;
   readonly #port: MessagePort;
@@ -72,16 +79,16 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
       this.#take(report);
       this.#run();
     });
-    // The worker keeps the process running, if it starts.
+    // The port must not keep the process alive. The worker does that, provided that it starts.
     this.#port.unref();
   }
 
-  /** Calls without waiting. */
+  /** Calls a function in the worker without waiting for a result. */
   post<Name extends keyof Calls>(name: Name, ...argv: Parameters<Calls[Name]>): void {
     this.#order([name, argv], "none");
   }
 
-  /** Calls, and blocks this thread until the answer is there. */
+  /** Calls a function in the worker, and blocks this thread until the result arrives. */
   call<Name extends keyof Calls>(
     name: Name,
     ...argv: Parameters<Calls[Name]>
@@ -92,7 +99,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     return resultOf(answer);
   }
 
-  /** Calls a function that returns a promise. */
+  /** Calls a function in the worker asynchronously. The function may return a promise. */
   async ask<Name extends keyof Calls>(
     name: Name,
     ...argv: Parameters<Calls[Name]>
@@ -106,7 +113,10 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     return resultOf<Result>(await answer);
   }
 
-  /** Handles all notices received so far. Returns false inside a notice: the others wait until it ends. */
+  /**
+   * Handles all notices received so far. If it is called from a notice's handler, it does nothing and returns false;
+   * the remaining notices are handled after that handler returns.
+   */
   catchUp(): boolean {
     if (this.#isRunning) return false;
     for (let next = receiveMessageOnPort(this.#port); next; next = receiveMessageOnPort(this.#port))
@@ -122,7 +132,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     for (const resolve of this.#awaited.values()) resolve(undefined);
   }
 
-  /** Returns the id that the answer will have. */
+  /** Posts a call to the worker, and returns the id that its answer will carry. */
   #order(call: Call, answer: Order["answer"]): number {
     this.#lastId += 1;
     try {
@@ -154,7 +164,10 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
     Atomics.notify(this.handles.shared, BELL);
   }
 
-  /** Runs after the application's call. Until then notices stay in the backlog: a blocked thread may call forever. */
+  /**
+   * Handles the pending notices in a microtask. Until then they must count towards the backlog, because a blocked
+   * thread may keep making calls without ever handling them.
+   */
   #catchUpSoon(): void {
     if (this.#isCatchUpDue) return;
     this.#isCatchUpDue = true;
@@ -187,7 +200,7 @@ export class ApplicationEnd<Calls extends Offer<Calls>> {
   }
 }
 
-/** The end in the worker. */
+/** The worker's end of the channel. */
 export class WorkerEnd<Notices extends Offer<Notices>> {
   readonly #handles: ChannelHandles;
   #offer: object = {};
@@ -204,7 +217,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     this.#handles.port.on("message", (order: Order) => this.#carryOut(order));
   }
 
-  /** Queues a notice. The notices of one turn are sent together. */
+  /** Queues a notice for the application's thread. Notices queued in the same tick are sent as one batch. */
   notify<Name extends keyof Notices>(name: Name, ...argv: Parameters<Notices[Name]>): void {
     if (this.#calls.length === 0) queueMicrotask(() => this.#endTurn());
     this.#calls.push([name, withCausesCopied(argv)]);
@@ -232,7 +245,7 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     const fail = (error: unknown): void => reply({ error: copyOf(error) });
     try {
       const value = invoke(this.#offer, call);
-      // Reply without a promise: none settles while the worker is paused.
+      // Reply synchronously to a blocking call, because promises do not settle while the worker is paused.
       if (how === "now") reply({ value });
       else Promise.resolve(value).then((settled) => reply({ value: settled }), fail);
     } catch (error) {
@@ -240,7 +253,10 @@ export class WorkerEnd<Notices extends Offer<Notices>> {
     }
   }
 
-  /** While the backlog is too large, the worker only serves the application's calls, which may be blocking it. */
+  /**
+   * Sends the queued notices, and pauses the worker while the backlog exceeds the limit. The paused worker still serves
+   * calls, because the application's thread may be blocked on one.
+   */
   #endTurn(): void {
     const { port, shared } = this.#handles;
     for (;;) {

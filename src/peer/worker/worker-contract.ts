@@ -1,4 +1,5 @@
-// The worker's setup, and its notices to the application's thread. `WorkerHost` has the calls in the other direction.
+// The data that the worker starts with, and the notices that it sends to the application's thread. The calls in the
+// other direction are the methods of `WorkerHost`.
 
 import type { Logger } from "../../base/logger.js";
 import type { EngineListener } from "../../membership/driver/driver.js";

@@ -1,4 +1,5 @@
-// Stands in for the worker's engine in the application's thread. The mesh runs here, beside the handlers.
+// The proxy, in the application's thread, for the engine that runs in the worker. The mesh stays in the application's
+// thread, together with the handlers.
 
 import { OWN_CAPABILITIES } from "../../base/core/capabilities.js";
 import { setLatest } from "../../base/core/latest-entries.js";
@@ -12,12 +13,12 @@ import type { ApplicationEnd } from "./thread-channel.js";
 import type { WorkerNotices } from "./worker-contract.js";
 import type { WorkerHost } from "./worker-host.js";
 
-/** The cache needs a bound, because other peers choose the addresses that messages look up. */
+/** The cache must be bounded, because its keys include addresses taken from other peers' messages. */
 const MAX_CACHED_ANSWERS = 4_096;
 /** The value of a property, or the result of a method. */
 type Read<Member> = Member extends (...argv: never[]) => infer Result ? Result : Member;
 
-/** Calls the worker, and caches some answers until it reports a change. */
+/** Forwards calls to the worker, and caches some results until the worker reports a change. */
 export class WorkerEngine {
   readonly api: EngineApi;
   readonly #channel: ApplicationEnd<WorkerHost>;
@@ -26,7 +27,10 @@ export class WorkerEngine {
   readonly #answers = new Map<string, unknown>();
   /** For each ready link, the bytes of messages that the network has not taken yet. */
   readonly #unsent = new Map<number, number>();
-  /** Pushed in order with the messages. A query could already show that their sender has left. */
+  /**
+   * The worker pushes this set in order with the messages. Querying it instead could return a newer state, in which the
+   * sender of a queued message has already left.
+   */
   #neighbours: ReadonlySet<string> = new Set();
   #final: ReadonlyMap<string, unknown> | undefined;
 
@@ -48,10 +52,10 @@ export class WorkerEngine {
     const { forget, leave, stop } = proxy;
     this.api = Object.assign(proxy, {
       address: order.address,
-      // The worker's timers are its own.
+      // Nothing to do, because the worker checks its own timers.
       checkWake: () => {},
       capabilitiesOf: (address) => this.#capabilitiesOf(address),
-      // Callers ask about all members in a row, so one call answers for all.
+      // Callers check all members in a loop, so fetch the set of non-owners with a single call to the worker.
       mayOwn: (address) =>
         this.#final ? proxy.detail(address)?.dialect === "native" : !proxy.nonOwners().has(address),
       forget: (address) => {
@@ -59,7 +63,7 @@ export class WorkerEngine {
         this.#seeOwnWrite();
       },
       updateInfo: (info) => {
-        // The host adds its mark for a blocked thread.
+        // Use `WorkerHost.updateInfo`, which adds the health entry for a blocked thread.
         channel.call("updateInfo", info);
         this.#seeOwnWrite();
       },
@@ -72,7 +76,7 @@ export class WorkerEngine {
     } satisfies Partial<EngineApi>);
   }
 
-  /** Copies the answers that stay readable after the worker has ended. */
+  /** Copies the results of all reads from the worker, so that they stay available after it has exited. */
   keepFinal(): void {
     this.#final = this.#channel.call("finalAnswers");
   }
@@ -98,7 +102,8 @@ export class WorkerEngine {
         onCoreChanged();
       }),
       onMemberEvent: step((event) => {
-        // The fingerprint does not cover legacy peers.
+        // Invalidate the cache here too. An update of a legacy peer does not change the fingerprint, so the worker
+        // sends no `onCoreChanged` for it.
         if (event.type === "member-updated") onCoreChanged();
         listener.onMemberEvent(event);
       }),
@@ -174,7 +179,7 @@ export class WorkerEngine {
         this.#unsent.delete(linkId);
         post("close", linkId, reason);
       },
-      // The worker checks the clock at each of its steps, and acts on each call at once.
+      // These are no-ops, because the worker checks the clock at each of its steps, and applies each call immediately.
       checkClock: () => {},
       onSettled: () => {},
     };
