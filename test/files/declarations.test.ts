@@ -8,7 +8,7 @@ export declare class Internal { secret: Secret }
 interface Part {}
 export interface Public { part: Part }`;
 
-/** The declarations that ship with this entry point, by file name. */
+/** Returns the declarations that ship for an entry point with the source `index`, by file name. */
 function shippedWith(index: string) {
   const files = { index, types: TYPES, secret: "export interface Secret {}" };
   const nameOf = (source: string) => basename(source, ".ts");
@@ -20,7 +20,7 @@ test.each([
   'export { Public as Renamed } from "./types.js";',
   'import { Internal, Public as Local } from "./types.js"; export type Alias = Local;',
   'export declare const value: import("./types.js").Public;',
-])("only the declarations that it needs ship with %s", (index) => {
+])("only the reachable declarations ship for the entry point %s", (index) => {
   expect(shippedWith(index)).toEqual({
     index: `${index.replace(" Internal,", "")}\n`,
     types: `/// <reference types="node" />
@@ -30,7 +30,7 @@ export interface Public { part: Part }
   });
 });
 
-test("a file that is exported whole ships with its imports", () => {
+test("a file that is re-exported with `export *` ships completely, together with its imports", () => {
   expect(shippedWith('export * from "./types.js";')).toMatchObject({
     types: `${TYPES}\n`,
     secret: "export interface Secret {}\n",

@@ -1,4 +1,4 @@
-// What is installed with the package, and what is bundled into it.
+// Checks the dependencies that are installed with the package or bundled into it.
 
 import { minVersion, satisfies } from "semver";
 import { expect, test } from "vitest";
@@ -14,7 +14,7 @@ const { components } = await makeSbom();
 const references = components.map((component) => component["bom-ref"]);
 const shipped = locked.filter(({ reference }) => references.includes(reference));
 
-test("the SBOM has every installed and every bundled package with its hash, and no tool", () => {
+test("the SBOM lists every installed and bundled package with its hash, and no development tool", () => {
   expect(references).toEqual(expect.arrayContaining(bundledPackages()));
   const names = components.map(({ name }) => name);
   expect(names).toEqual(expect.arrayContaining(["prom-client", "bintrees", "pino", "preact"]));
@@ -22,24 +22,24 @@ test("the SBOM has every installed and every bundled package with its hash, and 
   expect(components.filter(({ hashes = [] }) => hashes.length === 0)).toEqual([]);
 });
 
-test("only tools have install scripts, and each of those is denied", () => {
+test("no shipped package has an install script, and the install scripts of development tools are all disabled", () => {
   expect(shipped.filter(({ hasInstallScript }) => hasInstallScript)).toEqual([]);
   const scripted = locked.filter(({ hasInstallScript }) => hasInstallScript);
   expect(scripted.filter(({ name }) => GOSSIP.allowScripts[name] !== false)).toEqual([]);
 });
 
-test("all that ships runs on the lowest versions of Node that the package allows", () => {
+test("every shipped dependency supports the lowest Node versions that the package allows", () => {
   for (const range of GOSSIP.engines.node.split("||")) {
     const lowest = minVersion(range);
     expect(shipped.filter(({ engines }) => !satisfies(lowest, engines?.node ?? "*"))).toEqual([]);
   }
 });
 
-test("an application can patch each dependency", () => {
+test("every dependency has a caret range, so that an application can install patched versions", () => {
   for (const range of Object.values(GOSSIP.dependencies)) expect(range).toMatch(/^\^/);
 });
 
-test("gossip-agent asks for gossip of its own version", () => {
+test("gossip-agent has the same version as gossip, and requires exactly that version as a peer dependency", () => {
   expect(AGENT).toMatchObject({ version: GOSSIP.version, engines: GOSSIP.engines });
   expect(AGENT.peerDependencies).toEqual({ gossip: GOSSIP.version });
 });

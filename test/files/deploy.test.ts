@@ -1,4 +1,4 @@
-// The files of deploy/ against the code: paths, ports, flags, settings, and times.
+// Checks that the paths, ports, flags, settings and timeouts in the files of deploy/ match the code.
 
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
@@ -13,12 +13,12 @@ import { read } from "../support/markdown.js";
 import { ROOT } from "./packages.js";
 
 const { leaveTimeoutMs } = resolveOptions({ address: "127.0.0.1:0" }).timing;
-/** The longest that an agent takes to end once it is told to. */
+/** The longest time that an agent takes to exit after a stop signal. */
 const END_MS = leaveTimeoutMs + STOP_GRACE_MS;
 
 const packageJson = JSON.parse(read("package.json"));
 
-/** The settings that an agent takes from these arguments, or its failure. */
+/** Returns the settings that an agent resolves from these arguments. Fails the test if the agent rejects them. */
 async function settingsOf(argv: readonly string[], setup = {}) {
   const { code, stdout, stderr } = await gossip([...argv, "--check", "--json"], setup);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
@@ -36,20 +36,20 @@ describe("deploy/gossip-agent.service", () => {
     return words.map((word) => (word === "/etc/gossip/gossip.yaml" ? config : word));
   };
 
-  test("starts the agent with flags that it has", async () => {
+  test("starts the agent with valid flags", async () => {
     expect(command).toBe("/usr/local/bin/gossip");
     expect(await settingsOf(argvWith("name: a\n"))).toMatchObject({ name: { value: "a" } });
   });
 
-  test("stays down after a typo in the settings", async () => {
+  test("does not restart an agent that exited because of a typo in its settings", async () => {
     const { code, stderr } = await gossip(argvWith("sedes: [127.0.0.1:1]\n"));
     expect(stderr).toContain("sedes");
     expect(settingIn("RestartPreventExitStatus")).toBe(String(code));
-    // That setting applies only to ExecStart.
+    // RestartPreventExitStatus applies only to ExecStart, so the unit must not have an ExecStartPre.
     expect(settingIn("ExecStartPre")).toBe("");
   });
 
-  test("starts an agent again that an early reload has ended", () => {
+  test("restarts an agent that was killed by an early reload's SIGHUP", () => {
     expect(settingIn("RestartForceExitStatus")).toBe("SIGHUP");
   });
 
@@ -61,19 +61,19 @@ describe("deploy/gossip-agent.service", () => {
     for (const name of names) expect(manual).toContain(`\`${name}\``);
   });
 
-  test("gives it the time to leave, reloads it, and does not repeat what is wrong", () => {
+  test("gives the agent enough time to leave, reloads it with SIGHUP, and restarts it after every failure", () => {
     expect(Number.parseInt(settingIn("TimeoutStopSec"), 10) * 1_000).toBeGreaterThan(
       END_MS + STORES_HAND_OVER_MS,
     );
     expect(settingIn("ExecReload")).toBe("/bin/kill -HUP $MAINPID");
     expect(settingIn("Restart")).toBe("on-failure");
-    // Or it would not be started again after five failures in a row.
+    // Otherwise systemd would stop restarting the agent after five consecutive failures.
     expect(settingIn("StartLimitIntervalSec")).toBe("0");
   });
 
-  test("is a unit to systemd-analyze, where that is installed", () => {
+  test("passes `systemd-analyze verify`, if that tool is installed", () => {
     const path = join(testFolder(), "gossip-agent.service");
-    // The program need not be installed where the tests run.
+    // Substitute node for gossip, which may not be installed on the test machine.
     writeFileSync(path, unit.replaceAll("/usr/local/bin/gossip", process.execPath));
     const { error, status, stderr } = spawnSync("systemd-analyze", ["verify", path]);
     const isMissing = error !== undefined && "code" in error && error.code === "ENOENT";
@@ -102,14 +102,14 @@ describe("deploy/Containerfile", () => {
     return found.map((line) => line.slice(instruction.length + 1));
   };
 
-  test("builds on a version of Node.js that the package runs on", () => {
+  test("uses a version of Node.js that the package supports", () => {
     const least = Number(/\d+/.exec(packageJson.engines.node)?.[0]);
     const images = argumentsOf("FROM").map((image) => Number(/node:(\d+)/.exec(image)?.[1]));
     expect(images.length).toBe(2);
     for (const version of images) expect(version).toBeGreaterThanOrEqual(least);
   });
 
-  test("runs the program of the package, which takes the signals itself", () => {
+  test("runs the package's CLI directly as the entry point, so that it receives signals", () => {
     const entry = ["node", `/app/${packageJson.bin.gossip}`];
     expect(argumentsOf("ENTRYPOINT")).toEqual([JSON.stringify(entry).replace(",", ", ")]);
     expect(argumentsOf("CMD")).toEqual(['["agent"]']);
@@ -123,7 +123,7 @@ describe("deploy/Containerfile", () => {
     expect(settings).toBe(`listen: 0.0.0.0:${argumentsOf("EXPOSE")}`);
   });
 
-  test("copies files that are there, and all that the build needs is let through", () => {
+  test("copies only files that exist, and .dockerignore excludes nothing that the build needs", () => {
     const fromHere = argumentsOf("COPY").filter((line) => !line.startsWith("--from"));
     const copied = fromHere
       .flatMap((line) => line.split(" ").slice(0, -1))
@@ -154,11 +154,11 @@ describe("deploy/kubernetes.yaml", () => {
   const [container] = template.spec.containers;
   const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
 
-  test("is YAML without faults", () => {
+  test("parses as YAML without errors", () => {
     expect(documents.flatMap(({ errors }) => errors)).toEqual([]);
   });
 
-  test("starts the agent with settings that are right, on the ports that it declares", async () => {
+  test("starts the agent with valid settings, on the ports that the manifest declares", async () => {
     const config = join(testFolder(), "gossip.yaml");
     writeFileSync(config, find("ConfigMap").data?.["gossip.yaml"] ?? "");
     const [mount] = container.volumeMounts;
@@ -185,19 +185,19 @@ describe("deploy/kubernetes.yaml", () => {
     });
   });
 
-  test("asks the right ports, and leaves the time to leave", () => {
+  test("points its probes and metrics scraping at the right ports, and gives the agent enough time to leave", () => {
     expect(container.readinessProbe.grpc.port).toBe(ports["admin"]);
     expect(ports[container.livenessProbe.tcpSocket.port]).toBe(ports["peer"]);
     expect(template.metadata.annotations["prometheus.io/port"]).toBe(String(ports["admin"]));
     expect(template.spec.terminationGracePeriodSeconds * 1_000).toBeGreaterThan(END_MS);
   });
 
-  test("has names and labels that fit together", () => {
+  test("has consistent names, labels and selectors across its resources", () => {
     const service = find("Service").spec;
     expect(service?.["selector"]).toEqual(template.metadata.labels);
     expect(deployment.selector.matchLabels).toEqual(template.metadata.labels);
     expect(service?.["clusterIP"]).toBe("None");
-    // Otherwise nobody would be found by the first, and nobody would ever be ready.
+    // Otherwise the first pods could not find each other, and no pod would ever become ready.
     expect(service?.["publishNotReadyAddresses"]).toBe(true);
     expect(deployment.replicas).toBeGreaterThan(1);
     const [port] = (service?.["ports"] ?? []) as { port: number; targetPort: string }[];
@@ -211,7 +211,7 @@ describe("deploy/kubernetes.yaml", () => {
   });
 });
 
-test("deploy/kubernetes-stores.yaml holds the shop's stores on a volume, and leaves the time to hand them over", async () => {
+test("deploy/kubernetes-stores.yaml keeps the shop's stores on a volume, with a grace period long enough to hand them over", async () => {
   // A backslash would be an escape in YAML.
   const folder = testFolder().replaceAll("\\", "/");
   const text = read("deploy/kubernetes-stores.yaml").replace(/\/etc\/gossip[\w-]*|\/data/g, folder);
@@ -280,23 +280,26 @@ describe("the Kubernetes manifests", () => {
     ["deploy/kubernetes.yaml", []],
     [STORES, [SHOP]],
     [SHOP, [STORES]],
-  ])("%s opens the peers' port only to its cluster, and its other ports to all", (path, others) => {
-    const { metadata, spec } = podOf(path);
-    const policy = manifestsOf(path).find(({ kind }) => kind === "NetworkPolicy").spec;
-    const from = [path, ...others].map((each) => ({
-      podSelector: { matchLabels: podOf(each).metadata.labels },
-    }));
-    const ports = spec.containers[0].ports
-      .map(({ containerPort }) => ({ port: containerPort }))
-      .filter(({ port }) => port !== 7946);
-    expect(policy).toEqual({
-      podSelector: { matchLabels: metadata.labels },
-      policyTypes: ["Ingress"],
-      ingress: [{ ports: [{ port: 7946 }], from }, { ports }],
-    });
-  });
+  ])(
+    "the NetworkPolicy in %s opens the peer port only to pods of the cluster, and the other ports to everyone",
+    (path, others) => {
+      const { metadata, spec } = podOf(path);
+      const policy = manifestsOf(path).find(({ kind }) => kind === "NetworkPolicy").spec;
+      const from = [path, ...others].map((each) => ({
+        podSelector: { matchLabels: podOf(each).metadata.labels },
+      }));
+      const ports = spec.containers[0].ports
+        .map(({ containerPort }) => ({ port: containerPort }))
+        .filter(({ port }) => port !== 7946);
+      expect(policy).toEqual({
+        podSelector: { matchLabels: metadata.labels },
+        policyTypes: ["Ingress"],
+        ingress: [{ ports: [{ port: 7946 }], from }, { ports }],
+      });
+    },
+  );
 
-  test("the shop has a readiness probe, waits for a late load balancer, and still has 30 s to shut down", () => {
+  test("the shop has a readiness probe and a preStop delay for the load balancer, and still has 30 s to shut down", () => {
     const { containers, terminationGracePeriodSeconds } = podOf(SHOP).spec;
     const [{ lifecycle, readinessProbe }] = containers;
     const [command, seconds] = lifecycle.preStop.exec.command;

@@ -1,4 +1,4 @@
-// The built entry points load, and the library loads nothing that it does not need.
+// Checks that the built entry points load, and that importing the library loads no unnecessary code.
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -7,28 +7,31 @@ import { build } from "esbuild";
 import { expect, test } from "vitest";
 import { ENTRIES, GOSSIP, ROOT } from "./packages.js";
 
-test.each(["await import", "require"])("every entry point loads by %s", (load) => {
+test.each(["await import", "require"])("every entry point can be loaded with `%s`", (load) => {
   const program = `for (const name of ${JSON.stringify(ENTRIES)}) if (Object.keys(${load}(name)).length > 0) console.log(name)`;
   const argv = [`--input-type=${load === "require" ? "commonjs" : "module"}`, "--eval", program];
   const printed = execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" });
   expect(printed.trim().split("\n")).toEqual(ENTRIES);
 });
 
-// Node 20 can require an ES module from 20.19 on.
-test.runIf("require_module" in process.features)("require and import give the same classes", () => {
-  const program =
-    'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
-  const argv = ["--input-type=commonjs", "--eval", program];
-  expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
-});
+// `require` can load an ES module only in Node 20.19 and later.
+test.runIf("require_module" in process.features)(
+  "`require` and `import` return the same classes",
+  () => {
+    const program =
+      'import("gossip").then(({ Peer }) => console.log(Peer === require("gossip").Peer))';
+    const argv = ["--input-type=commonjs", "--eval", program];
+    expect(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: "utf8" })).toContain("true");
+  },
+);
 
-test("a file tracer that ignores module-sync finds the ES modules that require loads", async () => {
+test("a file tracer that ignores the module-sync condition still finds every ES module that `require` loads", async () => {
   const trace = async (conditions: string[]) => {
     const { metafile } = await build({
       stdin: { contents: ENTRIES.map((name) => `require("${name}");`).join(""), resolveDir: ROOT },
       external: Object.keys({ ...GOSSIP.dependencies, ...GOSSIP.peerDependencies }),
       conditions,
-      // Without the `paths` that lead to the source.
+      // Ignore the `paths` in tsconfig, which would resolve the imports to src/ instead of dist/.
       tsconfigRaw: {},
       platform: "node",
       format: "esm",
@@ -43,7 +46,7 @@ test("a file tracer that ignores module-sync finds the ES modules that require l
   expect(loaded.filter((file) => !traced.includes(file))).toEqual([]);
 });
 
-test("importing gossip loads no package, and nothing of the agent or the simulator", () => {
+test("importing gossip loads no third-party package, and no code of the agent or the simulator", () => {
   const files = new Set([join(ROOT, "dist/index.js")]);
   const sources: string[] = [];
   for (const file of files) {

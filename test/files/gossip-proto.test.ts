@@ -1,5 +1,5 @@
-// The wire contract of proto/gossip.proto, byte by byte. Programs that this package does not control
-// speak it too: where this test fails, the change is wrong, not the test.
+// Pins the wire format of proto/gossip.proto byte by byte. Programs outside this package also use this format, so if a
+// test here fails, fix the change and not the test.
 
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -20,7 +20,7 @@ import {
   PongMessageSchema,
 } from "../gen/gossip_pb.js";
 
-/** The bytes of text, as they stand in a message. */
+/** Returns the UTF-8 bytes of a string in hexadecimal. */
 function text(characters: string): string {
   return Buffer.from(characters).toString("hex");
 }
@@ -37,27 +37,27 @@ function fromHex(hex: string): Uint8Array {
   return Uint8Array.from(Buffer.from(hex, "hex"));
 }
 
-/** The `FileDescriptorProto` of gossip.proto, as every compiler of protobuf gives it. */
+/** The encoded `FileDescriptorProto` of gossip.proto, which every protobuf compiler produces. */
 const DESCRIPTOR = bytesOf(
   `0a0c ${text("gossip.proto")}`,
   `220d 0a0b ${text("PingMessage")}`,
   `220d 0a0b ${text("PongMessage")}`,
   `2266 0a08 ${text("PeerData")}`,
-  // Each with its name, its number, "optional", its type and its name in JSON.
+  // Each field has its name, its number, the label "optional", its type and its JSON name.
   `1212 0a04 ${text("addr")} 1801 2001 2809 5204 ${text("addr")}`,
   `1218 0a07 ${text("version")} 1802 2001 2805 5207 ${text("version")}`,
   `1218 0a07 ${text("deleted")} 1803 2001 2808 5207 ${text("deleted")}`,
   `1212 0a04 ${text("name")} 1804 2001 2809 5204 ${text("name")}`,
   `325a 0a0d ${text("GossipService")}`,
   `1222 0a04 ${text("Ping")} 120c ${text(".PingMessage")} 1a0c ${text(".PongMessage")}`,
-  // The last two: the caller streams, and so does the one that answers.
+  // The last two values set `client_streaming` and `server_streaming`.
   `1225 0a09 ${text("ShareData")} 1209 ${text(".PeerData")} 1a09 ${text(".PeerData")} 2801 3001`,
   `6206 ${text("proto3")}`,
 );
-/** A `FileDescriptorSet` of this one file, 248 bytes long. */
+/** A `FileDescriptorSet` that contains only this file's descriptor, which is 248 bytes long. */
 const DESCRIPTOR_SET = bytesOf("0af801", DESCRIPTOR);
 
-/** Compiles proto/gossip.proto by itself, with no use of the network. */
+/** Compiles only proto/gossip.proto, without network access, and returns the descriptor set in hexadecimal. */
 function compile(): string {
   const root = fileURLToPath(new URL("../../", import.meta.url));
   const buf = fileURLToPath(new URL("../../node_modules/@bufbuild/buf/bin/buf", import.meta.url));
@@ -80,16 +80,16 @@ function fieldsOf(message: DescMessage): unknown[] {
   ]);
 }
 
-test("the contract as text compiles to exactly these bytes", () => {
+test("proto/gossip.proto compiles to exactly the pinned descriptor", () => {
   expect(compile()).toBe(DESCRIPTOR_SET);
 });
 
-describe("the contract as generated code", () => {
-  test("describes itself by these bytes", () => {
+describe("the code generated from gossip.proto", () => {
+  test("embeds exactly the pinned descriptor", () => {
     expect(hexOf(toBinary(FileDescriptorProtoSchema, file_gossip.proto))).toBe(DESCRIPTOR);
   });
 
-  test("has these messages, with these fields", () => {
+  test("defines only PingMessage, PongMessage and PeerData, with the pinned fields", () => {
     expect(file_gossip.proto.package).toBe("");
     expect(file_gossip.messages.map((message) => message.typeName)).toEqual([
       "PingMessage",
@@ -108,7 +108,7 @@ describe("the contract as generated code", () => {
     ]);
   });
 
-  test("has one service, with these methods", () => {
+  test("defines only GossipService, with a unary Ping and a bidirectional streaming ShareData", () => {
     expect(file_gossip.services.map((service) => service.typeName)).toEqual(["GossipService"]);
     const methods = GossipService.methods.map(({ name, methodKind, input, output }) => {
       return [name, methodKind, input.typeName, output.typeName];
@@ -119,14 +119,14 @@ describe("the contract as generated code", () => {
     ]);
   });
 
-  test("is called by these paths", () => {
+  test("is served at the gRPC paths /GossipService/Ping and /GossipService/ShareData", () => {
     expect(PING_METHOD).toBe("/GossipService/Ping");
     expect(SHARE_DATA_METHOD).toBe("/GossipService/ShareData");
   });
 });
 
-describe("the contract as bytes on the wire", () => {
-  test("a ping and its answer are empty", () => {
+describe("the wire encoding of gossip.proto", () => {
+  test("a ping and its answer encode to zero bytes", () => {
     expect(hexOf(toBinary(PingMessageSchema, create(PingMessageSchema)))).toBe("");
     expect(hexOf(toBinary(PongMessageSchema, create(PongMessageSchema)))).toBe("");
     expect(hexOf(EMPTY_MESSAGE)).toBe("");
@@ -155,13 +155,16 @@ describe("the contract as bytes on the wire", () => {
     },
   ];
 
-  test.each(samples)("$what", ({ record, bytes }) => {
-    expect(hexOf(encodeRecord(record))).toBe(bytes);
-    const { address: addr, ...rest } = record;
-    const data = create(PeerDataSchema, { addr, ...rest });
-    expect(hexOf(toBinary(PeerDataSchema, data))).toBe(bytes);
-    expect(fromBinary(PeerDataSchema, fromHex(bytes))).toEqual(data);
-  });
+  test.each(samples)(
+    "$what encodes to the pinned bytes, and decodes from them",
+    ({ record, bytes }) => {
+      expect(hexOf(encodeRecord(record))).toBe(bytes);
+      const { address: addr, ...rest } = record;
+      const data = create(PeerDataSchema, { addr, ...rest });
+      expect(hexOf(toBinary(PeerDataSchema, data))).toBe(bytes);
+      expect(fromBinary(PeerDataSchema, fromHex(bytes))).toEqual(data);
+    },
+  );
 
   test("a negative version takes ten bytes", () => {
     const data = create(PeerDataSchema, { version: -1 });

@@ -1,5 +1,5 @@
-// Bytes in place of frames: whatever comes, the decoder gives a frame or a reason, and what it gives
-// the core can take.
+// Fuzzes the frame decoder. For any input it must either return a frame that the core can process, or count a rejection
+// with a reason.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -12,13 +12,16 @@ import { ADDRESSES, damaged, drawnDamage, drawnFrame } from "./drawn-frames.js";
 import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";
 
 const [, NEIGHBOUR = ""] = ADDRESSES;
-/** With one far smaller than a drawn frame can be, so that limits are met. */
+/** The second codec has limits far below the size of a generated frame, so that the limits are exercised. */
 const CODECS = [
   DEFAULT_LIMITS,
   { ...DEFAULT_LIMITS, maxRecordsPerFrame: 3, maxMetadataKeys: 2 },
 ].map((limits) => new NativeCodec(limits));
 
-/** Decodes; where a frame comes out, it is taken in by a core, and can be sent on. */
+/**
+ * Decodes `bytes` with each codec. If the result is a frame, checks that a core can process it and that it can be
+ * encoded again.
+ */
 function takeIn(bytes: Uint8Array): void {
   for (const codec of CODECS) {
     const rejections = new RejectionCounter();
@@ -31,20 +34,20 @@ function takeIn(bytes: Uint8Array): void {
     const neighbour = lone.meets(NEIGHBOUR);
     neighbour.sends(frame);
     lone.advance(100);
-    // It is what it was once it was sent on: what was taken in has one meaning.
+    // Re-encoding and decoding must yield the same frame, so that a forwarded frame keeps its meaning.
     const again = codec.decode(codec.encode(frame).slice(), new RejectionCounter());
     expect(again).toEqual(frame);
   }
 }
 
 test(
-  "any bytes are a frame, or no frame for a reason",
+  "arbitrary bytes either decode to a frame or are rejected with a reason",
   () => tryOften(2_000, fc.uint8Array({ maxLength: 300 }), takeIn),
   FUZZ_BOUND_MS,
 );
 
 test(
-  "a frame to which something happened is a frame, or no frame for a reason",
+  "a corrupted frame either decodes to a frame or is rejected with a reason",
   () => {
     const drawn = fc.tuple(drawnFrame, drawnDamage);
     tryOften(2_000, drawn, ([frame, damages]) => {
@@ -56,7 +59,7 @@ test(
 );
 
 test(
-  "any bytes are a record of the legacy protocol, or none for a reason",
+  "arbitrary bytes either decode to a legacy record or are rejected with a reason",
   () => {
     const codec = new LegacyRecordCache(DEFAULT_LIMITS);
     tryOften(5_000, fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }), (messages) => {

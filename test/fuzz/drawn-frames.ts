@@ -1,5 +1,5 @@
-// Frames drawn by chance, from few members and with the numbers at which something ends; and bytes that
-// were a frame before something happened to them.
+// fast-check generators for membership frames, and for corruptions of encoded bytes. The frames use a small set of
+// members and favour boundary values.
 
 import fc from "fast-check";
 import type { Frame } from "../../src/membership/core/links/frames.js";
@@ -13,7 +13,7 @@ import type {
 import type { CodedSymbol } from "../../src/membership/core/table/sketch.js";
 import { GENERATION, GENERATION_MINUTES } from "../support/lone-node.js";
 
-/** The core that is told all this has the first of these addresses. */
+/** The member addresses in generated frames. The first is the address of the core under test. */
 export const ADDRESSES = Array.from({ length: 12 }, (_, index) => `10.0.0.${index + 1}:7946`);
 
 const uint32 = fc.oneof(fc.constantFrom(0, 1, 2 ** 31, 2 ** 32 - 1), fc.nat({ max: 2 ** 32 - 1 }));
@@ -71,7 +71,7 @@ const linkDetail: fc.Arbitrary<LinkDetail> = fc.record({
   isLatestProbeTimely: fc.option(fc.boolean(), { nil: undefined }),
 });
 
-/** Any frame but a goodbye, after which there is nobody to send the next. */
+/** Generates any frame except a goodbye, which would close the link before the next frame. */
 export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
     type: fc.constant("hello" as const),
@@ -144,7 +144,7 @@ export const drawnFrame: fc.Arbitrary<Frame> = fc.oneof(
   }),
 );
 
-/** Something that happens to bytes: where, as a part of their length, and what. */
+/** Generates one corruption of a byte array. `at` is its position, as a fraction of the array's length. */
 const damage = fc.record({
   kind: fc.constantFrom("flip", "cut", "insert", "repeat", "overwrite" as const),
   at: fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }),
@@ -152,10 +152,10 @@ const damage = fc.record({
   length: fc.nat({ max: 12 }),
 });
 
-/** One to four damages, one after the other. */
+/** Generates one to four corruptions, to be applied in order. */
 export const drawnDamage = fc.array(damage, { minLength: 1, maxLength: 4 });
 
-/** What of the bytes it leaves. */
+/** Returns a copy of `bytes` with the corruptions applied. */
 export function damaged(
   bytes: Uint8Array,
   damages: readonly (typeof damage extends fc.Arbitrary<infer Damage> ? Damage : never)[],

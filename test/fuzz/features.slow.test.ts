@@ -1,5 +1,5 @@
-// The frames and files of the registry, maps, shards and stores. The inputs are a working cluster's own frames with
-// changes, because drawn ones would never hit the ids of a claim or an adoption.
+// Fuzzes the frames and files of the registry, maps, shards and stores. The inputs are mutations of frames captured
+// from a working cluster, because purely random frames would never match the ID of a claim or an adoption.
 
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
@@ -20,7 +20,7 @@ const SHARDS = 4;
 const KEYS = [..."abcdefgh"];
 const NUMBERS = [0, 1, 2, 3, SHARDS, 65_536, 2 ** 32 - 1, 2 ** 42, 2 ** 51, 2 ** 53 - 1];
 
-/** Three members that have used each feature, and the frames that they sent. */
+/** Starts three members, exercises each feature, and returns the members with the frames that they sent. */
 async function cluster() {
   const write = vi.spyOn(MessageCodec.prototype, "write");
   const sim = new Simulator({ seed: 1, peers: 3 });
@@ -36,7 +36,7 @@ async function cluster() {
     await Promise.all([store.delete(key), store.increment(key), store.touch(key, 9_000)]);
     expect(await store.get(key)).toBe(1);
   };
-  // The shards move in between, so that copies are pulled, filled and released.
+  // Move the shards between rounds, so that copies are pulled, filled and released.
   for (const move of ["cordon", "uncordon"]) {
     await settle(sim, Promise.all(KEYS.map((key, index) => use(members[index % 3], key))));
     members[2].peer[move]();
@@ -53,7 +53,8 @@ async function cluster() {
 }
 
 const { codec, frames } = await cluster();
-// Equal copies are not pulled, so the cluster has sent none of these.
+// The cluster sent no frames of these kinds, because identical copies are not pulled. Derive them from the resync
+// frames.
 const pages = frames.flat().filter(({ kind }) => kind === "resync");
 for (const kind of ["pull", "page", "refusal"])
   frames.push(pages.map((page) => ({ ...page, kind })));
@@ -61,7 +62,10 @@ const drawnFrame = fc.oneof(...frames.map((ofKind) => fc.constantFrom(...ofKind)
 const drawnNumber = fc.constantFrom(...NUMBERS, ...Array(30).fill(null));
 const drawnNumbers = fc.array(drawnNumber, { minLength: 5 });
 
-/** Replaces numbers in turn, also those in the JSON of a registry entry. A null keeps one. */
+/**
+ * Replaces each number in `value` with the next element of `numbers`, including numbers inside a registry entry's JSON.
+ * A null element keeps the original number.
+ */
 function changed(value, numbers, turn = { count: 0 }) {
   const next = (old) => numbers[turn.count++ % numbers.length] ?? old;
   if (typeof value === "number") return next(value);
@@ -73,7 +77,7 @@ function changed(value, numbers, turn = { count: 0 }) {
 
 vi.setConfig({ testTimeout: FUZZ_BOUND_MS });
 
-test("a damaged frame is counted, or is a frame that can be sent on", () => {
+test("a corrupted feature frame is either counted as rejected, or decodes to a frame that can be encoded again", () => {
   tryOften(3_000, fc.tuple(drawnFrame, drawnDamage), ([frame, damages]) => {
     const rejections = new RejectionCounter();
     const read = codec.decode(damaged(encodeMessage(frame, codec), damages), rejections);
@@ -82,7 +86,7 @@ test("a damaged frame is counted, or is a frame that can be sent on", () => {
   });
 });
 
-test("a file with a right checksum and damaged content is read, or refused with a reason", () => {
+test("a file with a valid checksum but corrupt content is either read or rejected with a reason", () => {
   const pages = (type) =>
     fc.array(fc.constantFrom(...frames.flat().filter((f) => f.type === type)));
   const ofStores = fc.tuple(pages("store"), drawnNumbers).map(([all, n]) => changed(all, n));
@@ -104,7 +108,7 @@ test("a file with a right checksum and damaged content is read, or refused with 
   });
 });
 
-test("frames in any order and with any numbers end nothing, and work goes on without their sender", async () => {
+test("reordered frames with forged numbers crash no member, and the cluster keeps working after their sender dies", async () => {
   const steps = fc.array(fc.tuple(drawnFrame, drawnNumbers), { minLength: 60, maxLength: 120 });
   await tryOftenAsync(12, steps, async (drawn) => {
     const { sim, members, use } = await cluster();
@@ -120,7 +124,8 @@ test("frames in any order and with any numbers end nothing, and work goes on wit
       await sim.runForAsync(5);
     }
     sim.crash(sim.peer(2));
-    // Calls that forged frames have held up end meanwhile. A forged head holds up its writer in that map.
+    // Wait until the calls that forged frames blocked have timed out. A forged head blocks its writer's updates to that
+    // map, so the checks below use another map.
     await sim.runForAsync(MAX_TIMEOUT_MS + 10_000);
     const calls = Promise.all(KEYS.map((key) => first.store.delete(`new ${key}`)));
     await settle(sim, calls).catch(() => sim.runForAsync(MAX_TIMEOUT_MS));
@@ -135,11 +140,11 @@ test("frames in any order and with any numbers end nothing, and work goes on wit
   });
 });
 
-test("a holder that floods its backup fills it only until its memory runs out", async () => {
+test("a backup that its holder floods with writes stays within its memory limit", async () => {
   const { sim, members } = await cluster();
   for (const { peer } of members) {
     limitMemory(peer, 20_000_000);
-    // A sound holder would move the copies away.
+    // Disable the mover, because a correct holder would move the copies away from the full backup.
     for (const { core } of peer.runtime.features.stores.members.values())
       core.holder.mover.update = () => {};
   }

@@ -1,26 +1,28 @@
-// How long a property is tried, and with which chance: as many runs as are given and always the same
-// in `npm test`, for minutes and with another seed each time in `npm run fuzz`.
+// Sets the seed and duration of the fuzz tests. `npm test` makes a fixed number of runs with a fixed seed.
+// `npm run fuzz` runs for minutes, with a new seed each time.
 
 import fc from "fast-check";
 
 const MAX_INT = 2 ** 31 - 1;
 const { GOSSIP_FUZZ_SEED, GOSSIP_FUZZ_MINUTES } = process.env;
 
-/** What everything drawn is drawn from. */
+/** The seed of all generated inputs. */
 const FUZZ_SEED = Number(GOSSIP_FUZZ_SEED ?? 1);
-/** For how long each property is tried; undefined for a number of runs. */
+/** How long each property is tested. If undefined, each property gets a fixed number of runs instead. */
 const FUZZ_MS =
   GOSSIP_FUZZ_MINUTES === undefined ? undefined : Number(GOSSIP_FUZZ_MINUTES) * 60_000;
 
-/** How long a test of one property may take. */
+/** The test timeout for one property. */
 export const FUZZ_BOUND_MS = (FUZZ_MS ?? 0) + 120_000;
 
-/** The command that finds again what was found. */
+/** The hint that shows how to reproduce a failure. */
 const FUZZ_AGAIN = `repeat it with: npm run fuzz -- --seed ${FUZZ_SEED}${
   FUZZ_MS === undefined ? "" : ` --minutes ${FUZZ_MS / 60_000}`
 }`;
 
-/** Tries a property with all that is drawn; throws what was found, and how to find it again. */
+/**
+ * Checks a property against generated inputs. On failure, throws the counterexample and the command that reproduces it.
+ */
 export function tryOften<Drawn>(
   runs: number,
   drawn: fc.Arbitrary<Drawn>,
@@ -29,7 +31,7 @@ export function tryOften<Drawn>(
   fc.assert(fc.property(drawn, holds), parameters(runs));
 }
 
-/** The same for a simulation, which takes too long to shrink a failure. */
+/** Like `tryOften`, but for asynchronous simulations. Failures are not shrunk, because that would take too long. */
 export function tryOftenAsync<Drawn>(
   runs: number,
   drawn: fc.Arbitrary<Drawn>,

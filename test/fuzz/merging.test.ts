@@ -1,5 +1,5 @@
-// What others tell, in any order and however contradictory: the core takes it in, and nothing that it
-// knew of a member falls back, nor do others write its own record.
+// Fuzzes the core with contradictory frames in any order. A member's record must never regress to an older state, and
+// other peers must never overwrite the core's own record.
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -12,22 +12,22 @@ import { FUZZ_BOUND_MS, tryOften } from "./fuzz-run.js";
 
 const [US = "", ...OTHERS] = ADDRESSES;
 
-/** Something that happens to the core. */
+/** Generates one step: a frame from a neighbour, a time advance, a local info update, or a new link. */
 const drawnStep = fc.oneof(
   { weight: 8, arbitrary: fc.tuple(fc.nat({ max: 4 }), drawnFrame) },
   { weight: 2, arbitrary: fc.constantFrom(0, 1, 100, 600, 5_000) },
   { weight: 1, arbitrary: fc.constantFrom("update" as const, "link" as const) },
 );
 
-/** Nothing known of a member is lost by a change of what is held of it. */
+/** Asserts that a change to a member's record loses no information. */
 function expectNoneLost({ before, after }: TableChange): void {
   if (before === undefined || after === undefined) return;
-  // The newer of the two, by the only rule that there is, is the one that is held now.
+  // Merging the old and the new record must yield the new record, which shows that it supersedes the old one.
   expect(mergeRecords(before, after)).toEqual(after);
 }
 
 test(
-  "nothing that a peer knows of a member falls back, whatever it is told",
+  "a member's record never regresses to an older state, whatever frames the peer receives",
   () => {
     const drawn = fc.array(drawnStep, { minLength: 1, maxLength: 40 });
     tryOften(400, drawn, (steps) => {
@@ -45,7 +45,10 @@ test(
   FUZZ_BOUND_MS,
 );
 
-/** Within its limits, with its own words, and of one mind with itself. */
+/**
+ * Asserts that the core's own record has not been overwritten, that no address has two records, and that the live count
+ * matches the member list.
+ */
 function expectSound({ core }: LoneNode): void {
   const { own } = core;
   expect(own.address).toBe(US);
@@ -53,7 +56,7 @@ function expectSound({ core }: LoneNode): void {
   expect(Number.isSafeInteger(own.generation)).toBe(true);
   const records = core.records();
   expect(new Set(records.map(({ address }: MemberRecord) => address)).size).toBe(records.length);
-  // We are shown to our own application also while the others hold us as failed.
+  // A peer lists itself as live to its own application, even while other members consider it failed.
   const shown = [...core.members("live")].length;
   expect(shown).toBe(core.liveCount);
 }

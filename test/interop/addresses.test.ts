@@ -1,4 +1,4 @@
-// Legacy peers that are known by several addresses, and what they keep of records that they do not understand.
+// Tests legacy peers that are known by several addresses, and the forwarding of unknown fields in their records.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -10,30 +10,33 @@ forEachFailureDetection(() => {
   test.each([
     ["localhost", "127.0.0.1:0"],
     ["127.0.0.1", "[::]:0"],
-  ])("a legacy peer that is known as %s and listens on %s is one member", async (host, listen) => {
-    const cluster = new MixedCluster();
-    const original = await cluster.startOriginal({ name: "original", listen });
-    const port = original.addr.split(":").at(-1);
-    const seeds = [`${host}:${port}`];
-    // It lists itself twice from now on.
-    await original.addSeed(`${host}:${port}`);
-    expect(original.getMembers().size).toBe(2);
-    const first = await startPeer({ name: "first", seeds });
-    const second = await startPeer({ name: "second", seeds: [first.address] });
-    const expected = {
-      [original.addr]: "original",
-      [first.address]: "first",
-      [second.address]: "second",
-    };
-    const expectAll = () => {
-      for (const peer of [first, second]) expect(namesSeenBy(peer)).toEqual(expected);
-    };
-    await eventually(expectAll);
-    await cluster.untilExchanges(20);
-    expectAll();
-  });
+  ])(
+    "a legacy peer that is addressed as %s but listens on %s is listed as one member",
+    async (host, listen) => {
+      const cluster = new MixedCluster();
+      const original = await cluster.startOriginal({ name: "original", listen });
+      const port = original.addr.split(":").at(-1);
+      const seeds = [`${host}:${port}`];
+      // After this, the legacy peer lists itself under both addresses.
+      await original.addSeed(`${host}:${port}`);
+      expect(original.getMembers().size).toBe(2);
+      const first = await startPeer({ name: "first", seeds });
+      const second = await startPeer({ name: "second", seeds: [first.address] });
+      const expected = {
+        [original.addr]: "original",
+        [first.address]: "first",
+        [second.address]: "second",
+      };
+      const expectAll = () => {
+        for (const peer of [first, second]) expect(namesSeenBy(peer)).toEqual(expected);
+      };
+      await eventually(expectAll);
+      await cluster.untilExchanges(20);
+      expectAll();
+    },
+  );
 
-  test("a legacy peer's failure is explained", async () => {
+  test("`explain` shows that a crashed legacy peer was declared failed", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const original = cluster.original(0);
     await cluster.kill(original);
@@ -44,7 +47,7 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("unknown fields of a legacy peer's record are passed on", async () => {
+  test("unknown fields of a legacy peer's record are forwarded unchanged", async () => {
     const unknown = Uint8Array.of(0x4a, 3, 1, 2, 3);
     const heard: Uint8Array[] = [];
     const cluster = new MixedCluster();
@@ -65,7 +68,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("metadata that cannot be sent causes a warning", async () => {
+test("a peer in legacy mode warns once that it cannot send metadata, and clears the warning when the metadata is removed", async () => {
   const warnings: string[] = [];
   const logger = {
     debug: () => {},

@@ -1,5 +1,5 @@
-// A legacy peer that has ended is remembered by its address; a peer of another cluster that comes to be there is of
-// another cluster all the same.
+// Our peers remember a dead legacy peer only by its address. If a peer of another cluster takes over that address, the
+// two clusters must not merge.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Peer } from "gossip";
@@ -17,7 +17,7 @@ function namesListedBy(peer: Peer): string[] {
 }
 
 test.each(["after its removal", "at once"])(
-  "a peer of another cluster that takes a legacy peer's address %s stays in its own cluster",
+  "a peer of another cluster that takes over a dead legacy peer's address (%s) stays in its own cluster",
   async (when) => {
     const ours = await startCluster(2);
     const cluster = new MixedCluster();
@@ -36,7 +36,7 @@ test.each(["after its removal", "at once"])(
   },
 );
 
-test("a saved list of only legacy peers does not lead into another cluster", async () => {
+test("a peer whose saved member list has only legacy peers does not join another cluster that has taken their address", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original" });
   const kept = { name: "ours", dataDir: testFolder() };

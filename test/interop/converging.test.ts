@@ -1,4 +1,4 @@
-// Clusters of both kinds find each other, and updates of each kind reach both kinds.
+// Tests that legacy peers and our peers discover each other, and that updates from either kind reach both kinds.
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection } from "../support/peers.js";
@@ -27,7 +27,7 @@ forEachFailureDetection(() => {
     },
   );
 
-  test("a newcomer of either kind finds all through a seed of the other kind", async () => {
+  test("a new peer, legacy or ours, discovers all members through a seed of the other kind", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
 
     await cluster.startOurs({ name: "newcomer of ours", seeds: [cluster.original(0).addr] });
@@ -36,7 +36,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("two clusters, one of each kind, become one when one seed joins them", async () => {
+  test("a cluster of legacy peers and a cluster of our peers merge when one seed connects them", async () => {
     const cluster = new MixedCluster();
     const ours0 = await cluster.startOurs({ name: "ours0" });
     await cluster.startOurs({ name: "ours1", seeds: [ours0.address] });

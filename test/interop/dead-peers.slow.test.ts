@@ -1,5 +1,5 @@
-// Peers of ours that go for good, after lives in which legacy peers gave them up: a legacy peer never dials one
-// of these again, so that others have to tell it.
+// Tests crashes of our peers at addresses that legacy peers have deleted before. A legacy peer never dials a deleted
+// address again, so it can learn of such a crash only from other peers.
 
 import type { Peer } from "gossip";
 import { expect, test } from "vitest";
@@ -7,10 +7,10 @@ import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, restartPeer } from "../support/peers.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** As long as it takes to find out that a peer has crashed, and more. */
+/** One ping period is longer than it takes to detect a crashed peer. */
 const pingPeriodMs = 500;
 
-/** One of ours leaves, and is started again at its address. */
+/** Makes one of our peers leave, and starts a new peer at its address. */
 async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise<Peer> {
   const seeds = cluster.ours.filter((other) => other !== peer).map(({ address }) => address);
   cluster.forget(peer);
@@ -21,7 +21,7 @@ async function restart(cluster: MixedCluster, peer: Peer, name: string): Promise
 }
 
 forEachFailureDetection((kind) => {
-  test("a peer that crashes after a rolling restart soon leaves every legacy peer's list", async () => {
+  test("a peer that crashes after a rolling restart is removed from every legacy peer's list within a few exchanges", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3, pingPeriodMs });
     for (const [index, peer] of [...cluster.ours].entries()) {
       await restart(cluster, peer, `back${index}`);
@@ -33,7 +33,7 @@ forEachFailureDetection((kind) => {
     const periods = cluster.originals.map((original) => cluster.exchangesOf(original));
     await crashed.stop();
     await cluster.untilAllSeeAll();
-    // By the legacy rule one more dial has to be in vain first.
+    // With the legacy failure detection rule, one more dial has to fail first.
     const most = kind === "suspicion" ? 3 : 10;
     for (const [index, original] of cluster.originals.entries()) {
       expect(cluster.exchangesOf(original) - (periods[index] ?? 0)).toBeLessThanOrEqual(most);
@@ -58,7 +58,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer at our crashed peer's address keeps its name once other legacy peers know of the crash", async () => {
+  test("a legacy peer that takes the address of our crashed peer keeps its name, even if other legacy peers hold a tombstone for that address", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const crashed = cluster.our(1);
     await cluster.kill(crashed);
@@ -67,18 +67,19 @@ forEachFailureDetection((kind) => {
     const listen = crashed.address;
     const after = await eventually(() => cluster.startOriginal({ listen, name: "after", seeds }));
 
-    // The other legacy peers hold ours deleted there, and take nothing from one that counts from 0.
+    // The other legacy peers hold a tombstone with our peer's high version, so they ignore the new peer, whose versions
+    // start at 0.
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);
     await cluster.untilExchanges(20);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after]);
     cluster.expectNoHarm();
   });
 
-  test("a peer that restarts with a version far below the legacy peers' tombstone is listed at once", async () => {
+  test("our peer is listed again after a restart, even if its version starts far below the legacy peers' tombstone", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
     const before = cluster.our(1);
     const versionOf = (peer: Peer) => peer.members().get(peer.address)?.version ?? 0;
-    // As if its clock had been ahead by a day.
+    // Raise the peer's version as if its clock had been a day ahead.
     const ahead = versionOf(before) + 86_400;
     await cluster
       .original(0)

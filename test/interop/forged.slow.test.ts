@@ -1,12 +1,15 @@
-// Forged versions about peers of either kind lock no peer of ours: what is true is seen again, and
-// so is what comes after it.
+// Tests that a record with a forged high version cannot freeze a member's entry at our peers. They must return to the
+// true record, and accept later updates.
 
 import { expect, test } from "vitest";
 import { forEachFailureDetection, restartPeer } from "../support/peers.js";
 import { RawClient } from "../support/raw-client.js";
 import { addressOf, MixedCluster } from "./mixed-cluster.js";
 
-/** A member that others lie about is asked itself, at most every few seconds. */
+/**
+ * Our peers verify a disputed record by asking the member directly, but only once every few seconds, so allow extra
+ * time.
+ */
 const CHECK_BOUND_MS = 25_000;
 
 const MAX_INT32 = 2 ** 31 - 1;
@@ -21,7 +24,7 @@ const forgeries = [
 
 forEachFailureDetection(() => {
   test.each(forgeries)(
-    "a forged version $version of our peer, sent to all, does not block our peers' updates",
+    "a record of our peer with the forged version $version does not stop our peers from seeing its later updates",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
       const victim = cluster.our(0);
@@ -44,11 +47,14 @@ forEachFailureDetection(() => {
     },
   );
 
-  /** From here on a relayed version is not believed; below, it is until the member itself is asked. */
+  /**
+   * Our peers reject a relayed version above this value. They accept a lower version until they have asked the member
+   * directly.
+   */
   const ABSURD_VERSION = 2 ** 20 + 100;
 
   test.each([...forgeries, { version: 1_000 }])(
-    "a forged version $version of a legacy peer, sent to our peers, does not block their updates",
+    "a record of a legacy peer with the forged version $version does not stop our peers from seeing its later updates",
     async ({ version }) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const victim = cluster.original(0);
@@ -94,7 +100,7 @@ forEachFailureDetection(() => {
   });
 });
 
-/** Tells each of these peers the same of somebody. */
+/** Sends the same forged record to each of these addresses. */
 async function tell(
   addresses: readonly string[],
   record: Parameters<RawClient["share"]>[0][number],

@@ -1,5 +1,5 @@
-// Peers of either kind die in clusters of both, and ours leave: each kind notices, and nobody else is
-// lost.
+// Tests crashes and graceful leaves in mixed clusters. Both legacy peers and our peers must remove the departed member,
+// and no other member.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -7,7 +7,7 @@ import { forEachFailureDetection, startPeerBehindRoad } from "../support/peers.j
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
 forEachFailureDetection(() => {
-  test("when our peer dies, both kinds drop it and keep the others", async () => {
+  test("when our peer crashes, legacy peers and our peers remove it and keep all other members", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.our(1));
@@ -17,7 +17,7 @@ forEachFailureDetection(() => {
   });
 
   test("our peers do not raise their versions while they join", async () => {
-    // A raise that a legacy peer hears of only after it deleted the peer makes it list a ghost.
+    // If a legacy peer receives a raised version only after it has deleted that peer, it lists the dead peer again.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original" });
     const seeds = [original.addr];
@@ -31,7 +31,7 @@ forEachFailureDetection(() => {
     expect(cluster.versions()).toEqual(versions);
   });
 
-  test("when a legacy peer dies, both kinds drop it and keep the others", async () => {
+  test("when a legacy peer crashes, legacy peers and our peers remove it and keep all other members", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(1));
@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("the cluster stays together when its only seed dies, of either kind", async () => {
+  test("the cluster stays connected when its first legacy peer and the first of our peers, both used as seeds, crash", async () => {
     const cluster = await MixedCluster.start({ originals: 3, ours: 3 });
 
     await cluster.kill(cluster.original(0));
@@ -73,7 +73,8 @@ forEachFailureDetection(() => {
   test("legacy peers learn of a leave at once, before their own exchange fails", async () => {
     const cluster = new MixedCluster();
     const leaver = await cluster.startOurs({ name: "leaver" });
-    // Its first exchange, which it needs for the name, is its last in this test.
+    // The legacy peer needs one exchange to learn the name. The long ping period keeps it from making a second one
+    // during this test.
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1_000 });
     await leaver.addSeed(original.addr);
     await cluster.untilAllSeeAll();
@@ -88,7 +89,7 @@ forEachFailureDetection(() => {
 test("legacy peers learn of a leave even while a native member does not answer", async () => {
   const cluster = new MixedCluster();
   const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1_000 });
-  // Only an answer can end the wait for the native member.
+  // With these long timeouts, the leave keeps waiting for the silent native member throughout the test.
   const patient = { leaveTimeoutMs: 600_000, probeTimeoutMs: 60_000 };
   const seeds = [original.addr];
   const { peer: leaver, road } = await startPeerBehindRoad({ name: "leaver", ...patient, seeds });

@@ -1,4 +1,4 @@
-// What ours must never do to a legacy peer, and what a legacy peer must not make ours do.
+// Tests that our peers never harm a legacy peer, and that a misbehaving legacy peer cannot harm our peers.
 
 import { status } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
@@ -9,7 +9,10 @@ import { RawClient, SHARE_DATA } from "../support/raw-client.js";
 import { peerData } from "../support/wire.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** A legacy peer must not wait longer for us: it has no deadline, and its one exchange stands still. */
+/**
+ * Our peers must answer within this time. A legacy peer has no call deadline and runs one exchange at a time, so a slow
+ * answer blocks all its gossip.
+ */
 const ANSWER_DEADLINE_MS = 2_000;
 forEachFailureDetection((kind) => {
   test("our peers neither list nor gossip addresses that a legacy peer invented", async () => {
@@ -29,8 +32,8 @@ forEachFailureDetection((kind) => {
     }
     await eventually(() => {
       for (const peer of cluster.ours) {
-        // Both were dialled in vain, and the silent one asked once more by a ping. A peer
-        // that speaks both dialects gives up already when it cannot link to it.
+        // Dialling both addresses failed, and the silent address was then also pinged. A peer that speaks both
+        // protocols skips that ping, because its attempt to open a link has already failed.
         const { exchangesFailed, pingsFailed } = peer.stats();
         expect(exchangesFailed).toBeGreaterThanOrEqual(2);
         expect(pingsFailed).toBeGreaterThanOrEqual(kind === "immediate" ? 1 : 0);
@@ -44,7 +47,7 @@ forEachFailureDetection((kind) => {
         [original.addr, ...cluster.ours.map(({ address }) => address)].sort(),
       );
     }
-    // Nor were any of them sent to a legacy peer.
+    // Check that our peers do not pass the invented addresses on to a new legacy peer either.
     const newcomer = await cluster.startOriginal({ name: "new", seeds: [cluster.our(0).address] });
     await eventually(() => expect(namesListedBy(newcomer)).toHaveProperty([original.addr]));
     cluster.expectNoHarm();
@@ -73,7 +76,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("neither kind removes, resets or misnames a live peer in hundreds of periods", async () => {
+  test("no peer of a mixed cluster removes, resets or misnames a live member during 300 exchanges", async () => {
     const pingPeriodMs = 15;
     const cluster = new MixedCluster();
     const seeds = [(await cluster.startOriginal({ name: "original0", pingPeriodMs })).addr];
@@ -92,8 +95,8 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that exchanges at full speed is answered each time", async () => {
-    // Whom it is cut off by, it deletes for ever.
+  test("a legacy peer that starts an exchange every millisecond is never rate limited", async () => {
+    // A legacy peer permanently deletes any peer that cuts off one of its calls.
     const cluster = new MixedCluster();
     const original = await cluster.startOriginal({ name: "original", pingPeriodMs: 1 });
     await cluster.startOurs({ name: "ours", seeds: [original.addr] });
@@ -108,7 +111,7 @@ forEachFailureDetection((kind) => {
     cluster.expectNoHarm();
   });
 
-  /** Calls that end late or never when they are served as they come. */
+  /** Malformed or unfinished calls that a naive server would answer late or never. */
   const awkwardCalls: readonly [string, readonly Buffer[], { halfCloses: boolean }][] = [
     ["says nothing and stays", [], { halfCloses: false }],
     ["sends a record and stays", [peerData({ addr: "127.0.0.1:1" })], { halfCloses: false }],
@@ -134,7 +137,7 @@ forEachFailureDetection((kind) => {
     },
   );
 
-  test("a caller that sends many silent addresses does not wait for them", async () => {
+  test("a caller that sends many unresponsive addresses is answered without waiting for them to be checked", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
     const hosts = await Promise.all(Array.from({ length: 20 }, () => startSilentHost()));
 

@@ -1,9 +1,9 @@
-// Topics and questions in a cluster with legacy peers, which know neither.
+// Tests topics and questions in a cluster with legacy peers, which support neither.
 
 import { expect, test } from "vitest";
 import { MixedCluster } from "./mixed-cluster.js";
 
-test("our peers exchange messages, and recognise a legacy peer", async () => {
+test("our peers exchange messages and questions, and report a legacy peer as unsupported", async () => {
   const cluster = await MixedCluster.start({ originals: 1, ours: 2 });
   const [asker, other, legacy] = [cluster.our(0), cluster.our(1), cluster.original(0).addr];
   await asker.waitFor(() => asker.members({ where: "dialect=native" }).size === 2);

@@ -1,5 +1,5 @@
-// Clusters of peers of ours and legacy peers, for tests, with a watch over what legacy peers are told and
-// over who gives up whom.
+// A test harness for clusters that mix our peers with legacy peers. It monitors the records sent to legacy peers, and
+// which members each peer removes.
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished } from "vitest";
@@ -15,32 +15,34 @@ import {
 } from "./original-peer.js";
 
 const PING_PERIOD_MS = 50;
-/** Legacy peers count from 0; ours begin far above. */
+/** A lower bound for our peers' versions. Legacy peers count from 0, and ours start far higher. */
 const LOWEST_OF_OURS = 2 ** 24;
 const BOUND_MS = 15_000;
-/** For hundreds of exchanges, which a busy machine makes slowly. */
+/** The time limit for hundreds of exchanges, which are slow on a busy machine. */
 const LONG_BOUND_MS = 100_000;
 
-/** A peer of either kind, with the name that it last gave itself. */
 type AnyPeer = Peer | OriginalPeer;
 
-/** The live peers of both kinds that a test has started. */
+/** The running peers, legacy and ours, that a test has started. */
 export class MixedCluster {
-  /** What was done to a legacy peer that no peer of ours may do, and legacy peers that gave up a live peer. */
+  /**
+   * Describes each violation so far: a harmful record or keepalive sent to a legacy peer, or a legacy peer that deleted
+   * a live peer.
+   */
   readonly #harm: string[] = [];
   readonly #ours = new Map<Peer, EventLog>();
   readonly #originals: OriginalPeer[] = [];
   readonly #exchanges = new Map<OriginalPeer, number>();
-  /** Addresses whose peer went at some time. */
+  /** The addresses at which a peer has stopped at some point in the test. */
   readonly #dead = new Set<string>();
-  /** All addresses that ever answered, by the kind of their peer. */
+  /** Every address at which a peer has run, mapped to the kind of the latest peer there. */
   readonly #kinds = new Map<string, "ours" | "original">();
-  /** Called at each exchange of a legacy peer, with its name. */
+  /** Called with a legacy peer after each of its exchanges. */
   #onExchange: (original: OriginalPeer) => void = () => {};
 
   /**
-   * Starts as many peers of each kind, the kinds taking turns and each peer seeded by the one before
-   * it, and waits until all see all.
+   * Starts the given numbers of legacy peers and our peers, alternating between the kinds. Each peer uses the previous
+   * peer as its seed. Waits until every peer lists all peers.
    */
   static async start(counts: {
     readonly originals: number;
@@ -69,14 +71,15 @@ export class MixedCluster {
   }
 
   async startOurs(options: TestPeerOptions): Promise<Peer> {
-    // The legacy protocol knows no clusters: a peer of another test at a dead peer's port would join this one.
+    // Use a reserved address. The legacy protocol has no cluster identity, so another test's peer that reused a dead
+    // peer's port would join this cluster.
     const address = await unusedAddress();
     const peer = await startPeer({ address, pingPeriodMs: PING_PERIOD_MS, ...options });
     this.add(peer);
     return peer;
   }
 
-  /** Takes in a peer of ours that was started elsewhere. */
+  /** Adds one of our peers that the test started itself. */
   add(peer: Peer): void {
     this.#kinds.set(peer.address, "ours");
     this.#ours.set(peer, new EventLog(peer));
@@ -89,7 +92,7 @@ export class MixedCluster {
       ...options,
       observe: (observation) => {
         options.observe?.(observation);
-        // Nothing is observed before the promise of its start has settled.
+        // `original` is initialized by then, because nothing is observed before `start` has resolved.
         this.#onObservation(original, observation);
       },
     });
@@ -111,7 +114,7 @@ export class MixedCluster {
     return [...this.ours, ...this.originals];
   }
 
-  /** One of ours; which one does not matter, but the index tells them apart. */
+  /** Returns our peer with this index, or fails the test if there is none. */
   our(index: number): Peer {
     return this.ours[index] ?? expect.fail(`no peer of ours ${index}`);
   }
@@ -121,9 +124,10 @@ export class MixedCluster {
   }
 
   /**
-   * Stops a peer without a word, and expects it nowhere from then on. Before, all have to hold its
-   * latest record, and legacy peers to dial it: a legacy peer that hears of a newer record only after it
-   * has deleted the peer, or whose first ping of it fails, lists it for ever.
+   * Stops a peer without announcing a leave, and removes it from the expected members.
+   *
+   * First waits until every peer has its latest record and every legacy peer dials it. Otherwise a legacy peer could
+   * list it forever, either because a newer record arrives after the deletion, or because its first ping fails.
    */
   async kill(peer: AnyPeer): Promise<void> {
     await this.#untilAllHold(peer);
@@ -131,14 +135,14 @@ export class MixedCluster {
     await peer.stop();
   }
 
-  /** Expects a peer nowhere from now on: it is about to go. */
+  /** Removes a peer that is about to stop from the expected members. */
   forget(peer: AnyPeer): void {
     this.#dead.add(addressOf(peer));
     if (peer instanceof OriginalPeer) this.#originals.splice(this.#originals.indexOf(peer), 1);
     else this.#ours.delete(peer);
   }
 
-  /** Waits until each of the viewers lists exactly the cluster's peers, by their present names. */
+  /** Waits until each of `viewers` lists exactly the cluster's peers, with their current names. */
   untilAllSeeAll(
     viewers: () => readonly AnyPeer[] = () => this.all,
     boundMs = BOUND_MS,
@@ -151,20 +155,20 @@ export class MixedCluster {
     }, boundMs);
   }
 
-  /** As {@link untilAllSeeAll}, for the lists of our peers. */
+  /** Like {@link untilAllSeeAll}, but checks only the lists of our peers. */
   untilOursSeeAll(boundMs?: number): Promise<void> {
     return this.untilAllSeeAll(() => this.ours, boundMs);
   }
 
   /**
-   * Waits until each peer's latest record is held by all for good: what a legacy peer holds of whom it
-   * does not dial yet, it resets once its first ping is answered.
+   * Waits until every peer has every other peer's latest record, and every legacy peer dials all peers. The second
+   * condition matters because a legacy peer resets its record of a member when that member answers its first ping.
    */
   async untilVersionsAgree(): Promise<void> {
     for (const peer of this.all) await this.#untilAllHold(peer);
   }
 
-  /** The version of each peer's own record, by its name. */
+  /** Returns the version of each peer's own record, by peer name. */
   versions(): Record<string, number | undefined> {
     const versions = this.all.map((peer) => [nameOf(peer), versionHeldBy(peer, addressOf(peer))]);
     return Object.fromEntries(versions);
@@ -183,8 +187,8 @@ export class MixedCluster {
   }
 
   /**
-   * Lets everyone make `count` more exchanges, and gives a line for each time that something changed
-   * in a list meanwhile.
+   * Waits until every peer has made `count` more exchanges. Returns one line for each change to a member list in that
+   * time.
    */
   async changesDuring(count: number): Promise<string[]> {
     const changes: string[] = [];
@@ -203,7 +207,7 @@ export class MixedCluster {
     return changes;
   }
 
-  /** Waits until everyone has made `count` more exchanges that were answered. */
+  /** Waits until every peer has completed `count` more exchanges. */
   async untilExchanges(count: number, boundMs = BOUND_MS): Promise<void> {
     const oursBefore = new Map(this.#oursWith((_, peer) => countAnswered(peer)));
     const originalsBefore = new Map(this.#exchanges);
@@ -219,14 +223,15 @@ export class MixedCluster {
     }, boundMs);
   }
 
-  /** How many exchanges that legacy peer has made: one a period. */
+  /** Returns the number of exchanges that a legacy peer has made. It makes one per ping period. */
   exchangesOf(original: OriginalPeer): number {
     return this.#exchanges.get(original) ?? 0;
   }
 
   /**
-   * Nobody gave up a peer that never went, and no legacy peer was told what could harm it: an address
-   * that never answered, what it did not write of itself, or that a legacy peer is deleted.
+   * Asserts that no peer removed a member that was running, and that no legacy peer was sent a harmful record. A record
+   * is harmful if its address never answered, if it is about the receiver but not written by the receiver, or if it
+   * marks a legacy peer as deleted.
    */
   expectNoHarm(): void {
     const events = [...this.#ours.values()].flatMap((log) => log.events);
@@ -239,7 +244,7 @@ export class MixedCluster {
     expect(this.#harm).toEqual([]);
   }
 
-  /** What the peers of ours saw happen to the peer at that address. */
+  /** Returns the events that our peers emitted about the member at `address`. */
   eventsAbout(address: string): string[] {
     return [...this.#ours.values()].flatMap((log) => log.about(address));
   }
@@ -272,13 +277,14 @@ export class MixedCluster {
     }
   }
 
-  /** What a peer of ours sent to a legacy peer has to be true and harmless. */
+  /** Records a violation if a record that one of our peers sent to a legacy peer is false or harmful. */
   #checkSent(to: OriginalPeer, record: OriginalRecord): void {
     const { addr, version, deleted, name } = record;
     const what = `${nameOf(to)} was sent ${JSON.stringify({ addr, version, deleted, name })}`;
     const kind = this.#kinds.get(addr);
     if (kind === undefined) this.#harm.push(`${what}, which never answered`);
-    // A version that no legacy peer gets to is of one of ours that was there before.
+    // A deletion with a version that no legacy peer reaches is about one of our peers that had this address before, so
+    // it is allowed.
     if (kind === "original" && deleted && version < LOWEST_OF_OURS)
       this.#harm.push(`${what}, though an original cannot refute`);
     const isItsOwn = to.written.some(
@@ -291,7 +297,7 @@ export class MixedCluster {
     original: OriginalPeer,
     { dialled, error }: Extract<Observation, { kind: "exchange" }>,
   ): void {
-    // Who went and came back may be found dead by a call that began in between.
+    // Ignore restarted peers: a call that began while the peer was down may legitimately fail after it is back.
     const lives = this.all.some((peer) => addressOf(peer) === dialled);
     if (!lives || this.#dead.has(dialled)) return;
     this.#harm.push(`${nameOf(original)} deleted ${dialled}, which lives: ${error}`);
@@ -302,7 +308,7 @@ export function addressOf(peer: AnyPeer): string {
   return peer instanceof OriginalPeer ? peer.addr : peer.address;
 }
 
-/** What a peer of either kind lists: the names by address. */
+/** Returns a peer's member list as names by address, for a legacy peer or one of ours. */
 export function namesListedBy(peer: AnyPeer): Record<string, string> {
   return peer instanceof OriginalPeer ? Object.fromEntries(peer.getMembers()) : namesSeenBy(peer);
 }
@@ -312,7 +318,7 @@ function versionHeldBy(peer: AnyPeer, address: string): number | undefined {
   return peer.getRecords().find(({ addr }) => addr === address)?.version;
 }
 
-/** The name that a peer last gave itself. */
+/** Returns the name that a peer most recently set for itself. */
 function nameOf(peer: AnyPeer): string {
   return peer instanceof OriginalPeer ? (peer.written.at(-1)?.name ?? "") : peer.info.name;
 }

@@ -1,5 +1,5 @@
-// How a legacy peer behaves, as far as the tests of mixed clusters lean on it: a legacy peer that does
-// better than the real ones would let harm go unnoticed.
+// Checks that the test double of a legacy peer has the behaviour that the mixed-cluster tests rely on. A double that
+// behaved better than the real program would hide harm that our peers do.
 
 import { once } from "node:events";
 import { connect } from "node:http2";
@@ -15,7 +15,7 @@ import {
   type OriginalPeerOptions,
 } from "./original-peer.js";
 
-test("legacy peers find each other, and see updates and deaths", async () => {
+test("legacy peers discover each other, and see each other's updates and crashes", async () => {
   const first = await start({ name: "first" });
   const second = await start({ name: "second", seeds: [first.addr] });
   const third = await start({ name: "third", seeds: [second.addr] });
@@ -32,7 +32,7 @@ test("legacy peers find each other, and see updates and deaths", async () => {
   await eventually(() => expectAllToList([first, second], rest));
 });
 
-test("starts its own record at version 0, and raises it by one with each write", async () => {
+test("a legacy peer starts its own record at version 0, and increments the version with each write", async () => {
   const original = await start();
   original.updateSelfInfo({ name: "one" });
   original.updateSelfInfo({ name: "two" });
@@ -43,7 +43,7 @@ test("starts its own record at version 0, and raises it by one with each write",
   ]);
 });
 
-test("accepts a newer record even of itself, and continues from that version", async () => {
+test("a legacy peer accepts a newer record even about itself, and continues from that version", async () => {
   const original = await start({ name: "true" });
   const caller = new RawClient(original.addr);
   await caller.share([{ addr: original.addr, version: 1, name: "no newer" }]);
@@ -55,7 +55,7 @@ test("accepts a newer record even of itself, and continues from that version", a
   expect(original.written.at(-1)).toMatchObject({ version: -(2 ** 31), name: "true again" });
 });
 
-test("keeps and gossips an address that does not answer, but never dials it", async () => {
+test("a legacy peer keeps and gossips an address that does not answer, but never exchanges with it", async () => {
   const original = await start();
   const ghost = await unusedAddress();
   const { records } = await new RawClient(original.addr).share([{ addr: ghost, name: "ghost" }]);
@@ -63,7 +63,7 @@ test("keeps and gossips an address that does not answer, but never dials it", as
   expect(original.dialled).toEqual([]);
 });
 
-test("resets the record of an address that answers, and dials it from then on", async () => {
+test("a legacy peer resets the record of a new address that answers its ping, and exchanges with it from then on", async () => {
   const peer = await start({ name: "peer" });
   const original = await start({ pingPeriodMs: 3_600_000 });
   const told = { addr: peer.addr, version: 9, name: "what others say" };
@@ -74,7 +74,7 @@ test("resets the record of an address that answers, and dials it from then on", 
   expect(original.dialled).toEqual([peer.addr]);
 });
 
-test("pings unknown addresses one at a time, while its caller waits", async () => {
+test("a legacy peer pings unknown addresses one at a time before it answers the caller that sent them", async () => {
   const pinged: string[] = [];
   const original = await start({
     connectTimeoutMs: 200,
@@ -91,7 +91,7 @@ test("pings unknown addresses one at a time, while its caller waits", async () =
   expect(records).toHaveLength(3);
 });
 
-test("starts no exchange while one hangs, but still answers", async () => {
+test("a legacy peer starts no new exchange while one hangs, but still answers calls", async () => {
   const exchanges = { original: 0, hanging: 0 };
   const count = (who: keyof typeof exchanges) => (observation: Observation) => {
     if (observation.kind === "exchange") exchanges[who] += 1;
@@ -110,7 +110,7 @@ test("starts no exchange while one hangs, but still answers", async () => {
   expect(exchanges.original).toBe(before.original);
 });
 
-test("does not gossip or dial a deleted member unless it is added as a seed", async () => {
+test("a legacy peer neither lists nor dials a deleted member again unless that member is added as a seed", async () => {
   const listen = await unusedAddress();
   const peer = await start({ name: "peer", listen });
   const original = await start({ name: "original", seeds: [listen] });
@@ -133,7 +133,7 @@ test("does not gossip or dial a deleted member unless it is added as a seed", as
   );
 });
 
-test("keeps and gossips unknown fields of a record", () => {
+test("the legacy codec preserves the unknown fields of a record", () => {
   const unknown = Buffer.from("2a03616263", "hex");
   const record = { addr: "127.0.0.1:1", version: -7, deleted: true, name: "näme" };
   const bytes = Buffer.concat([encodeRecord({ ...record, unknown: Buffer.alloc(0) }), unknown]);
@@ -141,7 +141,7 @@ test("keeps and gossips unknown fields of a record", () => {
   expect(encodeRecord(decodeRecord(bytes))).toEqual(bytes);
 });
 
-test("closes a connection that sends frequent keepalive pings", async () => {
+test("a legacy peer closes a connection that sends frequent keepalive pings", async () => {
   const original = await start();
   const session = connect(`http://${original.addr}`);
   onTestFinished(() => session.destroy());

@@ -1,5 +1,5 @@
-// A peer of the program whose wire contract this package speaks, faults included, for the tests of
-// mixed clusters. It shares no code with src/: its own codec, its own server, its own rules.
+// A test double of a legacy peer (the original Go program), including that program's flaws, for the mixed-cluster
+// tests. It shares no code with src/, and has its own codec, server and rules.
 import { once } from "node:events";
 import http2 from "node:http2";
 import type { AddressInfo } from "node:net";
@@ -7,17 +7,20 @@ import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js"
 
 const PING_PATH = "/GossipService/Ping";
 const SHARE_DATA_PATH = "/GossipService/ShareData";
-/** A header by which the tests tell the calls and answers of legacy peers from those of others. */
+/**
+ * A header that marks the calls and answers of legacy peers, so that tests can distinguish them from those of our
+ * peers.
+ */
 const ORIGINAL_HEADER = "x-sent-by-an-original";
 const GRPC_OK = 0;
 const GRPC_UNIMPLEMENTED = 12;
 const GRPC_INTERNAL = 13;
-/** An HTTP/2 ping that comes sooner than this after the one before is a strike. */
+/** An HTTP/2 ping that follows the previous ping within this time counts as a strike. */
 const KEEPALIVE_MIN_GAP_MS = 5 * 60_000;
-/** A connection with more strikes than these, and nothing answered on it between, is closed. */
+/** A connection is closed when it exceeds this many strikes. Each new call resets the count. */
 const KEEPALIVE_STRIKES_MAX = 2;
 
-/** What goes over the wire about one peer. Fields that it does not know stay in `unknown`. */
+/** The wire record of one peer. `unknown` holds the encoded fields that the decoder does not recognize. */
 export interface OriginalRecord {
   readonly addr: string;
   readonly version: number;
@@ -26,52 +29,52 @@ export interface OriginalRecord {
   readonly unknown: Uint8Array;
 }
 
-/** What a test may watch. */
+/** An event inside a legacy peer that a test can observe. */
 export type Observation =
-  /** A record came in, in the call of another peer or in the answer to a call of its own. */
+  /** A record arrived, either in another peer's call or in the answer to this peer's call. */
   | {
       readonly kind: "record";
       readonly via: "call" | "answer";
-      /** Whether a legacy peer sent it; only the tests can tell, by a header. */
+      /** Whether a legacy peer sent the record, as indicated by a test-only header. */
       readonly fromOriginal: boolean;
       readonly record: OriginalRecord;
     }
-  /** A call of its own ended; `error` is what made it fail. */
+  /** An outgoing exchange completed. `error` is set if it failed. */
   | { readonly kind: "exchange"; readonly dialled: string; readonly error: string | undefined }
   | { readonly kind: "ping"; readonly dialled: string; readonly error: string | undefined }
-  /** Someone sent an HTTP/2 ping. */
+  /** An HTTP/2 ping arrived. */
   | { readonly kind: "keepalive" };
 
 export interface OriginalPeerOptions {
   /** Where to listen; port 0 lets the system choose. */
   readonly listen?: string;
   readonly name?: string;
-  /** Fields of a later version, which it puts into its own record. */
+  /** Encoded fields to append to the peer's own record, as a later protocol version might. */
   readonly unknown?: Uint8Array;
   readonly pingPeriodMs?: number;
   readonly seeds?: readonly string[];
-  /** When a ping of an address that accepts a connection and then says nothing is given up. */
+  /** The timeout for pinging an address that accepts the connection but never answers. */
   readonly connectTimeoutMs?: number;
   readonly observe?: (observation: Observation) => void;
-  /** Waited for before a ShareData call is answered: how a test makes one hang. */
+  /** Awaited before each ShareData call is answered. Tests use it to make a call hang. */
   readonly beforeAnswer?: () => Promise<void>;
 }
 
 interface Entry {
   record: OriginalRecord;
-  /** There from the first ping that was answered until the first exchange that failed. */
+  /** The connection to the member. It is set when the first ping is answered, and cleared when an exchange fails. */
   client: Client | undefined;
 }
 
-/** One running peer of the original program. */
+/** A running test double of a legacy peer. */
 export class OriginalPeer {
   readonly #options: OriginalPeerOptions;
   readonly #server = http2.createServer();
   readonly #sessions = new Set<http2.ServerHttp2Session>();
   readonly #entries = new Map<string, Entry>();
-  /** Whom to exchange with, the one chosen least recently first. */
+  /** The addresses to exchange with in round-robin order, least recently used first. */
   readonly #rotation: string[] = [];
-  /** Its own record each time that it wrote it itself. */
+  /** Every version of its own record that this peer has written. */
   readonly #written: OriginalRecord[] = [];
   readonly #calls = new Set<{ cancel(): void }>();
   #addr = "";
@@ -102,7 +105,7 @@ export class OriginalPeer {
     this.#writeSelf({ ...held, name, version: nextVersion(held.version) });
   }
 
-  /** The records of itself that it wrote since its start, the latest last. */
+  /** Every version of its own record that this peer has written, oldest first. */
   get written(): readonly OriginalRecord[] {
     return this.#written;
   }
@@ -111,33 +114,36 @@ export class OriginalPeer {
     for (const seed of this.#options.seeds ?? []) await this.addSeed(seed);
   }
 
-  /** Listed once it has answered a ping; whom it deleted, it dials again. Even itself, if asked to. */
+  /**
+   * Pings `addr`, and lists and dials it if it answers. This also works for a deleted member, and even for this peer's
+   * own address.
+   */
   async addSeed(addr: string): Promise<void> {
     const client = await this.#connect(addr);
     if (client !== undefined) this.#dialFromNowOn(addr, client);
   }
 
-  /** Takes in what a caller that the test has no use for would send. */
+  /** Processes a record as if another peer had sent it, so that a test needs no real caller. */
   hear(record: Omit<OriginalRecord, "unknown">): Promise<void> {
     return this.#storeAll([{ ...record, unknown: new Uint8Array() }]);
   }
 
-  /** The names of all that are not deleted, by address, its own included. */
+  /** Returns the names of all members that are not deleted, by address, including this peer. */
   getMembers(): Map<string, string> {
     return new Map(this.#live().map(({ addr, name }) => [addr, name]));
   }
 
-  /** Everything it holds, the deleted included. */
+  /** Returns all records, including those of deleted members. */
   getRecords(): OriginalRecord[] {
     return [...this.#entries.values()].map(({ record }) => record);
   }
 
-  /** Whom it exchanges with. */
+  /** The addresses that this peer exchanges with. */
   get dialled(): readonly string[] {
     return this.#rotation;
   }
 
-  /** Ends at once, as a process that is killed does. */
+  /** Stops abruptly, like a killed process. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -153,13 +159,13 @@ export class OriginalPeer {
     return this.stop();
   }
 
-  /** As a ticker does: a period in which an exchange is still running passes without another. */
+  /** Starts one exchange per period. Like a Go ticker, it skips a period if the previous exchange is still running. */
   #startTicking(): void {
     const { pingPeriodMs = 100 } = this.#options;
     this.#timer = setInterval(() => void this.#exchangeWithNext(), pingPeriodMs);
   }
 
-  // What it knows
+  // Member records
 
   #writeSelf(record: OriginalRecord): void {
     this.#written.push(record);
@@ -176,12 +182,15 @@ export class OriginalPeer {
     return this.getRecords().filter(({ deleted }) => !deleted);
   }
 
-  /** One after another, an unknown address pinged before the next is stored. Its own is as any other. */
+  /**
+   * Stores records one at a time, and pings each unknown address before it continues. A record about this peer itself
+   * gets no special treatment.
+   */
   async #storeAll(records: readonly OriginalRecord[]): Promise<void> {
     for (const record of records) {
       const entry = this.#entries.get(record.addr);
       if (entry === undefined) {
-        // Who does not answer stays as it was told of.
+        // If the address does not answer, the record stays as it was received.
         this.#entries.set(record.addr, { record, client: undefined });
         const client = await this.#connect(record.addr);
         if (client !== undefined) this.#dialFromNowOn(record.addr, client);
@@ -191,7 +200,7 @@ export class OriginalPeer {
     }
   }
 
-  /** Forgets what was said of an address that has answered a ping. */
+  /** Starts exchanging with an address that has answered a ping, and resets its record to a blank one. */
   #dialFromNowOn(addr: string, client: Client): void {
     if (this.#entries.get(addr)?.client !== undefined) {
       client.close();
@@ -211,7 +220,7 @@ export class OriginalPeer {
     if (index >= 0) this.#rotation.splice(index, 1);
   }
 
-  // The calls that it makes
+  // Outgoing calls
 
   async #exchangeWithNext(): Promise<void> {
     if (this.#exchanging) return;
@@ -231,7 +240,10 @@ export class OriginalPeer {
     }
   }
 
-  /** Sends all that is live and takes what comes back: nothing of it if the call fails. No deadline. */
+  /**
+   * Sends all live records to `dialled`, and resolves with the records in the answer. If the call fails, all of them
+   * are discarded. The call has no deadline.
+   */
   #shareData(dialled: string): Promise<OriginalRecord[]> {
     const { client } = this.#entry(dialled);
     if (client === undefined) throw new Error(`${dialled} is not connected`);
@@ -263,7 +275,7 @@ export class OriginalPeer {
     });
   }
 
-  /** A connection to an address that has answered a ping. */
+  /** Connects to `addr` and pings it. Returns the client if the ping is answered, and undefined otherwise. */
   async #connect(addr: string): Promise<Client | undefined> {
     if (this.#stopped) return undefined;
     const client = new Client(`dns:${addr}`, credentials.createInsecure(), {
@@ -277,7 +289,7 @@ export class OriginalPeer {
     return undefined;
   }
 
-  // The calls that it answers
+  // Incoming calls
 
   async #listen(listen: string): Promise<void> {
     const { hostname, port } = new URL(`http://${listen}`);
@@ -352,7 +364,7 @@ function blankRecord(addr: string): OriginalRecord {
   return { addr, version: 0, deleted: false, name: "", unknown: new Uint8Array() };
 }
 
-/** An int32, which goes round at its end. */
+/** Increments a version, wrapping around like an int32. */
 function nextVersion(version: number): number {
   return (version + 1) | 0;
 }
@@ -373,7 +385,7 @@ function ping(client: Client, deadline: number): Promise<ServiceError | null> {
   });
 }
 
-/** All messages of a call, once the caller has half-closed. */
+/** Reads all messages of a call. Resolves when the caller has half-closed the stream. */
 async function readMessages(stream: http2.ServerHttp2Stream): Promise<Uint8Array[]> {
   const chunks: Buffer[] = [];
   for await (const chunk of stream) chunks.push(chunk);
@@ -463,7 +475,7 @@ function encodeField(field: number, wireType: number, payload: Uint8Array): Buff
   return Buffer.concat([varint((field << 3) | wireType), payload]);
 }
 
-/** Negative numbers take ten bytes, as 64 bits of two's complement. */
+/** Encodes a varint. A negative number is encoded as 64-bit two's complement, which takes ten bytes. */
 function varint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = BigInt.asUintN(64, BigInt(value));
@@ -495,7 +507,7 @@ class Reader {
     throw new Error("a varint is too long");
   }
 
-  /** The payload of a field: a number for varints, the bytes for all else. */
+  /** Reads a field's payload: a bigint for a varint, and bytes for every other wire type. */
   value(wireType: number): bigint | Uint8Array {
     switch (wireType) {
       case WIRE_VARINT:

@@ -1,40 +1,43 @@
-// Peers of either kind that are started again at their address, and peers of ours that a legacy peer
-// gave up though they live.
+// Tests peers of either kind that restart at the same address, and our peers that a legacy peer has deleted although
+// they are alive.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, restartPeer, startPeerBehindRoad } from "../support/peers.js";
 import { MixedCluster, namesListedBy } from "./mixed-cluster.js";
 
-/** A dead member is dialled again every few seconds. */
+/** Allows for the few seconds between attempts to redial a dead member. */
 const RETURN_BOUND_MS = 25_000;
 
-/** How soon a peer comes back: before anybody noticed that it was dead, or after all did. */
+/** When the peer restarts: before any member has detected its death, or after all have. */
 const returns = ["at once", "once all have noticed"];
 
 forEachFailureDetection(() => {
-  test.each(returns)("our peer that restarts %s is listed by both kinds", async (soon) => {
-    const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
-    const { address } = cluster.our(1);
-    await cluster.kill(cluster.our(1));
-    if (soon !== "at once") await cluster.untilAllSeeAll();
+  test.each(returns)(
+    "our peer that restarts (%s) is listed again by legacy peers and by our peers",
+    async (soon) => {
+      const cluster = await MixedCluster.start({ originals: 2, ours: 3 });
+      const { address } = cluster.our(1);
+      await cluster.kill(cluster.our(1));
+      if (soon !== "at once") await cluster.untilAllSeeAll();
 
-    const seeds = [cluster.our(0).address];
-    const back = await restartPeer(address, { name: "back", seeds });
-    cluster.add(back);
-    await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
+      const seeds = [cluster.our(0).address];
+      const back = await restartPeer(address, { name: "back", seeds });
+      cluster.add(back);
+      await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
 
-    back.updateInfo({ name: "back for good" });
-    await cluster.untilAllSeeAll();
-    cluster.expectNoHarm();
-  });
+      back.updateInfo({ name: "back for good" });
+      await cluster.untilAllSeeAll();
+      cluster.expectNoHarm();
+    },
+  );
 
   test.each(returns)(
-    "our peers list a legacy peer that restarts %s under its new name",
+    "a legacy peer that restarts (%s) is listed under its new name by our peers",
     async (soon) => {
       const cluster = await MixedCluster.start({ originals: 1, ours: 3 });
       const before = cluster.original(0);
-      // Its first life ends at a version that the second is far from.
+      // Raise the version well above the version at which the restarted peer will start.
       for (const name of ["second", "third", "fourth"]) before.updateSelfInfo({ name });
       await cluster.untilAllSeeAll();
       await cluster.kill(before);
@@ -59,7 +62,8 @@ forEachFailureDetection(() => {
     await cluster.kill(before);
     await cluster.untilAllSeeAll();
 
-    // The other legacy peers never dial it again, and take nothing below the version they deleted it at.
+    // The other legacy peers never dial the restarted peer, and ignore its records while their version is below the
+    // tombstone's.
     const after = await restartOriginal(cluster, before.addr);
     await cluster.untilAllSeeAll(() => [...cluster.ours, after], RETURN_BOUND_MS);
     await cluster.untilExchanges(20);
@@ -67,7 +71,7 @@ forEachFailureDetection(() => {
     cluster.expectNoHarm();
   });
 
-  test("a legacy peer that deleted our peer lists it again", async () => {
+  test("a legacy peer that deleted our unreachable peer lists it again after the network recovers", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -83,12 +87,12 @@ forEachFailureDetection(() => {
     road.reopen();
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
 
-    // They do not dial it any more, but they hear from it.
+    // The legacy peers do not dial our peer again, but they still receive its updates.
     peer.updateInfo({ name: "still behind the road" });
     await cluster.untilAllSeeAll();
   });
 
-  test("a legacy peer also lists our peer again if it changed its info more than once a second", async () => {
+  test("a legacy peer lists our deleted peer again even if that peer updated its info more than once per second", async () => {
     const cluster = await MixedCluster.start({ originals: 1, ours: 1 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -103,7 +107,7 @@ forEachFailureDetection(() => {
     await cluster.untilAllSeeAll(undefined, RETURN_BOUND_MS);
   });
 
-  test("a legacy peer that no longer dials our peer still learns of its leave", async () => {
+  test("a legacy peer that has stopped dialling our peer still learns of its leave", async () => {
     const cluster = await MixedCluster.start({ originals: 2, ours: 2 });
     const seeds = [cluster.our(0).address];
     const { peer, road } = await startPeerBehindRoad({ name: "behind the road", seeds });
@@ -122,9 +126,9 @@ forEachFailureDetection(() => {
   });
 });
 
-/** Starts a legacy peer named "reborn" where another has just gone. */
+/** Starts a legacy peer named "reborn" at the address of a peer that has just stopped. */
 function restartOriginal(cluster: MixedCluster, listen: string) {
   const seeds = [cluster.our(0).address];
-  // Until the system has given the port free it cannot be listened on.
+  // Retry, because listening fails until the operating system has released the port.
   return eventually(() => cluster.startOriginal({ listen, name: "reborn", seeds }));
 }

@@ -1,4 +1,4 @@
-// The programs of the guides to Hono and SvelteKit, on the packed package and the real frameworks.
+// Runs the programs of the Hono and SvelteKit guides with the packed package and the real frameworks.
 
 import { appendFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -80,15 +80,18 @@ function viteAt(port: number): string[] {
 test.each([
   ["Vite", viteAt],
   ["node --watch", () => ["--watch", "server.mjs"]],
-])("Hono under %s keeps its peer and sessions through five saves", async (_, argv) => {
-  await checkSaves({ folder: HONO, argv, files: ["app.mjs"] });
-});
+])(
+  "Hono under %s keeps its peer and sessions through five saves of a source file",
+  async (_, argv) => {
+    await checkSaves({ folder: HONO, argv, files: ["app.mjs"] });
+  },
+);
 
-test("Hono finishes a running request at SIGTERM, and hands its keys over", async () => {
+test("Hono finishes a running request at SIGTERM, and hands its keys over to another replica", async () => {
   await checkShutdown(HONO, "server.mjs");
 });
 
-test("the rate limit store fits hono-rate-limiter under exactOptionalPropertyTypes", async () => {
+test("the rate limit store fits hono-rate-limiter under exactOptionalPropertyTypes, with no type errors", async () => {
   const flags =
     "--module nodenext --target es2023 --types node --strict --exactOptionalPropertyTypes --skipLibCheck --noEmit";
   const tsc = `${ROOT}node_modules/typescript/bin/tsc`;
@@ -101,15 +104,15 @@ test("the SvelteKit program passes svelte-check with the settings of a new proje
   expect(check.code, check.stdout + check.stderr).toBe(0);
 });
 
-test("SvelteKit keeps its peer and sessions through five saves, and ends at Ctrl-C", async () => {
+test("SvelteKit keeps its peer and sessions through five saves of its source files, and exits at Ctrl-C", async () => {
   const files = ["src/hooks.server.js", "src/routes/+server.js"];
   const { server } = await checkSaves({ folder: KIT, argv: viteAt, files });
   server.kill("SIGINT");
   expect(await server.ended).toMatchObject({ signal: "SIGINT" });
 });
 
-test("SvelteKit builds without a peer, finishes a running request at SIGTERM, and ends at Ctrl-C", async () => {
-  // A peer would fail on this setting.
+test("SvelteKit builds without a peer being started, finishes a running request at SIGTERM, and exits at Ctrl-C", async () => {
+  // This invalid setting would make the build fail if it started a peer.
   const env = { ...ENVIRONMENT, GOSSIP_LISTEN: "not an address" };
   const build = await startNode([VITE, "build"], { cwd: KIT, env }).ended;
   expect(build.code, build.stdout + build.stderr).toBe(0);

@@ -1,4 +1,4 @@
-// The programs of the framework guides, on the packed package and the real frameworks.
+// Runs the programs of the framework guides with the packed package and the real frameworks.
 
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +11,7 @@ import { blocksOf } from "../support/markdown.js";
 import { node, npmInstall, PINNED } from "./projects.js";
 import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
-/** `NEXT` names another version to try. */
+/** Set the environment variable `NEXT` to test another version. */
 const LOWEST_NEXT = process.env["NEXT"] ?? "15.5.0";
 const NEWEST_NEXT = "16.5.3";
 const REACT = ["react@19.3.1", "react-dom@19.3.1"];
@@ -26,7 +26,7 @@ const GUIDES = ["express", "fastify", "nest", "nextjs", "better-auth"];
 const FOLDER = mkdtempSync(join(tmpdir(), "gossip-frameworks-"));
 const LOWEST_FOLDER = mkdtempSync(join(tmpdir(), "gossip-lowest-next-"));
 const NEXT = "node_modules/next/dist/bin/next";
-/** Next.js would ask the registry for its newer versions. */
+/** Disables `fetch`, because Next.js would otherwise query the registry for newer versions. */
 const OFFLINE = { NODE_OPTIONS: `--require ${join(FOLDER, "offline.cjs")}` };
 
 beforeAll(async () => {
@@ -69,7 +69,7 @@ async function mainOf(replicas: Replicas, index: number, path: string): Promise<
 }
 
 test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
-  "%s keeps its sessions and counters",
+  "%s keeps its sessions and rate limit counters through a restart and a kill",
   async (file) => {
     const replicas = await Replicas.of(FOLDER, file);
     await replicas.startBoth();
@@ -91,7 +91,7 @@ test.each(["express.mjs", "express.cjs", "fastify.mjs", "nest.js"])(
   },
 );
 
-test("better-auth keeps its sessions and limits, and accepts a one-time token once", async () => {
+test("better-auth keeps its sessions and rate limits through a restart and a kill, and accepts a one-time token only once", async () => {
   const replicas = await Replicas.of(FOLDER, "auth.mjs");
   await replicas.startBoth();
   let cookie = "";
@@ -124,65 +124,68 @@ test("better-auth keeps its sessions and limits, and accepts a one-time token on
 test.each([
   [LOWEST_NEXT, LOWEST_FOLDER],
   [NEWEST_NEXT, FOLDER],
-])("Next.js %s builds without a peer, shares its cache, and cuts no request", async (_, folder) => {
-  const replicas = await Replicas.of(folder, NEXT, "start", "--hostname=127.0.0.1");
-  // A peer would fail on this address, which is taken.
-  const env = { ...ENVIRONMENT, ...OFFLINE, GOSSIP_LISTEN: replicas.watcher.address };
-  const build = await startNode([NEXT, "build"], { cwd: folder, env }).ended;
-  expect(build.code, build.stdout + build.stderr).toBe(0);
-  expect(build.stdout + build.stderr).not.toMatch(/Gossip|node_modules\/gossip/);
-  await replicas.startBoth();
-  const read = (index: number, path: string) => mainOf(replicas, index, path);
-  const pages = new Map<string, string>();
-  const agreeOnNew = async (path: string): Promise<void> => {
-    const old = pages.get(path);
-    await expect.poll(() => read(1, path), PATIENCE).not.toBe(old);
-    const versions = async () =>
-      new Set([await read(0, path), await read(1, path), await read(0, path)]).size;
-    await expect.poll(versions, PATIENCE).toBe(1);
-    pages.set(path, await read(0, path));
-  };
-  const items = ["/items/tea", "/items/milk", "/items/large"];
-  for (const path of ["/built", ...items, "/data", "/edge", "/posts/built", "/posts/new"])
-    await agreeOnNew(path);
-  expect(pages.get("/built")).toContain("phase-production-build");
-  for (const [query, path] of [
-    ["path=/built", "/built"],
-    ["path=/items/tea", "/items/tea"],
-    ["tag=tea", "/items/tea"],
-    ["tag=data", "/data"],
-    ["path=/data", "/data"],
-    ["tag=data", "/data"],
-    ["tag=edge", "/edge"],
-    ["tag=milk&profile=max", "/items/milk"],
-  ]) {
-    await read(0, `/revalidate?${query}`);
-    await agreeOnNew(path);
-  }
-  await read(0, "/api/revalidate?path=/posts/built");
-  await agreeOnNew("/posts/built");
-  // A second render in the background may still replace it.
-  pages.delete("/items/milk");
+])(
+  "Next.js %s builds without a peer being started, shares its cache between replicas, and finishes running requests at shutdown",
+  async (_, folder) => {
+    const replicas = await Replicas.of(folder, NEXT, "start", "--hostname=127.0.0.1");
+    // This address is in use, so the build would fail if it started a peer.
+    const env = { ...ENVIRONMENT, ...OFFLINE, GOSSIP_LISTEN: replicas.watcher.address };
+    const build = await startNode([NEXT, "build"], { cwd: folder, env }).ended;
+    expect(build.code, build.stdout + build.stderr).toBe(0);
+    expect(build.stdout + build.stderr).not.toMatch(/Gossip|node_modules\/gossip/);
+    await replicas.startBoth();
+    const read = (index: number, path: string) => mainOf(replicas, index, path);
+    const pages = new Map<string, string>();
+    const agreeOnNew = async (path: string): Promise<void> => {
+      const old = pages.get(path);
+      await expect.poll(() => read(1, path), PATIENCE).not.toBe(old);
+      const versions = async () =>
+        new Set([await read(0, path), await read(1, path), await read(0, path)]).size;
+      await expect.poll(versions, PATIENCE).toBe(1);
+      pages.set(path, await read(0, path));
+    };
+    const items = ["/items/tea", "/items/milk", "/items/large"];
+    for (const path of ["/built", ...items, "/data", "/edge", "/posts/built", "/posts/new"])
+      await agreeOnNew(path);
+    expect(pages.get("/built")).toContain("phase-production-build");
+    for (const [query, path] of [
+      ["path=/built", "/built"],
+      ["path=/items/tea", "/items/tea"],
+      ["tag=tea", "/items/tea"],
+      ["tag=data", "/data"],
+      ["path=/data", "/data"],
+      ["tag=data", "/data"],
+      ["tag=edge", "/edge"],
+      ["tag=milk&profile=max", "/items/milk"],
+    ]) {
+      await read(0, `/revalidate?${query}`);
+      await agreeOnNew(path);
+    }
+    await read(0, "/api/revalidate?path=/posts/built");
+    await agreeOnNew("/posts/built");
+    // Stop checking this page, because a second background render may still replace it.
+    pages.delete("/items/milk");
 
-  let visits = 0;
-  const check = async (index: number): Promise<void> => {
-    visits += 1;
-    expect(await read(index, "/visits")).toBe(`${visits}`);
-    for (const [path, text] of pages) expect(await read(index, path), path).toBe(text);
-  };
-  await check(1);
-  expect(await read(0, "/slow")).toBe("2");
-  await replicas.children[0].ended;
-  visits += 2;
-  await replicas.start(0);
-  await check(0);
-  await replicas.restartAndKill(check);
-});
+    let visits = 0;
+    const check = async (index: number): Promise<void> => {
+      visits += 1;
+      expect(await read(index, "/visits")).toBe(`${visits}`);
+      for (const [path, text] of pages) expect(await read(index, path), path).toBe(text);
+    };
+    await check(1);
+    expect(await read(0, "/slow")).toBe("2");
+    await replicas.children[0].ended;
+    visits += 2;
+    await replicas.start(0);
+    await check(0);
+    await replicas.restartAndKill(check);
+  },
+);
 
-test("a hot reload of Next.js keeps the peer", async () => {
+test("a hot reload of Next.js keeps the peer running, and starts no second peer", async () => {
   const replicas = await Replicas.of(FOLDER, NEXT, "dev", "--hostname=127.0.0.1");
   await replicas.start(0, { NODE_ENV: "development", ...OFFLINE });
-  // Only this signal also ends the child process in which the server runs.
+  // Unlike SIGKILL, SIGTERM also stops the child process that runs the server.
   onTestFinished(async () => {
     replicas.children[0].kill("SIGTERM");
     await replicas.children[0].ended;

@@ -15,12 +15,18 @@ import { ENVIRONMENT, PATIENCE, Replicas } from "./replicas.js";
 
 const SAVES = 5;
 
-/** Code that signals its own process, and outlasts a shutdown that does not wait for it. */
+/**
+ * Handler code that sends SIGTERM to its own process, and then runs long enough to be cut off by a shutdown that does
+ * not wait for requests.
+ */
 export const SLOW_REQUEST = `
   process.kill(process.pid, "SIGTERM");
   await new Promise((resolve) => setTimeout(resolve, 3_000));`;
 
-/** Makes a temporary project from the guide's blocks, whose first lines name their files, and from further files. */
+/**
+ * Creates a temporary project from the guide's code blocks and from `files`. The first line of each block names its
+ * file.
+ */
 export function projectOf(guide: string, files: Record<string, string> = {}): string {
   const folder = mkdtempSync(join(tmpdir(), `gossip-${guide}-`));
   const blocks = ["js", "typescript"]
@@ -34,7 +40,10 @@ export function projectOf(guide: string, files: Record<string, string> = {}): st
   return folder;
 }
 
-/** A browser with a cookie. Each visit checks that its session and its rate limit have gone on. */
+/**
+ * A simulated browser with a session cookie. Each visit asserts that the session's visit count has risen and that the
+ * remaining rate limit has fallen.
+ */
 class Visitor {
   #cookie = "";
   #visits = 0;
@@ -48,7 +57,8 @@ class Visitor {
     const [, greeting, visits] = /^(.+), visit (\d+)$/.exec(text) ?? [];
     if (greeting === undefined) return undefined;
     const remaining = Number(response.headers.get("ratelimit-remaining") ?? Number.NaN);
-    // A request that a restart has cut may have counted too. Soft, because a poll would retry a failure.
+    // The counters may jump, because a request that a restart interrupted may also have been counted. The assertions
+    // are soft, because the caller's poll would retry and hide a thrown failure.
     expect.soft(Number(visits), "the session's visits").toBeGreaterThan(this.#visits);
     expect.soft(remaining, "the remaining requests").toBeLessThan(this.#remaining);
     this.#cookie = response.headers.get("set-cookie")?.split(";")[0] ?? this.#cookie;
@@ -60,14 +70,17 @@ class Visitor {
 
 interface DevServer {
   readonly folder: string;
-  /** The arguments of Node.js. The port is also in `PORT`. */
+  /** Returns the Node.js arguments that start the server. The port is also passed in `PORT`. */
   readonly argv: (port: number) => string[];
-  /** The files with the greeting and the schedule. */
+  /** The source files that contain the greeting and the job schedule. */
   readonly files: readonly string[];
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** Five saves leave one member, the same session, the latest code, and a job that runs once. Returns the server and its URL. */
+/**
+ * Starts a development server and saves its source files five times. Asserts that it then has one member, the same
+ * session, the latest code, and no duplicated job. Returns the server and its URL.
+ */
 export async function checkSaves({ folder, argv, files, env }: DevServer) {
   const sources = files.map((file) => [
     join(folder, file),
@@ -86,7 +99,7 @@ export async function checkSaves({ folder, argv, files, env }: DevServer) {
   });
   onTestFinished(async ({ task }) => {
     if (task.result?.state === "fail") console.error(server.stdout, server.stderr);
-    // Unlike SIGKILL, this also ends a child process in which the server runs.
+    // Unlike SIGKILL, SIGTERM also stops a child process that runs the server.
     server.kill("SIGTERM");
     await expect
       .poll(() => server.hasEnded, PATIENCE)
@@ -101,7 +114,7 @@ export async function checkSaves({ folder, argv, files, env }: DevServer) {
   for (let edition = 0; edition <= SAVES; edition++) {
     if (edition > 0) save(edition);
     await expect.poll(() => visitor.visit(url), PATIENCE).toBe(`Edition ${edition}`);
-    // A request loads the modules that the save has invalidated.
+    // Keep sending requests, because only a request reloads the modules that the save invalidated.
     const hasRun = async () => (await visitor.visit(url)) && runsOf(edition).length > 0;
     await expect.poll(hasRun, PATIENCE).toBe(true);
   }
@@ -122,7 +135,10 @@ function editionOf(source: string, edition: number): string {
     .replace('() => console.log("report")', job);
 }
 
-/** A process finishes a running request at SIGTERM, and hands its keys over. Returns the replicas, of which 1 runs. */
+/**
+ * Starts two replicas, and asserts that replica 0 finishes a running request at SIGTERM and hands its keys over.
+ * Returns the replicas, with replica 1 still running.
+ */
 export async function checkShutdown(folder: string, ...argv: string[]): Promise<Replicas> {
   const replicas = await Replicas.of(folder, ...argv);
   const visitors = Array.from({ length: 10 }, () => new Visitor());

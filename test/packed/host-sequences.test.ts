@@ -1,4 +1,5 @@
-// Seeded random calls against each adapter and its host's own store, in virtual time. Both must give the same results.
+// Makes the same seeded random calls, in virtual time, to each adapter and to the built-in store of its host library.
+// Both must return the same results.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -27,7 +28,7 @@ const HOSTS = [
   "reflect-metadata@0.2.2 rxjs@7.8.2 rate-limiter-flexible@11.7.1 express-slow-down@3.1.1",
 ].flatMap((line) => line.split(" "));
 const KEYS = ["ada", "ada", "ada", "", "\ud800", "k".repeat(2_000), 7, undefined];
-/** Each step takes a second, so no call comes near the end of a window. */
+/** Steps are one second apart, and this is not a whole number of seconds, so no call falls near the end of a window. */
 const WINDOW_MS = 20_300;
 
 const folder = mkdtempSync(join(tmpdir(), "gossip-sequences-"));
@@ -39,7 +40,10 @@ afterEach(() => vi.useRealTimers());
 
 const secondsOf = (ms: number): number => Math.round(ms / 1_000);
 
-/** Each step picks one value from each list of `choices`, and passes them to `call` with each of the two stores. */
+/**
+ * Compares two stores over 500 steps. Each step picks one value from each list in `choices`, runs `call` with these
+ * values on both stores, and expects equal results.
+ */
 async function compare(newStores, choices: Record<string, unknown[]>, call): Promise<void> {
   const sim = new Simulator({ seed: 1, peers: 1 });
   const { peer } = sim.peer(0);
@@ -56,7 +60,7 @@ async function compare(newStores, choices: Record<string, unknown[]>, call): Pro
     const expected = await call(own, step);
     const onResult = vi.fn();
     call(ours, step).then(onResult, onResult);
-    // The hosts' callbacks need real turns of the event loop.
+    // The host libraries' callbacks need real event-loop iterations.
     for (let turn = 0; turn < 50 && onResult.mock.calls.length === 0; turn += 1) {
       await sim.runForAsync(2);
       await nextTurn();
@@ -66,25 +70,27 @@ async function compare(newStores, choices: Record<string, unknown[]>, call): Pro
   }
 }
 
-test.each([WINDOW_MS, 0])("express-rate-limit with a window of %d", (windowMs) =>
-  compare(
-    (peer) => {
-      const stores = [new MemoryStore(), expressRateLimitStore(peer)];
-      for (const store of stores) store.init({ windowMs, limit: 3 });
-      clearInterval(stores[0].interval);
-      return stores;
-    },
-    { method: ["increment", "increment", "increment", "get", "decrement", "resetKey"] },
-    async (store, { method, key }) => {
-      // The host takes back only a hit that it has counted.
-      if (method === "decrement") await store.increment(key);
-      const hits = await store[method](key);
-      return hits && [hits.totalHits, secondsOf(hits.resetTime - Date.now())];
-    },
-  ),
+test.each([WINDOW_MS, 0])(
+  "express-rate-limit with a window of %d ms gets the same results from the adapter as from its memory store",
+  (windowMs) =>
+    compare(
+      (peer) => {
+        const stores = [new MemoryStore(), expressRateLimitStore(peer)];
+        for (const store of stores) store.init({ windowMs, limit: 3 });
+        clearInterval(stores[0].interval);
+        return stores;
+      },
+      { method: ["increment", "increment", "increment", "get", "decrement", "resetKey"] },
+      async (store, { method, key }) => {
+        // express-rate-limit only decrements a hit that it has counted before.
+        if (method === "decrement") await store.increment(key);
+        const hits = await store[method](key);
+        return hits && [hits.totalHits, secondsOf(hits.resetTime - Date.now())];
+      },
+    ),
 );
 
-test("express-slow-down", () => {
+test("express-slow-down gets the same results from the adapter as from its memory store", () => {
   const pair = (newStore) =>
     [2, 5].map((delayAfter) =>
       load("express-slow-down").slowDown({
@@ -106,7 +112,7 @@ test("express-slow-down", () => {
   );
 });
 
-test("@fastify/rate-limit", () => {
+test("@fastify/rate-limit gets the same results from the adapter as from its local store", () => {
   const rules = [
     { max: 2 },
     { max: 3 },
@@ -128,23 +134,26 @@ test("@fastify/rate-limit", () => {
   );
 });
 
-// The window outlasts the test, because the host's own slides, and ours is fixed like that of its Redis storage.
-test.each([0, 300, WINDOW_MS])("Nest's throttler with a block of %d", (blockMs) =>
-  compare(
-    (peer) => [
-      new (load("@nestjs/throttler/dist/throttler.service").ThrottlerStorageService)(),
-      nestThrottlerStorage(peer),
-    ],
-    { limit: [3, 3, "3", 5, 0] },
-    async (storage, { key, limit }) => {
-      const result = await storage.increment(key, 3_600_300, limit, blockMs, "default");
-      if (!result.isBlocked) return result.totalHits;
-      return { retryAfter: blockMs > 0 && result.timeToBlockExpire };
-    },
-  ),
+// The window is longer than the test, because Nest's built-in storage uses a sliding window, while the adapter uses a
+// fixed window like Nest's Redis storage.
+test.each([0, 300, WINDOW_MS])(
+  "Nest's throttler with a block of %d ms gets the same results from the adapter as from its built-in storage",
+  (blockMs) =>
+    compare(
+      (peer) => [
+        new (load("@nestjs/throttler/dist/throttler.service").ThrottlerStorageService)(),
+        nestThrottlerStorage(peer),
+      ],
+      { limit: [3, 3, "3", 5, 0] },
+      async (storage, { key, limit }) => {
+        const result = await storage.increment(key, 3_600_300, limit, blockMs, "default");
+        if (!result.isBlocked) return result.totalHits;
+        return { retryAfter: blockMs > 0 && result.timeToBlockExpire };
+      },
+    ),
 );
 
-test("rate-limiter-flexible", () => {
+test("rate-limiter-flexible gets the same results from the adapter as from its memory limiter", () => {
   const library = load("rate-limiter-flexible");
   const rules = [{ duration: 20.3 }, { duration: 0 }, { duration: 20.3, blockDuration: 40.3 }];
   const limiters = (Limiter) => rules.map((rule) => new Limiter({ points: 3, ...rule }));
@@ -177,7 +186,7 @@ test("rate-limiter-flexible", () => {
   );
 });
 
-test("express-session", () =>
+test("express-session gets the same results from the adapter as from its memory store", () =>
   compare(
     (peer) => [new session.MemoryStore(), sessionStore(peer)],
     { method: ["set", "get", "get", "touch", "destroy"], user: ["ada", undefined, new Date(0)] },
@@ -189,7 +198,7 @@ test("express-session", () =>
     },
   ));
 
-test("@fastify/session, with parallel saves", () => {
+test("@fastify/session, with parallel saves, gets the same results from the adapter as from its memory store", () => {
   const generations = ["old", "new"];
   return compare(
     (peer) => [new (load("@fastify/session").MemoryStore)(), sessionStore(peer)],
@@ -215,7 +224,7 @@ test("@fastify/session, with parallel saves", () => {
   );
 });
 
-test("Keyv", () =>
+test("Keyv gets the same results from the adapter as from its default store", () =>
   compare(
     (peer) => [new Keyv(), new Keyv({ store: keyvStore(peer) })],
     {
@@ -225,7 +234,7 @@ test("Keyv", () =>
       ttl: [undefined, null, 0, -5, 0.5, NaN, Infinity, 5_300],
     },
     async (cache, { method, key, value, ttl }) => {
-      // A Map keeps an expired key until it is read.
+      // Read the key first, because Keyv's default Map store keeps an expired key until it is read.
       const before = await cache.get(key);
       return [before, await cache[method](key, ...(method === "set" ? [value, ttl] : []))];
     },

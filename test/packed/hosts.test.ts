@@ -1,4 +1,4 @@
-// The adapters' tests, on the lowest and the newest version of each library that they plug into.
+// Runs the adapters' tests against the lowest and the newest supported version of each host library.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -13,41 +13,45 @@ import { npmInstall, PINNED, run } from "./projects.js";
 const HOSTS = ["@grpc/grpc-js", "socket.io-adapter", "undici"];
 const [LOWEST, NEWEST] = [
   (range) => minVersion(range),
-  // The last alternative, or npm would prefer one that runs on this Node.
+  // Use only the last alternative of the range. Otherwise npm would prefer an older version that supports the running
+  // Node.
   (range) => range.split(" || ").at(-1),
 ].map((pick) => HOSTS.map((name) => `${name}@${pick(GOSSIP.peerDependencies[name])}`));
 
 test.concurrent.for([
   ["lowest", ["socket.io@4.7.5", ...LOWEST]],
   ["newest", ["socket.io@4", ...NEWEST]],
-])("the adapters work with the %s hosts", async ([age, specs], { onTestFinished }) => {
-  const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, "package.json"), "{}");
-  await npmInstall(folder, "--ignore-scripts", PINNED, ...specs);
-  const { resolve } = createRequire(join(folder, "package.json"));
-  const config = join(folder, "vitest.config.mjs");
-  const paths = Object.fromEntries([...HOSTS, "socket.io"].map((name) => [name, resolve(name)]));
-  writeFileSync(
-    config,
-    `import base from ${JSON.stringify(`${ROOT}vitest.config.ts`)};
+])(
+  "the adapters work with the %s hosts (supported versions of grpc-js, socket.io and undici)",
+  async ([age, specs], { onTestFinished }) => {
+    const folder = mkdtempSync(join(tmpdir(), "gossip-hosts-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, "package.json"), "{}");
+    await npmInstall(folder, "--ignore-scripts", PINNED, ...specs);
+    const { resolve } = createRequire(join(folder, "package.json"));
+    const config = join(folder, "vitest.config.mjs");
+    const paths = Object.fromEntries([...HOSTS, "socket.io"].map((name) => [name, resolve(name)]));
+    writeFileSync(
+      config,
+      `import base from ${JSON.stringify(`${ROOT}vitest.config.ts`)};
     const hosts = Object.entries(${JSON.stringify(paths)}).map(([name, replacement]) => ({ find: new RegExp("^" + name + "$"), replacement }));
     export default {
       resolve: { alias: [...base.resolve.alias, ...hosts] },
       test: { env: { UNDICI_PATH: ${JSON.stringify(paths["undici"])} }, include: ["test/sockets/adapters/{grpc,socket.io,undici}*.test.ts"], isolate: false, maxWorkers: 1, testTimeout: 60_000 },
     };`,
-  );
-  // The global fetch of Node 22 has undici's older handler interface, which undici 8 has dropped.
-  const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
-  const output = await run(
-    program,
-    ROOT,
-    "node_modules/vitest/vitest.mjs",
-    "run",
-    "--root",
-    ROOT,
-    "--config",
-    config,
-  );
-  expect(output).toMatch(/Test Files.*6 passed/);
-});
+    );
+    // The global fetch of Node 22 has undici's older handler interface, which undici 8 has dropped.
+    const program = age === "newest" ? await install(await findRelease("22")) : process.execPath;
+    const output = await run(
+      program,
+      ROOT,
+      "node_modules/vitest/vitest.mjs",
+      "run",
+      "--root",
+      ROOT,
+      "--config",
+      config,
+    );
+    expect(output).toMatch(/Test Files.*6 passed/);
+  },
+);

@@ -1,4 +1,4 @@
-// The program of the guide to Nuxt, on the packed package and the real framework.
+// Runs the program of the Nuxt guide with the packed package and the real framework.
 
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,7 +12,10 @@ import { ENVIRONMENT } from "./replicas.js";
 /** The newest version of Nuxt that runs on Node.js 20. */
 const PACKAGES = ["nuxt@4.4.5", "node-cron@4.6.0"];
 const NUXT = "node_modules/nuxt/bin/nuxt.mjs";
-/** In CI, Nitro terminates a replaced worker without its `close` hook, which it never does on a laptop. */
+/**
+ * Hides the CI variables. In CI, Nitro terminates a replaced worker without calling its `close` hook, which it never
+ * does on a developer's machine.
+ */
 const NOT_CI = { CI: undefined, GITHUB_ACTIONS: undefined, GITLAB_CI: undefined };
 
 const FOLDER = projectOf("nuxt", {
@@ -24,7 +27,8 @@ const FOLDER = projectOf("nuxt", {
       const { data: isCounted } = await useFetch("/counted");
     </script>
     <template><p>{{ greeting }}, counted: {{ isCounted }}</p></template>`,
-  // The development server's Unix socket has no address, so the rate limit would count nothing.
+  // Set a client address. Requests over the development server's Unix socket have none, so the rate limit would not
+  // count them.
   "server/middleware/address.js": `
     import { Socket } from "node:net";
     export default defineEventHandler((event) => {
@@ -48,7 +52,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(FOLDER, { recursive: true, maxRetries: 5 }));
 
-test("Nuxt keeps its sessions through five saves, with one member and one job, and shares them with useFetch", async () => {
+test("Nuxt keeps its sessions through five saves of its source files, with one member and one job, and shares the sessions with useFetch", async () => {
   const { url } = await checkSaves({
     folder: FOLDER,
     argv: (port) => [NUXT, "dev", "--host=127.0.0.1", `--port=${port}`, "--no-fork"],
@@ -63,8 +67,8 @@ test("Nuxt keeps its sessions through five saves, with one member and one job, a
   expect(await second.text()).toContain("visit 2, counted: no");
 });
 
-test("Nuxt prerenders without a peer, finishes a running request at SIGTERM, and hands its keys over", async () => {
-  // A peer would fail on this setting.
+test("Nuxt prerenders without a peer being started, finishes a running request at SIGTERM, and hands its keys over to another replica", async () => {
+  // This invalid setting would make the build fail if it started a peer.
   const env = { ...ENVIRONMENT, GOSSIP_LISTEN: "not an address" };
   const build = await startNode([NUXT, "build"], { cwd: FOLDER, env }).ended;
   expect(build.code, build.stdout + build.stderr).toBe(0);

@@ -1,4 +1,4 @@
-// The packed packages work in an application's tools: Node, TypeScript, bundlers and test runners.
+// Checks that the packed packages work with an application's tools: Node, TypeScript, bundlers and test runners.
 
 import {
   existsSync,
@@ -64,7 +64,7 @@ describe.concurrent("the installed packages", () => {
   const shipped = (...folders: string[]) =>
     folders.flatMap((name) => filesIn(ROOT + name).map((path) => join(name, path)));
 
-  test("are at most 8, with 14 MB", () => {
+  test("are at most 8, with 14 MB as the limit of their total size", () => {
     const { packages } = JSON.parse(readFileSync(join(BARE, "package-lock.json"), "utf8"));
     expect(Object.keys(packages).length - 1).toBeLessThanOrEqual(8);
     const modules = join(BARE, "node_modules");
@@ -72,7 +72,7 @@ describe.concurrent("the installed packages", () => {
     expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(14e6);
   });
 
-  test("have the contracts and licences, and no source map or test", () => {
+  test("have the contracts and licences (proto files, schemas and licence texts), and no source map or test", () => {
     const files = filesIn(join(BARE, "node_modules/gossip"));
     const wanted = ["LICENSE", "dist/THIRD-PARTY-LICENSES.txt", ...shipped("proto", "schemas")];
     expect(files).toEqual(expect.arrayContaining(wanted));
@@ -85,7 +85,7 @@ describe.concurrent("the installed packages", () => {
     expect(wanted.filter((path) => !existsSync(join(installed, path)))).toEqual([]);
   });
 
-  test("gossip-agent keeps its files and its command", async () => {
+  test("gossip-agent keeps its files and its command: it ships the dashboard, protos, schemas and deploy files, and its CLI runs", async () => {
     const agent = join(FULL, "node_modules/gossip-agent");
     const wanted = ["dist/dashboard/index.html", ...shipped("proto", "schemas", "deploy")];
     expect(filesIn(agent)).toEqual(expect.arrayContaining(wanted));
@@ -96,14 +96,14 @@ describe.concurrent("the installed packages", () => {
     ["certs init", "ca.pem"],
     ["simulate --list", "churn"],
     ["simulate --runs 1 --coverage", "src/membership/core/"],
-  ])("run gossip %s, whose code loads late", async (command, expected) => {
+  ])("run gossip %s, whose code loads lazily", async (command, expected) => {
     const argv = ["node_modules/.bin/gossip", ...command.split(" ")];
     expect(await node(BARE, ...argv)).toContain(expected);
   });
 });
 
 test.concurrent.each(["20.19", "22", "newest"])(
-  "Node %s requires all, and runs an application and a worker",
+  "Node %s requires all entry points successfully, and runs an application and a worker-thread detector",
   async (version) => {
     const program = await install(await findRelease(version));
     const script = `${JSON.stringify(ENTRIES)}.forEach((entry) => require(entry));
@@ -117,13 +117,16 @@ test.concurrent.each(["20.19", "22", "newest"])(
 test.concurrent.each([
   ["Bun", "@oven", "bin/bun", ["pair.js"]],
   ["Deno", "@deno", "deno", ["run", "-A", "pair.js"]],
-])("%s runs a cluster of two, and names why keys fail", async (name, scope, file, argv) => {
-  const builds = join(FULL, "node_modules", scope);
-  const program = join(builds, readdirSync(builds)[0], file);
-  expect(await run(program, BARE, ...argv)).toBe("joined\n");
-  const key = Buffer.alloc(32).toString("base64");
-  expect(await run(program, BARE, ...argv, key)).toContain(`${name} has no TLS pre-shared keys`);
-});
+])(
+  "%s runs a cluster of two, and names why keys fail: it has no TLS pre-shared keys",
+  async (name, scope, file, argv) => {
+    const builds = join(FULL, "node_modules", scope);
+    const program = join(builds, readdirSync(builds)[0], file);
+    expect(await run(program, BARE, ...argv)).toBe("joined\n");
+    const key = Buffer.alloc(32).toString("base64");
+    expect(await run(program, BARE, ...argv, key)).toContain(`${name} has no TLS pre-shared keys`);
+  },
+);
 
 describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
   function check(project: string, file: string, resolution: string, globals: readonly string[]) {
@@ -149,7 +152,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
     ["nodenext", []],
     ["bundler", ["dom"]],
   ])(
-    "checks an application in %s resolution with the globals of %j",
+    "checks an application in %s resolution with the globals of %j, and finds no type error",
     async (resolution, globals) => {
       const project = globals.includes("node") ? FULL : BARE;
       expect(await check(project, "typed.ts", resolution, globals)).toBe("");
@@ -158,7 +161,7 @@ describe.concurrent.each(["oldest", "newest"])("the %s TypeScript", (age) => {
 
   // TypeScript 7 has dropped node10.
   test.each(age === "oldest" ? ["nodenext", "node10"] : ["nodenext"])(
-    "checks every entry point in %s resolution",
+    "checks every entry point in %s resolution, and finds no type error",
     async (resolution) => {
       const file = `entries-${age}-${resolution}.ts`;
       const lines = ENTRIES.map((entry, index) => `export * as entry${index} from "${entry}";`);

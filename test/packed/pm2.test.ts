@@ -1,4 +1,4 @@
-// examples/shop under the real PM2, with the manual's ecosystem.config.js.
+// Runs examples/shop under the real PM2, with the manual's ecosystem.config.js.
 
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,10 +13,10 @@ import { newProject, npmInstall } from "./projects.js";
 
 const PM2 = "node_modules/pm2/bin/pm2";
 const BOUND_MS = 120_000;
-/** No version check, and no agent that reports to PM2's makers. */
+/** These variables disable PM2's version check and its remote monitoring agent. */
 const OFFLINE = ["PM2_DISCRETE_MODE", "PM2_DISABLE_VERSION_CHECK", "PM2_NO_INTERACTION"];
 
-test("a reload, scaling and kill -9 of one or all lose no session, and the singleton runs once", async () => {
+test("a reload, scaling and kill -9 of one or all PM2 workers lose no session, and the singleton runs in one process at a time", async () => {
   const cwd = newProject(testFolder());
   await npmInstall(cwd, "--ignore-scripts", "pm2@7.0.4");
   const [port, first] = await freePorts(7);
@@ -34,7 +34,7 @@ test("a reload, scaling and kill -9 of one or all lose no session, and the singl
   const logged = () => readFileSync(log, "utf8").split("\n").sort().join("\n");
   const started = (count) =>
     eventually(() => expect(logged().match(/listening/g), logged()).toHaveLength(count), BOUND_MS);
-  // The daemon is our child, and its workers end with it.
+  // Run the daemon as a child of this test, so that its workers stop with it.
   await using _daemon = pm2("start shop.config.cjs --no-daemon");
   await started(4);
 
@@ -52,7 +52,7 @@ test("a reload, scaling and kill -9 of one or all lose no session, and the singl
     expect(status).toBe(200);
   };
   let turn = 0;
-  // A connection may break with its worker, but every answer must be a success.
+  // A connection may break when its worker stops, but every response that does arrive must be a success.
   const traffic = setInterval(() => visit(cookies[turn++ % 50]).catch(() => {}), 100);
   onTestFinished(() => clearInterval(traffic));
   for (const command of ["reload shop", "scale shop 5", "scale shop 4"]) {

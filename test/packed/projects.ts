@@ -8,10 +8,13 @@ import { ROOT } from "../files/packages.js";
 
 const RUN_TIMEOUT_MS = 400_000;
 
-/** Fixes the versions of ranges and of indirect dependencies, so that no later release fails a test. */
+/**
+ * An npm flag that resolves all version ranges as of a fixed date, so that a later release of a dependency cannot break
+ * a test.
+ */
 export const PINNED = "--before=2026-12-28";
 
-/** Only these tests need them, so `npm ci` does not install them. */
+/** Tools that only these tests need, which is why `npm ci` does not install them. */
 const OWN_TOOLS = [
   "@rollup/plugin-commonjs@29.1.2",
   "@rollup/plugin-node-resolve@16.1.0",
@@ -52,7 +55,7 @@ function asInstalledHere(name: string): string {
   return `${name}@${JSON.parse(manifest).version}`;
 }
 
-/** Makes a project with the application's files and no packages. */
+/** Creates a project with the sample application's files and no installed packages. */
 export function newProject(project: string): string {
   cpSync(join(ROOT, "test/packed/project"), project, { recursive: true });
   writeFileSync(join(project, "package.json"), JSON.stringify({ private: true, type: "module" }));
@@ -71,9 +74,10 @@ export function node(cwd: string, ...argv: readonly string[]): Promise<string> {
   return run(process.execPath, cwd, ...argv);
 }
 
-/** The same with another Node. */
+/** Runs `program` and resolves with its standard output. Rejects with all of its output if it fails. */
 export function run(program: string, cwd: string, ...argv: readonly string[]): Promise<string> {
-  // NODE_PATH and the variables of the outer vitest would lead back to the repository.
+  // Use a minimal environment, because NODE_PATH and the outer vitest's variables would let the program resolve modules
+  // from this repository.
   const env = { PATH: process.env["PATH"], DENO_NO_UPDATE_CHECK: "1", DO_NOT_TRACK: "1" };
   const options = { cwd, env, timeout: RUN_TIMEOUT_MS };
   return new Promise((resolve, reject) => {

@@ -1,4 +1,5 @@
-// `gossip/pubsub` beside ioredis on redis-server, and under unchanged libraries that were written for ioredis.
+// Compares `gossip/pubsub` with ioredis on a real redis-server, and runs unmodified libraries that were written for
+// ioredis on top of it.
 
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +25,7 @@ const SYMBOLS = [..."aab**?[[]]^-\\"];
 const VALUES = ["", "text", "é", 7, null, Buffer.of(255, 0), "x".repeat(70_000)];
 const EVENTS = ["message", "messageBuffer", "pmessage", "pmessageBuffer"];
 
-/** Makes the calls of a seed, and returns the result and the events of each. */
+/** Makes the random calls that `seed` determines, and returns each call's result and the events that it caused. */
 async function play(seed, newClient) {
   const random = seededRandom(seed);
   const pick = (items) => items[Math.floor(random() * items.length)];
@@ -35,7 +36,7 @@ async function play(seed, newClient) {
   const [steps, events] = [[], []];
   await Promise.all(clients.map((client) => client.ping()));
   for (const [index, client] of subscribers.entries()) {
-    // ioredis loses track of its mode when a client has no subscription left.
+    // Keep one subscription, because ioredis loses track of its subscriber mode when a client has none left.
     await client.subscribe("kept");
     for (const type of EVENTS)
       client.on(type, (...parts) => events.push(`${index} ${type} ${parts.map(shown)}`));
@@ -51,7 +52,8 @@ async function play(seed, newClient) {
     const result = await (random() < 0.5
       ? client[command](...given)
       : new Promise((resolve) => client[command](...given, (...outcome) => resolve(outcome))));
-    // Its reply follows the messages on their way. Redis has no order among the patterns that match one message.
+    // This no-op call is a barrier: its reply arrives after the messages in flight. The events are sorted, because
+    // Redis does not order the patterns that match one message.
     await Promise.all(subscribers.map((each) => each.unsubscribe("unused")));
     steps.push({ call: `${command} ${given.map(shown)}`, result, events: events.splice(0).sort() });
   }
@@ -104,7 +106,7 @@ describe("with the packed package", () => {
     await npmInstall(
       folder,
       "--ignore-scripts",
-      // The libraries disagree about optional clients that these tests do not use.
+      // The libraries have conflicting peer dependencies on optional clients that these tests do not use.
       "--legacy-peer-deps",
       PINNED,
       await packBuilt(ROOT, folder),
@@ -131,7 +133,7 @@ describe("with the packed package", () => {
     expect(await node(folder, "--test-reporter=tap", "mqemitter.js")).toContain("# pass 24\n");
   });
 
-  test("graphql-redis-subscriptions delivers through a rolling restart", async () => {
+  test("graphql-redis-subscriptions delivers through a rolling restart without losing or reordering a message", async () => {
     let old = await startReplica("a");
     for (const name of ["b", "c", "d"]) {
       const next = await startReplica(name, old.address);

@@ -1,4 +1,4 @@
-// The code blocks of the guide's recipes, under the real libraries.
+// Runs the code blocks of docs/guides/recipes.md with the real libraries.
 
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// Two processes of one application, and a peer that watches their stores without holding any.
+// Runs two processes of one application, plus a peer that observes their stores without holding any shard.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { Peer } from "gossip";
@@ -39,7 +39,7 @@ export class Replicas {
     await this.start(1);
   }
 
-  /** Resolves once the process answers. */
+  /** Starts the replica with this index, and resolves when it answers HTTP requests. */
   async start(index: number, variables: object = {}): Promise<void> {
     const [port] = await freePorts(1);
     const peer = { GOSSIP_LISTEN: "127.0.0.1:0", GOSSIP_SEEDS: this.watcher.address };
@@ -59,7 +59,7 @@ export class Replicas {
     });
   }
 
-  /** Waits until both processes have all keys, and the watcher lists no earlier process. */
+  /** Waits until both processes hold a copy of every shard, and the observing peer lists no stopped process. */
   async backedUp(): Promise<void> {
     const states = () =>
       this.watcher
@@ -70,7 +70,10 @@ export class Replicas {
       .toEqual([3, "2,0"]);
   }
 
-  /** Replaces both processes in turn, and then kills one. Meanwhile it calls `check` with the index of a running one. */
+  /**
+   * Restarts both processes one after the other, and then kills one. Throughout, it calls `check` with the index of a
+   * running process.
+   */
   async restartAndKill(check: (index: number) => Promise<void>): Promise<void> {
     for (const index of [0, 1]) {
       await this.backedUp();

@@ -1,5 +1,5 @@
-// The adapters of the store in the lowest and the newest version of each host. One script runs against the host's
-// Redis store and ours, and must see the same. Needs redis-server.
+// Tests the store adapters with the lowest and the newest supported version of each host library. The same script runs
+// against the library's Redis store and against our adapter, and must get the same results. Needs redis-server.
 
 import "reflect-metadata";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -58,13 +58,16 @@ afterAll(async () => {
   for (const folder of folders) rmSync(folder, { recursive: true });
 });
 
-/** A cookie's attribute, or for its expiry the hours until then. */
+/** Returns a cookie attribute unchanged, except that an `Expires` date becomes the number of hours from now. */
 function hoursIn(attribute: string) {
   const [, date] = attribute.split("Expires=");
   return date ? Math.round((Date.parse(date) - Date.now()) / 3_600_000) : attribute;
 }
 
-/** Requests the paths in order with one cookie jar. Returns the statuses, bodies remaining hits and cookie attributes. */
+/**
+ * Requests the paths in order with one cookie jar. Returns each response's status, body, remaining rate limit and
+ * cookie attributes.
+ */
 async function visit(server, paths: string) {
   if (!server.listening) await new Promise((resolve) => server.once("listening", resolve));
   onTestFinished(() => void server.close());
@@ -83,7 +86,7 @@ async function visit(server, paths: string) {
   return seen;
 }
 
-/** Runs the script with Redis, and then with our store. */
+/** Runs `script` with Redis and then with our adapter, and asserts that the results are equal. */
 async function compare(script: (isOurs: boolean, options: object) => Promise<unknown[]>) {
   await redis.flushall();
   const expected = await script(false, {});
@@ -113,7 +116,7 @@ async function sessionStep(request, store) {
   return { count, stored, hasDate: cookie?.expires instanceof Date };
 }
 
-test("the manual's recipe keeps a user of connect-redis logged in, for as long as before", async () => {
+test("the manual's recipe keeps a user of connect-redis logged in, for as long as before, when it imports the sessions into a store", async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const [before, after] = [
     new (load("connect-redis").RedisStore)({ client: redis }),
@@ -155,7 +158,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
   const load = createRequire(join(folders[age === "lowest" ? 0 : 1], "package.json"));
   const redisSessions = () => new (load("connect-redis").RedisStore)({ client: redis });
 
-  test("express-session", async () => {
+  test("express-session behaves the same with our adapter as with its Redis store", async () => {
     const seen = await compare((isOurs, options) => {
       const store = isOurs ? sessionStore(peer, options) : redisSessions();
       const settings = {
@@ -175,10 +178,11 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
     expect(JSON.parse(seen[3][2])).toEqual({ count: 2, stored: 1, hasDate: true });
   });
 
-  test("@fastify/session", async () => {
+  test("@fastify/session behaves the same with our adapter as with a Redis store", async () => {
     const seen = await compare(async (isOurs, options) => {
       const store = isOurs ? sessionStore(peer, options) : redisSessions();
-      // connect-redis lacks it, and this script has no concurrent requests.
+      // connect-redis has no `compareAndSet`. A plain `set` is equivalent here, because this script makes no concurrent
+      // requests.
       if (!isOurs) store.compareAndSet = (id, _, ...rest) => store.set(id, ...rest);
       const app = load("fastify")().register(load("@fastify/cookie"));
       app.register(load("@fastify/session"), { store, secret: SECRET, cookie: COOKIE });
@@ -189,7 +193,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
     expect(JSON.parse(seen[3][2])).toMatchObject({ count: 2 });
   });
 
-  test("express-rate-limit", async () => {
+  test("express-rate-limit behaves the same with our adapter as with its Redis store", async () => {
     const seen = await compare((isOurs, options) => {
       const sendCommand = (...command) => redis.call(...command);
       const store = isOurs
@@ -213,7 +217,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
     expect(seen[2][1]).toBe(429);
   });
 
-  test("@fastify/rate-limit", async () => {
+  test("@fastify/rate-limit behaves the same with our adapter as with its Redis store", async () => {
     const seen = await compare(async (isOurs, options) => {
       const app = load("fastify")();
       const settings = isOurs ? { store: fastifyRateLimitStore(peer, options) } : { redis };
@@ -233,7 +237,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
     expect(seen.map(([, status]) => status)).toEqual([200, 200, 200, 401, 429, 402, 404]);
   });
 
-  test("Nest's throttler", async () => {
+  test("Nest's throttler behaves the same with our adapter as with its Redis storage", async () => {
     const { Controller, Get, Module, UseGuards } = load("@nestjs/common");
     const { ThrottlerGuard, ThrottlerModule } = load("@nestjs/throttler");
     const { ThrottlerStorageRedisService } = load("@nest-lab/throttler-storage-redis");
@@ -261,7 +265,7 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
     expect(seen.map(([, status]) => status)).toEqual([200, 200, 429, 429]);
   });
 
-  test("Keyv keeps namespaces apart, and takes long keys", async () => {
+  test("Keyv keeps namespaces apart, and takes long keys of 5,000 characters", async () => {
     const Keyv = load("keyv").Keyv ?? load("keyv");
     const [one, other] = ["a", "a:b"].map(
       (namespace) => new Keyv({ store: keyvStore(peer), namespace }),
@@ -282,7 +286,8 @@ describe.each(["lowest", "newest"])("with the %s hosts", (age) => {
   });
 });
 
-// The suite is that of Keyv 5. Its lifetimes are a few hundred milliseconds, so a starved machine may need a retry.
+// Runs the test suite of Keyv 5. Its TTLs are only a few hundred milliseconds, so an overloaded machine may need a
+// retry.
 describe("@keyv/test-suite", { retry: 2 }, async () => {
   const load = createRequire(join(folders[1], "package.json"));
   const suite = load("@keyv/test-suite");

@@ -1,5 +1,5 @@
-// What a new user does first, with the built package. It is plain JavaScript, because it runs where Vitest does not:
-// under Wine, and on versions of Node.js below `engines`.
+// Smoke tests of a new user's first steps with the built package. They are plain JavaScript, because they must run
+// where Vitest cannot: under Wine, and on Node.js versions below `engines`.
 
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
@@ -36,7 +36,10 @@ async function freeAddress() {
   return peer.address;
 }
 
-/** The message channel makes a peer check whether it is a worker of node:cluster. */
+/**
+ * Starts a Node process with an IPC channel. The channel makes a peer check whether it is a node:cluster worker, so
+ * that check is tested too.
+ */
 function startNode(...args) {
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit", "ipc"] });
   const ended = once(child, "exit");
@@ -80,11 +83,11 @@ test("every entry point loads, by import and by require", async () => {
   }
 });
 
-test("the demo ends well", async () => {
+test("`gossip demo` completes successfully", async () => {
   assert.match(await gossip("demo"), /All went as it should/);
 });
 
-test("the README's first program keeps its count through a kill", async () => {
+test("the README's first program keeps its counter when one of two processes is killed", async () => {
   const [, code] = /```js\n(.*?)```/s.exec(readFileSync("README.md", "utf8"));
   const seed = await freeAddress();
   const first = startProgram(code, seed);
@@ -96,7 +99,7 @@ test("the README's first program keeps its count through a kill", async () => {
   assert.ok(Number(await second.prints(/members: 1, count: (\d+)\n/)) > Number(before));
 });
 
-test("a dataDir keeps a second peer out, and its store survives a kill and a stop", async () => {
+test("a second peer cannot open a dataDir that is in use, and the store in it survives a kill and a graceful stop", async () => {
   const options = { address: await freeAddress(), dataDir: join(folder, "Zoë's data".repeat(12)) };
   const writer = startProgram(`
     import { Peer } from "gossip";
@@ -116,7 +119,7 @@ test("a dataDir keeps a second peer out, and its store survives a kill and a sto
   }
 });
 
-test("an agent checks a service, ends a program that hangs, serves its dashboard and leaves", async () => {
+test("an agent runs a health check, times out a hanging handler program, serves its dashboard, and leaves on request", async () => {
   const [address, admin] = [await freeAddress(), await freeAddress()];
   const hanging = join(folder, "hanging.js");
   writeFileSync(hanging, "setInterval(() => {}, 1000)");

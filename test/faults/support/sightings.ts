@@ -1,5 +1,5 @@
-// What agents saw of each other and when, put into words: for each thing that a test did, which events
-// followed, about whom, at how many others, and how soon.
+// Records the membership events that agents report, and summarizes them as text. For each action of a test, the summary
+// lists which events followed, about which member, at how many agents, and after how long.
 
 import { type Event, EventType } from "../../../src/agent/gen/gossip/admin/v1/admin_pb.js";
 
@@ -16,7 +16,7 @@ const WORDS: Readonly<Record<EventType, string>> = {
   [EventType.WARNED]: "warned",
 };
 
-/** An event, at whom it was seen and when. */
+/** A membership event that the agent `by` reported about the member `of`. */
 interface Sighting {
   readonly type: EventType;
   readonly by: string;
@@ -24,7 +24,7 @@ interface Sighting {
   readonly atMs: number;
 }
 
-/** A thing that the test did, and what was seen from then on until the next one. */
+/** One action of the test, with the events that were seen between it and the next action. */
 interface Chapter {
   readonly title: string;
   readonly atMs: number;
@@ -32,40 +32,43 @@ interface Chapter {
   readonly notes: string[];
 }
 
-/** That one took another off its list. */
+/** Records that the agent `by` removed the member `of` from its member list. */
 export interface Removal {
   readonly by: string;
   readonly of: string;
 }
 
-/** The sightings of one test. */
+/** The membership events that the agents reported during one test, grouped into chapters. */
 export class Sightings {
   readonly #chapters: Chapter[] = [];
 
-  /** Begins a chapter: times count from now on. */
+  /** Begins a new chapter. Later events are timed from this moment. */
   begin(title: string): void {
     this.#chapters.push({ title, atMs: performance.now(), sightings: [], notes: [] });
   }
 
-  /** Notes an event that one agent tells of. */
+  /** Records an event that the agent `by` reported. */
   add(by: string, event: Event): void {
     const of = event.member?.info?.name || event.member?.address || "?";
     const sighting = { type: event.type, by, of, atMs: performance.now() };
     this.#chapters.at(-1)?.sightings.push(sighting);
   }
 
-  /** How long the present chapter has lasted. */
+  /** Returns the time since the current chapter began. */
   elapsedMs(): number {
     return performance.now() - (this.#chapters.at(-1)?.atMs ?? 0);
   }
 
-  /** Notes what the test found, with the time since the chapter began. */
+  /** Adds a note to the current chapter, with the time since the chapter began. */
   note(text: string): void {
     const chapter = this.#chapters.at(-1);
     chapter?.notes.push(`  ${text}: ${seconds(performance.now() - chapter.atMs)} s`);
   }
 
-  /** The removals after the first chapter. A busy machine may starve an agent while the cluster starts. */
+  /**
+   * Returns all removals except those in the first chapter, because a busy machine may starve an agent while the
+   * cluster starts.
+   */
   removals(): Removal[] {
     return this.#chapters
       .slice(1)
@@ -74,14 +77,14 @@ export class Sightings {
       .map(({ by, of }) => ({ by, of }));
   }
 
-  /** At whom an event of that kind was seen about that one, in the present chapter. */
+  /** Returns the agents that reported an event of `type` about the member `of` in the current chapter. */
   seenBy(type: EventType, of: string): string[] {
     const sightings = this.#chapters.at(-1)?.sightings ?? [];
     const seen = sightings.filter((sighting) => sighting.type === type && sighting.of === of);
     return [...new Set(seen.map(({ by }) => by))].sort();
   }
 
-  /** All of it in lines, updates and what came before the first chapter's end apart. */
+  /** Returns the summary as lines of text. It omits update events and the first chapter. */
   story(): string[] {
     return this.#chapters.slice(1).flatMap(({ title, atMs, sightings, notes }) => [
       `${title}:`,

@@ -1,6 +1,5 @@
-// A road that takes its time: each host gets a second interface, a TUN device, whose packets travel as
-// UDP over the first one to a relay in the middle, which keeps each for a while. Kernels without netem
-// can do this too.
+// Adds latency to the test network without needing netem in the kernel. Each host gets a second interface, a TUN
+// device. Its packets are tunnelled over UDP to a relay on the hub, which delays them.
 
 import { fileURLToPath } from "node:url";
 import { vi } from "vitest";
@@ -9,22 +8,22 @@ import type { Host, Network } from "./network.js";
 import { runCommand } from "./run-command.js";
 
 const RELAY = fileURLToPath(new URL("relay.ts", import.meta.url));
-/** The port of the relay, and of each end. */
+/** The UDP port of the relay and of each host's tunnel endpoint. */
 export const ROAD_PORT = 9_000;
-/** So that a packet with its outer header still fits into one. */
+/** Small enough that a tunnelled packet and its outer headers fit into one Ethernet frame. */
 const TUN_MTU = 1_400;
 const READY_BOUND_MS = 30_000;
 
-/** Where a host is on the slow road. */
+/** Returns a host's address on the delayed network. */
 export function slowIp({ ip }: Host): string {
   return ip.replace("10.66.", "10.67.");
 }
 
-/** The relay and the ends of the road. */
+/** The processes of the delayed network: the relay, and one tunnel endpoint for each host. */
 export class SlowRoad implements AsyncDisposable {
   readonly #processes: Child[] = [];
 
-  /** Builds it between all hosts, with the relay at the hub; packets take so long each way. */
+  /** Connects all hosts through a relay on the hub, with a one-way delay of `delayMs`. */
   static async build({ hosts, hub }: Network, delayMs: number): Promise<SlowRoad> {
     const road = new SlowRoad();
     try {

@@ -1,4 +1,4 @@
-// A vitest reporter that ends the run with the table of what was done and seen.
+// A vitest reporter that prints a table of each injected fault and the agents' observations at the end of the run.
 
 import Table from "cli-table3";
 import type { Reporter, TestModule } from "vitest/node";

@@ -1,4 +1,5 @@
-// What each agent does beside every fault: it publishes numbered messages, and reads those of all.
+// Background traffic for every fault test. Each agent publishes numbered messages to a topic, and reads the messages of
+// all agents.
 
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
@@ -8,17 +9,20 @@ import type { AdminService } from "../../../src/agent/gen/gossip/admin/v1/admin_
 const TOPIC = "traffic";
 const PERIOD_MS = 500;
 
-/** The traffic of one boot of an agent. */
+/** The topic traffic of one agent process. */
 export class TopicTraffic {
   readonly id: string = randomUUID();
-  /** The number of its latest message. */
+  /** The number of the latest message that this agent has published. */
   published = 0;
-  /** The number of the latest message that came of each. */
+  /** The number of the latest message received from each publisher, by publisher ID. */
   readonly heard: Map<string, number> = new Map();
-  /** Messages that came twice, or out of order. */
+  /** Describes each message that arrived twice or out of order. */
   readonly faults: string[] = [];
 
-  /** Goes on until the signal, or until the agent ends: its calls break then, as they should. */
+  /**
+   * Publishes and reads until `signal` aborts or the agent exits. Calls are expected to fail at that point, so errors
+   * are ignored.
+   */
   start(client: Client<typeof AdminService>, signal: AbortSignal): void {
     void Promise.allSettled([this.#read(client, signal), this.#publish(client, signal)]);
   }
@@ -27,7 +31,7 @@ export class TopicTraffic {
     while (!signal.aborted) {
       this.published += 1;
       const kind = { case: "data", value: Buffer.from(`${this.id} ${this.published}`) } as const;
-      // An agent that stood still may end the call for its age.
+      // An agent that was suspended may reject the call as timed out.
       await client.publish({ topic: TOPIC, value: { kind } }).catch(() => {});
       await pause(PERIOD_MS);
     }

@@ -1,4 +1,4 @@
-// The journal of a store, from a real one with changes.
+// Fuzzes the reading of a store's journal with corrupted versions of a real journal file.
 
 import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
@@ -14,7 +14,7 @@ import { FUZZ_BOUND_MS, tryOften, tryOftenAsync } from "../fuzz-run.js";
 const FILE = readFileSync(new URL("../../released/store-journal-1.bin", import.meta.url));
 const BLOCKS = [...new SegmentReader().add(FILE)];
 
-test("a damaged segment gives only blocks that were written, in chunks of any size", {
+test("a corrupted journal segment yields only blocks that were really written, whatever the read chunk size", {
   timeout: FUZZ_BOUND_MS,
 }, () => {
   tryOften(500, fc.tuple(drawnDamage, fc.integer({ min: 5, max: 5_000 })), ([damages, size]) => {
@@ -30,7 +30,7 @@ test("a damaged segment gives only blocks that were written, in chunks of any si
 });
 
 test(
-  "a block with a right checksum and damaged content is replayed, or gives a reason",
+  "a journal block with a valid checksum but corrupt content is either replayed or rejected with a reason",
   { timeout: FUZZ_BOUND_MS },
   () =>
     tryOftenAsync(

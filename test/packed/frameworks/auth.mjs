@@ -1,4 +1,4 @@
-// better-auth without a shared database, so that only the secondary storage connects the processes.
+// Runs better-auth without a shared database, so that the processes share state only through the secondary storage.
 
 import { createServer } from "node:http";
 import { betterAuth } from "better-auth";

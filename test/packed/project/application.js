@@ -7,7 +7,7 @@ import { Simulator } from "gossip/simulator";
 
 const address = "127.0.0.1:0";
 
-/** Returns what the admin service says of itself. */
+/** Runs the application, and returns the admin service's health response. */
 export async function run(dashboardDir) {
   new Simulator({ seed: 1, peers: 3 }).expectAgreement({ withinMs: 60_000 });
   const first = await Peer.start({ address });
@@ -20,7 +20,7 @@ export async function run(dashboardDir) {
   }
 }
 
-/** Under a test runner, Node's bytes and errors come from another realm. */
+/** Exercises buffers and errors, which under a test runner come from another JavaScript realm. */
 async function talk(first, second) {
   first.handle("length", {}, (bytes) => bytes.length);
   await second.waitFor((members) => members.size === 2);

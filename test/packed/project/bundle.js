@@ -1,4 +1,4 @@
-// `node bundle.js BUNDLER FORMAT FILE` bundles main.js, with the least configuration that Node needs.
+// `node bundle.js BUNDLER FORMAT FILE` bundles main.js with the minimal configuration for a Node target.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -9,7 +9,9 @@ const require = createRequire(import.meta.url);
 const [bundler, format, file] = process.argv.slice(2);
 const input = resolve("main.js");
 
-/** prom-client is CommonJS, and esbuild's ES modules have no `require` for it. */
+/**
+ * A banner that defines `require`. prom-client is CommonJS and needs it, but esbuild's ESM output does not provide it.
+ */
 const REQUIRE = `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`;
 
 const BUNDLERS = {

@@ -1,4 +1,4 @@
-// A CommonJS application under Jest without any configuration.
+// Tests the package from CommonJS, under Jest with no configuration.
 
 const { Peer } = require("gossip");
 const { keyvStore } = require("gossip/keyv");
@@ -6,7 +6,7 @@ const { keyvStore } = require("gossip/keyv");
 const { test, expect } = globalThis;
 
 test.each(["admin", "express-session", "http", "metrics", "next", "rate-limit", "simulator"])(
-  "gossip/%s loads",
+  "gossip/%s loads with `require`",
   (name) => {
     expect(Object.keys(require(`gossip/${name}`))).not.toEqual([]);
   },

@@ -1,4 +1,4 @@
-// The entry of the bundles. It has no top-level await, which CommonJS lacks.
+// The entry point of the bundles. It avoids top-level await, which CommonJS does not support.
 
 import { run } from "./application.js";
 

@@ -1,4 +1,5 @@
-// Two peers, with the shared key of the first argument if there is one. Prints the second one's answer, or why it has none.
+// Starts two peers, using the first argument as their shared key if it is given. The second peer joins the first and
+// sends it a request. Prints the answer or the error message.
 
 import { Peer } from "gossip";
 

@@ -1,4 +1,4 @@
-// Uses the packages' types. The expected errors show that the types did not decay to `any`.
+// Exercises the packages' types. The expected errors prove that the types have not degraded to `any`.
 
 import { Peer } from "gossip";
 import { startAdmin } from "gossip/admin";

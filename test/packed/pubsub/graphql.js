@@ -1,4 +1,5 @@
-// A replica with graphql-redis-subscriptions. It publishes numbers until SIGTERM, and prints those of the others.
+// A replica that uses graphql-redis-subscriptions. It publishes consecutive numbers until SIGTERM, and prints the
+// numbers that it receives from other replicas.
 
 import { Peer } from "gossip";
 import { pubSubClient } from "gossip/pubsub";

@@ -1,4 +1,5 @@
-// Runs the code of the guide's table between two peers, and prints the names of the rows that it has run.
+// Runs the code in the pub/sub guide's table of libraries between two peers, and prints the names of the rows that it
+// ran.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -25,7 +26,7 @@ const first = await Peer.start({ address: "127.0.0.1:0" });
 const second = await Peer.start({ address: "127.0.0.1:0", seeds: [first.address] });
 await second.ready();
 
-/** The value of a row's code at each peer. */
+/** Evaluates the code in a library's table row once for each peer, and returns both results. */
 function pairOf(library, imports) {
   const [name, code] = rows.find(([each]) => each.startsWith(library));
   used.add(name);
@@ -38,7 +39,7 @@ async function subscribed(channel, count = 1) {
   while ((await client.pubsub("NUMSUB", channel))[1] < count) await sleep(10);
 }
 
-/** Each returns the text that has crossed between the peers. */
+/** Each trial sends `text` from one peer to the other through a library, and returns the text that arrived. */
 const TRIALS = {
   async graphql(text) {
     const [a, b] = pairOf("graphql-redis-subscriptions", { RedisPubSub });
@@ -70,7 +71,7 @@ const TRIALS = {
     );
     b.on("echo", (value, answer) => answer(value));
     await subscribed("socket.io-request#/#", 2);
-    // The adapter learns from NUMSUB how many answers to expect.
+    // The adapter uses NUMSUB to find out how many answers to expect.
     return String(await a.serverSideEmitWithAck("echo", text));
   },
 

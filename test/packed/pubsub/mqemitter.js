@@ -1,4 +1,4 @@
-// mqemitter's own suite on mqemitter-redis, with the publisher and the subscriber on different peers.
+// Runs mqemitter's own test suite against mqemitter-redis, with the publisher and the subscriber on different peers.
 
 import { after, test } from "node:test";
 import { Peer } from "gossip";

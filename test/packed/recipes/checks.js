@@ -1,4 +1,4 @@
-// Runs beside the modules of the guide's recipes.
+// Tests the modules of docs/guides/recipes.md, which recipes.test.ts writes next to this file.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -52,7 +52,7 @@ test("a logout ends all sessions of one user", async (context) => {
   assert.deepEqual(await Promise.all(cookies.map(userOf)), ["", "", "bob", "ada"]);
 });
 
-test("the work of an idempotency key runs once", async () => {
+test("the work of an idempotency key runs once, even for concurrent calls at two peers", async () => {
   const a = idempotency(peers[0]);
   const b = idempotency(peers[1]);
   let runs = 0;
@@ -64,7 +64,7 @@ test("the work of an idempotency key runs once", async () => {
   assert.equal(runs, 1);
 });
 
-test("unstorage shares its items", async () => {
+test("unstorage shares its items between two peers", async () => {
   const [a, b] = peers.map((peer) => createStorage({ driver: gossipDriver(peer, "items") }));
   await a.setItem("carts:ada", ["tea"], { ttl: 3_600 });
   await a.setItemRaw("bytes", Uint8Array.of(255));
@@ -77,7 +77,7 @@ test("unstorage shares its items", async () => {
   assert.equal(await a.hasItem("bytes"), false);
 });
 
-test("Auth.js shares its sessions and tokens", async () => {
+test("Auth.js shares its sessions and tokens between two peers", async () => {
   const [a, b] = peers.map((peer) =>
     UnstorageAdapter(createStorage({ driver: gossipDriver(peer) })),
   );
@@ -92,7 +92,7 @@ test("Auth.js shares its sessions and tokens", async () => {
   assert.equal(await a.useVerificationToken(token), null);
 });
 
-test("oidc-provider spends a code once, and a replay revokes its token", async (context) => {
+test("oidc-provider spends a code once, and a replay revokes its token, even across two peers", async (context) => {
   const redirectUri = "http://127.0.0.1/back";
   const client = { client_id: "app", client_secret: "secret", redirect_uris: [redirectUri] };
   const [a, b] = peers.map(

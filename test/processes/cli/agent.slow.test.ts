@@ -1,5 +1,5 @@
-// `gossip agent` as people run it: where its settings come from, what SIGHUP and SIGTERM do, and what
-// the commands find when they ask it.
+// Runs `gossip agent` as a real process. Tests where its settings come from, how it handles SIGHUP and SIGTERM, and
+// what other commands report about it.
 
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
@@ -23,7 +23,7 @@ function configFile(name: string, text: string): string {
   return path;
 }
 
-/** The metadata of the agent's own peer, as the command line shows it. */
+/** Returns the agent's own name and metadata, as `gossip info get` prints them. */
 async function metadataAt(admin: string): Promise<Record<string, unknown>> {
   const { stdout } = await gossip(["info", "get", "--json", "--admin", admin]);
   const { info } = JSON.parse(stdout) as {
@@ -33,7 +33,7 @@ async function metadataAt(admin: string): Promise<Record<string, unknown>> {
 }
 
 describe("the settings of an agent", () => {
-  test("are looked for under mistyped variables too", async () => {
+  test("a mistyped GOSSIP_ variable causes a warning that suggests the correct name", async () => {
     const env = { GOSSIP_SEED: "127.0.0.1:1", GOSSIP_PORT: "tcp://10.0.0.1:7946" };
     const { code, stderr } = await gossip(["agent", "--check"], { env });
     expect({ code, stderr }).toEqual({
@@ -44,7 +44,7 @@ describe("the settings of an agent", () => {
 
   const text = "name: f\ncluster: f\nprofile: wan\nseeds: [f:1]\nmetadata:\n  zone: f\n";
 
-  test("are those of the flags, then the variables, then the file, then the defaults", async () => {
+  test("flags override environment variables, which override the config file, which overrides the defaults", async () => {
     const config = configFile("settings.yaml", text);
     const env = { GOSSIP_CONFIG: config, GOSSIP_CLUSTER: "v", GOSSIP_NAME: "v" };
     const flags = ["--name", "a", "--seed", "a:1", "--seed", "a:2", "--metadata", "k=a=b"];
@@ -61,7 +61,7 @@ describe("the settings of an agent", () => {
     });
   });
 
-  test("can be lists and pairs in one variable, and switches that are false", async () => {
+  test("an environment variable can hold a list, key=value pairs, or false for a switch", async () => {
     const env = {
       GOSSIP_SEEDS: "a:1, b:2",
       GOSSIP_METADATA: "tags=x,y,zone=eu",
@@ -83,14 +83,17 @@ describe("the settings of an agent", () => {
     ["--admin", "0.0.0.0:0"],
     ["--tls-ca=missing", "--tls-cert=missing", "--tls-key=missing"],
     ["--handle", "gossip/seen=cat"],
-  ])("are refused by --check as by the start: %s", async (...flags) => {
-    const argv = ["agent", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", ...flags];
-    const [{ code, stderr }, checked] = [await gossip(argv), await gossip([...argv, "--check"])];
-    expect(code).toBeGreaterThan(0);
-    expect(checked).toMatchObject({ code, stderr });
-  });
+  ])(
+    "--check rejects a bad %s with the same error and exit code as a real start",
+    async (...flags) => {
+      const argv = ["agent", "--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0", ...flags];
+      const [{ code, stderr }, checked] = [await gossip(argv), await gossip([...argv, "--check"])];
+      expect(code).toBeGreaterThan(0);
+      expect(checked).toMatchObject({ code, stderr });
+    },
+  );
 
-  test("can be JSON, and are shown as a table", async () => {
+  test("the config file can be JSON, and --check prints the settings as a table", async () => {
     const config = configFile("settings.json", '{\n  "pingPeriod": "2s"\n}');
     const { code, stdout, stderr } = await gossip(["agent", "--config", config, "--check"]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
@@ -101,7 +104,7 @@ describe("the settings of an agent", () => {
 });
 
 describe("a running agent", () => {
-  test("tells the others on SIGTERM that it leaves, and says so", async () => {
+  test("announces its leave to the other members on SIGTERM, and logs it", async () => {
     await using first = await startAgent();
     await using second = await startAgent(["--seed", first.address]);
     await first.says(`listed ${second.address}`);
@@ -115,7 +118,7 @@ describe("a running agent", () => {
     });
   });
 
-  test("ends at once at the second signal, however long it would take to tell the others", async () => {
+  test("exits immediately on a second SIGTERM, even if its leave is still waiting for other members", async () => {
     await using first = await startAgent();
     const flags = ["--seed", first.address, "--leave-timeout", "10m", "--probe-timeout", "1m"];
     await using second = await startAgent(flags);
@@ -127,7 +130,7 @@ describe("a running agent", () => {
     expect(await second.ended()).toBe(0);
   });
 
-  test("ends, and is on nobody's list, where it cannot answer what it is to answer", async () => {
+  test("exits with code 2 if --handle uses a reserved name, and is not listed as failed", async () => {
     await using first = await startAgent();
     const flags = ["--listen", "127.0.0.1:0", "--admin", "none", "--seed", first.address];
     const { code, stderr } = await gossip(["agent", ...flags, "--handle", "gossip/seen=cat"]);
@@ -137,7 +140,7 @@ describe("a running agent", () => {
     expect(stdout).not.toContain("failed");
   });
 
-  test("starts with what gossip info set left, unless its settings say otherwise since then", async () => {
+  test("restores the info set by `gossip info set` after a restart, except where its settings have changed since", async () => {
     const dataDir = ["--data-dir", testFolder()];
     const flags = [...dataDir, "--metadata", "zone=eu", "--metadata", "old=1"];
     {
@@ -163,7 +166,7 @@ describe("a running agent", () => {
     expect(await metadataAt(agent.admin)).toEqual(expected);
   });
 
-  test("does nothing that is asked of it when it is read-only", async () => {
+  test("rejects `gossip info set` when started with --read-only", async () => {
     await using agent = await startAgent(["--read-only"]);
     const { code, stderr } = await gossip(["info", "set", "a=b", "--admin", agent.admin]);
     expect(code).toBe(4);
@@ -172,8 +175,9 @@ describe("a running agent", () => {
   });
 });
 
-test("an agent does not load what prints tables", async () => {
-  // The libraries are bundled, so V8's coverage names the loaded files, and a text of each library identifies it.
+test("`gossip agent` does not load the table-printing library", async () => {
+  // The libraries are bundled, so find the loaded files through V8's coverage, and recognize each library by a string
+  // in its code.
   const loadedBy = async (command: string) => {
     const coverage = join(folder, `coverage-${command}`);
     await gossip([command, "--help"], { env: { NODE_V8_COVERAGE: coverage } });
@@ -189,13 +193,13 @@ test("an agent does not load what prints tables", async () => {
   expect((await loadedBy("members")).some(isTables)).toBe(true);
 });
 
-/** What it said of reloads that came to nothing. */
+/** Returns the agent's log messages about failed reloads. */
 function refusals({ log }: TestAgent): string[] {
   return log.map(({ msg }) => msg).filter((text) => text.startsWith("the reload failed"));
 }
 
 describe("SIGHUP", () => {
-  test("changes what can be changed at once, and says what needs a restart", async () => {
+  test("applies the settings that can change at runtime, and logs which settings need a restart", async () => {
     const before = "name: a\npingPeriod: 1s\nmetadata:\n  zone: eu\n  old: x\nlogLevel: debug\n";
     const config = configFile("reloaded.yaml", before);
     await using agent = await startAgent(["--config", config]);
@@ -225,7 +229,7 @@ seeds: ["${agent.address}"]\n`;
     });
   });
 
-  test("ends nothing, whatever is in the place of the file by then", async () => {
+  test("does not stop the agent if the config file has become malformed, huge or a pipe", async () => {
     const config = configFile("worse.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     const faults = ["metadata: *nowhere\n", "k: v\n".repeat(60_000), "[".repeat(500_000)];
@@ -245,7 +249,7 @@ seeds: ["${agent.address}"]\n`;
     expect(await metadataAt(agent.admin)).toEqual({ name: "b" });
   });
 
-  test("changes nothing when the file is wrong, or when there is none", async () => {
+  test("changes nothing if the config file has an invalid setting, or if the agent has no config file", async () => {
     const config = configFile("broken.yaml", "name: a\n");
     await using agent = await startAgent(["--config", config]);
     configFile("broken.yaml", "name: b\npingPeriod: 5\n");
@@ -261,7 +265,7 @@ seeds: ["${agent.address}"]\n`;
 
 describe("the log of an agent", () => {
   test.each(["suspicion", "immediate"])(
-    "tells each step, with failure detection %s",
+    "records joins, exchanges, updates and failures at debug level, with failure detection %s",
     async (failureDetection) => {
       const flags = ["--ping-period", "100ms", "--failure-detection", failureDetection];
       flags.push("--log-level", "debug");
@@ -284,7 +288,7 @@ describe("the log of an agent", () => {
     },
   );
 
-  test("has no line of each exchange, and no value of the metadata, unless it is told to", async () => {
+  test("contains no per-exchange lines and no metadata values at the default level", async () => {
     const period = ["--ping-period", "50ms"];
     await using other = await startAgent([...period, "--metadata", "key=other-secret"]);
     await using agent = await startAgent([...period, "--seed", other.address]);
@@ -300,7 +304,7 @@ describe("the log of an agent", () => {
 });
 
 describe("gossip ready", () => {
-  test("has an agent take work that waits for it, once it is part of its cluster", async () => {
+  test("makes an agent started with --ready manual take work after it has joined its cluster", async () => {
     await using first = await startAgent([]);
     const flags = ["--ready", "manual", "--seed", first.address];
     await using agent = await startAgent(flags);
@@ -314,7 +318,7 @@ describe("gossip ready", () => {
     expect(await phase()).toContain(agent.address);
   });
 
-  test("says why it is not, where that takes too long", async () => {
+  test("reports why the agent is not ready when its timeout expires", async () => {
     await using agent = await startAgent(["--seed", "127.0.0.1:1"]);
     const listed = await gossip(["members", "--admin", agent.admin]);
     expect(listed.stderr).toContain("part of no cluster: it has met no member");
@@ -327,7 +331,7 @@ describe("gossip ready", () => {
 });
 
 describe("gossip agent --on", () => {
-  test("runs a program for each message of a topic, in their order", async () => {
+  test("runs a program for each message of a topic, in order", async () => {
     const seen = configFile("seen.txt", "");
     const program = configFile(
       "note.sh",
@@ -345,7 +349,7 @@ describe("gossip agent --on", () => {
     await eventually(() => expect(readFileSync(seen, "utf8")).toBe(lines.join("")));
   });
 
-  test("takes topics alone", async () => {
+  test("rejects a value without the topic: prefix", async () => {
     const { code, stderr } = await gossip(["agent", "--on", "deploys=cat"]);
     expect({ code, stderr }).toEqual({
       code: 2,
@@ -355,7 +359,7 @@ describe("gossip agent --on", () => {
 });
 
 describe("gossip agent --handle", () => {
-  test("has a program answer, with the value on its standard input and no shell between", async () => {
+  test("answers a request by running a program without a shell, with the value on its standard input", async () => {
     const program = (name: string, text: string): string => {
       const path = configFile(name, `#!/bin/sh\n${text}\n`);
       chmodSync(path, 0o755);

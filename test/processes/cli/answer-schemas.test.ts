@@ -1,4 +1,4 @@
-// What the commands print with --json is as its JSON schema says, whatever an agent answers.
+// Checks that each command's --json output matches its JSON schema, for any answer from an agent.
 
 import {
   create,
@@ -19,7 +19,7 @@ import { printedJson } from "../../support/printed-json.js";
 const SCHEMAS = answerSchemas();
 const SHAPES: readonly (readonly [string, AnswerShape])[] = Object.entries(ANSWER_SHAPES);
 
-/** Any message of that kind, with some of its fields. */
+/** Generates protobuf messages of type `desc`, each with a random subset of its fields set. */
 function messages(desc: DescMessage): fc.Arbitrary<Message> {
   if (desc.typeName === "google.protobuf.Value") {
     const kinds = [
@@ -68,21 +68,24 @@ function one({ message, enum: choices, scalar }: DescField): fc.Arbitrary<unknow
   }
 }
 
-test.each(SHAPES)("gossip %s --json", (command, { schema, rows }) => {
-  const text = SCHEMAS.get(`${command.replaceAll(/[ -]+/g, "-")}.schema.json`) ?? "";
-  const validate = new Ajv2020({ validateFormats: false, allowUnionTypes: true }).compile(
-    JSON.parse(text),
-  );
-  if (rows !== undefined) expect(schema.fields.map(({ jsonName }) => jsonName)).toContain(rows);
-  fc.assert(
-    fc.property(messages(schema), (message) => {
-      const json: unknown = JSON.parse(JSON.stringify(plainJson(schema, message)));
-      expect(validate(json), JSON.stringify([validate.errors, json])).toBe(true);
-    }),
-  );
-});
+test.each(SHAPES)(
+  "the output of `gossip %s --json` matches its JSON schema",
+  (command, { schema, rows }) => {
+    const text = SCHEMAS.get(`${command.replaceAll(/[ -]+/g, "-")}.schema.json`) ?? "";
+    const validate = new Ajv2020({ validateFormats: false, allowUnionTypes: true }).compile(
+      JSON.parse(text),
+    );
+    if (rows !== undefined) expect(schema.fields.map(({ jsonName }) => jsonName)).toContain(rows);
+    fc.assert(
+      fc.property(messages(schema), (message) => {
+        const json: unknown = JSON.parse(JSON.stringify(plainJson(schema, message)));
+        expect(validate(json), JSON.stringify([validate.errors, json])).toBe(true);
+      }),
+    );
+  },
+);
 
-test("gossip version --json", async () => {
+test("the output of `gossip version --json` matches its JSON schema", async () => {
   const { stdout } = await gossip(["version", "--json"]);
   expect(printedJson("version", stdout)).toMatchObject({ node: process.version });
 });

@@ -1,5 +1,4 @@
-// The commands that ask an agent, as people and scripts use them: what they send, what they print,
-// and with which code they end.
+// Tests the commands that query an agent: the requests that they send, their output, and their exit codes.
 
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -44,7 +43,7 @@ function askAt(admin: ScriptedAdmin, ...argv: string[]) {
 }
 
 describe("gossip members", () => {
-  test("prints a table, in which no member's text can steer the terminal", async () => {
+  test("prints a table, and escapes terminal control characters in members' text", async () => {
     await using admin = await serveAdmin({
       listMembers: () => ({ members: [SELF, OTHER], counts: COUNTS }),
     });
@@ -55,7 +54,7 @@ describe("gossip members", () => {
     expect(stdout).toContain("\n1 live, 1 failed\n");
   });
 
-  test("prints JSON with every field, and asks for what the flags say", async () => {
+  test("prints every field with --json, and sends --status and --filter to the agent", async () => {
     const requests: ListMembersRequest[] = [];
     await using admin = await serveAdmin({
       listMembers(request) {
@@ -75,12 +74,12 @@ describe("gossip members", () => {
     });
   });
 
-  test("goes on with a line for each change with --watch", async () => {
+  test("with --watch, prints the list and then one line for each change", async () => {
     await using admin = await serveAdmin({
       async *watchMembers() {
         yield { kind: { case: "snapshot", value: { members: [SELF], first: true } } };
         yield { kind: { case: "snapshot", value: { members: [OTHER], last: true } } };
-        // Something that no line shows, such as a round trip.
+        // A change that is not displayed, such as a new round-trip time, prints no line.
         yield { kind: { case: "changes", value: { members: [SELF] } } };
         const suspected = { ...SELF, status: MemberStatus.SUSPECTED };
         yield {
@@ -112,7 +111,7 @@ describe("gossip members", () => {
     ]);
   });
 
-  test("asks with --watch for those that are picked, and says who is no longer", async () => {
+  test("with --watch, sends its filters to the agent, and reports a member that stops matching", async () => {
     const asked: WatchMembersRequest[] = [];
     await using admin = await serveAdmin({
       async *watchMembers(request) {
@@ -128,7 +127,7 @@ describe("gossip members", () => {
 });
 
 describe("gossip info", () => {
-  test("gets all, or the value of one key alone", async () => {
+  test("get prints the name and all metadata, or only the value of the given key", async () => {
     await using admin = await serveAdmin({ getInfo: () => SELF });
     const all = await askAt(admin, "info", "get");
     expect(all.stdout).toMatch(/^name: a\nKEY +VALUE\nzone +eu\n$/);
@@ -140,7 +139,7 @@ describe("gossip info", () => {
     });
   });
 
-  test("sets and unsets what is named, and nothing else", async () => {
+  test("set and unset change only the given keys", async () => {
     const requests: SetInfoRequest[] = [];
     await using admin = await serveAdmin({
       setInfo(request) {
@@ -165,7 +164,7 @@ describe("gossip info", () => {
     expect(requests[1]?.name).toBeUndefined();
   });
 
-  test("set needs something to set", async () => {
+  test("set fails if it is given neither a key nor --name", async () => {
     const { code, stderr } = await gossip(["info", "set"]);
     expect({ code, stderr }).toEqual({
       code: 2,
@@ -175,7 +174,7 @@ describe("gossip info", () => {
 });
 
 describe("gossip join", () => {
-  test("is a failure only when no seed answered", async () => {
+  test("fails only if none of the seeds answered", async () => {
     const requests: JoinRequest[] = [];
     let answered = true;
     await using admin = await serveAdmin({
@@ -200,8 +199,8 @@ describe("gossip join", () => {
   });
 });
 
-describe("a member", () => {
-  test("can be named instead of addressed, if only one has the name", async () => {
+describe("a member as a command's argument", () => {
+  test("can be given by name instead of address, if the name is unique", async () => {
     const forgotten: ForgetRequest[] = [];
     await using admin = await serveAdmin({
       listMembers: ({ contains }) => ({
@@ -232,7 +231,7 @@ describe("a member", () => {
     expect(forgotten).toHaveLength(2);
   });
 
-  test("is meant itself by its name, and not what is remembered of it at another address", async () => {
+  test("a name shared by a live and a failed member means the live member for explain, and the failed member for forget", async () => {
     const asked: string[] = [];
     await using admin = await serveAdmin({
       listMembers: () => ({
@@ -255,7 +254,7 @@ describe("a member", () => {
     expect(asked).toEqual(["explain 127.0.0.1:1", `forget ${OTHER.address}`]);
   });
 
-  test("is explained step by step", async () => {
+  test("`gossip explain` prints the member's status, watchers and history", async () => {
     await using admin = await serveAdmin({
       explain: () => ({
         member: OTHER,
@@ -271,7 +270,7 @@ describe("a member", () => {
     expect(stdout).toContain("\n03:04:05.006  was silent\n");
   });
 
-  test("is asked for its links", async () => {
+  test("`gossip rtt` prints the links of the agent, or of the given member", async () => {
     const asked: string[] = [];
     await using admin = await serveAdmin({
       listLinks({ address }) {
@@ -289,7 +288,7 @@ describe("a member", () => {
 });
 
 describe("gossip events", () => {
-  test("ends after as many as were asked for, begins where it was told to", async () => {
+  test("exits after --count events, and sends --since, --last and --no-follow to the agent", async () => {
     const requests: WatchEventsRequest[] = [];
     await using admin = await serveAdmin({
       async *watchEvents(request) {
@@ -326,7 +325,7 @@ describe("a command that follows a stream", () => {
   test.each([
     ["events", "SIGINT"],
     ["members", "SIGTERM"],
-  ] as const)("%s ends well on %s", async (name, signal) => {
+  ] as const)("`gossip %s` exits with code 0 on %s", async (name, signal) => {
     await using admin = await serveAdmin({
       async *watchMembers() {
         yield { kind: { case: "snapshot", value: { members: [], first: true, last: true } } };
@@ -344,7 +343,7 @@ describe("a command that follows a stream", () => {
     expect(await once(child, "exit")).toEqual([0, null]);
   });
 
-  test("ends well when its reader has seen enough", async () => {
+  test("exits with code 0 when the reader of its output closes the pipe", async () => {
     await using admin = await serveAdmin({
       async *watchEvents() {
         for (;;) {
@@ -359,7 +358,7 @@ describe("a command that follows a stream", () => {
     expect(await once(child, "exit")).toEqual([0, null]);
   });
 
-  test("says so when the agent goes away", async () => {
+  test("prints an error and exits with code 3 when the agent disconnects", async () => {
     const admin = await serveAdmin({
       async *watchEvents() {
         yield { event: { type: EventType.LEFT, member: OTHER } };
@@ -377,7 +376,7 @@ describe("a command that follows a stream", () => {
 });
 
 describe("gossip leave and gossip stats", () => {
-  test("say what they did", async () => {
+  test("leave prints a confirmation, and stats prints the figures that match --filter", async () => {
     await using admin = await serveAdmin({
       leave: () => ({}),
       getStats: () => ({ figures: { "rejected.bad": 2, links: 3 } }),
@@ -393,7 +392,7 @@ describe("gossip leave and gossip stats", () => {
 });
 
 describe("gossip top without a terminal", () => {
-  test("looks once, with those first that need a look", async () => {
+  test("prints one snapshot, with unhealthy members first", async () => {
     await using admin = await serveAdmin({
       getHealth: () => ({ address: SELF.address, version: "1.2.3", score: 2 }),
       listMembers: () => ({ members: [SELF, OTHER], counts: COUNTS }),
@@ -413,7 +412,7 @@ describe("gossip top without a terminal", () => {
 describe("gossip request", () => {
   const answer = { kind: { case: "data" as const, value: Buffer.from("raw\u0000") } };
 
-  test("sends JSON as JSON and all else as bytes, from its argument or a file", async () => {
+  test("sends valid JSON as JSON and any other value as bytes, from its argument or a file", async () => {
     const kinds: unknown[] = [];
     await using admin = await serveAdmin({
       request({ value }) {
@@ -434,7 +433,7 @@ describe("gossip request", () => {
 });
 
 describe("gossip ask", () => {
-  test("prints a line for each member, and fails where one did not answer", async () => {
+  test("prints a line for each member, and exits with code 1 if a member did not answer", async () => {
     const requests: AskRequest[] = [];
     await using admin = await serveAdmin({
       async *ask(request) {
@@ -465,7 +464,7 @@ describe("gossip ask", () => {
   });
 });
 
-test("gossip publish and gossip subscribe pass values on, and tell of those that are missed", async () => {
+test("`gossip publish` sends a value, and `gossip subscribe` prints messages and reports missed messages", async () => {
   await using admin = await serveAdmin({
     publish: ({ topic, value }) => ({ id: `${topic} ${value?.kind.case}` }),
     async *subscribe({ topic, from }) {

@@ -1,5 +1,5 @@
-// What people get wrong on the command line: each time one line that says what and what to do, the
-// exit code that is documented, and no stack trace.
+// Tests mistakes on the command line. Each must produce one line that states the problem and the fix, the documented
+// exit code, and no stack trace.
 
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -19,57 +19,80 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** One line on standard error, nothing else, with that exit code. */
+/**
+ * Asserts that the command exited with the code `expected`, and printed only one line, on standard error, that matches
+ * `text`.
+ */
 function expectOneLine({ code, stdout, stderr }: Ended, expected: number, text: RegExp): void {
   expect({ code, stdout }).toEqual({ code: expected, stdout: "" });
   expect(stderr).toMatch(/^gossip: [^\n]+\n$/);
   expect(stderr).toMatch(text);
 }
 
-describe("flags and arguments", () => {
+describe("the command line is rejected with one error line and exit code 2 for", () => {
   test.each<[string, readonly string[], RegExp]>([
     ["an unknown command", ["agnet"], /unknown command 'agnet' \(Did you mean agent\?\)/],
     ["an unknown flag", ["members", "--stats"], /unknown option '--stats'.*--help/],
-    ["a value that is none of the choices", ["members", "--status", "gone"], /Allowed choices/],
+    [
+      "a flag value that is not one of the allowed choices",
+      ["members", "--status", "gone"],
+      /Allowed choices/,
+    ],
     ["a missing argument", ["forget"], /missing required argument 'member'/],
     ["too many arguments", ["leave", "now"], /too many arguments/],
-    ["an admin address with a path", ["members", "--admin", "localhost/v1"], /host:port/],
-    ["a seed to join with a word as its port", ["join", "a:b"], /'a:b' is invalid.*host:port/],
     [
-      "an IPv6 address without brackets to ask at",
+      "an --admin address that contains a path",
+      ["members", "--admin", "localhost/v1"],
+      /host:port/,
+    ],
+    [
+      "a `gossip join` address whose port is not a number",
+      ["join", "a:b"],
+      /'a:b' is invalid.*host:port/,
+    ],
+    [
+      "an --admin IPv6 address without brackets",
       ["members", "--admin", "fd77::1:7980"],
       /host:port, with the IPv6 address in brackets: \[fd77::1\]:7980/,
     ],
     [
-      "an IPv6 address without brackets to listen on",
+      "a --listen IPv6 address without brackets",
       ["agent", "--listen", "fd77::1:7946"],
       /write the IPv6 address in brackets: \[fd77::1\]:7946/,
     ],
-    ["a duration without a unit", ["members", "--timeout", "5"], /100ms, 1s or 2m/],
+    ["a --timeout duration without a unit", ["members", "--timeout", "5"], /100ms, 1s or 2m/],
     [
-      "a time of which nobody knows when",
+      "a --since value that is neither a duration nor a cursor",
       ["events", "--since", "yesterday"],
       /like 10m, or the cursor/,
     ],
-    ["a count of nothing", ["events", "--count", "0"], /whole number/],
-    ["a pair without a value", ["info", "set", "zone"], /key=value/],
+    ["a --count of zero", ["events", "--count", "0"], /whole number/],
+    ["a key=value argument without a value", ["info", "set", "zone"], /key=value/],
     ["an unknown shell", ["completion", "tcsh"], /Allowed choices are zsh, bash, fish/],
-    ["an unknown flag of the agent", ["agent", "--lisen", "a:1"], /Did you mean --listen/],
-    ["an agent's duration without a unit", ["agent", "--ping-period", "1"], /--ping-period must/],
-    ["a period that is too short", ["agent", "--ping-period", "1ms"], /--ping-period: .*from 10/],
+    ["an unknown flag of `gossip agent`", ["agent", "--lisen", "a:1"], /Did you mean --listen/],
     [
-      "a seed with a word as its port",
+      "a --ping-period duration without a unit",
+      ["agent", "--ping-period", "1"],
+      /--ping-period must/,
+    ],
+    [
+      "a --ping-period below the minimum",
+      ["agent", "--ping-period", "1ms"],
+      /--ping-period: .*from 10/,
+    ],
+    [
+      "a --seed address whose port is not a number",
       ["agent", "--seed", "a:b"],
       /--seed must be a host:port to dial/,
     ],
     ["an unknown limit", ["agent", "--limit", "maxMembrs=3"], /--limit: limits.maxMembrs is no/],
     [
-      "a source in an unnamed cluster",
+      "a seed source without a cluster name",
       ["agent", "--seed", "srv://a"],
       /--seed: seeds has a source/,
     ],
     [
-      "a key as a flag",
+      "a shared key passed as a flag",
       ["agent", "--keys=secret"],
       /^(?!.*secret).*give GOSSIP_KEYS or --keys-file/,
     ],
@@ -79,12 +102,12 @@ describe("flags and arguments", () => {
       /--check-command and --check-http cannot both be given/,
     ],
     [
-      "metadata that the check writes",
+      "a --metadata key that is reserved for the health check",
       ["agent", "--check-command", "a", "--metadata", "health=x"],
       /--metadata sets health/,
     ],
     [
-      "metadata over its limit",
+      "metadata that exceeds the size limit",
       ["agent", "--metadata", `big=${"x".repeat(70_000)}`],
       /--metadata: metadata takes 70003 bytes: keep to 65536/,
     ],
@@ -92,14 +115,14 @@ describe("flags and arguments", () => {
     expectOneLine(await gossip(argv), 2, text);
   });
 
-  test("a variable that is wrong is named", async () => {
+  test("an environment variable with an invalid value, which the error names", async () => {
     const env = { GOSSIP_LOG_LEVEL: "loud", GOSSIP_TIMEOUT: "soon" };
     expectOneLine(await gossip(["agent"], { env }), 2, /GOSSIP_LOG_LEVEL must be one of debug/);
     expectOneLine(await gossip(["members"], { env }), 2, /GOSSIP_TIMEOUT/);
   });
 });
 
-/** Each line stands for nine times the one before: a few lines for very much. */
+/** A YAML alias bomb: each line expands to nine copies of the previous line. */
 const BOMB = [
   "a: &a [x, x]",
   ...Array.from("bcdefgh", (key, index) => {
@@ -108,21 +131,45 @@ const BOMB = [
   }),
 ].join("\n");
 
-describe("a config file", () => {
+describe("the agent exits with one error line for a config file", () => {
   test.each<[string, string, RegExp]>([
-    ["that is no YAML", "name: [a\nb: c", /config:2: .*correct the YAML/],
-    ["with a key that is twice there", "name: a\nname: b", /config:2: .*unique/],
+    ["that is not valid YAML", "name: [a\nb: c", /config:2: .*correct the YAML/],
+    ["with a duplicate key", "name: a\nname: b", /config:2: .*unique/],
     ["without keys", "- a\n- b", /config:1: the file must hold keys with values/],
-    ["with an unknown key", "name: a\nnam: b", /config:2: nam is not a setting of the agent/],
-    ["with a key in it", "keys: secret1", /config:1: keys is a secret.*keysFile \(it is \[hidden]/],
-    ["with a list for text", "metadata:\n  port: [80]", /config:2: metadata\.port must be text/],
-    ["with a wrong item", "seeds:\n  - a:1\n  - a:b", /config:3: seeds\.1 must be a host:port/],
-    ["with a wrong choice", '{\n "profile": "moon"\n}', /config:2: profile must be one of lan/],
-    ["with an alias of nothing", "name: a\nzone: 1\nmetadata: *m", /config:3: its aliases cannot/],
-    ["with aliases of aliases", BOMB, /config:2: its aliases cannot be resolved .*write them out/],
-    ["with more keys than any", "k: v\n".repeat(60_000), /config is too large for a config file/],
+    ["with an unknown setting", "name: a\nnam: b", /config:2: nam is not a setting of the agent/],
     [
-      "with a period that is too long",
+      "that contains a shared secret key",
+      "keys: secret1",
+      /config:1: keys is a secret.*keysFile \(it is \[hidden]/,
+    ],
+    [
+      "with a list where text is expected",
+      "metadata:\n  port: [80]",
+      /config:2: metadata\.port must be text/,
+    ],
+    [
+      "with an invalid list item",
+      "seeds:\n  - a:1\n  - a:b",
+      /config:3: seeds\.1 must be a host:port/,
+    ],
+    [
+      "with a value that is not one of the allowed choices",
+      '{\n "profile": "moon"\n}',
+      /config:2: profile must be one of lan/,
+    ],
+    [
+      "with an alias that refers to no anchor",
+      "name: a\nzone: 1\nmetadata: *m",
+      /config:3: its aliases cannot/,
+    ],
+    [
+      "with nested aliases that expand exponentially",
+      BOMB,
+      /config:2: its aliases cannot be resolved .*write them out/,
+    ],
+    ["with 60,000 keys", "k: v\n".repeat(60_000), /config is too large for a config file/],
+    [
+      "with a pingPeriod above the maximum",
       "\npingPeriod: 9h",
       /config:2: pingPeriod must be .*3600000/,
     ],
@@ -132,7 +179,7 @@ describe("a config file", () => {
     expectOneLine(await gossip(["agent", "--config", path]), 2, expected);
   });
 
-  test("that is not there, is no regular file, or is far too large", async () => {
+  test("that is missing, is not a regular file, or is larger than 1 MiB", async () => {
     const missing = await gossip(["agent", "--config", join(folder, "missing")]);
     expectOneLine(missing, 2, /missing cannot be read \(ENOENT.*\): name the right one/);
     const path = join(folder, "folder");
@@ -148,7 +195,7 @@ describe("a config file", () => {
 });
 
 describe("ports", () => {
-  test("in use by another are refused, for the peer and for its admin service", async () => {
+  test("the agent exits with one error line if its peer port or admin port is in use", async () => {
     await using agent = await startAgent();
     const peer = await gossip(["agent", "--listen", agent.address, "--admin", "none"]);
     expectOneLine(peer, 1, new RegExp(`${agent.address} is in use: stop the process`));
@@ -156,30 +203,33 @@ describe("ports", () => {
     expectOneLine(await gossip(["agent", ...flags]), 1, /is in use: .* with --admin/);
   });
 
-  test("where no agent runs", async () => {
+  test("a command exits with code 3 if no agent listens at the --admin address", async () => {
     const ended = await gossip(["members", "--admin", await unusedAddress()]);
     expectOneLine(ended, 3, /no agent answers at .* \(ECONNREFUSED\): start one with gossip agent/);
     const named = await gossip(["events", "--admin", "nowhere.invalid:7980"]);
     expectOneLine(named, 3, /no agent answers at nowhere\.invalid:7980 \(E/);
   });
 
-  test("that are those of a peer", async () => {
+  test("a command reports that --admin is not an admin port if it is given a peer port", async () => {
     await using agent = await startAgent();
     const ended = await gossip(["members", "--admin", agent.address]);
     expectOneLine(ended, 3, /is not the admin port of an agent/);
   });
 
-  test.each([404, 200, 403, 500])("of a web server that answers %i", async (status) => {
-    const server = createHttpServer((_request, response) => {
-      response.writeHead(status, { "content-type": "application/json" }).end("{}");
-    });
-    const admin = await listening(server);
-    const ended = await gossip(["stats", "--admin", admin]);
-    server.close();
-    expectOneLine(ended, 3, /is not the admin port of an agent/);
-  });
+  test.each([404, 200, 403, 500])(
+    "a command reports that --admin is not an admin port if a web server there answers %i",
+    async (status) => {
+      const server = createHttpServer((_request, response) => {
+        response.writeHead(status, { "content-type": "application/json" }).end("{}");
+      });
+      const admin = await listening(server);
+      const ended = await gossip(["stats", "--admin", admin]);
+      server.close();
+      expectOneLine(ended, 3, /is not the admin port of an agent/);
+    },
+  );
 
-  test("that are silent, or talk nonsense", async () => {
+  test("a command exits with code 3 if the --admin port is silent or speaks another protocol", async () => {
     const silent = createServer(() => {});
     const admin = await listening(silent);
     const flags = ["--admin", admin, "--timeout", "300ms"];
@@ -193,8 +243,8 @@ describe("ports", () => {
   });
 });
 
-describe("what an agent is asked to do", () => {
-  test("and cannot: too much metadata, a member that it does not know, itself", async () => {
+describe("a request that the agent rejects", () => {
+  test("exits with code 4 for oversized metadata, an unknown member, or an attempt to forget a live member", async () => {
     await using agent = await startAgent();
     const at = ["--admin", agent.admin];
     const big = await gossip(["info", "set", `big=${"x".repeat(70_000)}`, ...at]);

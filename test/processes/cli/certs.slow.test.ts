@@ -1,4 +1,4 @@
-// `gossip certs`, and an agent with what it makes: TLS on both ports, and the commands that ask it.
+// Tests `gossip certs`, and agents that use its certificates for TLS on the peer port and the admin port.
 
 import { readFileSync, statSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -12,14 +12,14 @@ import { printedJson } from "../../support/printed-json.js";
 
 const DAY_MS = 86_400_000;
 
-/** Runs `gossip certs` in that folder, and gives what it prints as JSON. */
+/** Runs `gossip certs` in `cwd`, and returns its parsed JSON output. */
 async function certs(cwd: string, ...argv: string[]) {
   const ended = await gossip(["certs", ...argv, "--json"], { cwd });
   expect(ended).toMatchObject({ code: 0, stderr: "" });
   return printedJson("certs", ended.stdout);
 }
 
-test("an authority is made, signs, and is not made twice", async () => {
+test("`certs init` creates a CA, `certs issue` signs a certificate, and neither overwrites existing files", async () => {
   const cwd = testFolder();
   const authority = await certs(cwd, "init", "--name", "my CA");
   expect(authority).toMatchObject({ name: "my CA", issuer: "my CA", isAuthority: true });
@@ -53,7 +53,7 @@ test("an authority is made, signs, and is not made twice", async () => {
   }
 });
 
-test("a certificate is renewed for the same names, with another key", async () => {
+test("`certs renew` issues a certificate with the same names and a new key", async () => {
   const cwd = testFolder();
   await certs(cwd, "init");
   const before = await certs(cwd, "issue", "one", "--peer", "[fd00::5]:7946", "--host", "one");
@@ -75,14 +75,14 @@ test.each([
   [["issue", "one", "--host", "10.0.0.5:1:2"], 2, "Write a DNS name or an IP address"],
   [["init", "--days", "0"], 2, "Write a whole number"],
   [["show", "nothing.pem"], 1, "name a certificate, as PEM"],
-])("certs %j ends with %i and says what to do", async (argv, code, advice) => {
+])("certs %j exits with code %i and explains how to fix the error", async (argv, code, advice) => {
   const ended = await gossip(["certs", ...argv], { cwd: testFolder() });
   expect(ended.code).toBe(code);
   expect(ended.stderr).toContain(advice);
   expect(ended.stderr.trim().split("\n")).toHaveLength(1);
 });
 
-test("agents with such certificates form a cluster, reload them, and are asked by TLS", async () => {
+test("agents with certificates from `gossip certs` form a cluster, serve admin calls over TLS, and reload certificates on SIGHUP", async () => {
   const cwd = testFolder();
   await certs(cwd, "init");
   const addresses = [await unusedAddress(), await unusedAddress()];
@@ -131,7 +131,7 @@ test("agents with such certificates form a cluster, reload them, and are asked b
   expect(first.stdout).not.toContain('"level":"error"');
 });
 
-test("a part of the certificates is none", async () => {
+test("the agent rejects --tls-ca without --tls-cert and --tls-key", async () => {
   const ended = await gossip(["agent", "--tls-ca", "ca.pem", "--check"]);
   expect(ended).toMatchObject({ code: 2 });
   expect(ended.stderr).toContain("give all three, or none");

@@ -1,4 +1,4 @@
-// Completion in a shell: what the program offers, and that bash takes the script.
+// Tests shell completion: the suggestions that the program offers, and that the generated script works in bash.
 
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -10,7 +10,7 @@ import { gossip } from "../../support/command.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
-/** What is offered after these words. */
+/** Returns the completions that the program offers for these words. */
 async function offered(...words: string[]): Promise<string[]> {
   const { code, stdout } = await gossip(["complete", "--", ...words]);
   expect(code).toBe(0);
@@ -32,15 +32,15 @@ describe("completion", () => {
     expect(await offered("agent", "--profile", "l")).toEqual(["lan", "local"]);
   });
 
-  test.each(["bash", "zsh", "fish"])("has a script for %s", async (shell) => {
+  test.each(["bash", "zsh", "fish"])("prints a completion script for %s", async (shell) => {
     const { code, stdout, stderr } = await gossip(["completion", shell]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     expect(stdout).toMatch(/gossip complete --/);
   });
 
-  test("works in bash", async () => {
+  test("the bash script completes a command name in a real bash", async () => {
     const { stdout: script } = await gossip(["completion", "bash"]);
-    // What bash itself and its package of completions bring to an interactive shell.
+    // Stub the functions that bash and the bash-completion package provide in an interactive shell.
     const shell = `
       compopt() { :; }
       _get_comp_words_by_ref() { cur=fo; prev=gossip; words=(gossip fo); cword=1; }

@@ -1,5 +1,5 @@
-// Run as a process of its own: has several peers, in a way that Node has of running several, ask for one
-// data directory at once, and prints what became of each. Those that got it keep it until the end.
+// A test program that makes several peers compete for one data directory, as cluster workers, child processes or worker
+// threads. It prints each peer's outcome. A peer that gets the directory keeps it until the program exits.
 
 import { fork } from "node:child_process";
 import cluster from "node:cluster";
@@ -11,7 +11,10 @@ const COUNT = 4;
 const FILE = fileURLToPath(import.meta.url);
 const [, , role = "", dataDir = ""] = process.argv;
 
-/** Ways to begin another one, with a way to end it. */
+/**
+ * For each concurrency model, a function that starts one competitor and returns its message channel and a function that
+ * stops it.
+ */
 const WAYS = {
   cluster() {
     cluster.setupPrimary({ args: ["sharer", dataDir] });

@@ -1,5 +1,4 @@
-// The data directory of agents, as processes of their own: contended for, and killed in the midst of
-// writing.
+// Tests the data directory with real processes that compete for it, or that are killed while they write to it.
 
 import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
@@ -17,10 +16,10 @@ import { seededRandom } from "../../support/seeded-random.js";
 
 const WRITER = fileURLToPath(new URL("snapshot-writer.js", import.meta.url));
 const SHARERS_SCRIPT = fileURLToPath(new URL("data-dir-sharers.js", import.meta.url));
-/** Those that the script starts, and its own. */
+/** The number of competing peers: the four that the script spawns, plus one in the script's own process. */
 const SHARERS = 5;
 const PERMITTED_PEER = fileURLToPath(new URL("permitted-peer.js", import.meta.url));
-/** What turns the permission model on, in this version of Node, and leaves the network alone. */
+/** The flags that enable the permission model in this version of Node without restricting the network. */
 const FLAGS = process.allowedNodeEnvironmentFlags;
 const PERMISSION = [
   FLAGS.has("--permission") ? "--permission" : "--experimental-permission",
@@ -30,7 +29,7 @@ const KILLS = 12;
 const MAX_BYTES = 1_048_576;
 const run = promisify(execFile);
 
-test("a second agent with the data directory of the first ends with a line that says so", async () => {
+test("a second agent that uses the same data directory exits with a one-line error", async () => {
   const folder = testFolder();
   await using agent = await startAgent(["--data-dir", folder]);
   expect(agent.address).toMatch(/^127\.0\.0\.1:/);
@@ -42,24 +41,27 @@ test("a second agent with the data directory of the first ends with a line that 
   expect(stderr).toContain("another running peer");
 });
 
-describe.each(["cluster", "processes", "threads"])("of several peers as %s", (way) => {
-  const allButOne = [...Array<string>(SHARERS - 1).fill("DATA_DIR_IN_USE"), "started"].join(" ");
+describe.each(["cluster", "processes", "threads"])(
+  "several peers that compete for one data directory (run as: %s)",
+  (way) => {
+    const allButOne = [...Array<string>(SHARERS - 1).fill("DATA_DIR_IN_USE"), "started"].join(" ");
 
-  async function outcomesIn(folder: string): Promise<string> {
-    const { stdout } = await run(process.execPath, [SHARERS_SCRIPT, way, folder]);
-    return stdout.trim();
-  }
+    async function outcomesIn(folder: string): Promise<string> {
+      const { stdout } = await run(process.execPath, [SHARERS_SCRIPT, way, folder]);
+      return stdout.trim();
+    }
 
-  test("exactly one is given the directory of one that was killed", async () => {
-    const folder = testFolder();
-    await leaveSocket(join(folder, "lock"));
-    expect(await outcomesIn(folder)).toBe(allButOne);
-    // All of those were killed, or ended without a word.
-    expect(await outcomesIn(folder)).toBe(allButOne);
-  });
-});
+    test("exactly one peer acquires a directory whose previous owner was killed", async () => {
+      const folder = testFolder();
+      await leaveSocket(join(folder, "lock"));
+      expect(await outcomesIn(folder)).toBe(allButOne);
+      // The peers of the first run also exited without releasing the lock.
+      expect(await outcomesIn(folder)).toBe(allButOne);
+    });
+  },
+);
 
-test("under Node's permission model the snapshot is written, and the directory is one peer's", async () => {
+test("under Node's permission model, a peer writes its snapshot and locks its data directory", async () => {
   const dataDir = testFolder();
   const { stdout } = await run(process.execPath, [
     ...PERMISSION,
@@ -76,13 +78,13 @@ test("under Node's permission model the snapshot is written, and the directory i
   });
 });
 
-test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that stops a start", async () => {
+test("kill -9 during a write leaves a complete snapshot, and does not prevent the next start", async () => {
   const folder = testFolder();
   const random = seededRandom(7);
   let lastGeneration = 0;
   for (let kill = 0; kill < KILLS; kill += 1) {
     const writer = startNode(["--import", "tsx", WRITER, folder, String(lastGeneration)]);
-    // It writes one after the other from now on.
+    // After its first line of output, the writer writes snapshots continuously.
     await writer.lines.next();
     await untilTurns(Math.floor(random() * 2_000));
     await writer.stop();
@@ -94,7 +96,7 @@ test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that 
     if (reading.type === "fault") expect.fail(`kill ${kill}: the snapshot ${reading.fault}`);
     expect(reading.snapshot.generation).toBeGreaterThan(lastGeneration);
     lastGeneration = reading.snapshot.generation;
-    // The temporary files of the killed ones do not pile up.
+    // The temporary files of killed writers must not accumulate.
     expect(readdirSync(folder).sort()).toEqual(["lock", "snapshot.json"]);
     await dir.close();
   }
@@ -102,7 +104,7 @@ test("kill -9 in the midst of writing leaves a whole snapshot, and nothing that 
   expect(agent.log.filter(({ level }) => level === 40)).toEqual([]);
 });
 
-/** Lets this process turn so often: a moment that no clock measures. */
+/** Waits for `count` event-loop iterations, a finer delay than a timer can give. */
 async function untilTurns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) {
     await new Promise((resolve) => setImmediate(resolve));

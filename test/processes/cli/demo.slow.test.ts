@@ -1,4 +1,4 @@
-// `gossip demo`: its story, the page that it serves meanwhile, and that it leaves no process behind.
+// Tests `gossip demo`: its output, the dashboard that it serves while it runs, and that it leaves no process behind.
 
 import { createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
@@ -17,7 +17,7 @@ function isProcess(pid: number): boolean {
   }
 }
 
-test("--once plays once on a terminal too, and on a free port if its own is taken", async () => {
+test("`gossip demo --once` runs one round even on a terminal, and uses a free port if 7980 is taken", async () => {
   const server = createServer().on("error", () => {});
   server.listen({ host: "127.0.0.1", port: 7980, exclusive: true });
   onTestFinished(() => void server.close());
@@ -28,7 +28,7 @@ test("--once plays once on a terminal too, and on a free port if its own is take
   expect(stdout).toMatch(/All went as it should\.\n$/);
 });
 
-test("serves the dashboard while it plays on a terminal, and Ctrl-C ends all its processes", async () => {
+test("on a terminal, the demo serves the dashboard while it runs, and Ctrl-C stops all its processes", async () => {
   await using demo = gossipChild(["demo", "--json"], ON_TERMINAL);
   const { url } = printedJson("demo", await demo.lines.next());
   expect(await (await fetch(url)).text()).toContain('<script type="module"');
@@ -42,11 +42,14 @@ test("serves the dashboard while it plays on a terminal, and Ctrl-C ends all its
 test.each([
   ["the demo", "the demo was interrupted: run it again"],
   ["alice", "alice failed in the middle of the demo: its process has ended"],
-])("fails with one line if %s is ended during the only round", async (victim, message) => {
-  await using demo = gossipChild(["demo", "--json"]);
-  const { pid } = printedJson("demo", await demo.lines.next());
-  if (victim === "alice") process.kill(pid, "SIGKILL");
-  else demo.kill("SIGTERM");
-  expect(await demo.ended).toMatchObject({ code: 1, stderr: `gossip: ${message}\n` });
-  expect(isProcess(pid)).toBe(false);
-});
+])(
+  "the demo fails with a one-line error if %s is killed during a non-interactive run",
+  async (victim, message) => {
+    await using demo = gossipChild(["demo", "--json"]);
+    const { pid } = printedJson("demo", await demo.lines.next());
+    if (victim === "alice") process.kill(pid, "SIGKILL");
+    else demo.kill("SIGTERM");
+    expect(await demo.ended).toMatchObject({ code: 1, stderr: `gossip: ${message}\n` });
+    expect(isProcess(pid)).toBe(false);
+  },
+);

@@ -18,7 +18,7 @@ async function settingsWith(variables: Record<string, string>) {
   return withDevDefaults(await gatherSettings(new Map(), variables, undefined), variables);
 }
 
-test("in development an agent takes a free port on loopback, opens the stores, and owns no keys", async () => {
+test("with GOSSIP_DEV, an agent listens on a free loopback port, enables store access, and owns no keys", async () => {
   expect(await settingsWith(DEV)).toMatchObject({
     settings: {
       listen: "127.0.0.1:0",
@@ -43,13 +43,13 @@ test.each([
   ["GOSSIP_SEEDS", "127.0.0.1:7947"],
   ["GOSSIP_STORES", "carts"],
   ["GOSSIP_DATA_DIR", "data"],
-])("with %s=%s an agent has its usual settings", async (name, value) => {
+])("with %s=%s, GOSSIP_DEV does not change an agent's settings", async (name, value) => {
   expect(await settingsWith({ ...DEV, [name]: value })).toEqual(
     await settingsWith({ [name]: value }),
   );
 });
 
-test("--check shows what GOSSIP_DEV sets, which is nothing beside a config file", async () => {
+test("--check shows the settings that come from GOSSIP_DEV, which has no effect if a config file is given", async () => {
   const cwd = testFolder();
   writeFileSync(join(cwd, "agent.json"), "{}");
   const check = (...flags: string[]) => gossip(["agent", "--check", ...flags], { cwd, env: DEV });
@@ -60,7 +60,7 @@ test("--check shows what GOSSIP_DEV sets, which is nothing beside a config file"
   expect(configured.stdout).not.toContain("GOSSIP_DEV");
 });
 
-test("an observer that starts first follows the application through restarts, and takes no folder", async () => {
+test("an observer that starts first finds the application after each restart, and creates no data folder of its own", async () => {
   const dataDir = join(testFolder(), "data");
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const common = { address: "127.0.0.1:0", dev: true, logger };

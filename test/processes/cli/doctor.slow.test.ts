@@ -1,4 +1,4 @@
-// `gossip doctor` and `gossip events` on clusters with planted faults. test/faults has the firewalls.
+// Runs `gossip doctor` and `gossip events` on clusters with injected problems. The firewall cases are in test/faults.
 
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -30,16 +30,16 @@ function startProcess(name: string, seed: Peer, prelude: string): void {
   onTestFinished(() => child.stop());
 }
 
-test("it finds nothing in a healthy cluster of 30", async () => {
+test("doctor reports no findings for a healthy cluster of 30 members", async () => {
   const peers = await startCluster(30, { pingPeriodMs: 1_000 });
   await eventually(() => expectAllSeeAll(peers));
   const { examined, found } = await doctor(peers[0]);
   expect(examined).toBe(30);
-  // A busy test machine does block event loops.
+  // Ignore event-loop findings, because a busy test machine really does block event loops.
   expect(found.filter((finding: string) => !finding.includes("event-loop"))).toEqual([]);
 });
 
-test("it names the memory limit that bounds a store", async () => {
+test("doctor prints the memory limit that bounds a store, and the option that set it", async () => {
   const peer = await startPeer({ memoryLimitBytes: 2 ** 33 });
   await peer.store("s").ready();
   const admin = await serve(peer, { isReadOnly: true });
@@ -47,7 +47,7 @@ test("it names the memory limit that bounds a store", async () => {
   expect(stdout).toContain(`memory limit: 8192 MiB (memoryLimitBytes) at ${peer.address}`);
 });
 
-test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer and a sick member", async () => {
+test("doctor reports a skewed clock, a blocked event loop, a nearly exhausted limit, a legacy peer and an unhealthy member", async () => {
   const peer = await startPeer({ probeTimeoutMs: 5_000, pingPeriodMs: 1_000 });
   const seeds = [peer.address];
   startProcess("late", peer, "const { now } = Date; Date.now = () => now() - 30_000");
@@ -74,7 +74,7 @@ test("it finds a wrong clock, a blocked event loop, a full limit, a legacy peer 
   expect(code).toBe(1);
 });
 
-test("it finds a certificate near expiry, and plain text on a public address", async () => {
+test("doctor reports a certificate that is about to expire, and unencrypted traffic on a public address", async () => {
   const tls = await (await TestAuthority.make()).issue({ to: 3_600_000 });
   // This peer is alone, and dials nothing.
   const exposed = startPeer({ name: "open", advertiseAddress: "203.0.113.5:0" });
@@ -85,7 +85,7 @@ test("it finds a certificate near expiry, and plain text on a public address", a
   ]);
 });
 
-test("it names each fault of the work at another member, and forgets a singleton that recovers", async () => {
+test("doctor reports another member's failing shards, singletons, maps and stores, and a singleton's fault clears when it recovers", async () => {
   const [agent, dataDir] = [await startPeer(), testFolder()];
   const app = await startPeer({ seeds: [agent.address], limits: SMALL_MAPS, dataDir });
   mkdirSync(join(dataDir, "maps.bin"));
@@ -111,7 +111,7 @@ test("it names each fault of the work at another member, and forgets a singleton
   await eventually(() => expect(faults()).toHaveLength(3), 60_000);
 });
 
-test("it finds a store whose only holder is not ready", async () => {
+test("doctor reports a store whose only holder is not ready", async () => {
   const peer = await startPeer({ name: "early", ready: "manual" });
   peer.store("sessions");
   expect((await doctor(peer)).found).toContain("critical store early");
@@ -140,7 +140,7 @@ test("events and metrics show a member that stops taking work, with its reason",
   );
 });
 
-test("it finds a member that missed a step of a rotation, and a seed source that fails", async () => {
+test("doctor reports a member that missed a step of a key rotation, and a failing seed source", async () => {
   const [old, next] = [1, 2].map((byte) => new Uint8Array(32).fill(byte));
   const [peer] = await startCluster(2, { keys: [next, old] });
   const broken = () => Promise.reject(new Error("no such file"));

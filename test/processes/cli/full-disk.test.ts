@@ -1,4 +1,4 @@
-// What a command has to say and cannot write, it fails with, in one line.
+// Tests commands whose output goes to a full disk. They must fail with a one-line error and the right exit code.
 
 import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
@@ -8,7 +8,7 @@ import { needsLinux } from "../../support/platform.js";
 
 const MAIN = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
-test("a failure whose words do not fit on the disk has its exit code all the same", () => {
+test("a failed command keeps its exit code when its error message cannot be written to a full disk", () => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status } = spawnSync(process.execPath, [MAIN, "bogus"], {
@@ -22,7 +22,7 @@ test.each([
   ["its help", ["--help"]],
   ["what it found", ["simulate", "--seed", "3"]],
   ["a script", ["completion", "bash"]],
-])("%s that does not fit on the disk is told of in a line", (_what, argv) => {
+])("gossip fails with a one-line error when it cannot write %s to a full disk", (_what, argv) => {
   needsLinux("/dev/full");
   const full = openSync("/dev/full", "w");
   const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {

@@ -1,4 +1,4 @@
-// Shared keys through the command: `keys generate`, the variable, the file and SIGHUP.
+// Tests shared keys on the command line: `keys generate`, GOSSIP_KEYS, --keys-file, and reloading on SIGHUP.
 
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -14,7 +14,7 @@ import { startPeer } from "../../support/peers.js";
 
 const generate = async () => (await gossip(["keys", "generate"])).stdout;
 
-test("an agent takes a new key on SIGHUP, and prints no key", async () => {
+test("an agent loads a new shared key on SIGHUP, and never prints a key", async () => {
   const [old, next] = await Promise.all([generate(), generate()]);
   const file = join(testFolder(), "gossip.keys");
   writeFileSync(file, old, { mode: 0o600 });
@@ -34,7 +34,7 @@ test("an agent takes a new key on SIGHUP, and prints no key", async () => {
     expect(JSON.stringify([agent.log, checks])).not.toContain(key.trim());
 });
 
-test("a keyless server gets no data, although the process trusts its certificate", async () => {
+test("an agent sends no data to a TLS server without the shared key, even if the process trusts that server's certificate", async () => {
   const { ca, cert, key } = await (await TestAuthority.make()).issue({
     hosts: ["127.0.0.1", "localhost"],
   });

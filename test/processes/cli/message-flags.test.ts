@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { gossip, gossipChild } from "../../support/command.js";
 import { startPeer } from "../../support/peers.js";
 
-test("request, request-any and ask send headers", async () => {
+test("`gossip request`, `request-any` and `ask` send the headers given with --message-header", async () => {
   const peer = await startPeer();
   const admin = await startAdmin(peer, { address: "127.0.0.1:0" });
   onTestFinished(() => admin.close());
@@ -24,7 +24,7 @@ test("request, request-any and ask send headers", async () => {
   }
 });
 
-test("a ready pattern subscriber gets a message without retention", async () => {
+test("`gossip subscribe --pattern --ready` receives a message that is published with --no-retain after it reports ready", async () => {
   const reader = await startPeer();
   const writer = await startPeer({ seeds: [reader.address] });
   const [readerHost = "", writerHost = ""] = await Promise.all(

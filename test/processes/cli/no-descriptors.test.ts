@@ -1,5 +1,4 @@
-// An agent that has no file descriptor left: whatever it is asked then, it answers as well as it can, and
-// goes on.
+// Tests an agent that has run out of file descriptors. It must keep running, and answer requests as well as it can.
 
 import { writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";
@@ -11,7 +10,7 @@ import { eventually } from "../../support/eventually.js";
 import { testFolder } from "../../support/folder.js";
 import { needsLinux } from "../../support/platform.js";
 
-/** More than an agent needs, and few enough to take away. */
+/** The agent's descriptor limit: more than it normally needs, but low enough for a test to exhaust. */
 const DESCRIPTORS = 250;
 const PATHS = ["/", "/assets/none.js", "/metrics", "/v1/members", "/v1/stats", "/v1/health"];
 
@@ -25,7 +24,7 @@ afterEach(() => {
   client.destroy();
 });
 
-/** Takes the agent all descriptors that it has left. */
+/** Opens connections until the agent has no file descriptors left. */
 async function takeAll({ address }: TestAgent): Promise<void> {
   const [host = "", port] = address.split(":");
   let closed = 0;
@@ -36,11 +35,11 @@ async function takeAll({ address }: TestAgent): Promise<void> {
     });
     sockets.push(socket.resume());
   }
-  // The system takes those for which there is no descriptor, and closes them.
+  // Connections for which the agent has no descriptor are accepted and closed at once.
   await eventually(() => expect(closed).toBeGreaterThan(DESCRIPTORS / 2));
 }
 
-/** The status of the answer, over a connection that stays. */
+/** Requests `path` over a keep-alive connection, and returns the HTTP status. */
 function statusOf({ admin }: TestAgent, path: string): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     get(`http://${admin}${path}`, { agent: client }, (response) => {
@@ -49,7 +48,7 @@ function statusOf({ admin }: TestAgent, path: string): Promise<number | undefine
   });
 }
 
-test("answers every path, and serves its page once it can", async () => {
+test("an agent without free descriptors answers every admin path, and serves the dashboard again when descriptors are freed", async () => {
   await using agent = await startAgent([], { descriptors: DESCRIPTORS });
   expect(await statusOf(agent, "/v1/health")).toBe(200);
   await takeAll(agent);
@@ -62,7 +61,7 @@ test("answers every path, and serves its page once it can", async () => {
   expect(await agent.ended()).toBe(0);
 });
 
-test("checks its service on, which fails its check meanwhile", async () => {
+test("an agent's health check fails while no descriptor is free, and passes again afterwards", async () => {
   const flags = ["--check-command", "true", "--check-interval", "20ms"];
   await using agent = await startAgent(flags, { descriptors: DESCRIPTORS });
   await agent.says("the service passes its check");
@@ -75,7 +74,7 @@ test("checks its service on, which fails its check meanwhile", async () => {
   });
 });
 
-test("goes on with the settings that it has when it is told to read them again", async () => {
+test("an agent keeps its settings if a reload fails for lack of descriptors", async () => {
   const config = join(testFolder(), "settings.yaml");
   writeFileSync(config, "name: a\n");
   await using agent = await startAgent(["--config", config], { descriptors: DESCRIPTORS });

@@ -1,5 +1,5 @@
-// Run as a process of its own under Node's permission model: starts a peer with a data directory, stops
-// it, and prints what it logged and whether the snapshot was written.
+// A test program for Node's permission model. It starts a peer with a data directory, tries to start a second peer
+// there, and stops. It prints the logged warnings, the second peer's outcome and the snapshot counts.
 
 import { Peer } from "../../../dist/index.js";
 

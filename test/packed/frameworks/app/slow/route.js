@@ -1,4 +1,5 @@
-// Counts two visits after the shutdown's notice has ended: one before the response, and one after it.
+// Sends SIGTERM to its own process and waits out the shutdown's notice period. Then counts two visits: one before the
+// response, and one after it.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { after } from "next/server";
