@@ -15,7 +15,7 @@ const codecThatCalls = (decode: () => void) => ({ codec: { encode: json().encode
 
 const inRequest = <Result>(call: () => Result) => storage.run("request", call);
 
-/** Supplies `note` as a callback, and causes a call of it. */
+/** Registers `note` as a callback, and makes the library call it. */
 type Cause = (note: () => void, peer: Peer, other: Peer) => unknown;
 
 const CALLBACKS: Record<string, Cause> = {
@@ -77,15 +77,21 @@ async function contextsSeen(cause: Cause): Promise<unknown[]> {
   return [...seen];
 }
 
-test.each(Object.entries(CALLBACKS))("%s has its supplier's context", async (_, cause) => {
-  expect(await contextsSeen(cause)).toEqual(["supplier"]);
-});
+test.each(Object.entries(CALLBACKS))(
+  "%s runs in the async context of the call that supplied it",
+  async (_, cause) => {
+    expect(await contextsSeen(cause)).toEqual(["supplier"]);
+  },
+);
 
-test.each(Object.entries(CODECS))("%s inherits no context", async (_, cause) => {
-  expect(await contextsSeen(cause)).toEqual([undefined]);
-});
+test.each(Object.entries(CODECS))(
+  "%s runs without any caller's async context",
+  async (_, cause) => {
+    expect(await contextsSeen(cause)).toEqual([undefined]);
+  },
+);
 
-test("a pub/sub listener is listed and removed as on any emitter", async () => {
+test("a pub/sub client's listeners can be listed and removed as on any EventEmitter", async () => {
   const client = pubSubClient(await startPeer());
   const listener = vi.fn();
   client.once("message", listener).on("message", listener);
@@ -97,7 +103,7 @@ test("a pub/sub listener is listed and removed as on any emitter", async () => {
   expect(client.listenerCount("message")).toBe(0);
 });
 
-test("a context that a singleton enters does not reach its next run", async () => {
+test("an async context that a singleton's run enters does not leak into its next run", async () => {
   const seen: unknown[] = [];
   const work = () => {
     seen.push(storage.getStore());
@@ -108,7 +114,7 @@ test("a context that a singleton enters does not reach its next run", async () =
   await expect.poll(() => seen.slice(0, 2)).toStrictEqual([undefined, undefined]);
 });
 
-test("a loader that has waited, and its traces, have their own caller's context", async () => {
+test("a getOrSet loader that waited for another load, and its trace events, run in the async context of its own caller", async () => {
   const store = (await startPeer()).store("cache");
   const fills: unknown[] = [];
   const onStart = ({ operation }) => operation === "fill" && fills.push(storage.getStore());
@@ -120,7 +126,10 @@ test("a loader that has waited, and its traces, have their own caller's context"
   expect(fills.at(-1)).toBe("second");
 });
 
-/** Keeps a context as cls-hooked does: each resource has the one in which it was made, until it is destroyed. */
+/**
+ * Tracks a context the way cls-hooked does: each async resource keeps the context in which it was created, until it is
+ * destroyed.
+ */
 function hookedContext() {
   const contexts = new Map<number, unknown>();
   const entered: unknown[] = [];
@@ -147,7 +156,7 @@ function hookedContext() {
 }
 
 test.each(["getOrSet", "update"])(
-  "the function of %s has its own call's context under async_hooks",
+  "the callback of %s runs in its own call's context when contexts are tracked with async_hooks",
   async (method) => {
     const [peer, holder] = await startCluster(2);
     await holder.store("cache").ready();

@@ -1,4 +1,5 @@
-// Run as a process of its own: a peer with a worker, whose own thread is blocked until a byte comes on standard input.
+// Runs as a separate process. Starts a peer with a detector worker, and blocks the main thread until a byte arrives on
+// standard input.
 
 import { readSync } from "node:fs";
 import { Peer } from "../../dist/index.js";

@@ -1,5 +1,5 @@
-// Functions of the application that fail, and promises that it does not await: the peer does what it
-// would have done, and the process is told of nothing that nobody caught.
+// Tests application callbacks that fail, and promises that the application does not await. The peer must carry on as
+// usual, and must cause no uncaught exception or unhandled rejection.
 
 import type { LinkCandidate, Logger, PeerInfo, PeerOptions, TlsOptions } from "gossip";
 import { Peer } from "gossip";
@@ -12,7 +12,7 @@ import { unusedAddress } from "../support/hosts.js";
 import { addressesSeenBy, errorCodeOf, errorOf, startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
-/** What would have ended the process. */
+/** The uncaught exceptions and unhandled rejections that would have crashed the process. */
 const uncaught: unknown[] = [];
 const onUncaught = (error: unknown): void => {
   uncaught.push(error);
@@ -22,7 +22,7 @@ beforeEach(() => {
   process.on("uncaughtException", onUncaught).on("unhandledRejection", onUncaught);
 });
 afterEach(async () => {
-  // Node tells of a rejection that nobody handled once its turn is over.
+  // Node reports an unhandled rejection only after the current tick, so wait for the next event-loop iteration.
   await new Promise((resolve) => setImmediate(resolve));
   process.off("uncaughtException", onUncaught).off("unhandledRejection", onUncaught);
   expect(uncaught.splice(0)).toEqual([]);
@@ -39,13 +39,13 @@ function unreadable(...names: readonly string[]): object {
   );
 }
 
-/** A logger whose every method does the same. */
+/** Returns a logger whose methods all call `log`. */
 function loggerThat(log: () => unknown): Logger {
   const write = log as () => void;
   return { debug: write, info: write, warn: write, error: write };
 }
 
-describe("a logger that fails", () => {
+describe("a failing logger", () => {
   test.each([
     [
       "throws",
@@ -60,7 +60,7 @@ describe("a logger that fails", () => {
         throw Object.create(null);
       },
     ],
-  ])("and %s costs the peer nothing but the lines", async (_how, log) => {
+  ])("that %s loses its log lines, but does not disturb the peer", async (_how, log) => {
     const other = await startPeer({ name: "other" });
     const peer = await startPeer({ seeds: [other.address], logger: loggerThat(log) });
     await eventually(() => expect(addressesSeenBy(other)).toHaveLength(2));
@@ -75,7 +75,7 @@ describe("a logger that fails", () => {
     expect(peer.stats().callbacksFailed).toBeGreaterThan(0);
   });
 
-  test("and cannot even be asked for its methods costs the peer nothing but the lines", async () => {
+  test("whose methods throw when they are looked up loses its log lines, but does not disturb the peer", async () => {
     const logger = unreadable("debug", "info", "warn", "error") as Logger;
     const peer = await startPeer({ logger });
     const admin = await startAdmin(peer, { address: "127.0.0.1:0", logger });
@@ -83,7 +83,7 @@ describe("a logger that fails", () => {
     expect(peer.stats().callbacksFailed).toBeGreaterThan(0);
   });
 
-  test("has told, once it works again, how many lines were lost, and why", () => {
+  test("receives a message with the number of lost lines and the cause when it works again", () => {
     const kept = new RecordingLogger();
     let isBroken = true;
     const logger = new Callbacks().logger({
@@ -108,7 +108,7 @@ describe("a logger that fails", () => {
   });
 });
 
-describe("what cannot be read", () => {
+describe("an input object whose getters throw", () => {
   const address = "127.0.0.1:0";
   test.each([
     ["an option", () => Peer.start(unreadable("address") as PeerOptions), "INVALID_OPTION"],
@@ -127,12 +127,12 @@ describe("what cannot be read", () => {
       () => Peer.start({ address, info: unreadable("name") as PeerInfo }),
       "INVALID_INFO",
     ],
-  ])("is told as any other fault of the options: %s", async (_what, start, code) => {
+  ])("is rejected like any other invalid option: %s", async (_what, start, code) => {
     const error = await errorOf(start());
     expect(error).toMatchObject({ code, message: expect.stringContaining("not yet configured") });
   });
 
-  test("leaves the info as it was", async () => {
+  test("makes updateInfo fail, and leaves the info unchanged", async () => {
     const peer = await startPeer({ name: "peer" });
     const metadata = unreadable("role") as PeerInfo["metadata"];
     const update = async () => peer.updateInfo({ name: "new", metadata });
@@ -140,13 +140,13 @@ describe("what cannot be read", () => {
     expect(peer.info.name).toBe("peer");
   });
 
-  test("changes no certificate", async () => {
+  test("makes reading the TLS options fail with the getter's message", async () => {
     const certificates = await readTls(unreadable("ca", "cert", "key") as TlsOptions).catch(String);
     expect(certificates).toContain("not yet configured");
   });
 });
 
-describe("the option allow", () => {
+describe("an allow callback", () => {
   test.each([
     [
       "throws",
@@ -156,7 +156,7 @@ describe("the option allow", () => {
     ],
     ["rejects", () => Promise.reject(new Error("the list is not loaded"))],
     ["gives something else than true", () => "yes"],
-  ])("that %s allows nobody", async (_how, rule) => {
+  ])("that %s refuses the link", async (_how, rule) => {
     const allow = rule as unknown as (candidate: LinkCandidate) => boolean;
     const choosy = await startPeer({ allow });
     const other = await startPeer();
@@ -165,8 +165,8 @@ describe("the option allow", () => {
   });
 });
 
-describe("what is not awaited", () => {
-  test("may fail, and tells whoever asks later", async () => {
+describe("a promise that the application does not await", () => {
+  test("causes no unhandled rejection when it fails, and still rejects if it is awaited later", async () => {
     const logger = new RecordingLogger();
     const peer = await startPeer({ logger, limits: { maxSeeds: 1 } });
     const failures = [

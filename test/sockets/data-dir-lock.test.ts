@@ -1,4 +1,4 @@
-// The lock of a directory whose path is too long for a socket.
+// Tests locking a data directory whose path is too long for a Unix socket address.
 
 import { linkSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { needsPosix } from "../support/platform.js";
 
 const DEEP = join("é".repeat(100), "d".repeat(200));
 
-test("long data directories that differ only at their end each admit one peer", async () => {
+test("two long data directories that differ only at the end are locked separately, each by one peer", async () => {
   const folder = join(testFolder(), DEEP);
   for (const dataDir of [join(folder, "a"), join(folder, "b")]) {
     await startPeer({ dataDir });
@@ -19,40 +19,43 @@ test("long data directories that differ only at their end each admit one peer", 
   }
 });
 
-describe.each(["linux", "darwin"] as const)("with the alias for %s", (platform) => {
-  function setUp() {
-    needsPosix("sockets that are files");
-    const folder = testFolder();
-    const [dir, short] = [join(folder, DEEP), join(folder, "short")];
-    mkdirSync(dir, { recursive: true });
-    symlinkSync(dir, short);
-    const spy = vi.spyOn(process, "platform", "get").mockReturnValue(platform);
-    onTestFinished(() => spy.mockRestore());
-    return { dir, short };
-  }
+describe.each(["linux", "darwin"] as const)(
+  "locking a long directory through a short alias, as on %s",
+  (platform) => {
+    function setUp() {
+      needsPosix("sockets that are files");
+      const folder = testFolder();
+      const [dir, short] = [join(folder, DEEP), join(folder, "short")];
+      mkdirSync(dir, { recursive: true });
+      symlinkSync(dir, short);
+      const spy = vi.spyOn(process, "platform", "get").mockReturnValue(platform);
+      onTestFinished(() => spy.mockRestore());
+      return { dir, short };
+    }
 
-  test("the lock is the socket that earlier releases reach by a short path", async () => {
-    const { dir, short } = setUp();
-    const earlier = await holdSocket(join(short, "lock"));
-    expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);
-    await earlier?.release();
+    test("the lock is compatible with that of an earlier release that uses a short path to the same directory", async () => {
+      const { dir, short } = setUp();
+      const earlier = await holdSocket(join(short, "lock"));
+      expect([await isLocked(dir), await lockDataDir(dir)]).toEqual([true, undefined]);
+      await earlier?.release();
 
-    const lock = await lockDataDir(dir);
-    expect(await answerOf(join(short, "lock"))).toBe("held");
-    await lock?.release();
-    expect(await isLocked(dir)).toBe(false);
-  });
+      const lock = await lockDataDir(dir);
+      expect(await answerOf(join(short, "lock"))).toBe("held");
+      await lock?.release();
+      expect(await isLocked(dir)).toBe(false);
+    });
 
-  test("a stale lock is taken over, and a release removes only the lock", async () => {
-    const { dir, short } = setUp();
-    writeFileSync(join(dir, "data"), "");
-    const crashed = await holdSocket(join(short, "crashed"));
-    linkSync(join(dir, "crashed"), join(dir, "lock"));
-    await crashed?.release();
+    test("a stale lock is taken over, and a release removes only the lock", async () => {
+      const { dir, short } = setUp();
+      writeFileSync(join(dir, "data"), "");
+      const crashed = await holdSocket(join(short, "crashed"));
+      linkSync(join(dir, "crashed"), join(dir, "lock"));
+      await crashed?.release();
 
-    const lock = await lockDataDir(dir);
-    expect(await isLocked(dir)).toBe(true);
-    await lock?.release();
-    expect(readdirSync(dir)).toEqual(["data"]);
-  });
-});
+      const lock = await lockDataDir(dir);
+      expect(await isLocked(dir)).toBe(true);
+      await lock?.release();
+      expect(readdirSync(dir)).toEqual(["data"]);
+    });
+  },
+);

@@ -1,4 +1,4 @@
-// What a peer keeps in its data directory, and what it makes of it when it starts again.
+// Tests what a peer saves in its data directory, and how it uses that data after a restart.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -38,10 +38,11 @@ function keptIn(dataDir: string): string[] {
 }
 
 forEachFailureDetection(() => {
-  test("members that are not there yet are looked for until they are", async () => {
+  test("a restarted peer keeps dialling its saved members until they return", async () => {
     const folder = testFolder();
     const dataDir = join(folder, "a");
-    // Without its own it would come back as one that is of no cluster, and memory alone merges none.
+    // The other peer needs a data directory too. Without one it would restart as a peer of no cluster, and a saved
+    // address alone does not merge clusters.
     const ofOther = { name: "b", dataDir: join(folder, "b") };
     const other = await startPeer(ofOther);
     const peer = await startPeer({ name: "a", dataDir, seeds: [other.address] });
@@ -49,7 +50,7 @@ forEachFailureDetection(() => {
     await Promise.all([peer.stop(), other.stop()]);
 
     const again = await restartPeer(peer.address, { name: "a", dataDir });
-    // It looked once, in vain, and remembers whom it looks for.
+    // The peer has tried to reach the other member and failed, and must still have its address saved.
     await eventually(() => {
       const { linksOpened, exchangesFailed } = again.stats();
       expect(linksOpened + exchangesFailed).toBeGreaterThan(0);
@@ -61,7 +62,7 @@ forEachFailureDetection(() => {
   });
 });
 
-test("a member that left is not looked for", async () => {
+test("a member that has left is not saved in the snapshot", async () => {
   const dataDir = testFolder();
   const [first, second, third] = await startCluster(3);
   const peer = await startPeer({ name: "d", dataDir, seeds: [first.address] });
@@ -72,7 +73,7 @@ test("a member that left is not looked for", async () => {
   expect(keptIn(dataDir)).toEqual([first.address, second?.address].sort());
 });
 
-describe("a file that cannot be used", () => {
+describe("a snapshot file that is unusable", () => {
   const owner = { cluster: "", address: "127.0.0.1:1" };
   const good = writeSnapshot(
     { generation: 1, version: 1, savedAt: 1, members: [] },
@@ -86,7 +87,7 @@ describe("a file that cannot be used", () => {
     ["foreign", "a shopping list"],
     ["of another cluster", good.replace('"cluster":""', '"cluster":"x"')],
     ["newer", good.replace('"version":1', '"version":2')],
-  ])("because it is %s is kept aside, and the peer starts from its seeds", async (_, text) => {
+  ])("because it is %s is moved aside, and the peer joins through its seeds", async (_, text) => {
     const dataDir = testFolder();
     const file = join(dataDir, "snapshot.json");
     writeFileSync(file, text);
@@ -100,13 +101,13 @@ describe("a file that cannot be used", () => {
     expect(warning?.message).toContain(`${file}.aside-1`);
     expect(readFileSync(`${file}.aside-1`, "utf8")).toBe(text);
     expect(peer.stats().snapshotsFailed).toBe(1);
-    // In its place is one that can be used.
+    // A valid snapshot replaces the file.
     await eventually(() => expect(keptIn(dataDir)).toEqual([other.address]));
   });
 });
 
-describe("a directory that cannot be written", () => {
-  test("stops nothing: it is told once, and counted", async () => {
+describe("a data directory that cannot be written", () => {
+  test("does not stop the peer, which warns once and counts the failed writes", async () => {
     const file = join(testFolder(), "file");
     writeFileSync(file, "");
     const other = await startPeer({ name: "b" });
@@ -121,7 +122,7 @@ describe("a directory that cannot be written", () => {
     expect(warnings.map(({ message }) => message)).toEqual([expect.stringContaining(dataDir)]);
   });
 
-  test("is written again once it can be", async () => {
+  test("is written again after it becomes writable", async () => {
     const dataDir = join(testFolder(), "data");
     const logger = new RecordingLogger();
     const peer = await startPeer({ name: "a", dataDir, logger });
@@ -133,13 +134,13 @@ describe("a directory that cannot be written", () => {
     mkdirSync(dataDir);
     const third = await startPeer({ name: "c", seeds: [peer.address] });
     await eventually(() => expect(keptIn(dataDir)).toContain(third.address));
-    // It counts once the directory is synced too.
+    // The counter rises only after the directory has been synced as well.
     await eventually(() => expect(peer.stats().snapshotsWritten).toBeGreaterThan(1));
   });
 });
 
-describe("a directory of two peers", () => {
-  test("is given back by a peer that could not listen", async () => {
+describe("the lock on a data directory", () => {
+  test("is released by a peer that fails to listen", async () => {
     const dataDir = testFolder();
     const address = await unusedAddress();
     await startPeer({ name: "a", address });
@@ -149,7 +150,7 @@ describe("a directory of two peers", () => {
   });
 });
 
-test("a peer that has stopped leaves the snapshot alone behind", async () => {
+test("a peer that has stopped leaves only its snapshot in the data directory", async () => {
   const dataDir = testFolder();
   const peer = await startPeer({ dataDir });
   expect(existsSync(join(dataDir, "lock"))).toBe(!IS_WINDOWS);

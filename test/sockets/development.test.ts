@@ -1,4 +1,5 @@
-// With GOSSIP_DEV, the processes of a project keep their data in it, and find each other.
+// Tests that with GOSSIP_DEV the processes of a project keep their data inside the project folder, and discover each
+// other.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +27,7 @@ function newProject(): string {
   return project;
 }
 
-test("a restart keeps the data, out of git's sight, and skips both waits", async () => {
+test("in development, a restart keeps the data in a git-ignored folder, and waits neither at shutdown nor for other members", async () => {
   const options = optionsIn(newProject());
   const first = await startPeer(options);
   await first.store("sessions").set("ada", 1);
@@ -42,7 +43,7 @@ test("a restart keeps the data, out of git's sight, and skips both waits", async
 test.each([
   ["an observer gives no notice and no warning", "never", 0, 0],
   ["an ordinary agent gives notice, and warns of the last copies", "auto", 1_000, 1],
-])("a shutdown beside %s", async (_, ownsKeys, noticeMs, warnings) => {
+])("in development, a shutdown next to %s", async (_, ownsKeys, noticeMs, warnings) => {
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const server = await startPeer({ ...optionsIn(newProject()), logger });
   await server.store("sessions").set("ada", 1);
@@ -54,13 +55,13 @@ test.each([
   expect(logger.warn.mock.calls).toHaveLength(warnings);
 });
 
-test("processes that start together join, and another project stays apart", async () => {
+test("processes of one project that start together form a cluster, and a process of another project stays separate", async () => {
   const options = optionsIn(newProject());
   const peers = await Promise.all([options, options, optionsIn(newProject())].map(startPeer));
   await eventually(() => expect(peers.map((peer) => peer.members().size)).toEqual([2, 2, 1]));
 });
 
-test("a script joins the server whose port it was given, and its crash only causes a warning", async () => {
+test("a script that is given the running server's port joins that server, and the script's crash only causes a warning", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const project = newProject();
   const server = await startPeer(optionsIn(project));
@@ -74,7 +75,7 @@ test("a script joins the server whose port it was given, and its crash only caus
   await server.ready();
 });
 
-test("a server gets its stores back although another program has stopped last", async () => {
+test("a restarted server recovers its stores even if another program of the project stopped last", async () => {
   vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const options = optionsIn(newProject());
   const server = await startPeer(options);
@@ -98,7 +99,7 @@ test("a process removes its address when it stops, and no former member is a see
   expect([next.seeds(), next.health().stage]).toEqual([[], "alone"]);
 });
 
-test("other variables override it, and it warns in production", () => {
+test("other environment variables override the defaults of GOSSIP_DEV, and GOSSIP_DEV causes a warning in production", () => {
   const emit = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
   const variables = { GOSSIP_DATA_DIR: "data", GOSSIP_ALONE_AFTER: "2s", NODE_ENV: "production" };
   expect(optionsIn(newProject(), variables)).toMatchObject({

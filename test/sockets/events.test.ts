@@ -1,11 +1,11 @@
-// The stream of events: what it tells, to how many, and what it does with a slow reader.
+// Tests the event stream: which events it emits, to how many readers, and how it handles a slow reader.
 
 import { expect, test } from "vitest";
 import { EventLog } from "../support/event-log.js";
 import { forEachFailureDetection, restartPeer, startPeer } from "../support/peers.js";
 
 forEachFailureDetection(() => {
-  test("a member's life is told in order: joined, updated, failed, joined again, left", async () => {
+  test("a member's events are emitted in order: joined, updated, failed, joined again, left", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const log = new EventLog(peer0);
     const peer1 = await startPeer({ name: "peer1", seeds: [peer0.address] });
@@ -28,7 +28,7 @@ forEachFailureDetection(() => {
     ]);
   });
 
-  test("an event shows the member as it was at that moment", async () => {
+  test("an event holds the member's state at the time of the event", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const log = new EventLog(peer0);
     const peer1 = await startPeer({ name: "peer1", seeds: [peer0.address] });
@@ -40,7 +40,7 @@ forEachFailureDetection(() => {
     });
   });
 
-  test("a peer's own updates are told to its own readers, and its start is not", async () => {
+  test("a peer emits events for its own updates, but not for its own start", async () => {
     const peer = await startPeer({ name: "old" });
     const log = new EventLog(peer);
     peer.updateInfo({ name: "new" });
@@ -48,11 +48,11 @@ forEachFailureDetection(() => {
     expect(log.lines).toEqual(["member-updated new"]);
   });
 
-  test("a reader that is too slow loses the oldest events, and is told how many", async () => {
+  test("a slow reader loses the oldest events, and receives their count", async () => {
     const peer = await startPeer({ limits: { maxQueuedEvents: 3 } });
     const slow = peer.events();
     const prompt = new EventLog(peer);
-    // One at a time, so that the prompt reader keeps up.
+    // Update one at a time, so that the fast reader keeps up.
     for (let index = 0; index < 10; index += 1) {
       peer.updateInfo({ name: `update ${index}` });
       await prompt.waitFor(`member-updated update ${index}`);
@@ -67,13 +67,13 @@ forEachFailureDetection(() => {
     }
     expect(peer.stats().eventsDropped).toBe(7);
     expect(prompt.events).toHaveLength(10);
-    // From here on it keeps up.
+    // From here on the slow reader keeps up.
     peer.updateInfo({ name: "next" });
     expect((await slow.next()).value).toMatchObject({ member: { info: { name: "next" } } });
   });
 
   test.each(["stop", "leave"] as const)(
-    "at %s readers get what still waits, then the end",
+    "after %s, readers receive the queued events and then the end of the stream",
     async (end) => {
       const peer = await startPeer();
       const late = peer.events();

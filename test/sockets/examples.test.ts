@@ -1,8 +1,8 @@
-// The examples that run on real connections print what they are there to show.
+// Checks the output of the examples that run on real connections.
 
 import { expect, test, vi } from "vitest";
 
-/** What an example prints. */
+/** Runs an example, and returns the lines that it prints. */
 async function linesOf(run: () => Promise<unknown>): Promise<string[]> {
   const log = vi.spyOn(console, "log").mockReturnValue(undefined);
   try {
@@ -18,7 +18,7 @@ test("examples/scatter-gather.ts: every member is asked, and the answers are mer
   expect(lines).toEqual(["found: Emma, Emma in Love"]);
 });
 
-test("examples/cache-invalidation.ts: a price that changes at one member is forgotten by the other", async () => {
+test("examples/cache-invalidation.ts: a price change at one member invalidates the other member's cache", async () => {
   const lines = await linesOf(() => import("../../examples/cache-invalidation.js"));
   expect(lines).toEqual(["tea costs 3", "tea costs 4"]);
 });

@@ -1,5 +1,5 @@
-// Peers in a test of an application that puts doubles in the place of the timers for a while: nothing is
-// lost by that, neither while they are there nor when they are taken back.
+// Checks that peers keep working in an application's test that uses fake timers, both while the fakes are installed and
+// after they are removed.
 
 import { mock } from "node:test";
 import * as timers from "node:timers";
@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, startCluster, startPeer } from "../support/peers.js";
 
-/** Each puts doubles in place, and gives the function that takes them back. */
+/** Each function installs fake timers, and returns a function that restores the real timers. */
 const WAYS: Readonly<Record<string, () => () => void>> = {
   "of vitest": () => {
     vi.useFakeTimers({ toFake: [...FAKED_BY_VITEST] });
@@ -35,7 +35,7 @@ function expectName(seenBy: Peer, of: Peer, name: string): void {
   expect(seenBy.members().get(of.address)?.info.name).toBe(name);
 }
 
-/** As `eventually`, whose own timers may be doubles. */
+/** Like `eventually`, but uses real timers, because those of `eventually` may be faked. */
 async function eventuallyForReal(check: () => void): Promise<void> {
   for (let left = 1_000; ; left -= 1) {
     try {
@@ -53,9 +53,9 @@ function realPause(durationMs: number): Promise<void> {
   return new Promise((resolve) => realSetTimeout(resolve, durationMs));
 }
 
-describe.each(Object.entries(WAYS))("while there are timers %s", (_, begin) => {
+describe.each(Object.entries(WAYS))("with the fake timers %s", (_, begin) => {
   forEachFailureDetection(() => {
-    test("peers hear each other, and when they are gone too", async () => {
+    test("peers exchange updates while the fakes are installed, and still exchange updates and detect failures afterwards", async () => {
       const [first, second] = await startCluster(2);
       if (second === undefined) expect.fail("there is no second peer");
       const end = begin();
@@ -82,8 +82,8 @@ describe.each(Object.entries(WAYS))("while there are timers %s", (_, begin) => {
   });
 });
 
-describe("a package that was loaded while there were doubles that never call", () => {
-  test("wakes at the next thing that happens once they are gone", async () => {
+describe("the package, when it is loaded while node:timers is mocked with timers that never fire,", () => {
+  test("still joins a cluster, runs health checks, spreads updates and detects failures", async () => {
     vi.resetModules();
     const never = () => ({ unref: () => {}, ref: () => {} });
     vi.doMock("node:timers", () => ({

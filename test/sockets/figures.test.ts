@@ -1,5 +1,5 @@
-// The figures of a peer, over real gRPC on loopback: what went over its links, how its exchanges
-// ended, how long answers took, and how full is what has a limit.
+// Tests a peer's statistics over real gRPC on loopback: link traffic, exchange outcomes, round-trip times, and queue
+// lengths with their limits.
 
 import { DEFAULT_LIMITS } from "gossip";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { eventually } from "../support/eventually.js";
 import { forEachFailureDetection, startCluster, startPeer } from "../support/peers.js";
 
 forEachFailureDetection((kind) => {
-  test("answers are counted by how long they took, and what is held with its limit", async () => {
+  test("stats() has a histogram of round-trip times, and each queue's length and limit", async () => {
     const [peer0] = await startCluster(3);
     await eventually(() => expect(peer0.stats().roundTrips.count).toBeGreaterThan(2));
     const { roundTrips, queues } = peer0.stats();
@@ -22,7 +22,7 @@ forEachFailureDetection((kind) => {
     }
   });
 
-  test("an event that nobody has read waits in the queue of its reader", async () => {
+  test("an unread event is counted in the length of the events queue", async () => {
     const peer0 = await startPeer();
     const events = peer0.events();
     peer0.updateInfo({ name: "again" });
@@ -34,7 +34,7 @@ forEachFailureDetection((kind) => {
     expect(peer0.stats().queues.events.length).toBe(0);
   });
 
-  test("all single figures have a name of their own in the flat list", async () => {
+  test("flatFigures gives each numeric statistic its own dotted name", async () => {
     const [peer0] = await startCluster(2);
     const figures = flatFigures(peer0.stats());
     for (const value of Object.values(figures)) expect(value).toBeTypeOf("number");
@@ -44,7 +44,7 @@ forEachFailureDetection((kind) => {
   });
 });
 
-test("frames and their bytes are counted by kind, both ways", async () => {
+test("frames and their bytes are counted by frame type, in both directions", async () => {
   const [peer0] = await startCluster(2);
   await eventually(() => {
     const { exchanges, framesIn, framesOut, bytesIn, bytesOut } = peer0.stats();

@@ -1,4 +1,4 @@
-// Leaving the process: peers that have stopped leave no timer, socket or promise behind.
+// Checks that stopped peers leave no timer, socket or pending promise behind, so that the process can exit.
 
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
@@ -7,16 +7,16 @@ import type { Leftovers } from "../support/hundred-peers.js";
 
 const SCRIPT = fileURLToPath(new URL("../support/hundred-peers.ts", import.meta.url));
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** A busy machine takes a good part of it to start and join that many peers. */
+/** A busy machine needs a good part of this time to start and join a hundred peers. */
 const END_BOUND_MS = 120_000;
 
 test(
-  "a hundred peers started and stopped in one process leave nothing in it",
+  "a hundred peers that are started and stopped in one process leave no resources or pending promises behind",
   async () => {
     await using child = startNode(["--import", "tsx", SCRIPT], {
       cwd: ROOT,
       env: { TSX_TSCONFIG_PATH: "tsconfig.json" },
-      // What it left behind may keep it from ending.
+      // A leaked handle could keep the process from exiting.
       timeout: END_BOUND_MS,
     });
     const { code, stdout: output, stderr: errors } = await child.ended;
@@ -28,13 +28,16 @@ test(
     expect(remaining(leftovers)).toEqual([]);
     expect(leftovers.pending).toEqual([]);
     expect(leftovers.unexpected).toEqual([]);
-    // It was not told to end: nothing kept it alive.
+    // The script does not call `process.exit`, so this shows that nothing kept the process alive.
     expect(code).toBe(0);
   },
   2 * END_BOUND_MS,
 );
 
-/** What there is after and was not before; the loader's own work may have ended in between. */
+/**
+ * Returns the resources that exist after the run and did not exist before. Resources of the loader may have closed in
+ * between.
+ */
 function remaining({ resourcesBefore, resourcesAfter }: Leftovers): string[] {
   const known = [...resourcesBefore];
   return resourcesAfter.filter((resource) => {

@@ -1,4 +1,4 @@
-// Leaving and stopping: what the others are told, and that both can be asked for at any moment.
+// Tests `leave` and `stop`: what the other members observe, and that both can be called at any time.
 
 import type { Peer } from "gossip";
 import { expect, test } from "vitest";
@@ -16,7 +16,7 @@ import {
 import { RecordingLogger } from "../support/recording-logger.js";
 
 forEachFailureDetection((kind) => {
-  test("a peer that stops goes without a word, and is reported as one that failed", async () => {
+  test("a peer that stops does not announce it, and other members report it as failed", async () => {
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);
 
@@ -32,7 +32,7 @@ forEachFailureDetection((kind) => {
     expect(log.lines).toEqual(["member-failed peer1"]);
   });
 
-  test("`await using` leaves at the end of the block", async () => {
+  test("`await using` makes a peer leave at the end of the block", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const log = new EventLog(peer0);
     {
@@ -43,7 +43,7 @@ forEachFailureDetection((kind) => {
     expectAllSeeAll([peer0]);
   });
 
-  test("leave gives up on members that do not answer once its time is over", async () => {
+  test("leave stops waiting for unresponsive members after leaveTimeoutMs", async () => {
     const logger = new RecordingLogger();
     // Only leaveTimeoutMs can end the wait.
     const options = { leaveTimeoutMs: 200, exchangeTimeoutMs: 600_000, probeTimeoutMs: 60_000 };
@@ -61,7 +61,7 @@ forEachFailureDetection((kind) => {
     });
   });
 
-  /** Ways to stop a peer; each has to end, and to leave it stopped. */
+  /** Ways to stop a peer. Each must resolve and leave the peer stopped. */
   const endings: readonly [string, (peer: Peer) => Promise<unknown>][] = [
     ["stop", (peer) => peer.stop()],
     ["leave", (peer) => peer.leave()],
@@ -75,7 +75,7 @@ forEachFailureDetection((kind) => {
     ["leave, then stop", (peer) => peer.leave().then(() => peer.stop())],
   ];
 
-  test.each(endings)("a peer of a cluster can be ended by: %s", async (_, end) => {
+  test.each(endings)("a peer in a cluster ends up stopped after: %s", async (_, end) => {
     const [peer0, peer1] = await startCluster(2);
     const log = new EventLog(peer0);
     await end(peer0);
@@ -84,7 +84,7 @@ forEachFailureDetection((kind) => {
     await eventually(() => expectAllSeeAll([peer1 ?? expect.fail("no peer1")]));
   });
 
-  test.each(endings)("during addSeed a peer can be ended by: %s", async (_, end) => {
+  test.each(endings)("a pending addSeed rejects with STOPPED after: %s", async (_, end) => {
     const { address: silent } = await startSilentHost();
     const peer = await startPeer();
     const seeded = errorCodeOf(peer.addSeed(silent));
@@ -95,7 +95,7 @@ forEachFailureDetection((kind) => {
     await expectStopped(peer);
   });
 
-  test("a peer that leaves takes no updates and no seeds any more", async () => {
+  test("a leaving peer rejects updateInfo and addSeed with STOPPED", async () => {
     const [peer0] = await startCluster(2);
     const left = peer0.leave();
     expect(() => peer0.updateInfo({ name: "too late" })).toThrow(
@@ -113,7 +113,7 @@ async function expectStopped(peer: Peer): Promise<void> {
   expect(await errorCodeOf(peer.addSeed("127.0.0.1:1"))).toBe("STOPPED");
   expect(await peer.events().next()).toEqual({ value: undefined, done: true });
   expect(peer.stats()).toMatchObject({ connections: 0 });
-  // What it knew can still be read.
+  // The peer's last member list can still be read.
   expect(peer.members().has(peer.address)).toBe(true);
   expect(peer.info).toEqual(peer.members().get(peer.address)?.info);
 }

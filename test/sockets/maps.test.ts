@@ -16,7 +16,7 @@ const SAMPLE = new URL("../released/maps-1.bin", import.meta.url);
 const flags = (peer, options = {}) => peer.map("flags", { schema: v.string(), ...options });
 const code = (expected) => expect.objectContaining({ code: expected });
 
-test("a member reads its own write at once, and all have it after seenBy", async () => {
+test('a member reads its own write immediately, and all members have a write after seenBy "all" resolves', async () => {
   const [a, b, c] = await startCluster(3);
   flags(a).set("__proto__", "1");
   expect(flags(a).get("__proto__")).toBe("1");
@@ -32,7 +32,7 @@ test("a member reads its own write at once, and all have it after seenBy", async
   expect(c.stateStats()).toMatchObject([{ kind: "map", name: "flags", size: 1, tombstones: 1 }]);
 });
 
-test("thousands of confirmed writes at once, and a burst beyond a link's queue, reach all", async () => {
+test("thousands of concurrent confirmed writes, and a burst larger than a link's queue, reach all members", async () => {
   const [a, b] = await startCluster(2);
   await Promise.all(Array.from({ length: 3_000 }, (_, at) => flags(a).set(`k${at}`, "v", ALL)));
   expect(flags(b).size).toBe(3_000);
@@ -45,7 +45,7 @@ test("thousands of confirmed writes at once, and a burst beyond a link's queue, 
   expect(Object.values(a.stats().rejected).filter(Boolean)).toEqual([]);
 });
 
-test("watch yields the present keys, then changes and expiries", async () => {
+test("watch yields the existing keys, and then changes and expiries", async () => {
   const [a, b] = await startCluster(2);
   await flags(a).set("one", "1", ALL);
   const events = flags(b).watch();
@@ -61,7 +61,7 @@ test("watch yields the present keys, then changes and expiries", async () => {
   await eventually(() => expect(b.stats().mapKeys + a.stats().mapKeys).toBe(0));
 });
 
-test("leave() hands over the writes that nobody else has, also before the peer has joined", async () => {
+test("leave() hands over the writes that no other member has, even if it is called before the peer has joined", async () => {
   const stayer = await startPeer();
   const leaver = await startPeer({ seeds: [stayer.address], leaveTimeoutMs: 30_000 });
   const map = flags(leaver);
@@ -71,7 +71,7 @@ test("leave() hands over the writes that nobody else has, also before the peer h
   expect(() => map.set("late", "")).toThrow(code("STOPPED"));
 });
 
-test("a value of a newer schema is kept, passed on and reported", async () => {
+test("a value that fails the local schema is still stored and replicated, and is reported as invalid", async () => {
   const logger = new RecordingLogger();
   const [newer, older] = await startCluster(2, { logger });
   await flags(newer, { schema: v.number() }).set("k", 2, ALL);
@@ -84,7 +84,7 @@ test("a value of a newer schema is kept, passed on and reported", async () => {
   expect(next.get("k")).toBe(2);
 });
 
-test("json() carries typed values that a schema reads too, and a schema that throws is named", async () => {
+test("values written with json() can be read through a schema, and a schema that throws or is invalid gives a clear error", async () => {
   const peer = await startPeer();
   const typed = peer.map("flags", { codec: json<string>() });
   typed.set("k", "on");
@@ -95,7 +95,7 @@ test("json() carries typed values that a schema reads too, and a schema that thr
   expect(() => peer.topic("t", { schema: {} })).toThrow("must be a Standard Schema");
 });
 
-test("one name with two lifetimes is an error in one peer, and a warning between two", async () => {
+test("opening one map name with two different lifetimes throws on the same peer, and logs a warning across peers", async () => {
   const logger = new RecordingLogger();
   const [a, b] = await startCluster(2, { logger });
   await flags(a).set("k", "kept", ALL);
@@ -105,7 +105,7 @@ test("one name with two lifetimes is an error in one peer, and a warning between
   expect(flags(a).get("k")).toBe("kept");
 });
 
-test("a full map refuses new keys, and still takes overwrites and deletes", async () => {
+test("a full map refuses new keys, and still accepts overwrites and deletes", async () => {
   const map = flags(await startPeer({ limits: { maxMapBytes: 2 * (128 + 1 + 4) } }));
   map.set("a", "1");
   map.set("b", "1");
@@ -117,7 +117,7 @@ test("a full map refuses new keys, and still takes overwrites and deletes", asyn
   expect(map.entries()).toEqual([["a", "longer"]]);
 });
 
-test("bad keys, values and options change nothing", async () => {
+test("invalid keys, values and options are rejected and change nothing", async () => {
   const peer = await startPeer();
   const map = flags(peer);
   for (const key of ["", "k".repeat(1_025), "\ud800", 1]) {
@@ -133,7 +133,7 @@ test("bad keys, values and options change nothing", async () => {
   expect(peer.stateStats()).toEqual([]);
 });
 
-test("seenBy fails while the peer has not joined, and the write stays", async () => {
+test("a write with seenBy fails before the peer has joined, but is still applied locally", async () => {
   const gone = await unusedAddress();
   const map = flags(await startPeer({ seeds: [gone] }));
   const error = await errorOf(map.set("k", "v", { ...ALL, timeoutMs: 100 }));
@@ -144,7 +144,7 @@ test("seenBy fails while the peer has not joined, and the write stays", async ()
   });
 });
 
-test("a cluster that was stopped whole gets its maps back, and deletes stay", async () => {
+test("a cluster that was stopped completely restores its maps from disk, and deleted keys stay deleted", async () => {
   const [stale, fresh] = [testFolder(), testFolder()];
   const a = await startPeer({ dataDir: stale });
   const b = await startPeer({ dataDir: fresh, seeds: [a.address] });
@@ -160,7 +160,7 @@ test("a cluster that was stopped whole gets its maps back, and deletes stay", as
   await eventually(() => expect(flags(first).entries()).toEqual([["kept", "1"]]));
 });
 
-test("a restarted peer without seeds is not ready before it has asked a member of its snapshot", async () => {
+test("a map of a restarted peer without seeds is ready only after the peer has synced with a member from its snapshot", async () => {
   const dataDir = testFolder();
   const first = await startPeer({ dataDir });
   const other = await startPeer({ seeds: [first.address] });
@@ -172,7 +172,7 @@ test("a restarted peer without seeds is not ready before it has asked a member o
   expect(restarted.get("k")).toBe("new");
 });
 
-test("a peer that was always alone leaves without a wait or a warning", async () => {
+test("a peer that never had other members leaves without waiting or warning about its map writes", async () => {
   const logger = new RecordingLogger();
   const peer = await startPeer({ logger, leaveTimeoutMs: 600_000 });
   flags(peer).set("k", "v");
@@ -180,7 +180,7 @@ test("a peer that was always alone leaves without a wait or a warning", async ()
   expect(logger.lines.filter(({ level }) => level === "warn")).toEqual([]);
 });
 
-test("a map file of format 1 opens whole", async () => {
+test("a map file of format 1 is loaded completely", async () => {
   const dataDir = testFolder();
   copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
   const peer = await startPeer({ dataDir, cluster: "sample" });
@@ -198,7 +198,7 @@ test.each([
   ["that is empty", (bytes) => bytes.subarray(0, 0), "not a map file"],
   ["of a later format", (bytes) => bytes.fill(2, 10, 11), "has format 2"],
   ["of another cluster", (bytes) => bytes, 'the cluster "sample"'],
-])("a map file %s is set aside and reported", async (_, damage, fault) => {
+])("a map file %s is moved aside and reported", async (_, damage, fault) => {
   const [dataDir, logger] = [testFolder(), new RecordingLogger()];
   const bytes = damage(readFileSync(SAMPLE));
   writeFileSync(join(dataDir, "maps.bin"), bytes);
@@ -209,7 +209,7 @@ test.each([
   expect(readFileSync(join(dataDir, aside))).toEqual(bytes);
 });
 
-test("a start under a wrong cluster name leaves the maps to the next start", async () => {
+test("a start with the wrong cluster name does not destroy the maps that a later start with the right name loads", async () => {
   const dataDir = testFolder();
   for (const cluster of ["right", "wrong"]) {
     const peer = await startPeer({ dataDir, cluster });
@@ -219,7 +219,7 @@ test("a start under a wrong cluster name leaves the maps to the next start", asy
   expect(flags(await startPeer({ dataDir, cluster: "right" })).keys()).toEqual(["right"]);
 });
 
-test("a journal is read up to a torn or damaged record, and a stop folds it into the map file", async () => {
+test("a map journal is replayed up to the first torn or damaged record, and a stop merges it into the map file", async () => {
   const dataDir = testFolder();
   copyFileSync(SAMPLE, join(dataDir, "maps.bin"));
   const map = flags(await startPeer({ dataDir, cluster: "sample" }));

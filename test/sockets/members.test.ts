@@ -6,7 +6,7 @@ import { forEachFailureDetection, namesSeenBy, startCluster, startPeer } from ".
 import { RawClient } from "../support/raw-client.js";
 
 forEachFailureDetection(() => {
-  test("members() is a snapshot: what happens later does not change it", async () => {
+  test("members() returns a snapshot that later changes do not affect", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const alone = peer0.members();
     const peer1 = await startPeer({ name: "peer1", seeds: [peer0.address] });
@@ -42,7 +42,7 @@ forEachFailureDetection(() => {
     }
   });
 
-  test("members() shows the version that the peer has now, also when that is all that changed", async () => {
+  test("members() shows the peer's current version even if nothing but the version has changed", async () => {
     const peer = await startPeer({ name: "peer" });
     const { version } = peer.members().get(peer.address) ?? expect.fail("not listed");
     const records = [{ addr: peer.address, version: version + 10, name: "another" }];

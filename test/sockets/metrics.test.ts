@@ -1,5 +1,5 @@
-// The metrics: what a scrape finds, and that the dashboard and
-// the alert rules in deploy/ name no others.
+// Tests the metrics that a scrape returns, and that the dashboard and alert rules in deploy/ refer only to metrics that
+// exist.
 
 import { readFileSync } from "node:fs";
 import { peerMetrics } from "gossip/metrics";
@@ -24,8 +24,8 @@ interface Metric {
   }[];
 }
 
-describe("a scrape", () => {
-  test("finds the members by status, and what happened between them", async () => {
+describe("a metrics scrape", () => {
+  test("reports members by status, and the frames and probes between them", async () => {
     const [first, second] = await startCluster(2);
     const registry = peerMetrics(first);
     expect(await sampleOf(registry, "gossip_members", { status: "live" })).toBe(2);
@@ -44,7 +44,7 @@ describe("a scrape", () => {
     });
   });
 
-  test("finds round trips in buckets that add up", async () => {
+  test("reports round-trip times as a histogram with cumulative buckets", async () => {
     const [first] = await startCluster(2);
     await eventually(() => expect(first.stats().roundTrips.count).toBeGreaterThan(0));
     const text = await peerMetrics(first).metrics();
@@ -54,11 +54,11 @@ describe("a scrape", () => {
     const [, count = ""] = /gossip_round_trip_seconds_count (\d+)/.exec(text) ?? [];
     expect(counts.at(-1)).toBe(Number(count));
     const [, sum = ""] = /gossip_round_trip_seconds_sum ([\d.e-]+)/.exec(text) ?? [];
-    // Seconds, on one machine.
+    // The unit must be seconds: a round trip on one machine takes less than one.
     expect(Number(sum) / Number(count)).toBeLessThan(1);
   });
 
-  test("finds what a topic's publisher and its slow subscriber did", async () => {
+  test("reports a topic's published, delivered, missed and retained messages", async () => {
     const peer = await startPeer({ limits: { maxQueuedMessages: 2 } });
     const topic = peer.topic("prices", { retain: { messages: 4 } });
     const events = topic.subscribe();
@@ -77,7 +77,7 @@ describe("a scrape", () => {
     ]);
   });
 
-  test("finds 100 topics by name, always the same, and the sum of the rest", async () => {
+  test("reports the first 100 topics by name, and sums all later topics under _other", async () => {
     const peer = await startPeer();
     const registry = peerMetrics(peer);
     const published = (topic: string) =>
@@ -88,7 +88,7 @@ describe("a scrape", () => {
     expect(await Promise.all(["t99", "a", "_other"].map(published))).toEqual([1, undefined, 2]);
   });
 
-  test("finds requests by outcome", async () => {
+  test("reports requests by outcome", async () => {
     const peer = await startPeer();
     peer.handle("good", {}, () => 1);
     peer.handle("bad", {}, () => Promise.reject(new Error("no")));
@@ -107,7 +107,7 @@ describe("a scrape", () => {
     ]);
   });
 
-  test("twice finds no counter doubled", async () => {
+  test("that is repeated does not double any counter", async () => {
     const peer = await startPeer({ seeds: ["127.0.0.1:1"] });
     const registry = peerMetrics(peer);
     await eventually(() => expect(peer.stats().linksOpened).toBeGreaterThan(0));
@@ -117,7 +117,7 @@ describe("a scrape", () => {
     expect(opened).toBe(peer.stats().linksOpened);
   });
 
-  test("of the admin service finds those of the process too", async () => {
+  test("of the admin service includes the process metrics", async () => {
     const { admin } = await startAgent();
     const response = await fetch(`${admin.url}/metrics`);
     expect(response.headers.get("content-type")).toMatch(/^text\/plain; version=0\.0\.4/);
@@ -134,12 +134,12 @@ describe("a scrape", () => {
     expect(text).toMatch(/^gossip_start_time_seconds .*^process_start_time_seconds /ms);
   });
 
-  test("finds the event loop's delay that the application measures, if it passes one", async () => {
+  test("reports the event-loop delay that the application measures, if it passes eventLoopDelayMs", async () => {
     const registry = peerMetrics(await startPeer(), { eventLoopDelayMs: () => 250 });
     expect(await sampleOf(registry, "gossip_event_loop_delay_seconds")).toBe(0.25);
   });
 
-  test("finds a block of the application's thread when the peer runs in a worker", async () => {
+  test("reports the time for which the application's thread was blocked when the peer runs in a worker", async () => {
     const registry = peerMetrics(await startPeer({ detector: "worker" }), {
       eventLoopDelayMs: () => 0,
     });
@@ -150,7 +150,7 @@ describe("a scrape", () => {
     });
   });
 
-  test("finds names after the conventions of Prometheus", async () => {
+  test("has metric names that follow the Prometheus conventions", async () => {
     for (const { name, type, help, values } of await allMetrics()) {
       expect(name).toMatch(/^gossip_[a-z]+(_[a-z]+)*$/);
       expect(name.endsWith("_total"), name).toBe(type === "counter");
@@ -164,8 +164,8 @@ describe("a scrape", () => {
   });
 });
 
-describe("deploy/", () => {
-  test("the Grafana dashboard names only metrics that there are", async () => {
+describe("the files in deploy/", () => {
+  test("the Grafana dashboard refers only to metrics that exist", async () => {
     const dashboard = JSON.parse(read("deploy/grafana-dashboard.json")) as {
       panels: { title: string; targets: { expr: string }[] }[];
       templating: { list: { query: unknown }[] };
@@ -178,7 +178,7 @@ describe("deploy/", () => {
     }
   });
 
-  test("the alert rules name only metrics that there are, and say what to do", async () => {
+  test("the alert rules refer only to metrics that exist, and each has a summary and an action", async () => {
     const { groups } = parse(read("deploy/alerts.yaml")) as {
       groups: {
         rules: { alert: string; expr: string; annotations: Record<string, string> }[];
@@ -202,7 +202,7 @@ async function allMetrics(): Promise<Metric[]> {
   return (await registry.getMetricsAsJSON()) as unknown as Metric[];
 }
 
-/** Of the metrics, and of the series that a histogram has. */
+/** Returns the names of all metrics, including the series of each histogram. */
 async function allNames(): Promise<string[]> {
   const ofProcess = (await processMetrics().getMetricsAsJSON()) as unknown as Metric[];
   return [...(await allMetrics()), ...ofProcess].flatMap(({ name, values }) => [

@@ -1,4 +1,5 @@
-// No mistake is silent: the habits of Redis clients, and text from `process.env`.
+// Checks that common mistakes cause a warning, such as arguments in the style of Redis clients, or strings from
+// `process.env` in place of numbers.
 
 import { json, Peer } from "gossip";
 import { runCoordinator } from "gossip/cron";
@@ -34,7 +35,7 @@ async function setUp() {
   };
 }
 
-/** By a part of the warning that they cause. */
+/** Mistaken calls, keyed by a part of the warning that each causes. */
 type Mistakes = Record<string, (parts: Awaited<ReturnType<typeof setUp>>) => unknown>;
 
 const REFUSED: Mistakes = {
@@ -85,17 +86,20 @@ const ACCEPTED: Mistakes = {
   "use JSON.stringify": ({ peer }) => pubSubClient(peer).publish("news", { SECRET }),
 };
 
-test.each(Object.entries(REFUSED))("a refused call warns once: %s", async (text, call) => {
-  const parts = await setUp();
-  // Vitest fails on an unhandled rejection.
-  void call(parts);
-  await errorOf(call(parts));
-  expect(parts.warnings).toEqual([expect.stringContaining(text)]);
-  expect(parts.warnings[0]).not.toContain(SECRET);
-});
+test.each(Object.entries(REFUSED))(
+  "a rejected call logs one warning that contains no value: %s",
+  async (text, call) => {
+    const parts = await setUp();
+    // This call is not awaited. Vitest would fail the test if that caused an unhandled rejection.
+    void call(parts);
+    await errorOf(call(parts));
+    expect(parts.warnings).toEqual([expect.stringContaining(text)]);
+    expect(parts.warnings[0]).not.toContain(SECRET);
+  },
+);
 
 test.each(Object.entries(ACCEPTED))(
-  "a doubtful call works, and warns once: %s",
+  "a suspicious call succeeds, and logs one warning: %s",
   async (text, call) => {
     const parts = await setUp();
     await Promise.all([call(parts), call(parts)]);
@@ -112,19 +116,22 @@ test("a very long lifetime, and a topic whose name contains an arrow, cause no w
   expect(warnings).toEqual([]);
 });
 
-test.each([undefined, { address: "127.0.0.1:0" }])("new Peer(%o) names Peer.start", (options) => {
-  expect(() => Reflect.construct(Peer, [options])).toThrow("await Peer.start(options)");
-});
+test.each([undefined, { address: "127.0.0.1:0" }])(
+  "new Peer(%o) throws an error that points to Peer.start",
+  (options) => {
+    expect(() => Reflect.construct(Peer, [options])).toThrow("await Peer.start(options)");
+  },
+);
 
 test.each([runCoordinator, invalidator, registerGossipResolver, createAdapter, gossipDispatcher])(
-  "%o says that the promise of a peer must be awaited",
+  "%o throws an error that says to await the peer if it is given a promise",
   (call) => {
     const starting = new Promise(nothing);
     expect(() => call(starting)).toThrow(`${call.name} needs a peer, and got a promise: await`);
   },
 );
 
-test("the arguments of forEach, and a loader's own error, cause no warning", async () => {
+test("the extra arguments that forEach passes, and an error thrown by a loader, cause no warning", async () => {
   const { store, map, warnings } = await setUp();
   for (const keys of [["a", "b"], new Set(["a"])]) {
     keys.forEach(store.delete, store);
@@ -134,7 +141,7 @@ test("the arguments of forEach, and a loader's own error, cause no warning", asy
   expect(warnings).toEqual([]);
 });
 
-test("without a logger, refusals that differ in a number are one process warning", async () => {
+test("without a logger, rejected calls whose messages differ only in a number cause a single process warning", async () => {
   const emit = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => emit.mockRestore());
   const store = (await startPeer()).store("cache");

@@ -1,4 +1,4 @@
-// A peer to which more connect than it takes: those that it turns away leave a trace.
+// Checks that connections beyond a peer's inbound limit are counted and logged.
 
 import { connect } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
@@ -7,7 +7,7 @@ import { portOf } from "../support/hosts.js";
 import { startPeer } from "../support/peers.js";
 import { RecordingLogger } from "../support/recording-logger.js";
 
-test("a connection that is turned away is counted and logged", async () => {
+test("a connection that is refused because of maxInboundConnections is counted and logged", async () => {
   const logger = new RecordingLogger();
   const peer = await startPeer({ logger, limits: { maxInboundConnections: 2 } });
   for (let count = 0; count < 5; count += 1) {

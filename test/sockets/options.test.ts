@@ -1,4 +1,4 @@
-// What a peer cannot be started with: each is refused with a code, and a message that names it.
+// Tests invalid options of `Peer.start`. Each is rejected with an error code and a message that names the option.
 
 import { Peer, type PeerOptions } from "gossip";
 import { expect, test } from "vitest";
@@ -6,7 +6,7 @@ import { errorOf, startPeer } from "../support/peers.js";
 
 const ADDRESS = "127.0.0.1:0";
 
-/** Options that plain JavaScript may pass, with the option that the message has to begin with. */
+/** Invalid options that plain JavaScript can pass, each with the option name that the error message must start with. */
 const invalidOptions: readonly [string, unknown][] = [
   ["options", undefined],
   ["options", null],
@@ -28,11 +28,14 @@ const invalidOptions: readonly [string, unknown][] = [
   ["pingPeriod", { address: ADDRESS, pingPeriod: 100 }],
 ];
 
-test.each(invalidOptions)("INVALID_OPTION names %s in %j", async (name, options) => {
-  const { code, message } = await errorOf(Peer.start(options as PeerOptions));
-  expect(code).toBe("INVALID_OPTION");
-  expect(message.split(" ")[0]).toBe(name);
-});
+test.each(invalidOptions)(
+  "the INVALID_OPTION message names %s for the options %j",
+  async (name, options) => {
+    const { code, message } = await errorOf(Peer.start(options as PeerOptions));
+    expect(code).toBe("INVALID_OPTION");
+    expect(message.split(" ")[0]).toBe(name);
+  },
+);
 
 const invalidAddresses: readonly [string, PeerOptions][] = [
   ["a port alone", { address: "7946" }],
@@ -46,19 +49,22 @@ const invalidAddresses: readonly [string, PeerOptions][] = [
   ["an advertised address for all", { address: ADDRESS, advertiseAddress: "0.0.0.0:7946" }],
 ];
 
-test.each(invalidAddresses)("INVALID_ADDRESS shows the address: %s", async (_, options) => {
-  const { code, message } = await errorOf(Peer.start(options));
-  expect(code).toBe("INVALID_ADDRESS");
-  const given = options.advertiseAddress ?? options.seeds?.[0] ?? options.address;
-  expect(message).toContain(JSON.stringify(given));
-});
+test.each(invalidAddresses)(
+  "the INVALID_ADDRESS message quotes the address: %s",
+  async (_, options) => {
+    const { code, message } = await errorOf(Peer.start(options));
+    expect(code).toBe("INVALID_ADDRESS");
+    const given = options.advertiseAddress ?? options.seeds?.[0] ?? options.address;
+    expect(message).toContain(JSON.stringify(given));
+  },
+);
 
 test.each([
   ["no name", {}],
   ["a name that is no string", { name: 5 }],
   ["a name above 1 KiB", { name: "é".repeat(513) }],
   ["half of a surrogate pair", { name: "\ud800" }],
-])("INVALID_INFO at the start and at an update: %s", async (_, given) => {
+])("Peer.start and updateInfo fail with INVALID_INFO for: %s", async (_, given) => {
   const info = given as { name: string };
   expect((await errorOf(Peer.start({ address: ADDRESS, info }))).code).toBe("INVALID_INFO");
 
@@ -67,7 +73,7 @@ test.each([
   expect(peer.info).toEqual({ name: "before" });
 });
 
-test("more seeds than limits.maxSeeds are TOO_MANY_SEEDS, counted without repetitions", async () => {
+test("more distinct seeds than limits.maxSeeds fail with TOO_MANY_SEEDS, and duplicates count once", async () => {
   const limits = { maxSeeds: 1 };
   const seeds = ["127.0.0.1:1", "127.0.0.1:2"];
   const { code, message } = await errorOf(Peer.start({ address: ADDRESS, limits, seeds }));

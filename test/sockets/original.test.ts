@@ -1,4 +1,4 @@
-// The scenarios by which the original program is tested, against real gRPC.
+// The test scenarios of the original Go program, run over real gRPC.
 
 import { expect, test } from "vitest";
 import { eventually } from "../support/eventually.js";
@@ -28,7 +28,7 @@ forEachFailureDetection(() => {
     expect(peer.info).toEqual({ name: "still alone" });
   });
 
-  test("a dead seed is an error, and no member", async () => {
+  test("addSeed fails for an unreachable seed, and does not list it as a member", async () => {
     const peer = await startPeer();
     const dead = await unusedAddress();
 
@@ -36,7 +36,7 @@ forEachFailureDetection(() => {
     expect(addressesSeenBy(peer)).toEqual([peer.address]);
   });
 
-  test("two peers find each other, see each other's updates, and one notices that the other stops", async () => {
+  test("two peers find each other and see each other's updates, and one detects when the other stops", async () => {
     const peer0 = await startPeer({ name: "peer0" });
     const peer1 = await startPeer({ name: "peer1" });
     await peer0.addSeed(peer1.address);
@@ -51,7 +51,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll([peer0]));
   });
 
-  test("ten peers that joined through one seed stay together without it", async () => {
+  test("ten peers that joined through one seed stay connected after the seed stops", async () => {
     const main = await startPeer({ name: "main" });
     const others = await Promise.all(
       Array.from({ length: 10 }, (_, index) => startPeer({ name: `peer${index}` })),
@@ -66,7 +66,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll(others));
   });
 
-  test("two groups stay apart until one seed joins them", async () => {
+  test("two groups stay separate until a member of one adds a member of the other as a seed", async () => {
     const [red0, red1] = [await startPeer({ name: "red0" }), await startPeer({ name: "red1" })];
     const [blue0, blue1] = [await startPeer({ name: "blue0" }), await startPeer({ name: "blue1" })];
     await red0.addSeed(red1.address);
@@ -74,7 +74,7 @@ forEachFailureDetection(() => {
     await eventually(() => expectAllSeeAll([red0, red1]));
     await eventually(() => expectAllSeeAll([blue0, blue1]));
 
-    // Many exchanges later they still know nothing of each other.
+    // After several more exchanges, the groups still do not know each other.
     const before = countAnswered(red0);
     await eventually(() => expect(countAnswered(red0)).toBeGreaterThan(before + 5));
     expectAllSeeAll([red0, red1]);

@@ -1,4 +1,4 @@
-// Whose key it is, and which members take work, over real gRPC on loopback.
+// Tests key ownership and which members take work, over real gRPC on loopback.
 
 import { GossipError, type Peer } from "gossip";
 import { readinessOf } from "gossip/http";
@@ -13,9 +13,9 @@ function ownersBy(peer: Peer): (string | undefined)[] {
   return KEYS.map((key) => peer.owner(key)?.address);
 }
 
-test("all peers name the same owners; one that is cordoned owns nothing, and stays a member", async () => {
+test("all peers agree on the owners of keys, and a cordoned member owns no keys but stays a member", async () => {
   const [a, b, c] = await startCluster(3);
-  // A worker's notice of a new member may come after a read of the list has shown it.
+  // With a detector worker, the notification of a new member may arrive after `members()` already shows it.
   await eventually(() => {
     expect(new Set(ownersBy(a)).size).toBe(3);
     expect(ownersBy(b as Peer)).toEqual(ownersBy(a));
@@ -38,7 +38,7 @@ test("all peers name the same owners; one that is cordoned owns nothing, and sta
   await eventually(() => expect(ownersBy(c as Peer)).toContain(address));
 });
 
-test("a request for a key runs at its owner alone", async () => {
+test("a request with a key runs only at the key's owner", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const ran: string[] = [];
   for (const peer of [a, b]) peer.handle("put", {}, () => void ran.push(peer.address));
@@ -53,7 +53,7 @@ test("a request for a key runs at its owner alone", async () => {
   await a.request(b.address, "put", 1, { key, epoch: a.epoch });
   await a.requestOwner(key, "put", 1);
   expect(ran).toEqual([b.address, b.address]);
-  // It goes to the next owner once the first takes no more.
+  // After the owner is cordoned, the request goes to the next owner.
   void b.cordon();
   await a.requestOwner(key, "put", 1);
   expect(ran.at(-1)).toBe(a.address);
@@ -70,7 +70,7 @@ test("moves yields the current owners first, and then each change", async () => 
   expect((await moves.next()).done).toBe(true);
 });
 
-test("nobody owns anything before enough members are ready", async () => {
+test("no key has an owner until minMembers members are ready", async () => {
   const a = await startPeer({ minMembers: 2 });
   expect(a.owner("key")).toBeUndefined();
   expect(await errorCodeOf(a.requestOwner("key", "put", 1, { timeoutMs: 50 }))).toBe("NOT_OWNER");
@@ -82,7 +82,7 @@ test("nobody owns anything before enough members are ready", async () => {
   expect(() => a.owners("key", { count: 0 })).toThrow(GossipError);
 });
 
-test("copies go to different zones first, and a weight that is no number is 1", async () => {
+test("owners with spread are chosen from different zones, even if a member's weight is not a number", async () => {
   const zones = ["a", "a", "b", "b"];
   const first = await startPeer({ info: { name: "0", metadata: { zone: "a", weight: "NaN" } } });
   const seeds = [first.address];
@@ -95,7 +95,7 @@ test("copies go to different zones first, and a weight that is no number is 1", 
   }
 });
 
-test("a peer that is to agree first is joining until it does, and then ready", async () => {
+test('a peer with ready: "manual" stays in the joining phase until setReady() is called', async () => {
   const first = await startPeer({ ready: "auto" });
   await first.ready({ timeoutMs: 60_000 });
   const second = await startPeer({ ready: "manual", seeds: [first.address] });
@@ -107,7 +107,7 @@ test("a peer that is to agree first is joining until it does, and then ready", a
   expect(first.members().get(second.address)?.info).toEqual(second.info);
 });
 
-test("ready rejects with the name of a seed that does not answer", async () => {
+test("ready rejects with the address of a seed that does not answer, or with the reason of its abort signal", async () => {
   const seed = await unusedAddress();
   const peer = await startPeer({ seeds: [seed] });
   await eventually(async () => {
@@ -120,7 +120,7 @@ test("ready rejects with the name of a seed that does not answer", async () => {
   await expect(waiting).rejects.toThrow("enough");
 });
 
-test("a peer with a health check is ready once it has passed, and not before", async () => {
+test("a peer with a health check becomes ready only after the check has passed", async () => {
   const other = await startPeer();
   let pass = (): void => {};
   const check = () => new Promise<void>((resolve) => (pass = resolve));
@@ -135,7 +135,7 @@ test("a peer with a health check is ready once it has passed, and not before", a
   await eventually(() => expect(other.members().get(peer.address)?.reason).toBe("no disk"));
 });
 
-test("a health check that fails is told to all, and so is one that hangs; it stays a member", async () => {
+test("a member whose health check fails or hangs is shown to others as not serving, and stays a member", async () => {
   let answer: () => unknown = () => true;
   const first = await startPeer();
   const checked = await startPeer({
@@ -160,7 +160,7 @@ test("a health check that fails is told to all, and so is one that hangs; it sta
   }
 });
 
-test("an update changes what it names, and deletes what is undefined", async () => {
+test("update() changes only the given fields, and deletes metadata keys that are set to undefined", async () => {
   const peer = await startPeer({ info: { name: "a", metadata: { role: "api", zone: "a" } } });
   peer.update({ metadata: { zone: "b" } });
   expect(peer.info).toEqual({ name: "a", metadata: { role: "api", zone: "b" } });
@@ -173,7 +173,7 @@ test("an update changes what it names, and deletes what is undefined", async () 
   expect(() => peer.update({ metadata: { "gossip.phase": "ready" } })).toThrow("which is reserved");
 });
 
-test("a watch gives the members that are there, and then what becomes of them", async () => {
+test("watch yields members as they start to match its filter, change and leave, and rejects if the filter throws", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const watch = a.watch({ where: "role=api" });
   b.update({ metadata: { role: "api" } });
@@ -191,7 +191,7 @@ test("a watch gives the members that are there, and then what becomes of them", 
   await expect(broken.next()).rejects.toThrow("a filter of one's own");
 });
 
-test("a health check that never settles is made again, and one that is always late stays not serving", async () => {
+test("a health check that never settles is retried, and a check that always passes after its timeout leaves the peer not serving", async () => {
   const hang = new Promise(() => {});
   let answer: () => unknown = () => hang;
   const peer = await startPeer({
@@ -199,7 +199,7 @@ test("a health check that never settles is made again, and one that is always la
   });
   const health = () => peer.members().get(peer.address)?.health;
   await eventually(() => expect(health()).toBe("not-serving"));
-  // Each check passes only once the next has begun, and so after its timeout.
+  // Each check passes only when the next check starts, which is after its own timeout.
   const seen: unknown[] = [];
   let passPrevious = (): void => {};
   answer = () => {
@@ -213,7 +213,7 @@ test("a health check that never settles is made again, and one that is always la
   await eventually(() => expect(health()).toBe("serving"));
 });
 
-test("a peer with as much metadata as it may have can be cordoned, and is still listed by newcomers", async () => {
+test("a peer with the maximum number of metadata keys can be cordoned, and is still listed by newcomers", async () => {
   const metadata = Object.fromEntries(Array.from({ length: 128 }, (_, key) => [`key-${key}`, "x"]));
   const full = await startPeer({ info: { name: "full", metadata } });
   void full.cordon(`${"x".repeat(199)}😀`);
@@ -225,7 +225,7 @@ test("a peer with as much metadata as it may have can be cordoned, and is still 
   expect(members.get(full.address)?.reason?.isWellFormed()).toBe(true);
 });
 
-test("a wait rejects on a stop, a timeout or an invalid duration", async () => {
+test("ready and waitFor reject when the peer stops, and invalid durations, epochs and filters are refused", async () => {
   const peer = await startPeer({ ready: "manual" });
   const waiting = [peer.ready(), peer.waitFor(() => false)];
   expect(await errorCodeOf(peer.ready({ timeoutMs: Number.NaN }))).toBe("INVALID_OPTION");
@@ -239,7 +239,7 @@ test("a wait rejects on a stop, a timeout or an invalid duration", async () => {
   }
 });
 
-test("a filter in the place of options is refused, and not ignored", async () => {
+test("a filter string that is passed in place of an options object is refused, not ignored", async () => {
   const peer = await startPeer();
   const filter = "role=api" as unknown as object;
   const calls = [
@@ -254,7 +254,7 @@ test("a filter in the place of options is refused, and not ignored", async () =>
   );
 });
 
-test("in the legacy protocol nobody can be cordoned, and all may own keys", async () => {
+test("with the legacy protocol, cordon throws, and the peer still owns keys", async () => {
   const peer = await startPeer({ failureDetection: "immediate" });
   expect(() => peer.cordon()).toThrow("immediate");
   expect(peer.isOwner("key")).toBe(true);
@@ -262,7 +262,7 @@ test("in the legacy protocol nobody can be cordoned, and all may own keys", asyn
 });
 
 test.each(["leaves", "crashes"])(
-  "who is left once the other %s owns everything, and takes work",
+  "the last remaining member owns all keys and takes work after the other member %s",
   async (how) => {
     const first = await startPeer({ ready: "auto" });
     const last = await startPeer({ ready: "auto", seeds: [first.address] });
@@ -283,7 +283,7 @@ test.each(["leaves", "crashes"])(
   },
 );
 
-test("a member is asked as its address is, and an epoch says nothing without a key", async () => {
+test("request accepts a member object in place of an address, and rejects an epoch without a key", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.handle("name", {}, () => "b");
   const member = a.members().get(b.address) ?? expect.fail("it is listed");
@@ -292,7 +292,7 @@ test("a member is asked as its address is, and an epoch says nothing without a k
   expect(await errorCodeOf(lone)).toBe("INVALID_OPTION");
 });
 
-test("a key of a megabyte has an owner, and a filter that throws harms nothing", async () => {
+test("a key of one megabyte has an owner, and a filter that throws does not break later requests", async () => {
   const peer = await startPeer();
   const key = "k".repeat(1 << 20);
   const where = (): boolean => {
@@ -303,7 +303,7 @@ test("a key of a megabyte has an owner, and a filter that throws harms nothing",
   expect(await peer.requestOwner(key, "echo")).toBe("done");
 });
 
-test("a member that ceases to own a key while the schema checks the task refuses it, with its epoch", async () => {
+test("a member that loses a key while the schema validates the request refuses it with NOT_OWNER and its current epoch", async () => {
   const peer = await startPeer();
   const validate = async (value: unknown) => {
     void peer.cordon();
@@ -319,7 +319,7 @@ test("a member that ceases to own a key while the schema checks the task refuses
   expect(peer.stats().ownerRefusals).toBe(1);
 });
 
-test("a peer that only looks owns keys among its like, and none beside an application", async () => {
+test('a peer with ownsKeys: "auto" owns keys only while no application peer is present, or after it registers a handler', async () => {
   const looker = await startPeer({ ownsKeys: "auto" });
   const seeds = [looker.address];
   const never = await startPeer({ ownsKeys: "never", seeds });
@@ -331,7 +331,7 @@ test("a peer that only looks owns keys among its like, and none beside an applic
   await eventually(() => expect(new Set(ownersBy(application)).size).toBe(2));
 });
 
-test("an ownerId places keys whatever the address is", async () => {
+test("a member with an ownerId owns the same keys after it restarts at another address", async () => {
   const first = await startPeer({ ownerId: "a" });
   const placements: unknown[][] = [];
   for (let boot = 0; boot < 2; boot += 1) {
@@ -344,7 +344,7 @@ test("an ownerId places keys whatever the address is", async () => {
   expect(placements[1]).toEqual(placements[0]);
 });
 
-test("every ownership call takes where, and a request ignores one that cannot travel", async () => {
+test("all ownership calls accept a where filter, and requestOwner ignores a function filter, which cannot be sent", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   b.update({ metadata: { role: "store" } });
   b.handle("name", {}, () => "b");
@@ -358,7 +358,7 @@ test("every ownership call takes where, and a request ignores one that cannot tr
   expect(await a.requestOwner(key, "name", undefined, unsendable)).toBe("a");
 });
 
-test("a request is served when the epochs differ and both sides agree about its key", async () => {
+test("a request with a key is served despite different epochs if both peers agree on the key's owner, unless it passes an epoch", async () => {
   const owner = await startPeer({ minMembers: 1 });
   const asker = await startPeer({ minMembers: 3, seeds: [owner.address] });
   await Promise.all([owner, asker].map((peer) => peer.waitFor((members) => members.size === 2)));
@@ -370,7 +370,7 @@ test("a request is served when the epochs differ and both sides agree about its 
   expect(await errorCodeOf(strict)).toBe("NOT_OWNER");
 });
 
-test("an idempotent request goes to the next owner when a hanging one loses the key", async () => {
+test("an idempotent request is retried at the next owner when the owner whose handler hangs loses the key", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   a.handle("get", {}, () => "a");
   b.handle("get", {}, () => new Promise(() => void b.cordon()));
@@ -378,7 +378,7 @@ test("an idempotent request goes to the next owner when a hanging one loses the 
   expect(await a.requestOwner(key, "get", 1, { idempotent: true, timeoutMs: 3_600_000 })).toBe("a");
 });
 
-test("moves follows a collection that changes", async () => {
+test("moves tracks keys that are later added to or removed from its collection", async () => {
   const [a, b] = (await startCluster(2)) as [Peer, Peer];
   const [dropped = "", added = ""] = KEYS.filter((each) => b.isOwner(each));
   const keys = new Map([[dropped, 1]]);

@@ -9,7 +9,7 @@ import { errorCodeOf, restartPeer, startCluster, startPeer } from "../support/pe
 const schema = v.object({ room: v.string() });
 const online = (peer) => peer.presence("online", { schema });
 
-test("each member has its own entry for a key, and a newcomer has all once it is ready", async () => {
+test("each member has its own entry for a key, and a newcomer has all entries after ready()", async () => {
   const [a, b] = await startCluster(2);
   online(a).set("ann", { room: "1" });
   online(b).set("ann", { room: "2" });
@@ -28,22 +28,25 @@ test("each member has its own entry for a key, and a newcomer has all once it is
   expect(a.stateStats()).toMatchObject([{ kind: "presence", name: "online", size: 2 }]);
 });
 
-test.each(["leave", "stop", "restart"])("entries vanish after their member's %s", async (end) => {
-  const [a, b] = await startCluster(2);
-  const events = online(a).watch();
-  const entry = { key: "bob", member: b.address };
-  online(b).set("bob", { room: "1" });
-  expect((await events.next()).value).toEqual({ type: "set", ...entry, value: { room: "1" } });
-  const own = online(b);
-  await (end === "leave" ? b.leave() : b.stop());
-  if (end === "restart") await restartPeer(b.address, { seeds: [a.address] });
-  expect((await events.next()).value).toEqual({ type: "delete", ...entry });
-  expect(online(a).has("bob")).toBe(false);
-  own.delete("bob");
-  expect(() => own.set("bob", { room: "1" })).toThrow(/stopped/);
-});
+test.each(["leave", "stop", "restart"])(
+  "presence entries are removed after their member's %s",
+  async (end) => {
+    const [a, b] = await startCluster(2);
+    const events = online(a).watch();
+    const entry = { key: "bob", member: b.address };
+    online(b).set("bob", { room: "1" });
+    expect((await events.next()).value).toEqual({ type: "set", ...entry, value: { room: "1" } });
+    const own = online(b);
+    await (end === "leave" ? b.leave() : b.stop());
+    if (end === "restart") await restartPeer(b.address, { seeds: [a.address] });
+    expect((await events.next()).value).toEqual({ type: "delete", ...entry });
+    expect(online(a).has("bob")).toBe(false);
+    own.delete("bob");
+    expect(() => own.set("bob", { room: "1" })).toThrow(/stopped/);
+  },
+);
 
-test("a slow reader gets the present entries, then only the newest state of each", async () => {
+test("a slow reader gets the existing entries, and then only the latest state of each changed entry", async () => {
   const peer = await startPeer();
   const users = online(peer);
   users.set("u-1", { room: "first" });
@@ -65,14 +68,14 @@ test("a slow reader gets the present entries, then only the newest state of each
   ]);
 });
 
-test("set and delete refuse options, which they would not honour", async () => {
+test("set and delete reject an options argument instead of ignoring it", async () => {
   const users = online(await startPeer());
   expect(() => users.set("ann", { room: "1" }, { seenBy: "all" })).toThrow(/await ready/);
   expect(() => users.delete("ann", { seenBy: "all" })).toThrow(/await ready/);
   expect(users.size).toBe(0);
 });
 
-test("a signal ends a watch", async () => {
+test("aborting the signal ends a watch", async () => {
   const controller = new AbortController();
   const next = online(await startPeer())
     .watch({ signal: controller.signal })
@@ -81,7 +84,7 @@ test("a signal ends a watch", async () => {
   expect(await next).toEqual({ done: true, value: undefined });
 });
 
-test("a value of another schema is reported and left out", async () => {
+test("a value that fails the schema is reported as invalid and omitted from entries()", async () => {
   const [a, b] = await startCluster(2);
   b.presence("online", { schema: v.number() }).set("ann", 1);
   await eventually(() => expect(online(a).has("ann")).toBe(true));

@@ -1,4 +1,5 @@
-// In development, only the address in a folder that a running process has locked is a seed.
+// Checks that in development an address is used as a seed only if a running process holds the lock of the folder that
+// records it.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,10 +10,13 @@ import { testFolder } from "../support/folder.js";
 
 const LISTEN = "127.0.0.1:7000";
 
-/** No test listens on these ports, or dials them. */
+/**
+ * Returns helpers that simulate the processes of one project. Nothing listens on the ports that they use, and nothing
+ * dials them.
+ */
 function project() {
   const sharedDir = testFolder();
-  /** Leaves a folder as a crash does: with an address, and without a lock. */
+  /** Creates a folder as a crashed process leaves it: with an address file, and without a lock. */
   const crashIn = (name: string, address: string) => {
     mkdirSync(join(sharedDir, name), { recursive: true });
     writeFileSync(join(sharedDir, name, "address"), address);
@@ -29,7 +33,7 @@ function project() {
   return { crashIn, startIn };
 }
 
-test("the address of a crashed process is no seed, and its port is not avoided", async () => {
+test("the address of a crashed process is not used as a seed, and its port may be reused", async () => {
   const { crashIn, startIn } = project();
   crashIn("w1", "127.0.0.1:7001");
   const { ports } = await startIn(".");
@@ -48,7 +52,7 @@ test("a running process is a seed until it crashes", async () => {
   await expect(source()).resolves.toEqual([]);
 });
 
-test("a process that takes a crashed one's folder does not pass that address off as its own", async () => {
+test("a process that reuses the folder of a crashed process does not make the stale address in it a seed", async () => {
   const { crashIn, startIn } = project();
   crashIn("w1", "127.0.0.1:7001");
   await startIn("w1");

@@ -1,5 +1,5 @@
-// The package beside itself: a copy of it in another realm, as Jest and vitest's vmThreads make one for
-// each file of tests. Nothing may be decided by a class that the other side has a double of.
+// Loads a second copy of the package in another JavaScript realm, as Jest and vitest's vmThreads do for each test file.
+// No check may depend on the identity of a class that each realm has its own copy of.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -59,7 +59,7 @@ async function startForeign(
   return peer;
 }
 
-test("the copy in the other realm is another one", () => {
+test("the package and the built-in classes in the other realm are distinct from those in this realm", () => {
   expect(realm.exports.GossipError).not.toBe(GossipError);
   expect(realm.run("Error")).not.toBe(Error);
   expect(realm.run("Uint8Array")).not.toBe(Uint8Array);
@@ -82,7 +82,7 @@ describe("a data directory", () => {
 });
 
 describe("GossipError", () => {
-  test("is known in each copy as an error of the package", async () => {
+  test("from either realm's copy of the package is an instance of the other copy's GossipError", async () => {
     const foreign = await startForeign().then((peer) => errorOf(peer.askLinks("127.0.0.1:1")));
     expect(foreign).toBeInstanceOf(GossipError);
     expect(foreign.code).toBe("UNKNOWN_MEMBER");
@@ -90,7 +90,7 @@ describe("GossipError", () => {
     expect(ours instanceof realm.exports.GossipError).toBe(true);
   });
 
-  test("is not what others are", () => {
+  test("supports instanceof for subclasses, and does not match unrelated values", () => {
     class Special extends GossipError {}
     const special = new Special("STOPPED", "it stopped");
     expect(special).toBeInstanceOf(GossipError);
@@ -102,8 +102,8 @@ describe("GossipError", () => {
   });
 });
 
-describe("bytes of another realm", () => {
-  test("are a value of the metadata", async () => {
+describe("byte arrays from another realm", () => {
+  test("are accepted as metadata values", async () => {
     const value = realm.run("Uint8Array.of(1, 2, 3)") as Uint8Array;
     const peer = await startPeer({ info: { name: "", metadata: { key: value } } });
     expect(peer.info.metadata).toEqual({ key: Uint8Array.of(1, 2, 3) });
@@ -112,7 +112,7 @@ describe("bytes of another realm", () => {
     expect(checked.metadata?.["key"]).toHaveProperty("length", 1);
   });
 
-  test("are shown by the admin service as what they are", async () => {
+  test("are shown as binary data by the admin service", async () => {
     const metadata = { key: Uint8Array.of(1, 2, 3) };
     const seed = await startPeer({ info: { name: "ours", metadata } });
     const peer = await startForeign({ info: { name: "foreign", metadata }, seeds: [seed.address] });
@@ -129,22 +129,22 @@ describe("bytes of another realm", () => {
     });
   });
 
-  test("are certificates and a key", async () => {
+  test("are accepted as TLS certificates", async () => {
     const { ca, cert, key } = await (await TestAuthority.make()).issue();
     const tls = { ca: Buffer.from(ca), cert: new TextEncoder().encode(cert), key };
     expect(await realm.exports.readTls(tls)).toMatchObject({ ca, cert, key });
   });
 });
 
-describe("what Node throws in another realm", () => {
-  test("tells whether compressed bytes are too many or are none", () => {
+describe("in another realm, errors from Node", () => {
+  test("are recognised as an inflated frame that exceeds its size limit", () => {
     const rejections = new realm.exports.RejectionCounter();
     const bytes = deflateRawSync(Buffer.alloc(2_000));
     expect(realm.exports.inflated(bytes, 1_000, rejections)).toBeUndefined();
     expect(rejections.take().map(({ reason }) => reason)).toEqual(["inflated-too-long"]);
   });
 
-  test("tells a caller why its compressed message is refused", () => {
+  test("are recognised as a gRPC message that decompresses beyond its size limit", () => {
     const reader = new realm.exports.MessageReader({
       maxBytes: 1_000,
       encoding: "gzip",
@@ -156,7 +156,7 @@ describe("what Node throws in another realm", () => {
     expect(fault?.details).toContain("decompresses to a size larger than max");
   });
 
-  test("tells that a port is closed, whichever addresses its name has", async () => {
+  test("are recognised as a refused connection, for an IP address and for a host name", async () => {
     const port = portOf(await unusedAddress());
     for (const host of ["127.0.0.1", "localhost"]) {
       const outcome = await new Promise((resolve) => {
@@ -172,10 +172,13 @@ describe("what Node throws in another realm", () => {
   });
 });
 
-/** Classes of the language and of the web: each realm has its own. */
+/** Matches `instanceof` checks for built-in and web classes, of which each realm has its own copy. */
 const DOUBLED =
   /instanceof (\w*Error|\w+Array|ArrayBuffer|DataView|Map|Set|WeakMap|Promise|RegExp|Date|Function|Object|Array|URL|AbortSignal|Headers|Buffer)\b/g;
-/** Ours, or of a library that looks at a brand, as GossipError does. */
+/**
+ * Error classes that are safe to use with `instanceof`: the package's own, and those of libraries that check a brand,
+ * as GossipError does.
+ */
 const TOLD_BY_BRAND: readonly string[] = [
   "CommanderError",
   "ConnectError",
@@ -185,7 +188,7 @@ const TOLD_BY_BRAND: readonly string[] = [
   "WrongNameError",
 ];
 
-test("no file of the package asks for a class that each realm has for itself", () => {
+test("no source file uses instanceof with a built-in class that differs between realms", () => {
   const root = fileURLToPath(new URL("../../src", import.meta.url));
   const files = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((name) => {
     return /^(?!agent.dashboard|agent.gen|gen).*[.]ts$/.test(name) && !/[.]test[.]ts$/.test(name);

@@ -16,7 +16,7 @@ function gate() {
   return { open, opened };
 }
 
-test("a burst beyond the member's limit waits at the asker, in order", async () => {
+test("a burst beyond maxRequestsPerMember is queued at the sender and handled in order", async () => {
   const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 8 } });
   const seen: number[] = [];
   peer.handle("note", { schema: v.number() }, (number) => void seen.push(number));
@@ -25,7 +25,7 @@ test("a burst beyond the member's limit waits at the asker, in order", async () 
   expect(seen).toEqual(numbers);
 });
 
-test("handlers that call each other do not deadlock at the defaults", async () => {
+test("handlers that call each other do not deadlock with the default limits", async () => {
   const [asker, peer] = await startCluster(2);
   for (const each of [asker, peer]) {
     each.handle("down", { schema: v.number() }, (depth, { from }) => {
@@ -36,7 +36,7 @@ test("handlers that call each other do not deadlock at the defaults", async () =
   expect(new Set(await Promise.all(burst))).toEqual(new Set(["bottom"]));
 });
 
-test("requests that timed out free their places, although their handlers hang", async () => {
+test("requests that time out free their slots even if their handlers hang", async () => {
   const [asker, peer] = await startCluster(2, { limits: { maxRequestsPerMember: 2 } });
   peer.handle("hang", {}, () => new Promise(() => {}));
   peer.handle("ping", {}, () => "pong");
@@ -47,15 +47,22 @@ test("requests that timed out free their places, although their handlers hang", 
   expect(await asker.request(peer, "ping")).toBe("pong");
 });
 
-test.each(["thread", "worker"])("a definition, a codec and headers work in a %s", async (mode) => {
-  const [asker, peer] = await startCluster(2, mode === "worker" ? { detector: mode } : {});
-  const codec = { encode: serialize, decode: deserialize };
-  const tag = defineRequest("tag", { schema: v.set(v.string()), answer: v.set(v.string()), codec });
-  peer.handle(tag, {}, (tags, { headers }) => tags.add(headers["trace"] ?? "none"));
-  const tags = await asker.request(peer, tag, new Set(["a"]), { headers: { trace: "t" } });
-  expect([...tags]).toEqual(["a", "t"]);
-  expect(await errorOf(asker.request(peer, "tag", 1))).toMatchObject({ reason: "refused" });
-});
+test.each(["thread", "worker"])(
+  "a request definition with a codec and headers works in %s mode",
+  async (mode) => {
+    const [asker, peer] = await startCluster(2, mode === "worker" ? { detector: mode } : {});
+    const codec = { encode: serialize, decode: deserialize };
+    const tag = defineRequest("tag", {
+      schema: v.set(v.string()),
+      answer: v.set(v.string()),
+      codec,
+    });
+    peer.handle(tag, {}, (tags, { headers }) => tags.add(headers["trace"] ?? "none"));
+    const tags = await asker.request(peer, tag, new Set(["a"]), { headers: { trace: "t" } });
+    expect([...tags]).toEqual(["a", "t"]);
+    expect(await errorOf(asker.request(peer, "tag", 1))).toMatchObject({ reason: "refused" });
+  },
+);
 
 test("fields that the answer schema strips are not sent, and transforms apply once", async () => {
   const peer = await startPeer();
@@ -83,14 +90,14 @@ test("a handler inherits no AsyncLocalStorage context from another request", asy
   storage.disable();
 });
 
-test("a request made before the join waits for its member", async () => {
+test("a request made before the peer has joined waits until its target member is known", async () => {
   const peer = await startPeer();
   peer.handle("ping", {}, () => "pong");
   const asker = await startPeer({ seeds: [peer.address] });
   expect(await asker.request(peer, "ping")).toBe("pong");
 });
 
-test("leave finishes running and waiting requests, whose handlers can still ask", async () => {
+test("leave finishes running and queued requests, and their handlers can still send requests", async () => {
   const [asker, peer] = await startCluster(2);
   const { open, opened } = gate();
   asker.handle("lookup", {}, () => "found");
@@ -120,7 +127,7 @@ test("under load, every request to a leaving member is answered or known not to 
   expect(answered).toBe(ran);
 });
 
-test("requestAny spreads over the handlers, prefers near ones, and reports when there is none", async () => {
+test("requestAny balances across the members with a handler, prefers near members, and fails if no member has a handler", async () => {
   const peers = await startCluster(4);
   const [asker] = peers;
   await Promise.all(peers.map((peer) => peer.ready()));
@@ -139,7 +146,7 @@ test("requestAny spreads over the handlers, prefers near ones, and reports when 
   expect(await errorOf(asker.requestAny("nobody"))).toMatchObject({ reason: "no-handler" });
 });
 
-test("requestAny waits for the join, and loses nothing when a handler leaves", async () => {
+test("requestAny waits for the peer to join, and loses no request when a member with a handler leaves", async () => {
   const [staying, peer] = await startCluster(2);
   let ran = 0;
   for (const each of [staying, peer]) {
@@ -155,7 +162,7 @@ test("requestAny waits for the join, and loses nothing when a handler leaves", a
   expect(ran).toBe(800);
 });
 
-test("a burst of answers beyond limits.maxUnsentBytesOfAll waits for the link, and none is lost", async () => {
+test("a burst of answers beyond limits.maxUnsentBytesOfAll is delayed by backpressure, and no answer is lost", async () => {
   const [asker, server] = await startCluster(2, { limits: { maxUnsentBytesOfAll: 4 << 20 } });
   const running = [];
   server.handle("file", {}, async () => {

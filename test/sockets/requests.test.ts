@@ -8,14 +8,14 @@ import { errorOf, startCluster, startPeer } from "../support/peers.js";
 
 const Task = v.object({ index: v.string(), shards: v.number() });
 
-/** The replies to a question, by the address of each. */
+/** Collects the replies to a question, sorted by the sender's address. */
 async function repliesTo(question: AsyncIterable<QuestionReply>): Promise<QuestionReply[]> {
   const replies: QuestionReply[] = [];
   for await (const reply of question) replies.push(reply);
   return replies.sort((a, b) => (a.from < b.from ? -1 : 1));
 }
 
-/** A promise with what settles it. */
+/** Returns a promise together with its `resolve` function. */
 function deferred<T>() {
   let resolve = (_value: T): void => {};
   const promise = new Promise<T>((done) => {
@@ -29,7 +29,7 @@ function byAddress(peers: readonly Peer[]): readonly Peer[] {
 }
 
 describe("a request", () => {
-  test("is answered by the handler of its name, which is told who asks", async () => {
+  test("is answered by the handler registered under its name, which receives the sender's address", async () => {
     const [asker, peer] = await startCluster(2);
     peer?.handle("reindex", { schema: Task }, async (task, { from }) => {
       return { from, done: task.shards };
@@ -38,7 +38,7 @@ describe("a request", () => {
     expect(answer).toEqual({ from: asker.address, done: 3 });
   });
 
-  test("carries as much as limits.maxPayloadBytes, both ways", async () => {
+  test("can carry limits.maxPayloadBytes in both directions, and no more", async () => {
     const limits = { maxPayloadBytes: 1_048_576 };
     const [asker, peer] = await startCluster(2, { limits });
     peer?.handle("echo", {}, (task) => task);
@@ -51,7 +51,7 @@ describe("a request", () => {
     expect(error.code).toBe("INVALID_VALUE");
   });
 
-  test("that fails says why, and so whether it may have run", async () => {
+  test("that fails has a reason that shows whether the handler may have run", async () => {
     const [asker, peer] = await startCluster(2);
     const address = peer?.address ?? "";
     peer?.handle("reindex", { schema: Task }, () => {
@@ -72,7 +72,7 @@ describe("a request", () => {
     expect(nobody).toMatchObject({ reason: "not-sent" });
   });
 
-  test("that its asker gives up aborts the handler's signal", async () => {
+  test("that its sender aborts also aborts the handler's signal", async () => {
     const [asker, peer] = await startCluster(2);
     const aborted = deferred<unknown>();
     const begun = deferred<void>();
@@ -90,14 +90,14 @@ describe("a request", () => {
     expect(await aborted.promise).toBeInstanceOf(GossipError);
   });
 
-  test("fails as unsupported where this peer speaks the legacy protocol", async () => {
+  test("fails as unsupported if the sending peer uses the legacy protocol", async () => {
     const peer = await startPeer({ failureDetection: "immediate" });
     const error = await errorOf(peer.request(peer.address, "any"));
     expect(error).toMatchObject({ reason: "unsupported" });
   });
 });
 
-test("an answer arrives though who gave it leaves at once", async () => {
+test("an answer arrives even if the answering member leaves immediately afterwards", async () => {
   const limits = { maxPayloadBytes: 1_048_576 };
   const asker = await startPeer({ limits });
   const peer = await startPeer({ limits, seeds: [asker.address] });
@@ -113,13 +113,13 @@ test("an answer arrives though who gave it leaves at once", async () => {
 });
 
 describe("a handler", () => {
-  test("tells the asker so much of what its error says, and no more", async () => {
+  test("has its error message truncated to 1,024 characters for the sender", async () => {
     const peer = await startPeer();
     peer.handle("fails", {}, () => Promise.reject(new Error("e".repeat(1_025))));
     expect((await errorOf(peer.request(peer.address, "fails"))).message).toHaveLength(1_024);
   });
 
-  test("can be taken away, and another put in its place", async () => {
+  test("can be removed and replaced by another handler of the same name", async () => {
     const peer = await startPeer();
     const remove = peer.handle("name", {}, () => "first");
     expect(() => peer.handle("name", {}, () => "second")).toThrow(GossipError);
@@ -134,7 +134,7 @@ describe("a handler", () => {
 });
 
 describe("a question", () => {
-  test("is answered or failed by each member that it is for, and then ends", async () => {
+  test("yields an answer or a failure from each targeted member, and then ends", async () => {
     const peers = await startCluster(4);
     for (const [index, peer] of peers.entries()) {
       if (index < 3) peer.handle("cache-size", {}, () => index);
@@ -149,10 +149,11 @@ describe("a question", () => {
     expect(replies).toEqual(expected);
   });
 
-  test("can be left before all have answered, and asks nobody on", async () => {
+  test("aborts the remaining handlers when the asker stops iterating early", async () => {
     const peers = await startCluster(2);
     const [begun, aborted] = [deferred<void>(), deferred<void>()];
-    // Not before the other one works on it: who is left sooner is given a signal that was aborted already.
+    // Answer only after the other handler has started. If the question ended sooner, that handler would get an already
+    // aborted signal and never see the abort event.
     peers[0].handle("quick", {}, () => begun.promise.then(() => 1));
     peers[1]?.handle("quick", {}, (_, { signal }) => {
       signal.addEventListener("abort", () => aborted.resolve());
@@ -166,13 +167,13 @@ describe("a question", () => {
     await aborted.promise;
   });
 
-  test("ends with a failure of each that has not answered when the asker stops", async () => {
+  test("yields a failure for each member that has not answered when the asking peer stops", async () => {
     const [asker, peer] = await startCluster(2);
     peer?.handle("slow", {}, () => new Promise(() => {}));
     const question = asker.ask("slow", undefined, {
       where: (member) => member.address !== asker.address,
     });
-    // Nobody waits for that, nor is to.
+    // This promise is not awaited, and must not cause an unhandled rejection.
     void asker.ask("slow").next();
     await asker.stop();
     expect(await repliesTo(question)).toEqual([
@@ -180,7 +181,7 @@ describe("a question", () => {
     ]);
   });
 
-  test("to nobody ends at once", async () => {
+  test("that matches no member ends immediately", async () => {
     const peer = await startPeer();
     expect(await repliesTo(peer.ask("any", undefined, { where: () => false }))).toEqual([]);
   });

@@ -1,5 +1,5 @@
-// What the tools of gRPC ask, on the peer's port and on that of its admin service: as grpcurl and
-// grpc_health_probe do it, on @grpc/grpc-js, with what they learn over the wire alone.
+// Tests gRPC reflection and health checks on the peer's port and on the admin port. Like grpcurl and grpc_health_probe,
+// the @grpc/grpc-js clients here rely only on what they learn over the wire.
 
 import {
   create,
@@ -38,9 +38,9 @@ const HealthClient = makeGenericClientConstructor(healthDefinition, "Health");
 describe.each([
   ["the peer's port", ["GossipService", "gossip.v1.Gossip"], addressOfPeer],
   ["the admin port", ["gossip.admin.v1.AdminService"], addressOfAdmin],
-] as const)("on %s", (_where, ownServices, start) => {
-  describe.each(REFLECTIONS)("by %s", (version) => {
-    test("the services are listed, also those without a package", async () => {
+] as const)("standard gRPC services on %s", (_where, ownServices, start) => {
+  describe.each(REFLECTIONS)("reflection with %s", (version) => {
+    test("lists all services, including those without a package", async () => {
       const [response] = await ask(await start({}), version, [
         { messageRequest: { case: "listServices", value: "" } },
       ]);
@@ -50,7 +50,7 @@ describe.each([
       expect(names).toEqual([...ownServices, ...TOOLS].sort());
     });
 
-    test("each service is described, whole enough to be called", async () => {
+    test("describes each service with all the files needed to call it", async () => {
       const address = await start({});
       for (const service of [...ownServices, ...TOOLS]) {
         const files = await filesOf(address, version, service);
@@ -58,7 +58,7 @@ describe.each([
       }
     });
 
-    test("a file, a message and a method are found by name, what there is not is told", async () => {
+    test("finds a file by its name and by a method name, and returns errors for unknown names and empty requests", async () => {
       const address = await start({});
       const [service = ""] = ownServices;
       const [file] = await filesOf(address, version, service);
@@ -84,7 +84,7 @@ describe.each([
     });
   });
 
-  test("the health is asked for as grpc_health_probe does", async () => {
+  test("the health check reports SERVING for the server and for a known service, and NOT_FOUND for an unknown service", async () => {
     const address = await start({});
     const check = healthClient(address);
     expect(await check("")).toEqual({ status: "SERVING" });
@@ -92,7 +92,7 @@ describe.each([
     expect(await check("no.such.Service")).toMatchObject({ code: status.NOT_FOUND });
   });
 
-  test("a peer whose seeds do not answer is not serving, until one does", async () => {
+  test("the health status is NOT_SERVING until one of the peer's seeds answers", async () => {
     const seed = await startPeer();
     const address = await start({ seeds: ["127.0.0.1:1"] }, (peer) => {
       void eventually(() => expect(told).toEqual(["NOT_SERVING"])).then(() =>
@@ -105,7 +105,7 @@ describe.each([
     await eventually(() => expect(told).toEqual(["NOT_SERVING", "SERVING"]));
   });
 
-  test("a service that is not known can be watched for", async () => {
+  test("a health watch of an unknown service receives SERVICE_UNKNOWN", async () => {
     const address = await start({});
     const told: string[] = [];
     watchHealth(address, "no.such.Service", (next) => told.push(next));
@@ -114,7 +114,7 @@ describe.each([
 });
 
 test.each(["main", "worker"] as const)(
-  "a health watcher learns of a leave before the port closes, with the detector in %s",
+  "a health watcher receives NOT_SERVING before a leaving peer closes its port, with the detector in the %s thread",
   async (detector) => {
     const peer = await startPeer({ detector });
     const told: string[] = [];
@@ -125,7 +125,7 @@ test.each(["main", "worker"] as const)(
   },
 );
 
-test("a health watcher learns of a graceful shutdown while the peer still runs", async () => {
+test("a health watcher receives NOT_SERVING when a graceful shutdown begins, while the peer still runs", async () => {
   const peer = await startPeer();
   const told: string[] = [];
   watchHealth(peer.address, "", (next) => told.push(next));
@@ -135,7 +135,7 @@ test("a health watcher learns of a graceful shutdown while the peer still runs",
   expect(peer.health().isJoined).toBe(true);
 });
 
-test("a method is called by what reflection tells of it, and nothing else", async () => {
+test("a client can call an admin method using only the descriptors from reflection", async () => {
   const address = await addressOfAdmin({ name: "described" });
   const files = await filesOf(address, "grpc.reflection.v1", "gossip.admin.v1.AdminService");
   const service = registryOf(files).getService("gossip.admin.v1.AdminService") ?? expect.fail();
@@ -145,7 +145,7 @@ test("a method is called by what reflection tells of it, and nothing else", asyn
   expect(info).toMatchObject({ message: { name: "described" } });
 });
 
-test("bytes that are no request end their own call", async () => {
+test("a malformed reflection request fails only its own call, with INVALID_ARGUMENT", async () => {
   const address = await addressOfPeer({});
   const error = await new Promise<ServiceError>((resolve) => {
     const stream = open(address).makeBidiStreamRequest(
@@ -181,7 +181,7 @@ function open(address: string): Client {
   return client;
 }
 
-/** Asks reflection, one question after another on one stream. */
+/** Sends the reflection requests in order on one stream, and returns the responses. */
 function ask(
   address: string,
   version: (typeof REFLECTIONS)[number],
@@ -220,7 +220,7 @@ async function filesOf(
   );
 }
 
-/** Fails when something that is imported lacks. */
+/** Builds a registry from a file descriptor and its imports. Throws if an import is missing. */
 function registryOf([file, ...imported]: readonly FileDescriptorProto[]): FileRegistry {
   return createFileRegistry(file ?? expect.fail(), (name) =>
     imported.find((other) => other.name === name),
@@ -243,7 +243,7 @@ function call(address: string, method: DescMethod) {
   });
 }
 
-/** Gives the answer, or the error. */
+/** Returns a function that runs a health check, and resolves with the response or the error. */
 function healthClient(address: string): (service: string) => Promise<unknown> {
   const client = new HealthClient(address, credentials.createInsecure());
   onTestFinished(() => client.close());

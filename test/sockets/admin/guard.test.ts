@@ -1,4 +1,5 @@
-// Who is answered: requests that name this machine, and come from no web page of elsewhere.
+// Tests the admin service's request guard: the Host header must name this machine, and cross-origin requests from web
+// pages are refused.
 
 import { request } from "node:http";
 import { connect as connectHttp2 } from "node:http2";
@@ -15,7 +16,7 @@ test.each([
   "127.0.0.1:7980",
   "127.8.8.8",
   "[::1]:7980",
-])("the host %s is this machine", async (host) => {
+])("the Host header %s is accepted as naming this machine", async (host) => {
   const { admin } = await startAgent();
   expect(await statusOf(admin, { host })).toBe(200);
 });
@@ -28,19 +29,19 @@ test.each([
   "10.1.2.3:7980",
   "[::2]:7980",
   "a b",
-])("the host %j is refused", async (host) => {
+])("the Host header %j is refused", async (host) => {
   const { admin } = await startAgent();
   expect(await statusOf(admin, { host })).toBe(403);
 });
 
-test("a name that is allowed is answered, whatever the port", async () => {
+test("a host in allowedHosts is accepted with any port", async () => {
   const { admin } = await startAgent({}, { allowedHosts: ["Gossip.Example", "[fd00::7]"] });
   expect(await statusOf(admin, { host: "gossip.example:8443" })).toBe(200);
   expect(await statusOf(admin, { host: "[fd00::7]:7980" })).toBe(200);
   expect(await statusOf(admin, { host: "other.example" })).toBe(403);
 });
 
-test("a page of its own may ask, one of elsewhere may not", async () => {
+test("a same-origin request is accepted, and a request with any other Origin is refused", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   expect(await statusOf(admin, { host, origin: `http://${host}` })).toBe(200);
@@ -54,7 +55,7 @@ test("a page of its own may ask, one of elsewhere may not", async () => {
   }
 });
 
-test("an image or a script on a page of elsewhere is refused, a link is not", async () => {
+test("requests for an image or iframe on another site's page are refused, but navigation by a link is accepted", async () => {
   const { admin } = await startAgent();
   const host = admin.address;
   const from = (site: string, dest: string) =>
@@ -66,7 +67,7 @@ test("an image or a script on a page of elsewhere is refused, a link is not", as
   expect(await from("none", "document")).toBe(200);
 });
 
-test("the same holds for HTTP/2", async () => {
+test("the host and origin checks also apply to HTTP/2", async () => {
   const { admin } = await startAgent();
   const session = connectHttp2(admin.url);
   onTestFinished(() => session.destroy());
@@ -81,7 +82,7 @@ test("the same holds for HTTP/2", async () => {
   expect(await statusBy({ origin: "http://gossip.example" })).toBe(403);
 });
 
-test("actions are guarded too", async () => {
+test("a cross-origin POST of an action is refused and has no effect", async () => {
   const { peer, admin } = await startAgent({ name: "a" });
   const response = await fetch(`${admin.url}/gossip.admin.v1.AdminService/SetInfo`, {
     method: "POST",
@@ -92,7 +93,9 @@ test("actions are guarded too", async () => {
   expect(peer.info.name).toBe("a");
 });
 
-/** The status of a read with these headers, of which fetch would not let us set all. */
+/**
+ * Returns the status of a GET with the given headers. Uses `request`, because fetch does not allow setting all of them.
+ */
 function statusOf({ url }: Admin, headers: Record<string, string>): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
     request(`${url}/v1/info`, { headers, agent: false }, (response) => {

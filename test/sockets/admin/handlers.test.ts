@@ -1,4 +1,4 @@
-// Clients of the admin service answer requests: over a stream, and by polls.
+// Tests how clients of the admin service act as request handlers, over a stream or by polling.
 
 import { PassThrough } from "node:stream";
 import type { MessageInitShape } from "@bufbuild/protobuf";
@@ -48,17 +48,17 @@ function answerOf(id: string | undefined, value: unknown) {
   return { id: id ?? "", outcome: { case: "value", value: valueMessage(value) } } as const;
 }
 
-/** The answer, or the error. */
+/** Sends the request "job" from the peer to itself, and resolves with the answer or the error. */
 function askSelf(peer: Peer, signal?: AbortSignal): Promise<unknown> {
   return peer.request(peer.address, "job", 1, { signal }).catch((error: unknown) => error);
 }
 
-/** Throws while something handles that name. */
+/** Throws if a handler is registered for `name`. */
 function expectFree(peer: Peer, name = "job"): void {
   peer.handle(name, {}, () => 0)();
 }
 
-describe("a stream", () => {
+describe("a handler that is registered over a stream", () => {
   test("answers another member's requests in any order, with a value or an error", async () => {
     const [peer, other = expect.fail()] = await startCluster(2);
     const stream = await registered(await serve(peer));
@@ -74,7 +74,7 @@ describe("a stream", () => {
     ]);
   });
 
-  test("learns that the asker gave up", async () => {
+  test("is notified when the requester cancels a request", async () => {
     const { peer, admin } = await startAgent();
     const stream = await registered(admin);
     const abort = new AbortController();
@@ -85,7 +85,7 @@ describe("a stream", () => {
   });
 
   test.each(["end", "abort"] as const)(
-    "fails its requests and frees its name at its %s",
+    "has its pending requests failed and its name released at the stream's %s",
     async (how) => {
       const { peer, admin } = await startAgent();
       const stream = await registered(admin);
@@ -97,7 +97,7 @@ describe("a stream", () => {
     },
   );
 
-  test("outlasts requestTimeoutMs only when it has registered", async () => {
+  test("keeps its stream open beyond requestTimeoutMs, while a stream that has not registered is cancelled", async () => {
     const { peer, admin } = await startAgent({}, { limits: { requestTimeoutMs: 1_000 } });
     const stream = await registered(admin);
     await expect(openStream(admin).next()).rejects.toMatchObject({ code: Code.Canceled });
@@ -106,7 +106,7 @@ describe("a stream", () => {
     expect(await asked).toBe(2);
   });
 
-  test("cannot take a name that is handled, or register twice", async () => {
+  test("cannot register a name that already has a handler, or register twice on one stream", async () => {
     const { peer, admin } = await startAgent();
     const first = await registered(admin);
     await expect(registered(admin)).rejects.toMatchObject({ code: Code.InvalidArgument });
@@ -116,8 +116,8 @@ describe("a stream", () => {
   });
 });
 
-describe("polls", () => {
-  test("get each request once, and no more than the concurrency", async () => {
+describe("polls for requests", () => {
+  test("receive each request once, and no more requests at a time than the concurrency allows", async () => {
     const { peer, admin } = await startAgent();
     const client = clientOf(admin, "connect-json");
     await client.pollRequests({ ...AT_ONCE, concurrency: 1 });
@@ -131,7 +131,7 @@ describe("polls", () => {
     expect(await asked).toEqual(["a", "b"]);
   });
 
-  test("keep a handler beyond handlerLeaseMs only while they owe an answer", async () => {
+  test("keep their handler registered beyond handlerLeaseMs only while a request awaits its answer", async () => {
     const { peer, admin } = await startAgent({}, { limits: { handlerLeaseMs: 20 } });
     const client = clientOf(admin, "connect-json");
     const poll = client.pollRequests({ name: "job" });
@@ -145,7 +145,7 @@ describe("polls", () => {
     await eventually(() => expectFree(peer));
   });
 
-  test("return empty after maxPollWaitMs, whatever they ask for", async () => {
+  test("return empty after maxPollWaitMs, even if they ask for a longer wait", async () => {
     const { admin } = await startAgent({}, { limits: { maxPollWaitMs: 10 } });
     const wait = { seconds: 3_600n };
     expect((await clientOf(admin).pollRequests({ name: "job", wait })).request).toBeUndefined();
@@ -163,11 +163,14 @@ describe("polls", () => {
 test.each([
   [{ token: "a-token-that-is-long-enough" }, Code.Unauthenticated],
   [{ isReadOnly: true }, Code.PermissionDenied],
-])("an agent with %o lets no stranger ask or answer", async (options, code) => {
-  const { admin } = await startAgent({}, options);
-  const client = clientOf(admin, "connect-json");
-  await expect(registered(admin)).rejects.toMatchObject({ code });
-  await expect(client.pollRequests(AT_ONCE)).rejects.toMatchObject({ code });
-  await expect(client.answer({ id: "1" })).rejects.toMatchObject({ code });
-  await expect(client.askAll({ name: "job" })).rejects.toMatchObject({ code });
-});
+])(
+  "an agent with %o refuses to let an unauthorized client send or handle requests",
+  async (options, code) => {
+    const { admin } = await startAgent({}, options);
+    const client = clientOf(admin, "connect-json");
+    await expect(registered(admin)).rejects.toMatchObject({ code });
+    await expect(client.pollRequests(AT_ONCE)).rejects.toMatchObject({ code });
+    await expect(client.answer({ id: "1" })).rejects.toMatchObject({ code });
+    await expect(client.askAll({ name: "job" })).rejects.toMatchObject({ code });
+  },
+);

@@ -1,4 +1,4 @@
-// A list that is longer than one answer comes whole in several, whatever happens to it in between.
+// Checks that a member list that is too long for one response is returned completely across several pages.
 
 import { create } from "@bufbuild/protobuf";
 import fc from "fast-check";
@@ -18,7 +18,7 @@ function listOf(sizes: readonly number[]) {
   return [memberDetail({ address: SELF, isSelf: true }), ...others];
 }
 
-test("each member is in one of the parts, and none is larger than it may be", () => {
+test("paging a member list returns each member exactly once, and no page exceeds the size limit", () => {
   const sizes = fc.array(fc.nat(900), { maxLength: 30 });
   fc.assert(
     fc.property(sizes, fc.integer({ min: 2_000, max: 9_000 }), (given, maxBytes) => {

@@ -1,4 +1,4 @@
-// The methods of the admin service. A read, an action and a stream go through every protocol.
+// Tests the methods of the admin service. One read, one action and one stream are tested with every protocol.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import { describe, expect, test } from "vitest";
@@ -12,8 +12,8 @@ import { eventually } from "../../support/eventually.js";
 import { startCluster } from "../../support/peers.js";
 import { clientOf, firstOf, PROTOCOLS, serve, startAgent } from "./clients.js";
 
-describe.each(PROTOCOLS)("by %s", (protocol) => {
-  test("the info is read and changed, key by key", async () => {
+describe.each(PROTOCOLS)("the admin service over %s", (protocol) => {
+  test("SetInfo changes individual metadata keys, and GetInfo returns the result", async () => {
     const { peer, admin } = await startAgent({ info: { name: "a", metadata: { x: "1", y: "2" } } });
     const client = clientOf(admin, protocol);
     const data = Uint8Array.of(0, 255);
@@ -31,7 +31,7 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
     expect(info?.metadata["z"]?.kind).toEqual({ case: "data", value: data });
   });
 
-  test("a watcher of events is told what happens", async () => {
+  test("WatchEvents returns a recent update event, and ends after the past events with pastOnly", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const client = clientOf(admin, protocol);
     peer.updateInfo({ name: "b" });
@@ -45,7 +45,7 @@ describe.each(PROTOCOLS)("by %s", (protocol) => {
   });
 });
 
-test("members are listed, the peer itself first", async () => {
+test("ListMembers lists all members, starting with the peer itself", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { members, counts } = await client.listMembers({});
@@ -56,7 +56,7 @@ test("members are listed, the peer itself first", async () => {
   expect(counts).toMatchObject({ live: 2, suspected: 0, failed: 0, left: 0 });
 });
 
-test("seeds are added, and of each it is told whether it answered", async () => {
+test("Join adds seeds, and reports for each whether it answered", async () => {
   const [other] = await startCluster(1);
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
@@ -69,7 +69,7 @@ test("seeds are added, and of each it is told whether it answered", async () => 
   await eventually(() => expect(peer.members().has(other.address)).toBe(true));
 });
 
-test("a peer leaves when it is told to", async () => {
+test("Leave makes the peer leave the cluster", async () => {
   const [first, second] = await startCluster(2);
   const admin = await serve(first);
   await clientOf(admin).leave({});
@@ -77,7 +77,7 @@ test("a peer leaves when it is told to", async () => {
   await eventually(() => expect(second?.members().has(first.address)).toBe(false));
 });
 
-test("a member is asked, and its answer or the reason for none is told", async () => {
+test("Request returns a member's answer, or the reason why the request failed", async () => {
   const [first, second] = await startCluster(2);
   second?.handle("double", {}, (task) => 2 * Number(Buffer.from(task).toString()));
   const client = clientOf(await serve(first));
@@ -93,7 +93,7 @@ test("a member is asked, and its answer or the reason for none is told", async (
   expect(none.reply?.outcome).toMatchObject({ case: "failure", value: { reason: "no-handler" } });
 });
 
-test("what is published on a topic comes to the subscribers of all agents, JSON and bytes", async () => {
+test("JSON and binary values published through one agent reach a subscriber at another, which can resume from a cursor", async () => {
   const [first, second = expect.fail()] = await startCluster(2);
   const publisher = clientOf(await serve(first));
   const json = { kind: { case: "stringValue" as const, value: "v42" } };
@@ -120,7 +120,7 @@ test("what is published on a topic comes to the subscribers of all agents, JSON 
   }
 });
 
-test("all members are asked, or those that are picked, and bytes stay bytes", async () => {
+test("Ask queries all members or those that match a filter, and preserves binary values", async () => {
   const peers = await startCluster(3);
   for (const peer of peers) peer.handle("echo", {}, (task) => task);
   peers[0].updateInfo({ name: "peer0", metadata: { role: "api" } });
@@ -143,7 +143,7 @@ test("all members are asked, or those that are picked, and bytes stay bytes", as
   expect(unreadable).toMatchObject({ code: Code.InvalidArgument });
 });
 
-test("a member that left is explained, and forgotten", async () => {
+test("Explain shows that a member has left, and Forget removes it, but refuses a live member", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const address = second?.address ?? "";
@@ -159,7 +159,7 @@ test("a member that left is explained, and forgotten", async () => {
   expect((await client.listMembers({})).members).toHaveLength(1);
 });
 
-test("another member is asked for its links", async () => {
+test("ListLinks returns the links of another member, and NotFound for an unknown address", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { address, links } = await client.listLinks({ address: second?.address ?? "" });
@@ -171,7 +171,7 @@ test("another member is asked for its links", async () => {
   expect(unknown).toMatchObject({ code: Code.NotFound });
 });
 
-test("the round trip to a member is measured", async () => {
+test("MeasureRoundTrip returns the round-trip time to a member, and NotFound for an unknown address", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const { roundTrip } = await client.measureRoundTrip({ address: second?.address ?? "" });
@@ -180,7 +180,7 @@ test("the round trip to a member is measured", async () => {
   expect(await unknown.then(String, ConnectError.from)).toMatchObject({ code: Code.NotFound });
 });
 
-test("each member reports which members it reaches", async () => {
+test("WatchReach reports, for each member, which members it can reach", async () => {
   const [first, second] = await startCluster(2);
   const client = clientOf(await serve(first));
   const seen = new Map<string, readonly string[]>();
@@ -198,7 +198,7 @@ test("each member reports which members it reaches", async () => {
   expect(seen.get(second?.address ?? "")).toEqual([first.address]);
 });
 
-test("a member that does not answer is told of as such", async () => {
+test("WatchReach marks a member that does not answer as unanswered", async () => {
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
   const addresses = [peer.address, "127.0.0.1:1"];
@@ -209,7 +209,7 @@ test("a member that does not answer is told of as such", async () => {
   expect(reach).toMatchObject({ address: "127.0.0.1:1", answered: false, reached: [] });
 });
 
-test("actions are refused where the service is read-only, and reads are not", async () => {
+test("a read-only admin service refuses actions and allows reads", async () => {
   const { peer, admin } = await startAgent({ name: "a" }, { isReadOnly: true });
   const client = clientOf(admin);
   const actions = [

@@ -1,4 +1,4 @@
-// A command that an agent of an earlier release lacks.
+// Tests the error for a command that an agent of an earlier release does not implement.
 
 import { once } from "node:events";
 import { createServer } from "node:http";
@@ -15,12 +15,15 @@ const HEALTH = toBinary(
 test.each([
   ["a call", (flags) => ask(flags, (client) => client.getStoreKeyPage({}))],
   ["a stream", (flags) => download(flags, (client) => client.measureStoreUsage({})).next()],
-])("%s that the agent lacks names the agent's version", async (_, call) => {
-  await using server = createServer((request, response) => {
-    if (!request.url.endsWith("/GetHealth")) return response.writeHead(404).end();
-    response.writeHead(200, { "content-type": "application/proto" }).end(HEALTH);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const flags = { admin: `127.0.0.1:${server.address().port}`, timeout: 30_000 };
-  await expect(call(flags)).rejects.toThrow("runs version 0.6.0, which lacks this command");
-});
+])(
+  "the error for %s that the agent does not implement names the agent's version",
+  async (_, call) => {
+    await using server = createServer((request, response) => {
+      if (!request.url.endsWith("/GetHealth")) return response.writeHead(404).end();
+      response.writeHead(200, { "content-type": "application/proto" }).end(HEALTH);
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const flags = { admin: `127.0.0.1:${server.address().port}`, timeout: 30_000 };
+    await expect(call(flags)).rejects.toThrow("runs version 0.6.0, which lacks this command");
+  },
+);

@@ -1,4 +1,4 @@
-// Clients that do not read what they asked for.
+// Tests how the admin service handles clients that do not read their responses.
 
 import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
@@ -7,7 +7,10 @@ import type { AdminLimits } from "../../../src/agent/admin/limits.js";
 import { eventually } from "../../support/eventually.js";
 import { startAgent } from "./clients.js";
 
-/** A client whose window is closed: answers wait at the agent. */
+/**
+ * Starts an agent and an HTTP/2 client with a flow-control window of zero, so that responses stay buffered at the
+ * agent.
+ */
 async function startDeaf(limits: Partial<AdminLimits>): Promise<{
   readonly url: string;
   readonly session: ClientHttp2Session;
@@ -20,7 +23,7 @@ async function startDeaf(limits: Partial<AdminLimits>): Promise<{
   return { url: admin.url, session };
 }
 
-/** Asks so often, and counts the calls that ended. */
+/** Starts `count` calls, and returns a live count of the calls that have closed. */
 function ask(session: ClientHttp2Session, count: number): { readonly ended: number } {
   const calls = { ended: 0 };
   for (let call = 0; call < count; call += 1) {
@@ -34,14 +37,14 @@ function ask(session: ClientHttp2Session, count: number): { readonly ended: numb
   return calls;
 }
 
-test("an answer that nobody reads is let go after answerTimeoutMs", async () => {
+test("a call whose response is not read is closed after answerTimeoutMs", async () => {
   const { url, session } = await startDeaf({ answerTimeoutMs: 50 });
   const calls = ask(session, 3);
   await eventually(() => expect(calls.ended).toBe(3));
   expect((await fetch(`${url}/v1/info`)).status).toBe(200);
 });
 
-test("for a call more than there may be, one whose answer nobody reads is ended", async () => {
+test("at maxCalls, a call whose response is not read is closed to admit a new call", async () => {
   const { url, session } = await startDeaf({ maxCalls: 3 });
   const calls = ask(session, 3);
   await eventually(async () => {

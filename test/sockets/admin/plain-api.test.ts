@@ -1,4 +1,5 @@
-// What can be read with curl: JSON by GET and by POST, streams as lines of JSON and as events.
+// Tests the plain HTTP API that curl can use: JSON responses, and streams as newline-delimited JSON or server-sent
+// events.
 
 import type { Admin } from "gossip/admin";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -8,7 +9,7 @@ import { serve, startAgent } from "./clients.js";
 
 const SERVICE = "gossip.admin.v1.AdminService";
 
-describe("JSON", () => {
+describe("the plain JSON API", () => {
   test("an action cannot be called by GET", async () => {
     const { admin } = await startAgent();
     const query = new URLSearchParams({ encoding: "json", message: "{}" });
@@ -23,7 +24,7 @@ describe("JSON", () => {
     ["stats/history", ["samples", "cursor"]],
     ["links", ["address"]],
     ["health", ["joined", "startedAt", "version", "runtime", "counts"]],
-  ])("GET /v1/%s", async (path, keys) => {
+  ])("GET /v1/%s returns JSON with the expected fields", async (path, keys) => {
     const { admin } = await startAgent({ name: "a" });
     const response = await fetch(`${admin.url}/v1/${path}`);
     expect(response.status).toBe(200);
@@ -31,7 +32,7 @@ describe("JSON", () => {
     expect(Object.keys((await response.json()) as object)).toEqual(expect.arrayContaining(keys));
   });
 
-  test("the query names fields of the request", async () => {
+  test("query parameters set the fields of the request", async () => {
     const [first] = await startCluster(3);
     const admin = await serve(first);
     const named = await getJson(admin, "/v1/members?contains=peer1&statuses=live&statuses=LEFT");
@@ -45,7 +46,7 @@ describe("JSON", () => {
     ["/v1/members?limit=many", /the query cannot be read/],
     ["/v1/members?statuses=asleep", /the query cannot be read/],
     ["/v1/info?x=1", /it takes none/],
-  ])("GET %s is refused, with the reason", async (path, reason) => {
+  ])("GET %s is refused with status 400 and an explanation", async (path, reason) => {
     const { admin } = await startAgent();
     const response = await fetch(admin.url + path);
     expect(response.status).toBe(400);
@@ -55,22 +56,22 @@ describe("JSON", () => {
     });
   });
 
-  test("a peer whose seeds do not answer is not healthy", async () => {
+  test("/v1/health returns 503 for a peer whose seeds do not answer", async () => {
     const { admin } = await startAgent({ seeds: ["127.0.0.1:1"] });
     const response = await fetch(`${admin.url}/v1/health`);
     expect(response.status).toBe(503);
     expect(await response.json()).toMatchObject({ joined: false });
   });
 
-  test("no path is an action, and no path takes a POST", async () => {
+  test("the /v1 paths include no actions, and refuse POST", async () => {
     const { admin } = await startAgent();
     expect((await fetch(`${admin.url}/v1/leave`)).status).toBe(404);
     expect((await fetch(`${admin.url}/v1/members`, { method: "POST" })).status).toBe(405);
   });
 });
 
-describe("streams", () => {
-  test("events come as lines of JSON", async () => {
+describe("the streams of the plain API", () => {
+  test("events are streamed as lines of JSON, and can be resumed from a cursor", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const stream = await follow(admin, "/v1/events");
     expect(stream.contentType).toBe("application/x-ndjson");
@@ -86,7 +87,7 @@ describe("streams", () => {
     });
   });
 
-  test("members come as server-sent events, which a browser resumes by their id", async () => {
+  test("member changes are streamed as server-sent events, and can be resumed with Last-Event-ID", async () => {
     const { peer, admin } = await startAgent({ name: "a" });
     const accept = { Accept: "text/event-stream" };
     const stream = await follow(admin, "/v1/members/watch", accept);
@@ -102,7 +103,7 @@ describe("streams", () => {
     });
   });
 
-  test("a stream ends when the service does", async () => {
+  test("a stream ends when the admin service closes", async () => {
     const { admin } = await startAgent();
     const stream = await follow(admin, "/v1/events");
     await admin.close();
@@ -114,7 +115,7 @@ async function getJson({ url }: Admin, path: string): Promise<unknown> {
   return (await fetch(url + path)).json();
 }
 
-/** Reads a stream as text, as it comes. */
+/** Opens a stream, and accumulates its text as it arrives. */
 async function follow({ url }: Admin, path: string, headers: Record<string, string> = {}) {
   const abort = new AbortController();
   onTestFinished(() => abort.abort());
@@ -124,7 +125,7 @@ async function follow({ url }: Admin, path: string, headers: Record<string, stri
     const decoder = new TextDecoder();
     for await (const chunk of response.body ?? []) text += decoder.decode(chunk as Uint8Array);
   })();
-  // A test that ends breaks it off.
+  // The stream is aborted when the test ends, which rejects this promise.
   ended.catch(() => {});
   return {
     contentType: response.headers.get("content-type"),

@@ -1,4 +1,4 @@
-// The one port: which protocol a connection speaks, and what becomes of those that speak none.
+// Tests the admin port: how it detects a connection's protocol, and how it handles slow, idle or invalid connections.
 
 import { once } from "node:events";
 import { connect as connectHttp2, constants } from "node:http2";
@@ -12,14 +12,14 @@ import { clientOf, serve, startAgent } from "./clients.js";
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const REQUEST = "GET /v1/info HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
-test("an HTTP/1.1 request that comes byte by byte is answered", async () => {
+test("an HTTP/1.1 request that arrives byte by byte is answered", async () => {
   const { admin } = await startAgent({ name: "slow" });
   const client = open(admin);
   for (const byte of REQUEST) await client.send(byte);
   expect(await client.ended).toMatch(/^HTTP\/1\.1 200 OK\r\n.*"name":"slow"/s);
 });
 
-test("a request that begins as the preface does, and goes on otherwise, is HTTP/1.1", async () => {
+test("a request that starts like the HTTP/2 preface and then diverges is treated as HTTP/1.1", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("PRI");
@@ -27,7 +27,7 @@ test("a request that begins as the preface does, and goes on otherwise, is HTTP/
   expect(await client.ended).toMatch(/^HTTP\/1\.1 400 Bad Request/);
 });
 
-test("HTTP/2 that comes byte by byte is answered", async () => {
+test("an HTTP/2 request that arrives byte by byte is answered", async () => {
   const { admin } = await startAgent({ name: "two" });
   const session = connectHttp2(`http://localhost:${await startDribble(admin)}`);
   onTestFinished(() => session.destroy());
@@ -47,21 +47,21 @@ test("a request without a Host is refused", async () => {
 test.each([
   ["nothing at all", ""],
   ["half a preface", PREFACE.slice(0, 12)],
-])("a client that sends %s is let go", async (_what, bytes) => {
+])("a client that sends %s is disconnected after firstBytesTimeoutMs", async (_what, bytes) => {
   const { admin } = await startAgent({}, { limits: { firstBytesTimeoutMs: 50 } });
   const client = open(admin);
   await client.send(bytes);
   expect(await client.ended).toBe("");
 });
 
-test("a client that sends a request line and then nothing is let go", async () => {
+test("a client that does not finish its headers gets 408 after headersTimeoutMs", async () => {
   const { admin } = await startAgent({}, { limits: { headersTimeoutMs: 50 } });
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.1\r\nHost: local");
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("a client has no longer for the headers than for the whole request", async () => {
+test("requestTimeoutMs also limits the time for the headers if it is shorter than headersTimeoutMs", async () => {
   const limits = { headersTimeoutMs: 3_600_000, requestTimeoutMs: 50 };
   const { admin } = await startAgent({}, { limits });
   const client = open(admin);
@@ -69,7 +69,7 @@ test("a client has no longer for the headers than for the whole request", async 
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("a client that sends half of a body and then nothing is let go", async () => {
+test("a client that sends only half of a body gets 408 after requestTimeoutMs", async () => {
   const { admin } = await startAgent({}, { limits: { requestTimeoutMs: 50 } });
   const client = open(admin);
   const path = "/gossip.admin.v1.AdminService/SetInfo";
@@ -78,7 +78,7 @@ test("a client that sends half of a body and then nothing is let go", async () =
   expect(await client.ended).toMatch(/^HTTP\/1\.1 408 Request Timeout/);
 });
 
-test("a call of HTTP/2 with half of a body and then nothing is let go", async () => {
+test("an HTTP/2 call that sends only half of a body is cancelled after requestTimeoutMs", async () => {
   const { admin } = await startAgent({}, { limits: { requestTimeoutMs: 50 } });
   const session = connectHttp2(admin.url);
   onTestFinished(() => session.destroy());
@@ -93,7 +93,7 @@ test("a call of HTTP/2 with half of a body and then nothing is let go", async ()
   expect(call.rstCode).toBe(constants.NGHTTP2_CANCEL);
 });
 
-test("an HTTP/2 client that makes no call is let go, one that watches is not", async () => {
+test("an idle HTTP/2 client is disconnected after idleTimeoutMs, but a client with an open watch is not", async () => {
   const { peer, admin } = await startAgent({}, { limits: { idleTimeoutMs: 2_000 } });
   const watching = clientOf(admin).watchEvents({})[Symbol.asyncIterator]();
   const event = watching.next();
@@ -109,7 +109,7 @@ test.each([
   ["garbage", `${"\u0000\u00ff".repeat(40)}\r\n\r\n`],
   ["a preface and garbage", PREFACE + "x".repeat(100)],
   ["a TLS hello", "\u0016\u0003\u0001\u0002\u0000\u0001\u0000\u0001\u00fc\u0003\u0003"],
-])("%s ends its own connection only", async (_what, bytes) => {
+])("sending %s closes only the sender's connection", async (_what, bytes) => {
   const { admin } = await startAgent({}, { limits: { headersTimeoutMs: 1_000 } });
   const client = open(admin);
   await client.send(bytes);
@@ -117,7 +117,7 @@ test.each([
   expect((await fetch(`${admin.url}/v1/health`)).status).toBe(200);
 });
 
-test("a connection more than there may be is closed at once", async () => {
+test("a connection beyond maxConnections is closed immediately if the existing connections have open calls", async () => {
   const { admin } = await startAgent({}, { limits: { maxConnections: 1 } });
   const first = open(admin);
   first.socket.write("GET /v1/events HTTP/1.1\r\nHost: localhost\r\n\r\n");
@@ -127,7 +127,7 @@ test("a connection more than there may be is closed at once", async () => {
   expect(first.socket.destroyed).toBe(false);
 });
 
-test("a connection without a call gives way to a new one", async () => {
+test("at maxConnections, a connection without a call is closed to admit a new connection", async () => {
   const { admin } = await startAgent({}, { limits: { maxConnections: 1 } });
   const first = open(admin);
   await once(first.socket, "connect");
@@ -135,7 +135,7 @@ test("a connection without a call gives way to a new one", async () => {
   expect(await first.ended).toBe("");
 });
 
-test("a client with half a request is let go when the service is closed", async () => {
+test("closing the service disconnects a client that has sent half of a request", async () => {
   const { admin } = await startAgent();
   const client = open(admin);
   await client.send("GET /v1/info HTTP/1.1\r\nHost: local");
@@ -143,7 +143,7 @@ test("a client with half a request is let go when the service is closed", async 
   expect(await client.ended).toBe("");
 });
 
-test("an address in use is told as such", async () => {
+test("starting the service on an address that is in use fails with ADDRESS_IN_USE", async () => {
   const { peer, admin } = await startAgent();
   const error = await errorOf(serve(peer, { address: admin.address }));
   expect(error.code).toBe("ADDRESS_IN_USE");
@@ -154,14 +154,14 @@ test.each([
   [{ allowedHosts: ["a b"] }, "INVALID_OPTION", /admin: allowedHosts\.0 must be a name/],
   [{ limits: { maxWatchers: 0 } }, "INVALID_OPTION", /admin: limits\.maxWatchers must be a whole/],
   [{ bogus: 1 } as object, "INVALID_OPTION", /admin: bogus is not an option/],
-])("options that cannot be are named: %j", async (options, code, message) => {
+])("invalid admin options are rejected with an explanation: %j", async (options, code, message) => {
   const { peer } = await startAgent();
   const error = await errorOf(serve(peer, options));
   expect(error.code).toBe(code);
   expect(error.message).toMatch(message);
 });
 
-/** A connection on which a test writes what it likes. */
+/** Opens a raw TCP connection to the admin port. `ended` resolves with all received text when the connection closes. */
 function open(admin: Admin) {
   const { host, port } = parseAddress(admin.address) ?? expect.fail();
   const socket = connect(port, host);
@@ -180,7 +180,7 @@ function open(admin: Admin) {
   return {
     socket,
     ended,
-    /** Resolves when the system has taken it. */
+    /** Resolves when the bytes have been handed to the operating system. */
     send: (bytes: string) =>
       new Promise<void>((resolve) => {
         socket.write(bytes, "latin1", () => resolve());
@@ -188,7 +188,7 @@ function open(admin: Admin) {
   };
 }
 
-/** A port that passes on what comes byte by byte; gives its number. */
+/** Starts a proxy that forwards client data to the admin port one byte at a time, and returns the proxy's port. */
 async function startDribble(admin: Admin): Promise<number> {
   const { host, port } = parseAddress(admin.address) ?? expect.fail();
   const server = createServer((socket) => {

@@ -1,4 +1,5 @@
-// Topics, questions and owners through the admin service: long polls, figures, and answers that grow large.
+// Tests topics, questions and key owners through the admin service: long polls, statistics, and responses that hit size
+// limits.
 
 import { Code } from "@connectrpc/connect";
 import { expect, test, vi } from "vitest";
@@ -9,7 +10,7 @@ import { clientOf, firstOf, serve, startAgent } from "./clients.js";
 const topic = "deploys";
 
 test.each([0, 2])(
-  "polls that begin after %i messages get each later one once, in bounded batches",
+  "polls that start after %i messages receive each later message once, in batches of limited size",
   async (before) => {
     const { peer, admin } = await startAgent();
     const client = clientOf(admin, "connect-json");
@@ -27,7 +28,7 @@ test.each([0, 2])(
   },
 );
 
-test("a waiting GET holds a slot, and returns the next message", async () => {
+test("a long-polling GET counts against maxWatchers, and returns the next message", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
   const opened = vi.spyOn(peer, "topic");
   const waiting = fetch(`${admin.url}/v1/messages?topic=${topic}&wait=20s`);
@@ -41,7 +42,7 @@ test("a waiting GET holds a slot, and returns the next message", async () => {
   await another();
 });
 
-test("a cursor of very many publishers keeps the latest, and the service takes it back", async () => {
+test("a cursor with very many publishers is truncated to the most recent ones, and can still be used to resume", async () => {
   const { peer, admin } = await startAgent();
   const client = clientOf(admin);
   const many = Array.from({ length: 7_000 }, (_, n) => `${"host.".repeat(16)}n${n}:1@1~2`).join();
@@ -74,14 +75,14 @@ test("an agent without a subscriber shows a topic's publishers and latest messag
   ]);
 });
 
-test("AskAll returns the replies that fit, and counts the rest", async () => {
+test("AskAll returns the replies that fit in one response, and counts the omitted replies", async () => {
   const peers = await startCluster(4, { limits: { maxPayloadBytes: 1_048_576 } });
   for (const peer of peers) peer.handle("dump", {}, () => new Uint8Array(1_000_000));
   const { replies, omitted } = await clientOf(await serve(peers[0])).askAll({ name: "dump" });
   expect([replies.length, omitted]).toEqual([3, 1]);
 });
 
-test("GetOwners names all owners, and leaves out the info that does not fit", async () => {
+test("GetOwners returns all owners, and omits the member info that does not fit in the response", async () => {
   const { peer, admin } = await startAgent();
   peer.updateInfo({ name: "large", metadata: { blob: "x".repeat(60_000) } });
   await peer.ready();
@@ -91,7 +92,7 @@ test("GetOwners names all owners, and leaves out the info that does not fit", as
   expect(owners.filter(({ info }) => info !== undefined)).toHaveLength(17);
 });
 
-test("the spread of keys follows a change of weights", async () => {
+test("GetKeySpread reflects a change of the members' weights", async () => {
   const [peer] = await startCluster(2);
   const client = clientOf(await serve(peer));
   await eventually(async () =>

@@ -1,4 +1,5 @@
-// Watchers that are slow, gone, too many, or back again: none costs the peer more than its place.
+// Tests admin clients that watch a stream and are slow, disconnected, too many, or reconnecting. None may cost the peer
+// more than its watcher slot.
 
 import { randomBytes } from "node:crypto";
 import { defaultMaxListeners } from "node:events";
@@ -16,13 +17,13 @@ import { eventually } from "../../support/eventually.js";
 import { clientOf, firstOf, rename, startAgent } from "./clients.js";
 
 /**
- * Each update is so large that what the system buffers holds a few hundred of them at most, and stays so
- * when the service compresses its answers.
+ * Makes each update so large that the operating system's buffers hold at most a few hundred updates. It is random, so
+ * that it stays large when the service compresses its responses.
  */
 const FILLER = randomBytes(45_000).toString("base64");
 const UPDATES = 500;
 
-test("a watcher of members that does not read is told the latest state, not each one before", async () => {
+test("a member watcher that stops reading later receives the latest state, not every intermediate state", async () => {
   const { peer, admin } = await startAgent();
   const watcher = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);
@@ -31,7 +32,7 @@ test("a watcher of members that does not read is told the latest state, not each
   expect(lines.length).toBeLessThan(UPDATES / 2);
 });
 
-test("a watcher of events that does not read is told how many it missed", async () => {
+test("an event watcher that stops reading later receives the number of events that it missed", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxLoggedEvents: 10 } });
   const watcher = await openWithoutReading(admin, "/v1/events");
   await update(peer);
@@ -44,7 +45,7 @@ test("a watcher of events that does not read is told how many it missed", async 
   expect(dropped + told).toBe(UPDATES);
 });
 
-test("a watcher by gRPC that does not read catches up as well", async () => {
+test("a gRPC member watcher that stops reading also skips intermediate states", async () => {
   const { peer, admin } = await startAgent();
   const stream = clientOf(admin).watchMembers({})[Symbol.asyncIterator]();
   await stream.next();
@@ -58,7 +59,7 @@ test("a watcher by gRPC that does not read catches up as well", async () => {
   await stream.return?.();
 });
 
-test("a watcher that is gone gives its place to another, also where it did not read", async () => {
+test("a watcher that disconnects frees its slot, even if it had stopped reading", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxWatchers: 1 } });
   const gone = await openWithoutReading(admin, "/v1/members/watch");
   await update(peer);
@@ -73,7 +74,7 @@ test("a watcher that is gone gives its place to another, also where it did not r
 });
 
 test.each(["", "nonsense", "abc.1", "9".repeat(100)])(
-  "a watcher of members with the cursor %j is told the whole list",
+  "a member watcher with the empty or unknown cursor %j receives a full snapshot",
   async (cursor) => {
     const { admin } = await startAgent();
     const first = await firstOf((options) => clientOf(admin).watchMembers({ cursor }, options));
@@ -81,7 +82,7 @@ test.each(["", "nonsense", "abc.1", "9".repeat(100)])(
   },
 );
 
-test("a watcher of events that comes back is told what it missed, or how much of it is gone", async () => {
+test("an event watcher that resumes from a cursor receives the missed events, or a count of those that were dropped", async () => {
   const { peer, admin } = await startAgent({}, { limits: { maxLoggedEvents: 2 } });
   const client = clientOf(admin);
   await rename(peer, admin, "a");
@@ -97,7 +98,7 @@ test("a watcher of events that comes back is told what it missed, or how much of
   expect(foreign.event).toMatchObject({ type: EventType.DROPPED, dropped: 0 });
 });
 
-test("many watchers at once are no reason for Node to warn of a leak", async () => {
+test("many concurrent watchers do not trigger Node's warning about a listener leak", async () => {
   const warnings: string[] = [];
   const onWarning = (warning: Error): void => void warnings.push(warning.message);
   process.on("warning", onWarning);
@@ -123,7 +124,7 @@ function nameIn({ kind }: WatchMembersResponse): string | undefined {
   return kind.value?.members[0]?.info?.name;
 }
 
-/** A stream whose first bytes are on their way, and of which nothing is read. */
+/** Opens a stream, and resolves when its headers have arrived, without reading the body. */
 function openWithoutReading({ url }: Admin, path: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const request = get(url + path, { agent: false }, (response) => {
@@ -137,7 +138,7 @@ function openWithoutReading({ url }: Admin, path: string): Promise<IncomingMessa
   });
 }
 
-/** Reads line by line, until one is what is waited for. */
+/** Reads lines until one satisfies `isLast`, and returns all lines read. */
 async function readUntil(
   response: IncomingMessage,
   isLast: (line: string) => boolean,

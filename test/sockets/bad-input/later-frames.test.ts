@@ -1,5 +1,5 @@
-// A frame of a kind that only a later version knows, on a real link: it is dropped, counted, and the
-// link goes on.
+// Checks on a real link that a frame type known only to a later version is dropped and counted, and that the link stays
+// open.
 
 import type { Peer } from "gossip";
 import { expect, onTestFinished, test } from "vitest";
@@ -12,7 +12,7 @@ import { eventually } from "../../support/eventually.js";
 import { olderHello } from "../../support/older-hello.js";
 import { startPeer } from "../../support/peers.js";
 
-/** Field 500 of a frame, a message; then one of a kind that is known, without a field it needs. */
+/** Two frames: one of an unknown type (field 500), and one of a known type that lacks a required field. */
 const LATER = [Buffer.from("a21f020801", "hex"), Buffer.from("4a00", "hex")];
 
 test("a frame of a later version does not end the link", async () => {

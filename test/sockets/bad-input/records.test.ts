@@ -1,5 +1,5 @@
-// Malformed records: each is dropped by itself, with a reason in the log and a counter, and the
-// call that brought it ends well.
+// Checks that each malformed record is dropped individually, with a logged reason and a counter, and that the call that
+// carried it succeeds.
 
 import { status } from "@grpc/grpc-js";
 import type { RejectionReason } from "gossip";
@@ -33,18 +33,18 @@ const badMessages: readonly [string, RejectionReason, Buffer][] = [
 ];
 
 forEachFailureDetection(() => {
-  test("a forged version of a newcomer that answers only pings is not passed on", async () => {
+  test("a forged version for a newcomer that answers only pings is not forwarded", async () => {
     const victim = await Victim.start({ exchangeTimeoutMs: 100 });
     const busy = await startRawServer((call) => call.on("error", () => {}));
     await victim.attacker.share([{ addr: busy, version: 2 ** 31 - 1, name: "forged" }]);
     await eventually(() => expect(victim.peer.stats().pingsAnswered).toBeGreaterThan(0));
 
-    // Whatever is made of it, the others are not told of that version.
+    // Whatever the peer does with the record, it must not forward the forged version.
     const { records } = await victim.attacker.share([]);
     for (const record of records) expect(record.version).toBeLessThanOrEqual(2 ** 30);
   });
 
-  test("bad records do not spoil the good one among them", async () => {
+  test("malformed records do not prevent a valid record in the same call from being processed", async () => {
     const victim = await Victim.start();
     const newcomer = await startPeer({ name: "newcomer" });
     const messages = [
@@ -54,7 +54,7 @@ forEachFailureDetection(() => {
     ];
     const { code } = await victim.attacker.call(SHARE_DATA, messages);
     expect(code).toBe(status.OK);
-    // What was said of the newcomer is not believed, but it is dialled, and speaks for itself.
+    // The peer does not trust the relayed record, but dials the newcomer and gets the record from the newcomer itself.
     await victim.expectUnharmed([newcomer]);
 
     const counts: Partial<Record<RejectionReason, number>> = {};
@@ -62,7 +62,7 @@ forEachFailureDetection(() => {
     victim.expectRejected(counts);
   });
 
-  test("bad records in an answer to the victim's own exchange are dropped likewise", async () => {
+  test("malformed records in the answer to a peer's own exchange are dropped too", async () => {
     const victim = await Victim.start();
     const hostile = await startRawServer(answerWith(badMessages.map(([, , message]) => message)));
     await victim.peer.addSeed(hostile);

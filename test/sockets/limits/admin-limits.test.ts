@@ -1,5 +1,5 @@
-// Every limit of the admin service, at the limit and one past it. A limit without a row here does not
-// compile, and one that is tested elsewhere names the file.
+// Tests every limit of the admin service, at the limit and one beyond it. The file does not compile if a limit has no
+// row here. The row of a limit that is tested elsewhere names that test file.
 
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
@@ -19,7 +19,7 @@ function startLimited(limits: Partial<AdminLimits>) {
   return startAgent({}, { limits });
 }
 
-/** A connection by HTTP/2 whose other side has said how many calls there may be. */
+/** Opens an HTTP/2 session, and waits for the server's settings, which include the limit on concurrent calls. */
 async function openSession({ url }: Admin): Promise<ClientHttp2Session> {
   const session = connectHttp2(url);
   onTestFinished(() => session.destroy());
@@ -27,18 +27,19 @@ async function openSession({ url }: Admin): Promise<ClientHttp2Session> {
   return session;
 }
 
-/** A round trip over the connection, after all that was sent before. */
+/** Waits for a round trip on the session, so that the server has received everything sent before. */
 function ping(session: ClientHttp2Session): Promise<void> {
   return new Promise((resolve) => {
     session.ping(() => resolve());
   });
 }
 
-/** The HTTP statuses of so many streams at once. */
+/** Opens `count` concurrent event streams, and returns their HTTP statuses. */
 async function statusesOfStreams({ url }: Admin, count: number): Promise<number[]> {
   const dead = new AbortController();
   onTestFinished(() => dead.abort());
-  // Held until all are open: a response that nobody holds any more is collected, and its stream ends.
+  // Keep the responses until all streams are open. An unreferenced response is garbage-collected, which closes its
+  // stream.
   const streams: Response[] = [];
   for (let opened = 0; opened < count; opened += 1) {
     streams.push(await fetch(`${url}/v1/events`, { signal: dead.signal }));
@@ -46,14 +47,14 @@ async function statusesOfStreams({ url }: Admin, count: number): Promise<number[
   return streams.map(({ status }) => status);
 }
 
-/** Whether a request is done; it fails for being too much, and for nothing else. */
+/** Returns whether the request succeeded. Asserts that a failure has the error code `code`. */
 async function isDone(request: Promise<unknown>, code: Code): Promise<boolean> {
   const error = await request.then(() => undefined, ConnectError.from);
   if (error !== undefined) expect(error.code).toBe(code);
   return error === undefined;
 }
 
-/** Whether a request of that size is done; it fails for being too much, and for nothing else. */
+/** Returns whether a request body of `bytes` bytes is accepted. Asserts that a refusal has status 429. */
 async function isTaken({ url }: Admin, bytes: number): Promise<boolean> {
   const method = `${url}/gossip.admin.v1.AdminService/SetInfo`;
   const headers = { "Content-Type": "application/json" };
@@ -82,7 +83,8 @@ const LIMITS = {
     await ping(session);
     const isOver = answered < count;
     calls[0]?.close();
-    // The place is free again. Node 26 refuses a waiting call that arrives together with the close, so another follows.
+    // The closed call has freed a slot. Node 26 refuses a queued call that arrives together with the close, so send one
+    // more call.
     await ping(session);
     await ping(session);
     call();
@@ -103,7 +105,7 @@ const LIMITS = {
   }, 100),
   maxBodyBytes: few(async (bytes, maxBodyBytes) => {
     const { admin } = await startLimited({ maxBodyBytes });
-    // What was answered counts no more.
+    // A request that has been answered does not count towards the limit.
     expect(await isTaken(admin, 50)).toBe(true);
     return isTaken(admin, bytes);
   }, 100),
@@ -148,7 +150,7 @@ const LIMITS = {
   refreshPeriodMs: elsewhere("src/agent/admin/member-feed.test.ts"),
 } satisfies Readonly<Record<keyof AdminLimits, Row>>;
 
-test("every limit has a row", () => {
+test("every admin limit has a row in this file's table of tests", () => {
   expect(Object.keys(LIMITS)).toEqual(Object.keys(DEFAULT_ADMIN_LIMITS));
 });
 

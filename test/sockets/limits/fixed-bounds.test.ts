@@ -1,5 +1,5 @@
-// The bounds and durations that cannot be set, each at the bound and one past it.
-// Those that are missing here are tested beside their source.
+// Tests the limits and durations that cannot be configured, each at its bound and one beyond it. Fixed bounds that are
+// missing here are tested next to their source.
 
 import { EventEmitter } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -56,7 +56,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Whether that is taken, rather than refused with an exception. */
+/** Returns whether `take` completes without throwing. */
 function isTaken(take: () => unknown): boolean {
   try {
     take();
@@ -66,7 +66,7 @@ function isTaken(take: () => unknown): boolean {
   }
 }
 
-/** The same of what is taken later. */
+/** Resolves to whether `taking` is fulfilled. */
 function isFulfilled(taking: Promise<unknown>): Promise<boolean> {
   return taking.then(
     () => true,
@@ -74,12 +74,12 @@ function isFulfilled(taking: Promise<unknown>): Promise<boolean> {
   );
 }
 
-/** So many bytes that a text begins with. */
+/** Pads `text` to a length of `bytes`. */
 function padded(text: string, bytes: number): string {
   return text.padEnd(bytes, "#");
 }
 
-/** How many lines come of so many things that happen in one moment. */
+/** Returns how many lines are logged when an event occurs `count` times at the same instant. */
 function linesOf(count: number, happens: (logger: RecordingLogger) => () => void): number {
   vi.spyOn(platformTimers, "monotonicMs").mockReturnValue(5_000);
   const logger = new RecordingLogger();
@@ -88,7 +88,7 @@ function linesOf(count: number, happens: (logger: RecordingLogger) => () => void
   return logger.lines.length;
 }
 
-/** Whether a link that we closed bears so many frames, and its connection is not cut. */
+/** Returns whether a link that this side has closed tolerates `count` more frames without cutting its connection. */
 function bearsLateFrames(count: number): boolean {
   let isCut = false;
   const connection = {
@@ -110,7 +110,7 @@ function bearsLateFrames(count: number): boolean {
   return !isCut;
 }
 
-/** Whether a call that was refused bears so many pieces after that, and its connection is not cut. */
+/** Returns whether a refused call tolerates `count` more chunks of data without cutting its connection. */
 function bearsLatePieces(count: number): boolean {
   let isCut = false;
   const connection = {
@@ -140,7 +140,9 @@ function bearsLatePieces(count: number): boolean {
   return !isCut;
 }
 
-/** Whether so many calls of tools stay at once; the newest is served all the same. */
+/**
+ * Returns whether `count` health watch calls can stay open at the same time. The newest call is served in either case.
+ */
 async function keepsTools(count: number): Promise<boolean> {
   const { address } = await startPeer();
   const caller = new Http2Caller(address);
@@ -151,18 +153,19 @@ async function keepsTools(count: number): Promise<boolean> {
     calls.push(call);
     await eventually(() => expect(call.bytesReceived).toBeGreaterThan(0));
   }
-  // Trailers go out a turn after the answer that displaced their call: a whole further call comes after them.
+  // An evicted call gets its trailers one event-loop iteration after the response that evicted it. Complete one more
+  // call to be sure that they have arrived.
   await caller.begin({ ":path": "/GossipService/Ping" }).read().send("").end().status();
   const ended = calls.filter(({ stream }) => stream.closed || stream.readableEnded);
   for (const call of ended) expect(await call.status()).toMatch(/^8 more than 64/);
   return ended.length === 0;
 }
 
-/** Whether so many requests of one call of a tool may wait for their answers: they come at once. */
+/** Returns whether a reflection call accepts `count` requests that arrive together and all wait for their answers. */
 async function answersTogether(count: number): Promise<boolean> {
   const { address } = await startPeer();
   const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
-  // Each asks for the list of services.
+  // Each request asks for the list of services.
   const asked = Array.from({ length: count }, () => framed([Buffer.of(0x3a, 0)]));
   call.stream.end(Buffer.concat(asked));
   const status = await call.status();
@@ -170,11 +173,11 @@ async function answersTogether(count: number): Promise<boolean> {
   return status.startsWith("0");
 }
 
-/** Whether a request of a tool may have so many bytes. */
+/** Returns whether a reflection request of `bytes` bytes is accepted. */
 async function takesFromTools(bytes: number): Promise<boolean> {
   const { address } = await startPeer();
   const call = new Http2Caller(address).begin({ ":path": REFLECTION }).read();
-  // A field that nobody knows fills it up, behind what is asked.
+  // Pad the request to that size with an unknown protobuf field.
   const filling = Buffer.alloc(bytes - 5);
   const request = Buffer.concat([Buffer.of(0x3a, 0, 0x7a), varint(filling.length), filling]);
   call.stream.end(framed([request]));
@@ -183,12 +186,12 @@ async function takesFromTools(bytes: number): Promise<boolean> {
   return status.startsWith("0");
 }
 
-/** Two bytes of protobuf. */
+/** Encodes `value` as a protobuf varint of two bytes. */
 function varint(value: number): Buffer {
   return Buffer.of((value & 0x7f) | 0x80, value >>> 7);
 }
 
-/** Whether a peer dials all of so many originals that another told it of. */
+/** Returns whether a peer dials all `count` legacy peers that another peer lists in its hello. */
 async function dialsOriginals(count: number): Promise<boolean> {
   const options = resolveOptions({ address: ADDRESS });
   const environment = realEnvironment(UNREACHABLE_TRANSPORT);
@@ -208,12 +211,15 @@ async function dialsOriginals(count: number): Promise<boolean> {
   return peer.stats().exchangesFailed === count;
 }
 
-/** Whether so many links are opened at once for the sake of asking: asked in turns of 16. */
+/**
+ * Returns whether `askLinks` opens links to all of `count` members within a few milliseconds. The members are asked in
+ * batches of 16.
+ */
 function opensToAsk(count: number): boolean {
   const lone = new LoneNode();
   const strangers = Array.from({ length: 100 }, (_, index) => addressOf(index + 100));
   lone.knows(...strangers);
-  // To the others a link is on its way already.
+  // Skip the members to which a link is already being opened.
   const fresh = strangers.filter((address) => !lone.opened.includes(address)).slice(0, count);
   let opened = 0;
   for (let first = 0; first < fresh.length; first += 16) {
@@ -227,7 +233,10 @@ function opensToAsk(count: number): boolean {
   return opened === count;
 }
 
-/** Whether the first of so many declarations, each of another reporter, is known when it is contradicted. */
+/**
+ * Records `count` failure declarations, each from a different reporter, and returns whether the first is still
+ * remembered when it is refuted.
+ */
 function remembersDeclarations(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
   for (let index = 0; index < count; index += 1) {
@@ -237,10 +246,13 @@ function remembersDeclarations(count: number): boolean {
   return trust.isSpent("reporter 0", addressOf(0), 0);
 }
 
-/** Whether the first of so many reporters that were wrong is known as such. */
+/**
+ * Refutes one declaration from each of `count` reporters, and returns whether the first reporter is still remembered as
+ * wrong.
+ */
 function remembersReporters(count: number): boolean {
   const trust = new ReporterTrust(1, TRUST_TIMING);
-  // After a missed probe a wrong declaration takes one entry, and otherwise two.
+  // After a missed probe, a refuted declaration uses one entry instead of two.
   trust.onMissed(0);
   for (let index = 0; index < count; index += 1) {
     trust.onBelieved(nativeRecord(addressOf(index)), `reporter ${index}`, 0);
@@ -249,14 +261,14 @@ function remembersReporters(count: number): boolean {
   return trust.isSpent("reporter 0", addressOf(0), 0);
 }
 
-/** Whether the clocks of three others that are so far ahead are taken. */
+/** Returns whether a peer adopts the time of three other members whose clocks are `leadMs` ahead. */
 function isCorrected(leadMs: number): boolean {
   const wallClock = new WallClock(OWN.generation, OWN.generation, 1_000, 0);
   const told = OWN.generation + leadMs;
   return wallClock.compare([told, told, told], false);
 }
 
-/** Whether people are told of a start of ours that another says lies so far in the future. */
+/** Returns whether a peer warns when another member reports a generation for it that lies `leadMs` in the future. */
 function isToldOfStart(leadMs: number): boolean {
   const lone = new LoneNode();
   const reporter = lone.meets("10.0.0.9:7946");
@@ -264,14 +276,14 @@ function isToldOfStart(leadMs: number): boolean {
   return lone.core.warnings(lone.now).length > 0;
 }
 
-/** Whether a record is believed that another may have made up. */
+/** Returns whether a record with these fields passes the plausibility checks against forged records. */
 function isBelieved(different: Partial<MemberRecord>): boolean {
   const { metadata: _, ...numbers } = different;
   const wallClock = new WallClock(OWN.generation, OWN.generation, 1_000, 0);
   return wallClock.faultOf(nativeRecord(addressOf(2), numbers), 0) === undefined;
 }
 
-/** Whether requests can be handled by that name, and with those bounds. */
+/** Returns whether a handler can be registered with the given name and options. */
 function isHandled(name: string, bounds: HandlerOptions = {}): boolean {
   const { peer } = new Simulator({ seed: 1, peers: 1 }).peer(0);
   return isTaken(() => peer.handle(name, bounds, NOTHING));
@@ -287,7 +299,7 @@ const BOUNDS: Readonly<Record<string, readonly Row[]>> = {
   ],
   "Characters of the token of the admin service": [
     fixed(1_024, (length) => isTaken(() => resolveAdminOptions({ token: "t".repeat(length) }))),
-    // One below the least is one too many of those that are missing.
+    // Tests the minimum length of 16: the amount is the number of characters that are missing.
     fixed(0, (missing) => isTaken(() => resolveAdminOptions({ token: "t".repeat(16 - missing) }))),
   ],
   "Bytes of a file that a command reads: settings, a certificate, a key, a token": [

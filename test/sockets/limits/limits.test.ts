@@ -1,5 +1,5 @@
-// Every limit, at the limit and one past it. A limit without a row here does not compile, and one that
-// is tested elsewhere names the file.
+// Tests every configurable limit, at the limit and one beyond it. The file does not compile if a limit has no row here.
+// The row of a limit that is tested elsewhere names that test file.
 
 import { expect, test } from "vitest";
 import { CallerAccounts } from "../../../src/base/core/caller-accounts.js";
@@ -39,7 +39,7 @@ function addresses(count: number): string[] {
   return Array.from({ length: count }, (_, index) => addressOf(index + 2));
 }
 
-/** Whether a codec with those limits takes in records that another sent, all of them and whole. */
+/** Returns whether a codec with the given limits decodes all of `records` without rejecting any. */
 function isTakenIn(limits: Partial<Limits>, ...records: readonly MemberRecord[]): boolean {
   const boundless = Object.fromEntries(
     Object.keys(DEFAULT_LIMITS).map((name) => [name, Number.MAX_SAFE_INTEGER]),
@@ -58,7 +58,7 @@ function metadata(...keys: readonly string[]): ReadonlyMap<string, MetadataEntry
   return new Map(keys.map((key) => [key, { value: "", version: 1 }]));
 }
 
-/** Whether all those requests are taken in. */
+/** Returns whether all of `requests` are served under the given limits. */
 function isServed(limits: Partial<Limits>, requests: readonly Request[]): boolean {
   const lone = new LoneMessagesCore(limits);
   lone.core.requests.incoming.addHandler("task", { concurrency: 100, maxWaiting: 0 });
@@ -67,7 +67,7 @@ function isServed(limits: Partial<Limits>, requests: readonly Request[]): boolea
   return effects.every(({ type }) => type === "serve");
 }
 
-/** Whether all those messages of topics are taken in and kept. */
+/** Returns whether all topic messages in `runs` are accepted under the given limits. */
 function isHeld(limits: Partial<Limits>, runs: readonly TopicRun[]): boolean {
   const lone = new LoneMessagesCore(limits);
   lone.link();
@@ -75,7 +75,7 @@ function isHeld(limits: Partial<Limits>, runs: readonly TopicRun[]): boolean {
   return effects.every(({ type }) => type !== "rejected");
 }
 
-/** An address of so many characters. */
+/** Returns an address of `length` characters. */
 function longAddress(length: number): string {
   const port = ":7946";
   const labels = "a.".repeat(length).slice(0, length - port.length - 1);
@@ -131,7 +131,7 @@ const LIMITS = {
   maxVersionLead: few((lead, maxVersionLead) => {
     const limits = limited({ maxVersionLead });
     const own = new OwnRecord(addressOf(1), { name: "" }, VERSION, limits, NOW_MS);
-    // By two for each of them.
+    // Each call raises the version by two.
     for (let raised = 0; raised < lead; raised += 2) {
       own.onUnlisted(`10.0.0.2:${raised + 1}`, own.record.version, NOW_MS);
     }
@@ -247,7 +247,7 @@ const LIMITS = {
   ),
   maxMetadataOfAllBytes: few((bytes, maxMetadataOfAllBytes) => {
     const lone = new LoneNode({ limits: { maxMetadataOfAllBytes } });
-    // Half of the room is for whoever comes first.
+    // Half of the limit is available to members on a first-come, first-served basis.
     const key = "k".repeat(
       Math.ceil(bytes / 2) - KEY_COST_BYTES - hashOf(lone.core.own).payloadBytes,
     );
@@ -286,7 +286,7 @@ const LIMITS = {
   maxRequests: few((count, maxRequests) => {
     return isServed(
       { maxRequests },
-      // Each of another process.
+      // Each request comes from a different process.
       Array.from({ length: count }, (_, index) => requestOf(1, { process: index + 2 })),
     );
   }),
@@ -299,7 +299,7 @@ const LIMITS = {
   maxTopics: few((count, maxTopics) => {
     const topics = Array.from({ length: count }, (_, index) => `t${index}`);
     const lone = new LoneMessagesCore({ maxTopics });
-    // Those that our own application uses have the same bound.
+    // The same limit applies to the topics that the local application uses.
     const isAdmitted = (topic: string) =>
       lone.core.topics.admits(topic, lone.now) && lone.subscribe(topic, "now");
     expect(topics.every(isAdmitted)).toBe(count <= maxTopics);
@@ -316,7 +316,7 @@ const LIMITS = {
   ),
   maxRetainedBytes: few((count, most) =>
     isHeld(
-      // The heads of logs may take half.
+      // The fixed overhead of the topic logs may use half of the limit.
       { maxRetainedBytes: 2 * most * (LOG_BYTES + "t".length) },
       addresses(count).map((origin) => runOf({ origin })),
     ),
@@ -333,7 +333,7 @@ const LIMITS = {
   maxMapBytes: elsewhere("test/sockets/maps.test.ts"),
 } satisfies Readonly<Record<keyof Limits, Row>>;
 
-test("every limit has a row", () => {
+test("every limit has a row in this file's table of tests", () => {
   expect(Object.keys(LIMITS)).toEqual(Object.keys(DEFAULT_LIMITS));
 });
 

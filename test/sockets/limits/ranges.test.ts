@@ -1,4 +1,4 @@
-// What can be set, at the ends of its range and one past them.
+// Tests each numeric option at both ends of its allowed range, and just outside them.
 
 import type { PeerOptions } from "gossip";
 import { type AdminLimits, DEFAULT_ADMIN_LIMITS } from "gossip/admin";
@@ -11,7 +11,7 @@ import { resolveOptions } from "../../../src/peer/options/options.js";
 const ADDRESS = "127.0.0.1:7946";
 const MOST_TIMER_MS = 2 ** 31 - 1;
 
-/** Those of a peer that may be lower than 1, or not as low. */
+/** The peer limits whose minimum is not 1. */
 const LEAST: Partial<Limits> = {
   maxDeadMembers: 0,
   maxLinks: 32,
@@ -19,7 +19,10 @@ const LEAST: Partial<Limits> = {
   maxRetainedBytes: 1_048_576,
 };
 const MOST: Partial<Limits> = { maxVersion: 2 ** 31 - 2, maxPayloadBytes: 1_048_576 };
-/** So that the limits of calls may be as low and as high as they can alone. */
+/**
+ * Values for related limits, chosen so that their constraints on each other do not narrow the range of the limit under
+ * test.
+ */
 const ROOM = { maxExchanges: 1, maxDials: 1, maxConnections: Number.MAX_SAFE_INTEGER };
 
 const DURATIONS = {
@@ -31,7 +34,7 @@ const DURATIONS = {
   leaveTimeoutMs: [0, 600_000],
 } as const satisfies Partial<Record<keyof PeerOptions, readonly [number, number]>>;
 
-/** Refused with an error for the user that names what is wrong. */
+/** Asserts that `resolve` throws INVALID_OPTION with a message that contains `name`. */
 function expectRefused(name: string, resolve: () => unknown): void {
   expect(resolve).toThrow(
     expect.objectContaining({
@@ -42,35 +45,35 @@ function expectRefused(name: string, resolve: () => unknown): void {
   );
 }
 
-/** What is no number from one end to the other, or no whole one. */
+/** Returns values that are not integers from `least` to `most`. */
 function beyond(least: number, most: number): readonly unknown[] {
   return [least - 1, most + 1, least + 0.5, Number.NaN, Number.POSITIVE_INFINITY, "100", null];
 }
 
 describe.each(Object.entries(DURATIONS))("%s", (name, [least, most]) => {
-  test.each([least, most])("may be %d", (value) => {
+  test.each([least, most])("accepts %d", (value) => {
     const { timing, probeTimeoutMs } = resolveOptions({ address: ADDRESS, [name]: value });
     expect({ ...timing, probeTimeoutMs }).toMatchObject({ [name]: value });
   });
 
-  test.each(beyond(least, most))("may not be %s", (value) => {
+  test.each(beyond(least, most))("rejects %s", (value) => {
     expectRefused(name, () => resolveOptions({ address: ADDRESS, [name]: value }));
   });
 });
 
 describe.each(Object.keys(DEFAULT_LIMITS) as (keyof Limits)[])("the limit %s", (name) => {
-  // As many connections as the calls of a peer may need at once.
+  // `maxConnections` must cover all the calls that a peer may have open at once.
   const least = name === "maxConnections" ? 3 : (LEAST[name] ?? 1);
   const most = MOST[name] ?? Number.MAX_SAFE_INTEGER;
   const resolve = (value: unknown) =>
     resolveOptions({ address: ADDRESS, limits: { ...ROOM, [name]: value } });
 
-  // The highest whole number that there is needs no test: some limits take others with them.
-  test.each([least, Math.min(most, MOST_TIMER_MS - 1)])("may be %d", (value) => {
+  // Do not test the largest safe integer, because raising some limits requires raising others with them.
+  test.each([least, Math.min(most, MOST_TIMER_MS - 1)])("accepts %d", (value) => {
     expect(resolve(value).limits[name]).toBe(value);
   });
 
-  test.each(beyond(least, most))("may not be %s", (value) => {
+  test.each(beyond(least, most))("rejects %s", (value) => {
     expectRefused(name, () => resolve(value));
   });
 });
@@ -80,26 +83,26 @@ describe.each(Object.keys(DEFAULT_ADMIN_LIMITS) as (keyof AdminLimits)[])(
   (name) => {
     const resolve = (value: unknown) => resolveAdminOptions({ limits: { [name]: value } });
 
-    test.each([1, MOST_TIMER_MS])("may be %d", (value) => {
+    test.each([1, MOST_TIMER_MS])("accepts %d", (value) => {
       expect(resolve(value).limits[name]).toBe(value);
     });
 
-    test.each(beyond(1, MOST_TIMER_MS))("may not be %s", (value) => {
+    test.each(beyond(1, MOST_TIMER_MS))("rejects %s", (value) => {
       expectRefused(name, () => resolve(value));
     });
   },
 );
 
-describe("the time of a question for links", () => {
-  test.each([1, 600_000])("may be %d", (timeoutMs) => {
+describe("the timeoutMs option of askLinks", () => {
+  test.each([1, 600_000])("accepts %d", (timeoutMs) => {
     expect(checkAskTimeout({ timeoutMs })).toBe(timeoutMs);
   });
 
-  test.each([0, 600_001, Number.NaN])("may not be %d", (timeoutMs) => {
+  test.each([0, 600_001, Number.NaN])("rejects %d", (timeoutMs) => {
     expectRefused("timeoutMs", () => checkAskTimeout({ timeoutMs }));
   });
 
-  test("is 5 s unless told otherwise", () => {
+  test("defaults to 5 s", () => {
     expect(checkAskTimeout({})).toBe(5_000);
   });
 });

@@ -1,27 +1,28 @@
-// A table of limits as tests: each row is tested at the limit and one past it, here or where it says.
+// Turns a table of limits into tests. Each row is either tested at the limit and one beyond it, or names the file that
+// tests it.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 
 const ROOT = new URL("../../../", import.meta.url);
-/** A limit that is quickly reached. */
+/** The default limit for a probe, small enough to be reached quickly. */
 const FEW = 4;
 
-/** Whether so much is taken in where the limit is that. */
+/** Tests a configurable limit. `fits` returns whether `amount` is accepted when the limit is set to `limit`. */
 interface Probe {
   readonly type: "probe";
   readonly limit: number;
   fits(amount: number, limit: number): boolean | Promise<boolean>;
 }
 
-/** Whether so much is taken in, where the bound cannot be set. */
+/** Tests a bound that cannot be configured. `fits` returns whether `amount` is accepted. */
 interface FixedProbe {
   readonly type: "fixed";
   readonly bound: number;
   fits(amount: number): boolean | Promise<boolean>;
 }
 
-/** A test that is elsewhere, beside what it tests or since it needs sockets. */
+/** Names the file that tests a limit, either next to the source or among the tests with sockets. */
 interface Elsewhere {
   readonly type: "elsewhere";
   readonly file: string;
@@ -61,17 +62,19 @@ function testRow(name: string, row: Row): void {
 }
 
 function testProbe({ limit, fits }: Probe): void {
-  test("lets in as much as the limit", async () => expect(await fits(limit, limit)).toBe(true));
-  test("lets in no more", async () => expect(await fits(limit + 1, limit)).toBe(false));
-  // Whatever stops it is this limit, and nothing else.
-  test("lets in more where it is higher", async () => {
+  test("accepts an amount equal to the limit", async () =>
+    expect(await fits(limit, limit)).toBe(true));
+  test("refuses one more than the limit", async () =>
+    expect(await fits(limit + 1, limit)).toBe(false));
+  // Proves that the refusal above is caused by this limit and by nothing else.
+  test("accepts the refused amount when the limit is raised", async () => {
     expect(await fits(limit + 1, limit + 2)).toBe(true);
   });
 }
 
 function testFixed({ bound, fits }: FixedProbe): void {
-  test("lets in as much as the bound", async () => expect(await fits(bound)).toBe(true));
-  test("lets in no more", async () => expect(await fits(bound + 1)).toBe(false));
+  test("accepts an amount equal to the bound", async () => expect(await fits(bound)).toBe(true));
+  test("refuses one more than the bound", async () => expect(await fits(bound + 1)).toBe(false));
 }
 
 function testElsewhere(name: string, { file }: Elsewhere): void {
