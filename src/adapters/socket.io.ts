@@ -1,4 +1,4 @@
-// `gossip/socket.io`: joins the socket.io servers of all members, without a broker.
+// `gossip/socket.io`: connects the socket.io servers of all members, without a broker.
 
 import {
   Adapter,
@@ -16,7 +16,10 @@ import { refusePromise } from "../peer/pending-start.js";
 import { checkDuration } from "./common/option-checks.js";
 import { type Receiver, SocketServers } from "./sockets/socket-servers.js";
 
-/** A namespace emits these itself. socket.io refuses them only at the sender, and any member can send. */
+/**
+ * Events that a namespace emits itself. socket.io rejects them only at the sender, so they must also be filtered on
+ * receipt.
+ */
 const RESERVED_EVENTS: ReadonlySet<unknown> = new Set(["connect", "connection", "new_namespace"]);
 
 /** The part of a socket.io namespace that the adapter uses. */
@@ -24,7 +27,7 @@ export interface SocketNamespace {
   readonly name: string;
 }
 
-/** Makes the adapter of each namespace of a socket.io server. */
+/** Creates the adapter for each namespace of a socket.io server. */
 export type AdapterFactory = (namespace: SocketNamespace) => ClusterAdapter;
 
 /** Options of {@link createAdapter}. */
@@ -34,14 +37,15 @@ export interface AdapterOptions {
 }
 
 /**
- * A socket.io adapter: an event emitted at one server reaches the clients of all servers, and
- * `fetchSockets` lists all sockets. It does not wait for dead servers. Each peer can have one server.
+ * Creates a socket.io adapter. An event emitted at one server reaches the clients of all servers, and `fetchSockets`
+ * lists the sockets of all servers. Calls do not wait for dead servers. Each peer supports one socket.io server.
  *
  * ```ts
  * const io = new Server({ adapter: createAdapter(peer) });
  * ```
  *
- * @throws GossipError INVALID_OPTION, also for a peer that has a server already, or no topics; STOPPED.
+ * @throws GossipError INVALID_OPTION for an invalid option, or if the peer already has a server or does not support
+ * topics; STOPPED.
  */
 export function createAdapter(peer: Peer, options: AdapterOptions = {}): AdapterFactory {
   refusePromise("createAdapter", peer);
@@ -55,26 +59,29 @@ export function createAdapter(peer: Peer, options: AdapterOptions = {}): Adapter
   };
 }
 
-/** A message that other servers answer. */
+/** A pending request to the other servers. */
 interface Call {
   /** The servers that had the namespace when the message was sent. */
   readonly asked: Promise<ReadonlySet<string>>;
-  /** Without a response, that server is gone. */
+  /** Called for each response. `response` is undefined if the server `from` is gone. */
   onResponse(from: string, response: ClusterResponse | undefined, askedCount: number): void;
 }
 
 /**
- * `ClusterAdapter` handles the incoming messages. Its sending side is replaced: it acts on local sockets only after a
- * delay, which reorders events, and it counts responses without knowing who owes one.
+ * Uses `ClusterAdapter` for incoming messages, but replaces its sending side. The original acts on local sockets only
+ * after a delay, which reorders events, and counts responses without tracking which servers have replied.
  */
 class GossipAdapter extends ClusterAdapter implements Receiver {
   readonly #servers: SocketServers;
   readonly #timeoutMs: number;
-  /** socket.io's own store for `connectionStateRecovery`, on our rooms. */
+  /** socket.io's own session store for `connectionStateRecovery`. It shares this adapter's rooms. */
   readonly #sessions: SessionAwareAdapter | undefined;
   readonly #calls = new Map<string, Call>();
   #lastCallId = 0;
-  /** socket.io calls `serverCount` right after `broadcastWithAck`, and the two have to agree. */
+  /**
+   * The servers that the last `broadcastWithAck` addressed. socket.io calls `serverCount` right afterwards, and both
+   * must use the same set.
+   */
   #justAsked: Call["asked"] | undefined;
 
   constructor(namespace: SocketNamespace, servers: SocketServers, timeoutMs: number) {
@@ -86,7 +93,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
       this.#sessions = Object.assign(new SessionAwareAdapter(namespace), { rooms, sids });
     }
     servers.add(namespace.name, this);
-    // A client would miss the emits of servers that do not know this one yet.
+    // Delay new connections until the other servers know of this server. Otherwise clients would miss their emits.
     if (servers.starting !== undefined)
       this.nsp.use((_socket: unknown, next: () => void) => this.#onceStarted(() => next()));
   }
@@ -193,7 +200,7 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     );
   }
 
-  /** The rooms of all servers, as in the Redis adapter. */
+  /** Resolves with the rooms of all servers, as in the Redis adapter. */
   async allRooms(): Promise<Set<string>> {
     const sockets = (await this.fetchSockets({ rooms: new Set() })) as {
       rooms: Iterable<string>;
@@ -254,7 +261,10 @@ class GossipAdapter extends ClusterAdapter implements Receiver {
     return { asked, end: () => void this.#calls.delete(requestId) };
   }
 
-  /** One answer of each server that stays. After the timeout: an error, and the answers so far. */
+  /**
+   * Collects one answer from each server, except servers that go away. After the timeout, resolves with an error and
+   * the answers so far.
+   */
   #gather(
     type: MessageType,
     data: object,

@@ -15,30 +15,32 @@ import { checkOption } from "./common/option-checks.js";
 /** Options of {@link gossipDispatcher}. */
 export interface GossipDispatcherOptions extends BackendOptions {
   /**
-   * The origin that stands for the members, such as `http://api`. Other requests go to the host in
-   * their URL, as a redirect to a file store should. Default: every request goes to a member.
+   * The origin whose requests are routed to members, such as `http://api`. Requests to other origins, such as a
+   * redirect to a file store, go to the host in their URL. Default: every request goes to a member.
    */
   readonly origin?: string | URL | undefined;
   /** Options for undici's `Agent`, which makes the connections. `connectTimeout` defaults to 3,000. */
   readonly agent?: Agent.Options | undefined;
 }
 
-/** A member that accepts no connection in this time is passed over, if there are others. */
+/**
+ * If a member does not accept a connection within this time, the request moves on to the next member, if there is one.
+ */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** How long one of several addresses of a member may take before the next one is tried. */
+/** If a member's host has several addresses, how long to wait for one before trying the next. */
 const ADDRESS_TIMEOUT_MS = 1_000;
 
 /**
- * Sends each request to a member, round robin. It replaces the URL's host, and keeps the scheme and
- * path. A request that could not connect goes to the next member; one that was sent is never sent
- * again. Each outcome goes to {@link Peer.report}.
+ * Returns an undici dispatcher that sends each request to a member, round robin. It replaces the URL's host, and keeps
+ * the scheme and path. A request that could not connect is retried at the next member; a request that was sent is never
+ * retried. Each outcome is passed to {@link Peer.report}.
  *
  * ```ts
  * const dispatcher = gossipDispatcher(peer, { origin: "http://api", port: "http", where: "role=api" });
  * const response = await request("http://api/users", { dispatcher });
  * ```
  *
- * A request rejects with a {@link GossipError} CALL_UNREACHABLE while no member serves.
+ * A request rejects with a {@link GossipError} CALL_UNREACHABLE if no member can serve it.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -54,7 +56,8 @@ export function gossipDispatcher(peer: Peer, options: GossipDispatcherOptions): 
   let turn = 0;
   let url = { text: "", origin: "", protocol: "" };
 
-  // Not `compose`: it converts handlers to another interface, and merges repeated headers on the way.
+  // Override `dispatch` instead of using `compose`, which converts handlers to another interface and merges repeated
+  // headers.
   dispatcher.dispatch = (given, givenHandler) => {
     const [request, handler] = supportedHandler(given, givenHandler);
     const routed = new RoutedRequest(request, handler, send, trials);
@@ -96,7 +99,10 @@ function authorityOf(backend: Backend): string {
   return authority;
 }
 
-/** The members that one request tries: a degraded one whose trial is due, then the others from that turn on. */
+/**
+ * Returns the members that one request tries, in order: first a degraded member if its trial call is due, then the
+ * healthy members, rotated by `turn`.
+ */
 function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls): Backend[] {
   const trial = backends.find(({ isOnTrial, member }) => isOnTrial && trials.take(member.address));
   const targets = backends.filter(({ isOnTrial }) => !isOnTrial);
@@ -105,12 +111,15 @@ function inOrder(backends: readonly Backend[], turn: number, trials: TrialCalls)
   return targets;
 }
 
-/** undici lets `connect` override the agent's other options, so our defaults there have to yield to those. */
+/**
+ * Builds the `connect` options. undici gives them precedence over the agent's other options, so values that the user
+ * set there are copied in place of our defaults.
+ */
 function connectorOf(peer: Peer, agent: Agent.Options = {}): NonNullable<Agent.Options["connect"]> {
   const { connect, connectTimeout, autoSelectFamilyAttemptTimeout } = agent;
   if (typeof connect === "function") return connect;
   return {
-    // Whatever NODE_TLS_REJECT_UNAUTHORIZED says.
+    // Verify certificates regardless of NODE_TLS_REJECT_UNAUTHORIZED.
     rejectUnauthorized: true,
     lookup: lookupOf(peer),
     ...(Reflect.get(agent, "tls") as object | undefined),
@@ -120,7 +129,7 @@ function connectorOf(peer: Peer, agent: Agent.Options = {}): NonNullable<Agent.O
   };
 }
 
-/** The peer's own way of looking names up: Node's takes threads that the whole process shares. */
+/** Resolves names with the peer's own DNS lookup, because Node's default lookup uses the process-wide thread pool. */
 function lookupOf(peer: Peer): LookupFunction {
   return (host, { all, family }, onEnd) => {
     peer.environment.lookup(host, (found, error) => {

@@ -1,4 +1,4 @@
-// Tracks the HTTP/1 requests of this process, for a shutdown that was given no server.
+// Tracks this process's HTTP/1 requests, so that a shutdown without the option `servers` can wait for them.
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Server, ServerResponse } from "node:http";
@@ -10,14 +10,17 @@ const STARTED = "http.server.request.start";
 const FINISHED = "http.server.response.finish";
 const LOOK_PERIOD_MS = 50;
 
-/** What Node publishes on both channels. */
+/** The message that Node publishes on both diagnostics channels. */
 interface Exchange {
   readonly response: ServerResponse;
   readonly socket: Socket;
   readonly server: Server;
 }
 
-/** The running requests of all servers that listen. It subscribes only while some shutdown needs it. */
+/**
+ * Tracks the running requests of all listening servers. It subscribes to the diagnostics channels only while a shutdown
+ * has retained it.
+ */
 export class RunningRequests {
   /** The last unfinished response of each open connection. Pipelined responses are sent in order. */
   readonly #responses = new Map<Socket, ServerResponse | undefined>();
@@ -38,12 +41,15 @@ export class RunningRequests {
     unsubscribe(FINISHED, this.#onFinished);
   }
 
-  /** Tells clients not to use their connection again, so that their next request reaches another process. */
+  /** Disables keep-alive for further responses, so that each client's next request goes to another process. */
   endKeepAlive(): void {
     this.#endsKeepAlive = true;
   }
 
-  /** Resolves once the requests that are running now have ended, or have turned out to be lasting streams. */
+  /**
+   * Resolves when every request that is running at the time of the call has finished, or has turned out to be a
+   * long-lived stream.
+   */
   async finished(signal: AbortSignal): Promise<void> {
     const awaited = [...this.#responses];
     const isRunning = ([socket, response]: (typeof awaited)[number]): boolean =>
@@ -51,14 +57,15 @@ export class RunningRequests {
       !response.writableFinished &&
       !socket.destroyed &&
       !isLasting(socket);
-    // No event announces a response's headers, so this polls.
+    // Poll, because no event signals that a response's headers have made it an event stream.
     while (!signal.aborted && awaited.some(isRunning)) await pause(LOOK_PERIOD_MS, signal);
   }
 
   readonly #onStarted = (message: unknown): void => {
     const { response, socket, server } = message as Exchange;
     if (!this.#responses.has(socket)) {
-      // The admin service's server is handed its connections, and never listens. Peers use HTTP/2.
+      // Ignore the admin server, which is handed its connections and never listens. Peer traffic is HTTP/2 and does not
+      // appear here.
       if (!hasListened(server)) return;
       socket.once("close", () => this.#responses.delete(socket));
     }
@@ -72,7 +79,10 @@ export class RunningRequests {
   };
 }
 
-/** A framework may have closed its server at the signal. Node then still keeps the key of its address. */
+/**
+ * Whether the server is or was listening. A framework may have closed it on the signal, but Node keeps `_connectionKey`
+ * after a close.
+ */
 function hasListened(server: Server): boolean {
   return server.listening || "_connectionKey" in server;
 }

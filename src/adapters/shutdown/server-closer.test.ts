@@ -16,14 +16,14 @@ async function serve(handler) {
   return { server, port, request, closer: new ServerCloser(await startPeer(), server) };
 }
 
-test("a response that has ended but is still being sent arrives whole", async () => {
+test("delivers the complete body of a response that has ended but is still being sent", async () => {
   const { closer, request } = await serve((_, response) => response.end(Buffer.alloc(30e6)));
   const download = await request();
   const [body] = await Promise.all([buffer(download), closer.drain()]);
   expect(body.length).toBe(30e6);
 });
 
-test("a connection that has sent nothing is closed", async () => {
+test("closes a connection that has sent nothing", async () => {
   const { server, port, closer } = await serve(() => {});
   const socket = connect(port, "127.0.0.1");
   await once(server, "connection");
@@ -34,7 +34,7 @@ test("a connection that has sent nothing is closed", async () => {
 test.each([
   ["a long poll of socket.io", "/socket.io/?EIO=4&transport=polling&t=1", {}],
   ["a stream of events", "/events", { accept: "text/event-stream" }],
-])("%s is not waited for, and stays open for a farewell", async (_, path, headers) => {
+])("does not wait for %s, and leaves it open for a final message", async (_, path, headers) => {
   const { server, closer, request } = await serve(() => {});
   const answered = request(path, headers);
   const [, response] = await once(server, "request");
@@ -44,7 +44,7 @@ test.each([
   expect(await text(await answered)).toBe("farewell");
 });
 
-test("from the notice on, a response tells the client to close its connection", async () => {
+test("responses have Connection: close after endKeepAlive is called", async () => {
   const { closer, request } = await serve((_, response) => response.end());
   expect((await request()).resume().headers.connection).toBe("keep-alive");
   closer.endKeepAlive();
@@ -52,7 +52,7 @@ test("from the notice on, a response tells the client to close its connection", 
   await closer.drain();
 });
 
-test("a response that becomes an event stream during the drain stays open for a farewell", async () => {
+test("leaves a response open for a final message if it becomes an event stream during the drain", async () => {
   const { server, closer, request } = await serve(() => {});
   const answered = request();
   const [, response] = await once(server, "request");

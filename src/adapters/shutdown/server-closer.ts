@@ -1,4 +1,5 @@
-// Closes an application's server: running requests finish, and connections that never end by themselves stay open.
+// Closes an application's server. Running requests are allowed to finish, and long-lived connections such as WebSockets
+// stay open.
 
 import type { ServerResponse } from "node:http";
 import { Server, type Socket } from "node:net";
@@ -7,7 +8,10 @@ import type { Peer } from "../../peer/peer.js";
 import { isLasting, responseOf } from "./lasting-connections.js";
 
 const LOOK_PERIOD_MS = 50;
-/** A connection that has sent nothing for this long after the close, such as a browser's spare one, is closed. */
+/**
+ * Connections that have sent nothing by this time after the server was closed, such as a browser's preconnected
+ * sockets, are destroyed.
+ */
 const SILENT_MS = 500;
 
 /** A server of `node:http` or `node:https`, or any server with a compatible `close`. */
@@ -20,11 +24,11 @@ export interface ClosableServer {
   closeAllConnections?(): void;
 }
 
-/** Closes one server. */
+/** Drains and closes one server. */
 export class ServerCloser {
   readonly #guard: Pick<Peer, "callOut">;
   readonly #server: ClosableServer;
-  /** The same server if it is one of `node:http` or `node:https`. */
+  /** `#server` if it is a `node:http` or `node:https` server, and otherwise undefined. */
   readonly #http: Server | undefined;
   readonly #sockets = new Set<Socket>();
 
@@ -34,7 +38,8 @@ export class ServerCloser {
     this.#server = server;
     if (!("getConnections" in server && "keepAliveTimeout" in server)) return;
     this.#http = server as unknown as Server;
-    // Not the event `upgrade`: a listener for it changes how the server treats such requests.
+    // Track connections instead of `upgrade` events, because an `upgrade` listener changes how the server treats
+    // upgrade requests.
     this.#http.on(
       "setSecureContext" in server ? "secureConnection" : "connection",
       (socket: Socket) => {
@@ -44,7 +49,10 @@ export class ServerCloser {
     );
   }
 
-  /** Tells clients not to use their connection again: closing it could cross their next request. */
+  /**
+   * Disables keep-alive for further responses. Simply closing an idle connection could race with the client's next
+   * request.
+   */
   endKeepAlive(): void {
     this.#http?.prependListener("request", (_request: unknown, response: ServerResponse) => {
       response.shouldKeepAlive = false;
@@ -67,7 +75,8 @@ export class ServerCloser {
         () => void this.#guard.callOut("closing idle connections", look),
         LOOK_PERIOD_MS,
       );
-      // An HTTP server's own `close` begins with `closeIdleConnections`.
+      // Bypass the HTTP server's own `close` while a response is being flushed, because it first calls
+      // `closeIdleConnections`.
       if (this.#http !== undefined && this.#isFlushing)
         Server.prototype.close.call(this.#http, () => onDone());
       else this.#server.close(() => onDone());
@@ -90,7 +99,10 @@ export class ServerCloser {
       if (socket.bytesRead === 0) socket.destroy();
   }
 
-  /** Node takes a connection for idle once `end` was called, and would cut a response that is still being sent. */
+  /**
+   * Whether an ended response is still being sent. Node considers its connection idle after `end`, and
+   * `closeIdleConnections` would truncate it.
+   */
   get #isFlushing(): boolean {
     return [...this.#sockets].some(
       (socket) => socket.writableLength > 0 && responseOf(socket)?.writableEnded,

@@ -1,4 +1,4 @@
-// Lets any number of shutdowns share one process listener, so that reloaded modules pile up no listeners.
+// Lets any number of shutdowns share one signal listener, so that reloading a module does not accumulate listeners.
 
 type Handler = (signal: NodeJS.Signals) => void;
 
@@ -8,7 +8,7 @@ export class SharedListener {
   readonly #mustYield: () => boolean;
   readonly #handlers = new Set<Handler>();
 
-  /** If `mustYield` returns true at a signal, the listener withdraws and calls no handler. */
+  /** If `mustYield` returns true when the signal arrives, the listener removes itself and calls no handler. */
   constructor(signal: NodeJS.Signals, mustYield = (): boolean => false) {
     this.#signal = signal;
     this.#mustYield = mustYield;
@@ -19,11 +19,15 @@ export class SharedListener {
     else for (const handler of [...this.#handlers].reverse()) handler(this.#signal);
   };
 
-  /** Moves the listener to the front, because another listener may repeat the signal at once. */
+  /**
+   * Adds a handler, and moves the listener to the front, because another listener may raise the signal again
+   * immediately.
+   */
   add(handler: Handler): void {
     const isInstalled = process.listeners(this.#signal).includes(this.listener);
     process.prependListener(this.#signal, this.listener);
-    // This removes the later of the two. Handlers whose listener the program has removed stay removed.
+    // If the listener was already installed, remove its older registration. Otherwise the program has removed it, so
+    // its previous handlers are dropped too.
     if (isInstalled) process.removeListener(this.#signal, this.listener);
     else this.#handlers.clear();
     this.#handlers.add(handler);

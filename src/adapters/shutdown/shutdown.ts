@@ -12,26 +12,31 @@ import { isPromise, type PeerOrPromise, started } from "../common/starting-peer.
 import type { RunningRequests } from "./running-requests.js";
 import { type ClosableServer, ServerCloser } from "./server-closer.js";
 
-/** When each step ends by default, counted from the end of the notice. Kubernetes kills a pod after 30 s. */
+/** The default deadline of each step, counted from the end of `noticeMs`. Kubernetes kills a pod after 30 s. */
 const DEADLINES_MS = { requests: 13_000, handOver: 17_000, onShutdown: 21_000, leave: 28_000 };
-/** With `timeoutMs`, the part of the hand-over's time that running handlers may use. */
+/** If `timeoutMs` is set, the fraction of the hand-over's timeout that running handlers may use. */
 const HANDLERS_SHARE = 0.75;
-/** The wait for unlisted servers' requests while only the leave can save some keys. It fits a grace period of 5 s. */
+/**
+ * The shorter wait for the requests of unlisted servers that applies while some store keys can only be saved by the
+ * leave. It fits in a grace period of 5 s.
+ */
 const URGENT_REQUESTS_MS = 2_500;
 const OPTIONS = ["servers", "noticeMs", "timeoutMs", "onShutdown"];
 
 /** Options of `shutDownOnSignal` and {@link shutDown}. */
 export interface ShutdownOptions {
   /**
-   * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for `onShutdown`.
-   * Without servers, `shutDownOnSignal` closes none, and waits for the HTTP requests that are running after `noticeMs`.
+   * Servers to close after `noticeMs`. Their running requests finish first. WebSockets and event streams stay open for
+   * `onShutdown`. Without this option, `shutDownOnSignal` closes no server, but waits for the HTTP requests that are
+   * running after `noticeMs`.
    */
   readonly servers?: readonly ClosableServer[] | undefined;
   /** The signals that start the shutdown. Default SIGTERM, and SIGINT unless the program listens for it itself. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
   /**
-   * The time callers get to notice that this peer takes no work, in milliseconds. Default 1,000, or 0 for a lone peer in development.
-   * Behind a load balancer, set it above the time the balancer needs to act on a failing `/readyz`.
+   * How long to wait, in milliseconds, for callers to notice that this peer has stopped taking work. Default 1,000, or
+   * 0 for a lone peer in development. Behind a load balancer, set it above the time the balancer needs to react to a
+   * failing `/readyz`.
    */
   readonly noticeMs?: number | undefined;
   /**
@@ -45,8 +50,8 @@ export interface ShutdownOptions {
 }
 
 /**
- * Takes the steps of `shutDownOnSignal` now, for a framework's hook to await. It resolves once the peer has stopped,
- * and does not end the process.
+ * Runs the steps of `shutDownOnSignal` immediately, for use in a framework's shutdown hook. It resolves when the peer
+ * has stopped, and does not exit the process.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -65,7 +70,7 @@ export async function shutDown(
  * @internal
  */
 export class Shutdown {
-  /** Undefined until it has started. */
+  /** Undefined until the peer has started. */
   peer: Peer | undefined;
   readonly #starting: Promise<void> | undefined;
   readonly #options: ShutdownOptions;
@@ -92,12 +97,12 @@ export class Shutdown {
     this.#closers = (options.servers ?? []).map((server) => new ServerCloser(this, server));
   }
 
-  /** Calls the application, and reports what it throws. */
+  /** Runs an application callback, and reports any error that it throws. */
   callOut<T>(what: string, call: () => T | Promise<T>): Promise<T | undefined> {
     return this.peer?.callOut(what, call) ?? new Callbacks().run(what, call, SILENT_LOGGER);
   }
 
-  /** `requests` stands in for the servers of an application that has given none. */
+  /** Runs the shutdown. If the application listed no servers, `requests` is used to wait for its running requests. */
   async run(requests?: RunningRequests): Promise<void> {
     const isHurried =
       this.peer?.runtime.setup.options.isDev &&
@@ -113,15 +118,17 @@ export class Shutdown {
     const drains = this.#closers.map((closer) => closer.drain(isHurried ? 0 : undefined));
     await this.#inTime(Promise.all([this.#starting, ...drains]), DEADLINES_MS.requests);
     for (const closer of this.#closers) closer.cutRequests();
-    // Before `onShutdown`, which may close the database that a shard's `close` writes to.
+    // Hand over before `onShutdown`, which may close the database that a shard's `close` writes to.
     if (this.peer !== undefined) await this.#handOver(this.peer);
-    // The hand-over to other holders has not waited for these requests, because the platform's grace period may be short.
+    // Wait for these requests only after the hand-over, which goes first because the platform's grace period may be
+    // short.
     await answered;
     const cleanUp = this.callOut("onShutdown", async () => await onShutdown?.());
     await this.#inTime(cleanUp, DEADLINES_MS.onShutdown);
     const left = this.peer?.leave() ?? Promise.resolve();
     await (timeoutMs === undefined ? this.#inTime(left, DEADLINES_MS.leave) : left);
-    // If the leave has not ended, this reports the shards that are left. Process warnings need a turn.
+    // If the leave timed out, `stop` reports the shards that were not handed over. Process warnings need one more
+    // event-loop iteration to be printed.
     void this.peer?.stop();
     await nextTurn();
   }
@@ -133,14 +140,14 @@ export class Shutdown {
     try {
       void this.peer.cordon(SHUTDOWN_REASON, { untilRestart: true });
     } catch {
-      // The peer has stopped, or its protocol has no cordon. The leave informs the others.
+      // The peer has stopped, or its protocol has no cordon. The leave will notify the other members.
     }
   }
 
   async #awaitRequests(requests: RunningRequests): Promise<void> {
     const over = new AbortController();
     const { timeoutMs = Infinity } = this.#options;
-    // Even without a timeout the wait must end, because some programs end their requests in `onShutdown`.
+    // Limit this wait even if `timeoutMs` is infinite, because some programs end their requests only in `onShutdown`.
     const usualMs = timeoutMs === Infinity ? DEADLINES_MS.requests : timeoutMs;
     const isUrgent = this.peer?.runtime.features.stores.dependOnLeave === true;
     const waitMs = isUrgent ? Math.min(usualMs, URGENT_REQUESTS_MS) : usualMs;
@@ -153,13 +160,13 @@ export class Shutdown {
     if (!(await this.#inTime(peer.handlersSettled(), DEADLINES_MS.requests)))
       shards.abandonHandlers();
     const handedOver = peer.handOver();
-    // Shards take requests until they move, so a handler may have started since.
+    // Shards accept requests until they move, so new handlers may have started since the previous wait.
     if (!(await this.#inTime(handedOver, DEADLINES_MS.requests, HANDLERS_SHARE)))
       shards.abandonHandlers();
     await this.#inTime(handedOver, DEADLINES_MS.handOver, 1 - HANDLERS_SHARE);
   }
 
-  /** Resolves with false if the work has not ended. */
+  /** Waits for `work` until the step's deadline. Resolves with false on a timeout. */
   async #inTime(work: Promise<unknown>, deadlineMs: number, share = 1): Promise<boolean> {
     const { timeoutMs } = this.#options;
     const ended = work.then(() => true);

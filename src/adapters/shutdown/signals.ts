@@ -11,27 +11,39 @@ import { RunningRequests } from "./running-requests.js";
 import { SharedListener } from "./shared-listener.js";
 import { Shutdown, type ShutdownOptions } from "./shutdown.js";
 
-/** npm and `node --watch` pass Ctrl-C on, so the process gets it twice within this time. */
+/**
+ * A repeated SIGINT within this time is ignored: npm and `node --watch` forward Ctrl-C, so the process receives it
+ * twice.
+ */
 const ECHO_MS = 500;
-/** A timer that raises the signal sooner has only waited for a clean-up, such as a flush of the logs. */
+/**
+ * A timer that raises the signal sooner than this is not a watchdog. It has only waited for a clean-up, such as
+ * flushing the logs.
+ */
 const SHORTEST_WATCHDOG_MS = 1_500;
-/** Registered and kept on the peer, because each reload may have its own copy of this module. */
+/**
+ * The property of the peer that holds the remove functions of earlier calls. It is a global symbol because each reload
+ * may have its own copy of this module.
+ */
 const REMOVERS = Symbol.for("gossip.shutdown.removers");
 
-/** The shutdowns of all peers of this process: the last one ends it. */
+/** The running shutdowns of all peers in this process. The last to finish exits the process. */
 const underWay = new Set<Promise<void>>();
 const sharedListeners = new Map<NodeJS.Signals, SharedListener>();
-/** The default listener for SIGINT. Beside other listeners it runs first and withdraws, so that they find themselves alone. */
+/**
+ * The default SIGINT listener. If there are other listeners, it runs first and removes itself, so that they behave as
+ * if it had never been installed.
+ */
 const defaultInterrupt = new SharedListener("SIGINT", () => process.listenerCount("SIGINT") > 1);
 const runningRequests = new RunningRequests();
 let expectedRepeat: NodeJS.Signals | undefined;
 
 /**
- * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers,
- * waits for running requests and handlers, leaves the cluster, and ends the process with that signal. A
- * second signal ends the process at once, unless a framework in this process repeats the first.
- * At a `sharedPeer` with `dev`, it replaces an earlier call with the same signals and as many servers.
- * Returns a function that removes the signal listeners.
+ * Shuts down gracefully on a signal. It cordons the peer, waits `noticeMs`, closes the servers, waits for running
+ * requests and handlers, leaves the cluster, and ends the process with that signal. A second signal ends the process
+ * immediately, unless it is a framework in this process re-raising the first. For a `sharedPeer` with `dev`, the call
+ * replaces an earlier call with the same signals and the same number of servers. Returns a function that removes the
+ * signal listeners.
  *
  * @throws GossipError INVALID_OPTION
  */
@@ -44,13 +56,13 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
   let hasBegun = false;
   let { exit } = process;
   let echoUntilMs = 0;
-  // The listener stays. Process 1 ignores a signal without one, and libraries such as signal-exit
-  // end the process when theirs is the only one.
+  // The listener stays installed during the shutdown. PID 1 ignores signals that have no listener, and libraries such
+  // as signal-exit end the process if their listener is the only one.
   const onSignal = (signal: NodeJS.Signals): void => {
     if (monotonicMs() < echoUntilMs) return;
     if (hasBegun) endBy(signal, exit);
     hasBegun = true;
-    // The adapter for Next.js replaces it during the shutdown.
+    // Save `process.exit` now, because the Next.js adapter replaces it during the shutdown.
     ({ exit } = process);
     if (signal === "SIGINT") echoUntilMs = monotonicMs() + ECHO_MS;
     if (underWay.size === 0) {
@@ -77,7 +89,10 @@ export function shutDownOnSignal(peer: PeerOrPromise, options: ShutdownOptions =
   return remove;
 }
 
-/** At a shared peer in development, a call like an earlier one comes from a reloaded module, and replaces that call. */
+/**
+ * For a shared peer in development, removes an earlier call with the same signals and number of servers. Such a
+ * repeated call comes from a reloaded module.
+ */
 function replaceEarlierCall(peer: Peer, options: ShutdownOptions, remove: () => void): void {
   if (!peer.runtime.features.requests.handlers.mayReplace) return;
   const removers: Map<string, () => void> = Reflect.get(peer, REMOVERS) ?? new Map();
@@ -96,9 +111,10 @@ function listenerFor(signal: NodeJS.Signals): SharedListener {
 }
 
 /**
- * Frameworks such as Nest raise the signal again when their hooks have run. A listener cannot tell who sent a signal,
- * so the repeat is dropped where it is sent. Its sender has stopped listening, to get the signal's default action.
- * A timer's signal is judged by its delay instead: a late one is a watchdog's, and passes.
+ * Suppresses the signal that frameworks such as Nest raise again after their hooks have run. A listener cannot tell who
+ * sent a signal, so this wraps `process.kill`. A call counts as that repeat if another listener has removed itself, as
+ * a framework does to get the signal's default action. A call from a timer is judged by its delay instead: a late call
+ * is from a watchdog, and is let through.
  */
 function dropRepeat(signal: NodeJS.Signals): void {
   const own: unknown[] = [listenerFor(signal).listener, defaultInterrupt.listener];
@@ -121,7 +137,10 @@ function isInTimerCallback(): boolean {
   return asyncHooks.executionAsyncResource().constructor?.name === "Timeout";
 }
 
-/** A shutdown ends waits such as `await peer.ready()`. Their errors would end the process before it has saved its data. */
+/**
+ * Ignores the STOPPED and NOT_READY errors with which a shutdown rejects pending waits, such as `await peer.ready()`.
+ * Uncaught, they would crash the process before it has saved its data.
+ */
 function ignoreEndedWait(error: unknown): void {
   if (error instanceof GossipError && ["STOPPED", "NOT_READY"].includes(error.code)) return;
   if (process.listenerCount("uncaughtException") > 1) return;
@@ -131,7 +150,10 @@ function ignoreEndedWait(error: unknown): void {
   });
 }
 
-/** Runs the `exit` listeners, and dies by the signal. Process 1 cannot, and exits with the shell's code for it. */
+/**
+ * Runs the `exit` listeners, and then kills the process with the signal. PID 1 cannot be killed that way, and exits
+ * with 128 plus the signal number.
+ */
 function endBy(signal: NodeJS.Signals, exit: typeof process.exit): never {
   expectedRepeat = undefined;
   process.once("exit", () => {

@@ -1,23 +1,27 @@
-// The encoding of messages between socket.io servers: JSON, with binary values in base64. Release 070bc21 reads it too.
+// Encodes messages between socket.io servers as JSON, with binary values in base64. The format is compatible with
+// release 070bc21.
 
 import { isAnyArrayBuffer } from "node:util/types";
 
-/** The only key of an object that stands for bytes. The application's own keys of this form get another `$`. */
+/**
+ * Binary data is encoded as an object with this single key. Application keys of the same form are escaped with an extra
+ * `$`.
+ */
 const BYTES = "$base64";
 const OWN_KEY = /^\$+base64$/;
 
-/** Encodes what socket.io's parser would send. */
+/** Encodes a message, preserving the values that socket.io's own parser would send. */
 export function encodeMessage(message: object): string {
   return JSON.stringify(isPlain(message) ? message : escaped(message));
 }
 
-/** Binary values become Buffers, as they do at a socket.io client. */
+/** Decodes a message. Binary values become Buffers, as they do at a socket.io client. */
 export function decodeMessage(bytes: Uint8Array): unknown {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
   return text.includes(BYTES) ? JSON.parse(text, revived) : JSON.parse(text);
 }
 
-/** Most messages need no copy. */
+/** Whether a value can be serialized without escaping. This is true for most messages, and avoids a copy. */
 function isPlain(value: unknown): boolean {
   if (typeof value !== "object" || value === null) return true;
   if (Array.isArray(value)) return value.every(isPlain);

@@ -1,5 +1,6 @@
-// How one socket.io server reaches the others. The registry says which members have a namespace, messages travel on a
-// topic without retention, and responses as requests. Members of release 070bc21 have no registry and no such topics.
+// The transport between socket.io servers. The registry records which members have each namespace. Messages are sent on
+// a topic without retention, and responses are sent as requests. Members of release 070bc21 support neither the
+// registry nor such topics.
 
 import { createHash, randomBytes } from "node:crypto";
 import type { ClusterMessage, ClusterResponse } from "socket.io-adapter";
@@ -16,48 +17,57 @@ import { decodeMessage, encodeMessage } from "./socket-json.js";
 const TABLE = "socket.io";
 const TOPIC = "socket.io/direct";
 const RESPONSE = "socket.io response";
-/** Servers of release 070bc21 use this retained topic, and find each other by this question. */
+/** Servers of release 070bc21 use this retained topic, and discover each other with the question `HAS_NAMESPACE`. */
 const OLDER_TOPIC = "socket.io";
 const HAS_NAMESPACE = "socket.io has namespace";
-/** Begins the uid of a current server. Its messages on the older topic are copies, which other current servers skip. */
+/**
+ * The uid prefix of servers newer than 070bc21. They publish duplicates on the older topic, which other newer servers
+ * skip by this prefix.
+ */
 const UID_PREFIX = "gossip ";
 
-/** The server that answers for a peer. A reload may replace it with one from another copy of this module. */
+/**
+ * The property of the peer's runtime that holds its current server. A reload may replace that server with one from
+ * another copy of this module.
+ */
 const LATEST = Symbol.for("gossip.socket.io");
 
 const NOTHING = new Uint8Array(0);
-/** How long a new server waits until all members know of it. A busy member must not keep it from working. */
+/**
+ * How long a new server waits for all members to learn of it. The wait is limited so that a busy member cannot block
+ * it.
+ */
 const START_TIMEOUT_MS = 2_000;
 const RESPONSE_TIMEOUT_MS = 60_000;
-/** Responses that wait for one member travel together, up to this count. */
+/** The maximum number of queued responses to one member that are sent as one batch. */
 const MAX_BATCH = 256;
-/** `emit` cannot wait, so messages queue up to this size. */
+/** The limit for queued messages. It is large because `emit` cannot apply backpressure. */
 const MAX_QUEUED_BYTES = 512 * 1_048_576;
 
 /** The adapter of one namespace. */
 export interface Receiver {
-  /** The message's `uid` is its sender's address. */
+  /** Handles a message from another server. Its `uid` has been set to the sender's address. */
   receive(message: ClusterMessage): void;
   receiveResponse(from: string, response: ClusterResponse): void;
-  /** That server will answer no more. */
+  /** Called when the server at `address` is gone, and will send no more responses. */
   onGone(address: string): void;
 }
 
-/** The other servers, as one server sees them. */
+/** Connects one socket.io server to the servers of the other members. */
 export class SocketServers {
-  /** Resolves once this server and the others know of each other; undefined from then on. */
+  /** Resolves when this server and the other servers know of each other. Undefined after that. */
   starting: Promise<void> | undefined;
   readonly #peer: Peer;
-  /** Clients may open any number of namespaces, so all share one topic. */
+  /** All namespaces share one topic, because clients may open any number of namespaces. */
   readonly #topic: Topic;
   readonly #olderTopic: Topic;
   readonly #registry: PeerRegistry;
   readonly #receivers = new Map<string, Receiver>();
   readonly #uid = UID_PREFIX + randomBytes(6).toString("base64");
   readonly #assembly = new Assembly();
-  /** By member: the encoded responses that wait for the request in flight. */
+  /** For each member with a request in flight, the encoded responses that are queued behind that request. */
   readonly #responses = new Map<string, string[]>();
-  /** The application's listeners run in the context of `createAdapter`. */
+  /** Runs the application's listeners in the async context of the `createAdapter` call. */
   readonly #receive = keepContext((message: ClusterMessage): void => {
     this.#receivers.get(keyOf(message.nsp))?.receive(message);
   });
@@ -78,14 +88,14 @@ export class SocketServers {
 
   add(name: string, receiver: Receiver): void {
     this.#receivers.set(keyOf(name), receiver);
-    // After its peer has left, the server goes on by itself.
+    // Only report a failure: after its peer has left, the server keeps working on its own.
     void this.#peer.callOut("announcing a socket.io namespace", () => {
       if (this.#open === undefined) this.#begin();
       this.#announce(keyOf(name), true);
     });
   }
 
-  /** With its last namespace a server is closed, and another may take its place. */
+  /** Removes a namespace. Removing the last namespace closes the server, so that the peer can have a new server. */
   remove(name: string): void {
     this.#receivers.delete(keyOf(name));
     this.#announce(keyOf(name), false);
@@ -94,7 +104,7 @@ export class SocketServers {
     this.#open = undefined;
   }
 
-  /** The addresses of the other servers with that namespace. */
+  /** Resolves with the addresses of the other servers that have the namespace `name`. */
   async having(name: string): Promise<Set<string>> {
     const peer = this.#peer;
     if (peer.isEnding) return new Set();
@@ -112,7 +122,10 @@ export class SocketServers {
     return having;
   }
 
-  /** Encodes a message now, because the application may change its values. Returns a function that sends it. */
+  /**
+   * Encodes a message immediately, because the application may modify its values later. Returns a function that sends
+   * it.
+   */
   prepare(nsp: string, type: number, data: object): () => void {
     const text = encodeMessage({ uid: this.#uid, nsp, type, data });
     return () => {
@@ -120,7 +133,10 @@ export class SocketServers {
     };
   }
 
-  /** One request at a time keeps the order, and no number of acknowledgements reaches the limit of requests. */
+  /**
+   * Sends a response. Only one batch per member is in flight, which preserves the order and keeps a flood of
+   * acknowledgements below the limit on requests.
+   */
   async respond(address: string, response: ClusterResponse): Promise<void> {
     const what = "answering another socket.io server";
     const isSending = this.#responses.has(address);
@@ -216,7 +232,10 @@ export class SocketServers {
       .then(onStarted, onStarted);
   }
 
-  /** A new peer's first message waits until all members have confirmed. An empty one spares the first emit that wait. */
+  /**
+   * Sends an empty message. A new peer's first message waits for a confirmation from all members, and this spares the
+   * first real emit that delay.
+   */
   #greet(): void {
     if (this.#hasGreeted) return;
     this.#hasGreeted = true;
@@ -257,7 +276,10 @@ export class SocketServers {
   }
 }
 
-/** Clients choose the names of dynamic namespaces, and must not fill the registry with long ones. */
+/**
+ * Hashes long namespace names. Clients choose the names of dynamic namespaces, and must not be able to fill the
+ * registry.
+ */
 function keyOf(name: string): string {
   return name.length <= 64 ? name : createHash("sha256").update(name).digest("base64");
 }

@@ -1,4 +1,4 @@
-// Opens the store of an adapter, and reports the errors that its host would hide.
+// Opens an adapter's store, and reports the errors that the library using the adapter would swallow.
 
 import { kept } from "../../base/callbacks.js";
 import { GossipError, type GossipErrorCode } from "../../base/core/errors.js";
@@ -17,12 +17,12 @@ import {
   started,
 } from "../common/starting-peer.js";
 
-/** Without `onError`, one kind of failure is reported once in this time. */
+/** Without `onError`, each kind of failure is reported at most once in this period. */
 const REPORT_PERIOD_MS = 60_000;
 
 const USE_NAME = "give name, which selects a store with keys of its own";
 const USE_PEER = "remove it, because the peer replaces the Redis client";
-/** The options of the hosts' Redis stores and of connect-mongo, with their counterparts. */
+/** Options of the usual Redis stores and of connect-mongo, each with advice on what to use instead. */
 const REDIS_OPTIONS = new Map([
   ["prefix", USE_NAME],
   ["keyPrefix", USE_NAME],
@@ -46,7 +46,10 @@ export interface StoreAdapterOptions extends Omit<StoreOptions, "schema" | "code
   readonly name?: string | undefined;
 }
 
-/** Reports what has failed, like a fault of the store. `foreignCode` is the code for a cause that is no GossipError. */
+/**
+ * Reports a failure in the same way as a store error. `foreignCode` is the error code to use if `cause` is not a
+ * GossipError.
+ */
 export type Report = (what: string, cause: unknown, foreignCode?: GossipErrorCode) => void;
 
 export function openStore(
@@ -70,7 +73,7 @@ export function openStore(
   return waitingStore(name, opening);
 }
 
-/** A store whose calls wait until it is open, and keep their order. */
+/** Returns a stand-in store whose calls wait, in order, until the real store is open. */
 function waitingStore(name: string, opening: Promise<Store>): Store {
   const waiting = Object.create(Store.prototype);
   const whenOpen = onceResolved(() => opening);
@@ -85,7 +88,10 @@ function waitingStore(name: string, opening: Promise<Store>): Store {
   return Object.assign(waiting, { name, keys });
 }
 
-/** It reports nothing after a failed start, which the application already knows of. */
+/**
+ * Returns a function that reports an adapter's errors. It reports nothing if the peer failed to start, because the
+ * application already knows that.
+ */
 export function reporter(peer: PeerOrPromise, { onError }: StoreAdapterOptions): Report {
   const listener = onError && keepContext(onError);
   const quietUntilMs = new Map<string, number>();

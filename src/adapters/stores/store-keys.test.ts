@@ -3,12 +3,12 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { fittingKey, hashOf } from "./store-keys.js";
 
-test("a long key is cut to well-formed text, also within a surrogate pair", () => {
+test("truncates a long key to well-formed text, even if the cut splits a surrogate pair", () => {
   const key = `\ufeff${"😀".repeat(1_000)}`;
   expect(fittingKey(key)).toBe(`\ufeff${"😀".repeat(149)}\ufffd#${hashOf(key)}`);
 });
 
-test("a shortened key does not keep the long one in memory", () => {
+test("a shortened key does not keep the original key in memory", () => {
   setFlagsFromString("--expose-gc");
   const heapBytes = () => {
     runInNewContext("gc()");

@@ -1,14 +1,17 @@
-// What the adapters of a store share: keys of any length, and callbacks.
+// Helpers shared by the store adapters: shortening long keys, and converting promises to callbacks.
 
 import { createHash } from "node:crypto";
 import { MAX_KEY_BYTES } from "../../base/core/payload.js";
 import { nextTick } from "../../base/platform-timers.js";
 
-/** A host's key may be a whole URL or query, so a long one ends in its hash. */
+/**
+ * Returns a valid store key for any string. A library's key may be a whole URL or query, so a long key is truncated and
+ * its hash is appended.
+ */
 export function fittingKey(given: string): string {
-  // Hosts pass on whatever the application's functions return.
+  // The key may not be a string: libraries pass on whatever the application's key function returns.
   const key = String(given);
-  // A code unit takes at most three bytes.
+  // Fast path: a UTF-16 code unit takes at most three bytes in UTF-8.
   const isShort = 3 * key.length <= MAX_KEY_BYTES || Buffer.byteLength(key) <= MAX_KEY_BYTES;
   if (key !== "" && isShort && key.isWellFormed()) return key;
   // The copy is well formed, and unlike a slice it does not keep the whole key in memory.
@@ -20,7 +23,10 @@ export function hashOf(text: string): string {
   return createHash("sha256").update(text, "utf16le").digest("base64url");
 }
 
-/** Ends a promise in a callback of Node's style. What that throws is uncaught, and does not call it again. */
+/**
+ * Passes a promise's outcome to a Node-style callback. If the callback throws, the error is uncaught and the callback
+ * is not called a second time.
+ */
 export function callBack<Result>(
   promise: Promise<Result>,
   callback: ((error: Error | null, result?: Result) => void) | undefined,

@@ -11,7 +11,7 @@ const MAX_LINES_PER_SECOND = 10;
 /** The credentials that the guard accepts, and its logger. */
 export interface ActionGuardOptions {
   readonly token: string | undefined;
-  /** Whether a client certificate is accepted too. */
+  /** Whether a client certificate is accepted as an alternative to the token. */
   readonly takesCertificates: boolean;
   readonly logger: Logger;
 }
@@ -29,7 +29,7 @@ export class ActionGuard {
     this.#logger = logger;
   }
 
-  /** Throws `Unauthenticated` if the caller may not act. */
+  /** Throws `Unauthenticated` if the caller is not authorized to perform actions. */
   check(method: string, authorization: string | null, isCertified: boolean): void {
     if (this.#tokenHash === undefined && !this.#takesCertificates) return;
     if (this.#takesCertificates && isCertified) return;

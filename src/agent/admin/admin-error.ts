@@ -34,7 +34,10 @@ const CODES: Readonly<Record<GossipErrorCode, Code>> = {
   STOPPED: Code.Unavailable,
 };
 
-/** The error for the caller. Anything but a `ConnectError` or `GossipError` is an internal error. */
+/**
+ * Converts an error to the `ConnectError` that the caller receives. Anything but a `ConnectError` or `GossipError`
+ * becomes an internal error.
+ */
 export function adminError(error: unknown): ConnectError {
   if (error instanceof ConnectError) return error;
   if (error instanceof GossipError) return new ConnectError(error.message, CODES[error.code]);

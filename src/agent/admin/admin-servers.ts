@@ -1,5 +1,5 @@
-// The servers of the admin port. With their libraries they take a third of an agent's memory, so an
-// agent loads them when the first client connects.
+// The servers behind the admin port. With their libraries they account for a third of an agent's memory, so an agent
+// loads them only when the first client connects.
 
 import { ActionGuard } from "./action-guard.js";
 import { type AdminServiceParts, adminMethods } from "./admin-service.js";

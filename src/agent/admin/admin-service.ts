@@ -58,7 +58,6 @@ import type { WatcherSlots } from "./watcher-slots.js";
 /** How long `SetReady` waits if the caller gives no timeout. */
 const READY_TIMEOUT_MS = 10_000;
 
-/** The dependencies of the service. */
 export interface AdminServiceParts {
   readonly peer: Peer;
   readonly members: MemberFeed;
@@ -150,7 +149,8 @@ function memberMethods({ peer, members, reach, events, slots }: AdminServicePart
   return {
     listMembers(request, { protocolName }) {
       const { limit, after } = request;
-      // Only gRPC clients limit the size of an answer. Others get the whole list, unless they page over RPC.
+      // Only gRPC clients limit the size of a response. Other clients get the whole list, unless they request a further
+      // page over RPC.
       const isLimited = protocolName === "grpc" || (protocolName !== undefined && after !== "");
       const maxBytes = isLimited ? MAX_LIST_BYTES : Number.POSITIVE_INFINITY;
       const all = peer.details();
@@ -243,7 +243,7 @@ function controlMethods(parts: AdminServiceParts, checkWritable: () => void) {
       const address = peer.address;
       logger.info({ address }, "leaving because of a request to the admin service");
       await peer.leave();
-      // Lets the response go out first.
+      // Wait one event-loop iteration, so that the response is sent first.
       void nextTurn().then(onLeft);
       return {};
     },
@@ -379,7 +379,10 @@ function notKnown(address: string): ConnectError {
   return new ConnectError(message, Code.NotFound);
 }
 
-/** The outcome of a request, including a failure of the member. */
+/**
+ * Converts a request's outcome to a reply. A failure at the remote member becomes a `failed` reply instead of an
+ * exception.
+ */
 async function replyTo(answer: Promise<unknown>, from: string): Promise<QuestionReply> {
   try {
     return { type: "answered", from, value: await answer };

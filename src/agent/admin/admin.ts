@@ -25,7 +25,7 @@ import { PortMux } from "./port-mux.js";
 /** How long calls in progress may take to finish on close. */
 const CLOSE_GRACE_MS = 1_000;
 
-/** A running admin service; {@link startAdmin} makes it. */
+/** A running admin service, created by {@link startAdmin}. */
 export class Admin implements AsyncDisposable {
   /** The listen address, `host:port`. */
   readonly address: string;
@@ -55,7 +55,7 @@ export class Admin implements AsyncDisposable {
   ): Promise<Admin> {
     const { limits } = options;
     const logger = collapsed(new Callbacks().logger(options.logger), monotonicMs);
-    // Opened first because it may fail: everything created below has to be stopped again.
+    // Open TLS first: if it fails, nothing else has been started that would need stopping.
     const tls =
       options.tls === undefined ? undefined : await PeerTls.open(options.tls, logger, "admin: tls");
     const events = new EventLog(peer, limits.maxLoggedEvents, logger);
@@ -112,22 +112,22 @@ export class Admin implements AsyncDisposable {
   }
 
   /**
-   * Reloads the files of {@link AdminOptions.tls}, or takes other certificates, for new
-   * connections. Does nothing without TLS.
+   * Reloads the files of {@link AdminOptions.tls}, or switches to the given certificates. It affects only new
+   * connections, and does nothing without TLS.
    *
-   * @throws `GossipError` INVALID_TLS if the certificates are unusable; the old ones stay in use.
+   * @throws `GossipError` INVALID_TLS if the certificates are unusable; the old certificates stay in use.
    */
   reloadTls(tls?: TlsOptions): Promise<void> {
     return kept(this.#tls?.reload(tls) ?? Promise.resolve());
   }
 
-  /** Ends all streams, and stops listening. Can be called twice. */
+  /** Ends all streams, and stops listening. It is safe to call more than once. */
   close(): Promise<void> {
     this.#closing ??= kept(this.#close());
     return this.#closing;
   }
 
-  /** `await using` closes it at the end of the block. */
+  /** Closes the service at the end of an `await using` block. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

@@ -18,7 +18,7 @@ export class CertifiedCallers {
     socket.once("close", () => this.#endsAtMs.delete(name));
   }
 
-  /** Makes every client present its certificate again, because the trusted authorities changed. */
+  /** Makes every client present its certificate again. Used when the trusted CAs have changed. */
   distrustAll(): void {
     for (const name of this.#endsAtMs.keys()) this.#endsAtMs.set(name, 0);
   }

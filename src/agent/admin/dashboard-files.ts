@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import type { Responder } from "./http-handler.js";
 import type { AdminRequest, AdminResponse } from "./http-messages.js";
 
-/** Files with a hash of their content in the name, which never change. */
+/** Files under this path have a content hash in their name, so they can be cached forever. */
 const HASHED = "/assets/";
 /** Forbids other origins, inline code and framing. */
 const SECURITY_POLICY =
@@ -76,16 +76,19 @@ export class DashboardFiles implements Responder {
   }
 }
 
-/** The built dashboard's folder. Undefined in a bundle, whose location does not reveal the package's. */
+/**
+ * Returns the folder of the built dashboard. Returns undefined in an application bundle, where the package's location
+ * is unknown.
+ */
 function builtPage(): string | undefined {
   const here = import.meta.url;
   if (!/^file:.*\/(admin|chunks)\/[^/]+$/.test(here)) return undefined;
-  // Bundlers would take `new URL(path, import.meta.url)` for an import.
+  // Avoid `new URL(path, import.meta.url)`, which bundlers treat as an import.
   const built = join(fileURLToPath(here), here.endsWith(".ts") ? "../../../../dist" : "../..");
   return existsSync(join(built, "admin/admin-servers.js")) ? join(built, "dashboard") : undefined;
 }
 
-/** The files by URL path. */
+/** Reads the dashboard's files into a map keyed by URL path. */
 function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
   if (folder === undefined || !existsSync(join(folder, "index.html"))) {
     return new Map([["/", pageFile("/index.html", Buffer.from(NOT_BUILT))]]);
@@ -98,7 +101,10 @@ function readPage(folder: string | undefined): ReadonlyMap<string, PageFile> {
   return files;
 }
 
-/** Recurses by hand: Node versions differ in how they report an entry's folder. */
+/**
+ * Lists files recursively. It avoids the `recursive` option, because Node versions differ in how they report an entry's
+ * folder.
+ */
 function* filesBelow(folder: string): Generator<string> {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);

@@ -1,4 +1,4 @@
-// What the admin service keeps for the clients of earlier releases.
+// Compatibility code that the admin service keeps for clients of earlier releases.
 
 import type { PeerStats } from "gossip/internal/peer.js";
 import { AdminService } from "../gen/gossip/admin/v1/admin_pb.js";
@@ -25,7 +25,10 @@ export const LENIENT_SERVICE: typeof AdminService = {
   methods: AdminService.methods.filter(({ name }) => FIRST_METHODS.has(name)),
 };
 
-/** Renamed figures that `flatFigures` does not enumerate. Counters by kind stay out: they would double sums. */
+/**
+ * Returns the old names of renamed figures, which `flatFigures` omits. Old names of per-kind counters are left out,
+ * because sums would count them twice.
+ */
 export function deprecatedFigures({ queues }: PeerStats): Record<string, number> {
   const { length, limit } = queues.deadMembers;
   return { "queues.goneMembers.length": length, "queues.goneMembers.limit": limit };

@@ -1,4 +1,4 @@
-// Asks the members for their self-reports, for `gossip doctor`.
+// Collects the members' self-reports for `gossip doctor`.
 
 import { create } from "@bufbuild/protobuf";
 import {
@@ -42,7 +42,7 @@ const REPORT = v.object({
   losses: v.optional(v.pipe(v.array(v.object({ message: TEXT, at: NUMBER })), v.maxLength(100))),
 });
 
-/** Examines the cluster of one peer. Callers that come during an examination share it. */
+/** Examines the cluster of one peer. Concurrent callers share one examination. */
 export class Diagnosis {
   readonly #peer: Peer;
   #running: Promise<DiagnoseResponse> | undefined;
@@ -66,11 +66,13 @@ export class Diagnosis {
       listStores(this.#peer),
       this.#examineEach(live.slice(0, MAX_EXAMINED), examined),
     ]);
-    // A blocked member is often removed during the examination, and back at its end. Only its own report has the cause.
+    // Query members that have rejoined a second time. A blocked member is often declared failed during the examination
+    // and is back by its end, and only its own report shows the cause.
     const incarnations = new Map(live.map(({ address, incarnation }) => [address, incarnation]));
     const returned = this.#liveMembers().filter(
       ({ address, incarnation }) =>
-        incarnation > (incarnations.get(address) ?? 0) && examined.get(address)?.type !== "reported",
+        incarnation > (incarnations.get(address) ?? 0) &&
+        examined.get(address)?.type !== "reported",
     );
     await this.#examineEach(returned.slice(0, MAX_AT_ONCE), examined);
     const notJoined = this.#peer.health().reason;

@@ -1,4 +1,5 @@
-// The event stream for watchers. Recent events are kept, so that a watcher can start with them or resume from a cursor.
+// Streams a peer's events to admin clients. Recent events are kept, so that a client can start with them or resume from
+// a cursor.
 
 import { create } from "@bufbuild/protobuf";
 import {
@@ -13,7 +14,7 @@ import type { LoggedEvent } from "./event-log.js";
 import { memberMessage, timestampOf } from "./messages.js";
 import type { WatchBuffer } from "./watch-buffer.js";
 
-/** Yields events until the watcher disconnects. */
+/** Yields events until the client disconnects. */
 export async function* watchEvents(
   log: WatchBuffer<LoggedEvent>,
   { cursor, latest, pastOnly, withStores }: WatchEventsRequest,
@@ -32,7 +33,8 @@ export async function* watchEvents(
       yield gap(log, position, missing);
     }
     await log.reaches(position, signal);
-    // One event at a time: each has its own cursor, and a slow watcher learns what it missed.
+    // Read one event at a time, so that each gets its own cursor and a slow client is notified of any events that it
+    // missed.
     const [event] = position < log.begin ? [] : log.since(position);
     if (event !== undefined) {
       position += 1;
@@ -43,7 +45,10 @@ export async function* watchEvents(
   }
 }
 
-/** The position from which the log has `count` wanted events, or all that it keeps. */
+/**
+ * Returns the log position from which the last `count` wanted events follow. If the log has fewer, all of them are
+ * included.
+ */
 function startOfLatest(
   log: WatchBuffer<LoggedEvent>,
   count: number,
@@ -55,7 +60,7 @@ function startOfLatest(
   return positions[Math.max(0, positions.length - count)] ?? log.end;
 }
 
-/** The marker that replaces events that are no longer kept. */
+/** Creates the marker that is sent in place of events that have been evicted from the log. */
 function gap(
   log: WatchBuffer<LoggedEvent>,
   position: number,

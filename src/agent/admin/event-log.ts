@@ -1,4 +1,4 @@
-// The latest events of a peer, kept from the start for clients that come later.
+// Records a peer's recent events from startup on, for clients that connect later.
 
 import { randomBytes } from "node:crypto";
 import type { Availability } from "gossip";
@@ -11,7 +11,7 @@ import {
 } from "gossip/internal/peer.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
-/** A failover, a hand-over or a recovery of a store has ended. */
+/** Records that a store has completed a failover, a hand-over or a recovery. */
 interface StoreEvent {
   readonly type: "store-moved";
   readonly kind: string;
@@ -23,7 +23,7 @@ export interface LoggedEvent {
   readonly event: PeerEvent | StoreEvent;
   readonly at: number;
   readonly member: MemberDetail | undefined;
-  /** The member's new state, if the event changes whether or why it takes no work. */
+  /** The member's new work state, if the event changed it. */
   readonly change?: WorkState | undefined;
 }
 
@@ -43,7 +43,7 @@ function workStateOf({ phase, health, reason = "" }: Availability): WorkState {
     : SERVING;
 }
 
-/** Reads the peer's events, once for all watchers. */
+/** Subscribes to the peer's events, and buffers them for all admin clients. */
 export class EventLog {
   /** Distinguishes this service's cursors from those of an earlier one. */
   readonly epoch = randomBytes(6).toString("hex");
@@ -62,7 +62,7 @@ export class EventLog {
     this.ended = this.#follow(peer, logger);
   }
 
-  /** Stops logging. Watchers end after they have read the remaining events. */
+  /** Stops recording events. Open streams end after their clients have read the remaining events. */
   async close(): Promise<void> {
     await this.#source.return?.();
   }

@@ -6,23 +6,23 @@ const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 const START_MS = 1_000 * HOUR_MS;
 
-/** A history of which each sample says whether all figures were read for it. */
+/** Creates a history in which each sample records whether the costly figures were requested. */
 function newHistory() {
   return new FigureHistory((all) => [Number(all)]);
 }
 
-/** Takes a sample each second; gives back the time of the last. */
+/** Takes one sample per second, and returns the time of the last sample. */
 function run(history: FigureHistory, fromMs: number, seconds: number): number {
   for (let second = 0; second < seconds; second += 1) history.take(fromMs + second * SECOND_MS);
   return fromMs + (seconds - 1) * SECOND_MS;
 }
 
-/** How long before `nowMs` each sample was taken that is told, in seconds. */
+/** Returns the age in seconds, at `nowMs`, of each sample after `cursor`. */
 function agesOf(history: FigureHistory, nowMs: number, cursor = ""): number[] {
   return history.since(cursor).samples.map(({ atMs }) => (nowMs - atMs) / SECOND_MS);
 }
 
-test("ten minutes are kept each second, and an hour each ten seconds", () => {
+test("keeps one sample per second for ten minutes, and one per ten seconds for an hour", () => {
   const history = newHistory();
   const nowMs = run(history, START_MS, 3 * 3_600);
   const ages = agesOf(history, nowMs).reverse();
@@ -32,13 +32,13 @@ test("ten minutes are kept each second, and an hour each ten seconds", () => {
   expect(older.every((age, index) => age === 609 + 10 * index)).toBe(true);
 });
 
-test("all that there is is told while the agent is young", () => {
+test("returns all samples shortly after startup", () => {
   const history = newHistory();
   const nowMs = run(history, START_MS, 4);
   expect(agesOf(history, nowMs)).toEqual([3, 2, 1, 0]);
 });
 
-test("a returning reader gets the newer figures, or all if its position is unknown", () => {
+test("returns only the samples after a cursor, or all samples if the cursor is too old or unknown", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 100);
   const { cursor } = history.since("");
@@ -50,7 +50,7 @@ test("a returning reader gets the newer figures, or all if its position is unkno
   expect(agesOf(history, nowMs, newHistory().since("").cursor)).toEqual(agesOf(history, nowMs));
 });
 
-test("the costly figures are read only while somebody looks", () => {
+test("reads the costly figures only for five seconds after a client's request", () => {
   const history = newHistory();
   let nowMs = run(history, START_MS, 21);
   const told = () => history.since("").samples.map(({ values: [all] }) => all);
@@ -59,14 +59,14 @@ test("the costly figures are read only while somebody looks", () => {
   expect(told().slice(21)).toEqual([1, 1, 1, 1, 1, 0, 0, 0]);
 });
 
-test("while the machine sleeps nothing is kept, and what was before stays as long ago as it is", () => {
+test("samples from before a system sleep keep their true age", () => {
   const history = newHistory();
   const asleepMs = run(history, START_MS, 3);
   const nowMs = run(history, asleepMs + 8 * HOUR_MS, 2);
   expect(agesOf(history, nowMs)).toEqual([28_803, 28_802, 28_801, 1, 0]);
 });
 
-test("a clock that is set back takes the past with it", () => {
+test("samples keep their age when the wall clock is set back", () => {
   const history = newHistory();
   run(history, START_MS, 3);
   const nowMs = run(history, START_MS - HOUR_MS, 2);

@@ -1,4 +1,4 @@
-// Past figures for clients that connect later: in an incident, the preceding minutes matter most. A
+// Keeps a history of statistics for clients that connect later, because the minutes before an incident matter most. A
 // sample is a few numbers in memory, and the number of samples is bounded.
 
 import { randomBytes } from "node:crypto";
@@ -9,7 +9,9 @@ import { WatchBuffer } from "./watch-buffer.js";
 const SAMPLE_PERIOD_MS = 1_000;
 /** Ten minutes of samples. */
 const MAX_SAMPLES = 600;
-/** The sampling period without a client. One sample of each such period is kept longer. */
+/**
+ * The sampling period while no client is watching. One sample per period is also kept in the longer, coarse history.
+ */
 const COARSE_PERIOD_MS = 10_000;
 /** An hour of coarse samples. */
 const MAX_COARSE_SAMPLES = 360;
@@ -21,7 +23,7 @@ interface FigureSample {
   readonly values: readonly number[];
 }
 
-/** Reads the figures. Those with a constant cost are read only while a client is watching. */
+/** Reads the current figures. Figures that need continuous measurement are read only while a client is watching. */
 type ReadFigures = (isLookedAt: boolean) => readonly number[];
 
 /** Past samples, oldest first, and the cursor to resume from. */
@@ -36,8 +38,8 @@ export class FigureHistory {
   readonly #latest: WatchBuffer<FigureSample>;
   readonly #coarse: WatchBuffer<FigureSample>;
   /**
-   * The total by which the wall clock was set back. Stored times leave these steps out, so that a
-   * sample from a minute ago is still reported as a minute old by the new clock.
+   * The total time by which the wall clock has been set back. Stored timestamps exclude these jumps, so that a sample
+   * taken a minute ago is still reported as a minute old.
    */
   #setBackMs = 0;
   #takenAtMs = Number.NEGATIVE_INFINITY;
@@ -80,7 +82,7 @@ export class FigureHistory {
     this.#looks = Math.max(0, this.#looks - 1);
   }
 
-  /** The samples after `cursor`; all samples if it is empty, too old, or from another agent. */
+  /** Returns the samples after `cursor`, or all samples if the cursor is empty, too old, or from another agent. */
   since(cursor: string): ToldSamples {
     const wasIdle = this.#looks === 0;
     this.#looks = LOOKING_MS / SAMPLE_PERIOD_MS;

@@ -8,7 +8,10 @@ const DAY_MS = 86_400_000;
 const LOOP = { address: "a:1", crashes: 3, spanMs: 60_000 };
 const HEALTHY = { version: "1", blockedMs: 0, unreachable: [], queues: {}, warnings: [] };
 
-/** Of three members, `a:1` has the fault, and `b:1` may have its other half. */
+/**
+ * Returns the findings for three members. `report`, `other` and `third` override the self-reports of `a:1`, `b:1` and
+ * `c:1`.
+ */
 function found({
   member = {},
   examination = {},
@@ -86,16 +89,16 @@ const UNDIALABLE = {
   third: { unreachable: ["a:1", "b:1"] },
 };
 
-test("a caller that nobody can dial is one warning", () => {
+test("reports one warning for each member that holds no store and can dial out but cannot be dialled", () => {
   const findings = found({ ...UNDIALABLE, holders: ["c:1"] });
   expect(findings).toEqual(["a:1 warning one-way", "b:1 warning one-way"]);
 });
 
-test("holders that cannot dial each other are critical", () => {
+test("reports a critical finding for store holders that cannot dial each other", () => {
   expect(found({ ...UNDIALABLE, holders: ["a:1", "b:1"] })).toContain("a:1 critical cut");
 });
 
-test("a member that can neither dial nor be dialled is critical", () => {
+test("reports a critical finding for a member that can neither dial nor be dialled", () => {
   const [report, other] = [{ unreachable: ["b:1", "c:1"] }, { unreachable: ["a:1"] }];
   expect(found({ report, other, third: other })).toEqual(["a:1 critical cut", "a:1 critical cut"]);
 });

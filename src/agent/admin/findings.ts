@@ -23,7 +23,7 @@ export const NEARLY_FULL = 0.8;
 const BLOCKED_REMEDY =
   'move long work off the event loop, give it more CPU, or use detector: "worker"';
 
-/** The outcome of asking one member. Times are by the agent's clock. */
+/** The outcome of requesting one member's self-report. `sentAt` and `receivedAt` use the agent's clock. */
 export type Examination =
   | {
       readonly type: "reported";
@@ -52,7 +52,7 @@ const OUTBOUND_ONLY: Problem = [
   "none for a caller on a platform such as Cloud Run; otherwise open its port, and check the address that it advertises",
 ];
 
-/** One fault. */
+/** One problem that `gossip doctor` reports, with the affected member and a remedy. */
 export interface Finding {
   readonly severity: Severity;
   readonly check: string;
@@ -63,19 +63,25 @@ export interface Finding {
   readonly at?: Timestamp;
 }
 
-/** What the agent's own peer knows. */
+/** Information from the agent's own peer that supplements the self-reports. */
 interface AgentView {
   /** The members that hold a store. */
   readonly holders: ReadonlySet<string>;
   failureReasonOf(address: string): string | undefined;
 }
 
-/** The findings about members. `notJoined` is why the agent's own peer is in no cluster. */
+/**
+ * Returns the findings for all members. `notJoined` is set if the agent's own peer has not joined a cluster, and gives
+ * the reason.
+ */
 export function findingsOf(
   members: readonly MemberDetail[],
   examined: ReadonlyMap<string, Examination>,
   notJoined?: string,
-  { holders, failureReasonOf }: AgentView = { holders: new Set(), failureReasonOf: () => undefined },
+  { holders, failureReasonOf }: AgentView = {
+    holders: new Set(),
+    failureReasonOf: () => undefined,
+  },
 ): Finding[] {
   const reports = new Map<string, Reported>();
   for (const [address, each] of examined) if (each.type === "reported") reports.set(address, each);
@@ -117,7 +123,10 @@ export function findingsOf(
   });
 }
 
-/** By address. A member that has run for longer has seen more of a loop. */
+/**
+ * Returns the longest reported crash loop for each address. Reports differ, because a member that has run for longer
+ * has observed more crashes.
+ */
 function longestCrashLoops(reports: ReadonlyMap<string, Reported>): Map<string, CrashLoop> {
   const loops = [...reports.values()].flatMap(({ report }) => report.crashLoops ?? []);
   return new Map(loops.sort((a, b) => a.crashes - b.crashes).map((loop) => [loop.address, loop]));
@@ -136,7 +145,8 @@ function* crashProblems(
     const reason = failureReasonOf(address);
     const problem = reason === undefined ? "it has failed" : `it has failed (${reason})`;
     const restart = `start it again, or run gossip forget ${address}`;
-    const ifSilent = "; if it still runs, see its log for a blocked event loop, and check its network";
+    const ifSilent =
+      "; if it still runs, see its log for a blocked event loop, and check its network";
     yield ["failed", "warning", problem, reason?.includes("answer") ? restart + ifSilent : restart];
   }
 }
@@ -165,8 +175,8 @@ function* answerProblems(examination: Examination, usual: string | undefined): G
 }
 
 /**
- * The members that nobody can dial, but that dial others, as on Cloud Run. They do not need to reach each other. Holders
- * of a store do, so they are left out.
+ * Returns the members that can dial out but cannot be dialled, as on Cloud Run. Such members do not need to reach each
+ * other. Holders of a store do need to, so they are excluded.
  */
 function outboundOnlyMembers(
   reports: ReadonlyMap<string, Reported>,
@@ -184,7 +194,10 @@ function outboundOnlyMembers(
   return new Set([...undialable].filter((address) => !holders.has(address) && dialsOut(address)));
 }
 
-/** A pair that is cut both ways is reported once, at its smaller address. */
+/**
+ * Yields the connectivity problems of one member. If two members cannot reach each other in either direction, only the
+ * smaller address reports it.
+ */
 function* reachProblems(
   address: string,
   reports: ReadonlyMap<string, Reported>,
@@ -210,13 +223,15 @@ interface ClockReading {
   readonly errorMs: number;
 }
 
-/** As in NTP: the time in transit bounds the error. */
+/** Estimates a member's clock offset as NTP does. The transit time bounds the error. */
 function clockOf({ report, sentAt, receivedAt }: Reported): ClockReading {
   const [there, back] = [report.askedAt - sentAt, receivedAt - report.answeredAt];
   return { offsetMs: (there - back) / 2, errorMs: Math.abs(there + back) / 2 };
 }
 
-/** Of two middle clocks, the one nearer to the agent's. */
+/**
+ * Returns the median clock reading. For an even count, it picks the middle reading that is closer to the agent's clock.
+ */
 function medianClock(reports: readonly Reported[]): ClockReading | undefined {
   const clocks = reports.map(clockOf).sort((a, b) => a.offsetMs - b.offsetMs);
   const middle = clocks.slice((clocks.length - 1) >> 1, (clocks.length >> 1) + 1);
@@ -238,7 +253,7 @@ function* clockProblems(reported: Reported, median: ClockReading | undefined): G
   ];
 }
 
-/** A block rarely falls into the examination, so the earlier ones count too. */
+/** Reports a blocked event loop. Recent blocks count too, because a block rarely coincides with the examination. */
 function* blockProblems({ blockedMs, recentBlocks }: SelfReport): Generator<Problem> {
   const { count = 0, totalMs = 0, longestMs = 0 } = recentBlocks ?? {};
   if (totalMs >= NOTABLE_BLOCKS_MS) {
@@ -294,10 +309,10 @@ function* warningProblems(
   outboundOnly: ReadonlySet<string>,
 ): Generator<Problem> {
   for (const warning of report.warnings) {
-    // That member has a finding of its own.
+    // Skip warnings about an outbound-only member, which has its own finding.
     const [, unreachable = ""] = /^\S+ cannot reach (\S+), though /.exec(warning) ?? [];
     if (outboundOnly.has(unreachable)) continue;
-    // A peer's warning is its problem and its remedy, separated by the last colon.
+    // A peer's warning has the form "problem: remedy". Split it at the last colon.
     const [, problem = warning, remedy = "see its log"] = /^(.*): (.*)$/s.exec(warning) ?? [];
     yield ["warning", "warning", problem, remedy];
   }

@@ -1,11 +1,11 @@
-// Selects the first items of an order from a sequence that is too long to keep.
+// Selects the smallest items of a sequence that is too long to hold in memory.
 
-/** Keeps at most twice `limit` items. */
+/** Collects the first `limit` items in sort order, and holds at most twice that many at any time. */
 export class FirstItems<Item> {
   readonly #limit: number;
   readonly #compare: (a: Item, b: Item) => number;
   readonly #items: Item[] = [];
-  /** An item that does not precede this one cannot be among the first. */
+  /** The last of the `limit` best items at the latest trim. Items that do not sort before it can be discarded. */
   #cutoff: Item | undefined;
 
   constructor(limit: number, compare: (a: Item, b: Item) => number) {
@@ -29,7 +29,7 @@ export class FirstItems<Item> {
   }
 }
 
-/** The order of UTF-16 code units, which does not depend on the locale. */
+/** Compares strings by UTF-16 code units, independently of the locale. */
 export function compareTexts(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;

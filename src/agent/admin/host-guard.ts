@@ -16,7 +16,7 @@ export interface RequestOrigin {
   readonly localAddress: string | undefined;
 }
 
-/** Decides which requests are answered. */
+/** Rejects requests that name a foreign host or come from another site. */
 export class HostGuard {
   readonly #allowedHosts: ReadonlySet<string>;
 
@@ -25,7 +25,7 @@ export class HostGuard {
     this.#allowedHosts = new Set(allowedHosts.map((host) => canonical(host)));
   }
 
-  /** Why this request is refused; undefined when it is not. */
+  /** Returns the reason to reject this request, or undefined if it is allowed. */
   refusal(request: RequestOrigin): string | undefined {
     const { authority, origin } = request;
     const host = authority === undefined ? undefined : hostOf(authority);
@@ -36,7 +36,8 @@ export class HostGuard {
     if (origin !== undefined && !isSameOrigin(origin, authority)) {
       return `the origin ${origin} is not this service's own: web pages of other sites are refused`;
     }
-    // Another site can still load an image or a script from here, and that sends no Origin.
+    // Also check the fetch metadata: another site can load an image or a script from here without sending an Origin
+    // header.
     const { fetchSite, fetchDest } = request;
     const isElsewhere = fetchSite === "cross-site" || fetchSite === "same-site";
     // Following a link from another site is allowed; embedding in a frame is not.
@@ -48,7 +49,7 @@ export class HostGuard {
 
   #isAllowed(host: string, localAddress: string | undefined): boolean {
     if (isLoopback(host) || this.#allowedHosts.has(host)) return true;
-    // Unlike a name, an IP address cannot be rebound by its owner.
+    // Allow the local IP address, because DNS rebinding works only with names.
     return localAddress !== undefined && host === canonical(localAddress);
   }
 }

@@ -11,7 +11,10 @@ export interface Responder {
   handle(path: string, request: AdminRequest, response: AdminResponse): boolean | Promise<void>;
 }
 
-/** Applies the host guard, then tries each responder in turn. Never throws: a failed request must not end the process. */
+/**
+ * Returns a request handler that applies the host guard, and then tries the responders in order. It never throws,
+ * because a failed request must not crash the process.
+ */
 export function httpHandler(
   guard: HostGuard,
   responders: readonly Responder[],

@@ -64,12 +64,15 @@ export class HttpServers {
     this.#draining = setInterval(() => this.http1.closeIdleConnections(), DRAIN_PERIOD_MS);
   }
 
-  /** To be called once all connections are closed. */
+  /** Stops the drain timer. Call it after all connections have closed. */
   onClosed(): void {
     clearInterval(this.#draining);
   }
 
-  /** Closes an idle session only if it has no call: a watch may be silent for a long time. */
+  /**
+   * Tracks an HTTP/2 session. The idle timeout closes it only if it has no open call, because a watch stream may be
+   * silent for a long time.
+   */
   #onSession(session: ServerHttp2Session, { idleTimeoutMs, requestTimeoutMs }: AdminLimits): void {
     let calls = 0;
     this.#sessions.add(session);
@@ -88,11 +91,11 @@ export class HttpServers {
   }
 }
 
-/** Enforces the request timeout on HTTP/2: Node does so only on HTTP/1.1. */
+/** Enforces the request timeout on HTTP/2, because Node enforces it only on HTTP/1.1. */
 function endInTime(stream: ServerHttp2Stream, timeoutMs: number, isHandler: boolean): void {
   if (stream.endAfterHeaders) return;
   const timer = setTimeout(() => {
-    // A registered handler sends answers for as long as the agent serves its stream.
+    // Exempt a `Handle` stream while the agent is serving it: its client keeps the request open to send answers.
     if (isHandler && stream.headersSent && !stream.writableEnded) timer.refresh();
     else stream.close(constants.NGHTTP2_CANCEL);
   }, timeoutMs);

@@ -6,7 +6,10 @@ import { isInPieces } from "./request-bodies.js";
 
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g;
 
-/** The first number that overflows, or integer that would be rounded. */
+/**
+ * Returns the first number that overflows a double, or the first integer that would be rounded. Returns undefined if
+ * there is none.
+ */
 export function changedNumberIn(json: string): string | undefined {
   for (const [token] of json.matchAll(STRING_OR_NUMBER)) {
     if (token.startsWith('"')) continue;
@@ -18,13 +21,13 @@ export function changedNumberIn(json: string): string | undefined {
   return undefined;
 }
 
-/** The bytes before the JSON text in a request body, by its content type. */
+/** The number of envelope bytes that precede the JSON text in a request body, by content type. */
 const JSON_OFFSETS = new Map([
   ["application/json", 0],
   ["application/connect+json", 5],
 ]);
 
-/** Makes a JSON call fail if parsing its body would change a number. */
+/** Wraps a JSON call so that it fails if its body contains a number that would overflow or be rounded. */
 export function refusingChangedNumbers(call: UniversalServerRequest): UniversalServerRequest {
   const { body, header } = call;
   const [type = ""] = (header.get("content-type") ?? "").split(";");

@@ -1,4 +1,4 @@
-// The figures that are kept for the charts.
+// Selects the statistics that are recorded for the dashboard's charts.
 
 import type { EventLoopWatch, PeerStats } from "gossip/internal/peer.js";
 import { cpuSeconds } from "./process-figures.js";
@@ -25,7 +25,10 @@ const FIGURES: Readonly<Record<string, (stats: PeerStats) => number>> = {
 
 const NAMES = [...Object.keys(FIGURES), "process.eventLoopDelayMs"];
 
-/** The current figures, with the delay if given. A plain array, because many samples are kept. */
+/**
+ * Returns the current figures, followed by the event-loop delay if `delay` is given. It is a plain array to save
+ * memory, because many samples are kept.
+ */
 export function keptFigures(stats: PeerStats, delay: Delay | undefined): number[] {
   const values = Object.values(FIGURES).map((read) => read(stats));
   return delay === undefined ? values : [...values, delay.p99Ms];

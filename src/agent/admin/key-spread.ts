@@ -1,4 +1,4 @@
-// How keys spread over the members, estimated from a fixed sample of keys.
+// Estimates how keys are distributed over the members, from a fixed sample of keys.
 
 import { create } from "@bufbuild/protobuf";
 import type { Peer } from "gossip/internal/peer.js";
@@ -8,7 +8,10 @@ import {
 } from "../gen/gossip/admin/v1/admin_pb.js";
 import { SAMPLE_KEYS } from "./limits.js";
 
-/** Finds the owners of the sample once for each epoch, because each key costs a pass over all members. */
+/**
+ * Computes the owners of the sample keys. The result is cached per epoch, because each key costs a pass over all
+ * members.
+ */
 export class KeySpread {
   #latest: GetKeySpreadResponse | undefined;
 

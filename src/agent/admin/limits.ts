@@ -1,20 +1,24 @@
-// Every limit of the admin service, with its default: what clients can cost the peer is bounded here.
+// The limits of the admin service and their defaults. They bound the resources that clients can use at the peer.
 
 /** The bounds on what clients of the admin service can use; see {@link AdminOptions.limits}. */
 export interface AdminLimits {
-  /** Connections. Default 256. At the limit the oldest idle one is closed, or else the new one. */
+  /**
+   * Open connections. Default 256. At the limit, the oldest idle connection is closed; if none is idle, the new
+   * connection is closed.
+   */
   readonly maxConnections: number;
   /** Concurrent calls on one HTTP/2 connection. Default 100. */
   readonly maxCallsPerConnection: number;
   /**
-   * Concurrent calls. Default 1,024. A new call replaces one whose answer is unread, or gets 503.
+   * Concurrent calls. Default 1,024. At the limit, a new call evicts a call whose response is complete but unread; if
+   * there is none, it gets 503.
    */
   readonly maxCalls: number;
   /** Concurrent streams (except `Handle`), `PollMessages` and `AskAll` calls. Default 64. */
   readonly maxWatchers: number;
-  /** Bytes of one request. Default 1 MiB. A write to a store may have 7 MiB more. */
+  /** The size of one request in bytes. Default 1 MiB. A write to a store may be 7 MiB larger. */
   readonly maxRequestBytes: number;
-  /** Bytes of all partly received requests. Default 32 MiB. */
+  /** The total size in bytes of all partly received requests. Default 32 MiB. */
   readonly maxBodyBytes: number;
   /** Member changes kept for slow or resuming watchers. Default 4,096. */
   readonly maxLoggedChanges: number;
@@ -24,13 +28,15 @@ export interface AdminLimits {
   readonly maxJoinAddresses: number;
   /** Members that `WatchReach` reports. Default 1,024. */
   readonly maxReachMembers: number;
-  /** Members asked for their links a second. Default 50. The rest wait. */
+  /** How many members are queried for their links per second. Default 50. Further queries wait. */
   readonly maxReachAsksPerSecond: number;
-  /** Request names that clients handle. Default 64. */
+  /** The number of request names for which clients may register handlers. Default 64. */
   readonly maxHandlers: number;
-  /** The longest wait of a poll. Default 25,000. */
+  /** The longest time that a long poll may wait. Default 25,000. */
   readonly maxPollWaitMs: number;
-  /** How long a polled handler stays without a poll or an open request. Default 30,000. */
+  /**
+   * How long a handler that was registered by polling is kept while it has no poll and no open request. Default 30,000.
+   */
   readonly handlerLeaseMs: number;
   /** The time a client has to send its first bytes. Default 10,000. */
   readonly firstBytesTimeoutMs: number;
@@ -42,7 +48,7 @@ export interface AdminLimits {
   readonly answerTimeoutMs: number;
   /** How long a connection without calls stays open. Default 60,000. */
   readonly idleTimeoutMs: number;
-  /** How often watchers get changes that have no event, such as round trips. Default 2,000. */
+  /** How often watching clients are sent changes that cause no event, such as new round-trip times. Default 2,000. */
   readonly refreshPeriodMs: number;
 }
 
@@ -70,20 +76,23 @@ export const DEFAULT_ADMIN_LIMITS: AdminLimits = {
   refreshPeriodMs: 2_000,
 };
 
-/** By default, gRPC clients accept responses of up to 4 MiB. */
+/** The size limit of a list response. By default, gRPC clients accept responses of up to 4 MiB. */
 export const MAX_LIST_BYTES = 3.5 * 1_048_576;
 
-/** Owners beyond this size come without their info, which leaves room for 10,000 of them. */
+/**
+ * The size budget for member info in a `GetOwners` response. Further owners are sent without their info, so that 10,000
+ * owners still fit.
+ */
 export const MAX_OWNER_INFO_BYTES = 1_048_576;
 
-/** A poll stops adding messages once it has this much. */
+/** A poll stops adding messages to its response when it reaches this size. */
 export const POLL_BATCH_BYTES = 262_144;
 
-/** Publishers that `GetTopic` lists. */
+/** The maximum number of publishers that `GetTopic` lists. */
 export const MAX_LISTED_PUBLISHERS = 100;
 
 /** How much of a payload `GetTopic` shows. */
 export const PREVIEW_BYTES = 512;
 
-/** Keys whose owners `GetKeySpread` returns. */
+/** The number of sample keys whose owners `GetKeySpread` returns. */
 export const SAMPLE_KEYS = 1_024;

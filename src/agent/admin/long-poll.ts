@@ -1,4 +1,4 @@
-// The time that a long poll may wait.
+// Limits how long a long poll waits.
 
 import type { Duration } from "@bufbuild/protobuf/wkt";
 import { Code, ConnectError } from "@connectrpc/connect";

@@ -5,7 +5,7 @@ import { memberDetail } from "../../../test/support/member-detail.js";
 import { MemberFeed } from "./member-feed.js";
 
 const MAX_PART_BYTES = 262_144;
-/** What a member counts for beside its name. */
+/** The estimated size of a member, excluding its name. */
 const MEMBER_BYTES = 200;
 const NEVER = new AbortController().signal;
 
@@ -27,7 +27,7 @@ test.each([
   [0, true],
   [1, false],
 ])(
-  "members that take %i bytes more than a part may are told in one part: %s",
+  "members that exceed the part size by %i bytes are sent in a single part: %s",
   async (more, isOne) => {
     const half = MAX_PART_BYTES / 2 - MEMBER_BYTES;
     const feed = feedOf([member(1, half), member(2, half + more)]);
@@ -37,7 +37,7 @@ test.each([
   },
 );
 
-test("a watched list is looked at once in refreshPeriodMs, and not when nobody watches", () => {
+test("polls the member list every refreshPeriodMs while a client watches, and stops when it disconnects", () => {
   useFakeTimers();
   const members = vi.fn(() => []);
   const feed = new MemberFeed({ details: members, detail: () => undefined }, "e", LIMITS);
@@ -53,7 +53,7 @@ test("a watched list is looked at once in refreshPeriodMs, and not when nobody w
   expect(members).toHaveBeenCalledTimes(2);
 });
 
-test("a filtered watcher learns of members that stop matching, and of no others", async () => {
+test("reports a removal to a filtered watch when a member stops matching, and ignores members that never matched", async () => {
   const [alice, bob] = [member(1, 1), member(2, 1)];
   const members = [alice, bob];
   const feed = feedOf(members);

@@ -1,4 +1,4 @@
-// The member list for watchers: a snapshot, then each change. A watcher can resume from a cursor.
+// Streams the member list to admin clients: a snapshot, and then each change. A client can resume from a cursor.
 
 import { create } from "@bufbuild/protobuf";
 import { clearInterval, type MemberDetail, type Peer, setInterval } from "gossip/internal/peer.js";
@@ -12,12 +12,15 @@ import { inParts } from "./member-parts.js";
 import { memberMessage } from "./messages.js";
 import { WatchBuffer } from "./watch-buffer.js";
 
-/** The size limit of one response, however much metadata the members have. */
+/** The size limit of one response. Larger snapshots and change sets are split into parts. */
 const MAX_PART_BYTES = 262_144;
 
 type Listing = Pick<Peer, "detail" | "details">;
 
-/** Tracks the member list through events, and compares it periodically while it has watchers. */
+/**
+ * Tracks the member list through events. While clients are watching, it also polls the list for changes that cause no
+ * event.
+ */
 export class MemberFeed {
   readonly #peer: Listing;
   readonly #refreshPeriodMs: number;
@@ -60,7 +63,7 @@ export class MemberFeed {
     for (const address of known.keys()) this.#log.append(address);
   }
 
-  /** Ends the feed. Watchers end after they have read the remaining changes. */
+  /** Closes the feed. Open streams end after their clients have read the remaining changes. */
   close(): void {
     this.#log.close();
   }
@@ -142,7 +145,7 @@ export class MemberFeed {
   }
 }
 
-/** The members that one watcher receives. */
+/** Applies one client's filter, and remembers which members that client has been sent. */
 class Selection {
   readonly #isPicked: ((member: MemberDetail) => boolean) | undefined;
   readonly #told = new Set<string>();
@@ -158,7 +161,10 @@ class Selection {
     return isPicked;
   }
 
-  /** Whether to report a removal. Always true without a filter: a resuming watcher may know any member. */
+  /**
+   * Whether to report this member's removal to the client. Always true without a filter, because a resuming client may
+   * know any member.
+   */
   drops(address: string): boolean {
     return this.#isPicked === undefined || this.#told.delete(address);
   }

@@ -4,7 +4,7 @@ import { MemberMessages } from "./member-messages.js";
 
 const MEMBER = memberDetail();
 
-test("a member that did not change keeps its message", () => {
+test("reuses the cached message of an unchanged member", () => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   const [second] = messages.ofList([{ ...MEMBER }]);
@@ -21,14 +21,14 @@ test.each([
   ["its incarnation", { incarnation: 1 }],
   ["its start", { startedAtMs: 1_001 }],
   ["our clock", { knownSinceMs: 2_001 }],
-] as const)("a change of %s makes another", (_what, change) => {
+] as const)("builds a new message for a member after a change of %s", (_what, change) => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   const [second] = messages.ofList([{ ...MEMBER, ...change }]);
   expect(second).not.toEqual(first);
 });
 
-test("a member that is dead from the list is forgotten", () => {
+test("evicts the cached message of a member that is missing from the list", () => {
   const messages = new MemberMessages();
   const [first] = messages.ofList([MEMBER]);
   messages.ofList([]);

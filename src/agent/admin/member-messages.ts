@@ -14,13 +14,13 @@ interface Kept {
 export class MemberMessages {
   #kept = new Map<string, Kept>();
 
-  /** The messages of a list. Members that are not in it are evicted from the cache. */
+  /** Returns the messages for a member list. Members that are not in the list are evicted from the cache. */
   ofList(members: readonly MemberDetail[]): Member[] {
     const kept = new Map<string, Kept>();
     const messages = members.map((member) => {
       const entry = this.#entryOf(member);
       const keys = Object.keys(entry.message.info?.metadata ?? {}).length;
-      // With many keys, a message takes far more memory than the encoded metadata.
+      // Do not cache a member with many metadata keys: its message takes far more memory than the encoded metadata.
       if (keys < MANY_KEYS) kept.set(member.address, entry);
       return entry.message;
     });

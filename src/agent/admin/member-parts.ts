@@ -1,4 +1,4 @@
-// How many members fit into one answer, however much metadata they have.
+// Splits a member list into parts that each fit in one response.
 
 import type { MemberDetail } from "gossip/internal/peer.js";
 

@@ -1,4 +1,4 @@
-// Which members a client of the admin service asks for.
+// Applies the filters and the pagination of an admin request to the member list.
 
 import { type MemberDetail, predicateOf } from "gossip/internal/peer.js";
 import type { ListMembersRequest } from "../gen/gossip/admin/v1/admin_pb.js";
@@ -7,7 +7,10 @@ import { statusOf } from "./messages.js";
 /** The filters of a request; an empty one matches all members. */
 type Wanted = Pick<ListMembersRequest, "statuses" | "contains" | "where">;
 
-/** The members that match the request. `all` has the peer itself first, then the others by address. */
+/**
+ * Returns the members that match the request and follow its `after` address. `all` must list the peer itself first, and
+ * then the other members by address.
+ */
 export function pickedBy(
   request: ListMembersRequest,
   all: readonly MemberDetail[],

@@ -54,7 +54,7 @@ export function statusOf(member: MemberDetail): WireStatus {
   return STATUSES[member.status];
 }
 
-/** A seed, and the outcome of its latest attempt. */
+/** Converts a seed and the outcome of the latest attempt to contact it. */
 export function seedMessage({ seed, ended }: SeedAttempt): WireSeedAttempt {
   return create(SeedAttemptSchema, {
     seed,
@@ -67,7 +67,6 @@ export function seedMessage({ seed, ended }: SeedAttempt): WireSeedAttempt {
   });
 }
 
-/** A member with all its details. */
 export function memberMessage(member: MemberDetail): Member {
   return create(MemberSchema, {
     address: member.address,
@@ -97,14 +96,12 @@ export function countsOf(members: readonly MemberDetail[]): MemberCounts {
   return counts;
 }
 
-/** A peer's public description. */
 export function infoMessage(info: PeerInfo): Info {
   const entries = Object.entries(info.metadata ?? {});
   const metadata = Object.fromEntries(entries.map(([key, value]) => [key, wireValue(value)]));
   return create(InfoSchema, { name: info.name, metadata });
 }
 
-/** A link of a peer. */
 export function linkMessage(link: LinkDetail): Link {
   return create(LinkSchema, {
     address: link.address,
@@ -121,7 +118,7 @@ export interface Reach {
   readonly links: readonly LinkDetail[] | undefined;
 }
 
-/** The members that a member reaches. Links that have not been probed yet are left out. */
+/** Converts a member's links to a reachability message. Links that have not been probed yet are omitted. */
 export function reachMessage({ address, links }: Reach): WireReach {
   const reached = (links ?? []).flatMap((link) =>
     link.isLatestProbeTimely === undefined
@@ -135,7 +132,7 @@ export function reachMessage({ address, links }: Reach): WireReach {
   return create(ReachSchema, { address, answered: links !== undefined, reached });
 }
 
-/** A step of the history of a member. */
+/** Converts one step of a member's history, as shown by `gossip explain`. */
 export function stepMessage(step: ExplainedStep): Step {
   const { text, other } = stepText(step);
   return create(StepSchema, {
@@ -146,7 +143,6 @@ export function stepMessage(step: ExplainedStep): Step {
   });
 }
 
-/** The history of the figures. */
 export function historyMessage({ samples, cursor }: ToldSamples): GetStatsHistoryResponse {
   return create(GetStatsHistoryResponseSchema, {
     samples: samples.map(({ atMs, values }) => {
@@ -156,12 +152,12 @@ export function historyMessage({ samples, cursor }: ToldSamples): GetStatsHistor
   });
 }
 
-/** Converts milliseconds since 1970, rounding down. */
+/** Converts milliseconds since 1970 to a protobuf timestamp, rounding down. */
 export function timestampOf(atMs: number): Timestamp {
   return timestampFromMs(Math.floor(atMs));
 }
 
-/** Converts milliseconds, rounding to the nanosecond. */
+/** Converts milliseconds to a protobuf duration, rounding to the nanosecond. */
 export function durationOf(durationMs: number): Duration {
   const seconds = Math.floor(durationMs / 1_000);
   const nanos = Math.round((durationMs - seconds * 1_000) * 1_000_000);

@@ -12,7 +12,7 @@ const PATH = "/metrics";
 /** How long the text is cached for all scrapes. */
 const KEPT_MS = 1_000;
 
-/** Reads all metrics, at most once a second. */
+/** Returns the responder for `/metrics`. It collects the metrics at most once per second. */
 export function metricsEndpoint(peer: Peer): Responder {
   const registry = Registry.merge([peerMetrics(peer), processMetrics()]);
   let text: Promise<string> | undefined;

@@ -9,14 +9,14 @@ import type { AdminLimits } from "./limits.js";
 interface OpenCall {
   readonly response: AdminResponse;
   readonly connection: string;
-  /** Whether the whole response is written, and only has to be read. */
+  /** Whether the whole response has been written, and is only waiting for the client to read it. */
   isAnswered: boolean;
 }
 
-/** All calls of one service. */
+/** Tracks and limits the open calls of one admin service. */
 export class OpenCalls {
   readonly #limits: Pick<AdminLimits, "maxCalls" | "answerTimeoutMs">;
-  /** The oldest first. */
+  /** The open calls, oldest first. */
   readonly #calls = new Set<OpenCall>();
 
   constructor(limits: Pick<AdminLimits, "maxCalls" | "answerTimeoutMs">) {

@@ -26,8 +26,8 @@ export interface AdminOptions {
    */
   readonly address?: string | undefined;
   /**
-   * Further names that the `Host` header may carry, without a port. Loopback and the bound address
-   * are always allowed.
+   * Additional host names that are accepted in the `Host` header, without a port. Loopback and the bound address are
+   * always allowed.
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /**
@@ -36,19 +36,22 @@ export interface AdminOptions {
    */
   readonly token?: string | undefined;
   /**
-   * Serves TLS 1.3. Default none. Reading needs no client certificate. Any client with a
-   * certificate from `ca` may act.
+   * Serves TLS 1.3. Default none. Reading needs no client certificate. Any client with a certificate from `ca` may
+   * perform actions.
    */
   readonly tls?: TlsOptions | undefined;
   /** Whether to refuse all actions. Default false. */
   readonly isReadOnly?: boolean | undefined;
-  /** Whether callers that may act can read and write the keys of stores. Default false. */
+  /** Whether callers that are authorized for actions can also read and write the keys of stores. Default false. */
   readonly hasStoreAccess?: boolean | undefined;
-  /** Whether the dashboard shows the keys and values of stores to users who may act. It needs `hasStoreAccess`. Default false. */
+  /**
+   * Whether the dashboard shows the keys and values of stores to users who are authorized for actions. It needs
+   * `hasStoreAccess`. Default false.
+   */
   readonly hasStoreBrowsing?: boolean | undefined;
   /**
-   * The directory of the dashboard's files, for bundled applications. Default: this package's.
-   * Every file in it is served to every reader.
+   * The directory of the dashboard's files, for bundled applications. Default: this package's. Every file in it is
+   * served without authentication.
    */
   readonly dashboardDir?: string | undefined;
   /** Overrides of {@link DEFAULT_ADMIN_LIMITS}. */
@@ -138,7 +141,7 @@ export function resolveAdminOptions(given: AdminOptions): ResolvedAdminOptions {
   };
 }
 
-/** Other hosts on the network must not be able to act without credentials. */
+/** Rejects a configuration in which other hosts on the network could perform actions without credentials. */
 function checkGuarded(address: string, { token, tls, isReadOnly }: AdminOptions): void {
   const host = parseListenAddress(address)?.host.toLowerCase() ?? "";
   if (isLoopback(host) || isReadOnly === true || token !== undefined || tls !== undefined) return;

@@ -21,7 +21,7 @@ import { sendStream, streamFormat } from "./plain-stream.js";
 import { requestOf } from "./query-request.js";
 import { sendJson, sendText } from "./responses.js";
 
-/** Emits false, 0 and empty fields too, so that a person who reads the response need not guess. */
+/** Includes false, 0 and empty fields in the JSON, so that a human reader does not have to infer defaults. */
 const WITH_ALL = { alwaysEmitImplicit: true } as const;
 
 /** The handler of one path. Its message types are known only where it is created. */

@@ -101,7 +101,10 @@ export class PortMux {
     this.#servers?.onClosed();
   }
 
-  /** Closes the oldest idle connection to make room; its client can reconnect. */
+  /**
+   * Closes the oldest idle connection to free a slot; its client can reconnect. Returns false if all connections are
+   * busy.
+   */
   #letGoIdle(calls: OpenCalls): boolean {
     const busy = calls.busyConnections();
     for (const socket of this.#sockets) {
@@ -152,7 +155,10 @@ export class PortMux {
   }
 }
 
-/** The server for these first bytes; undefined while they could still be a preface. */
+/**
+ * Detects the protocol from a connection's first bytes. Returns undefined while they are still only a prefix of the
+ * HTTP/2 preface.
+ */
 function protocolOf(head: Uint8Array): "http1" | "http2" | undefined {
   const length = Math.min(head.length, PREFACE.length);
   if (!PREFACE.subarray(0, length).equals(head.subarray(0, length))) return "http1";

@@ -31,7 +31,7 @@ export function requestOf<T extends DescMessage>(
   }
 }
 
-/** Enumerations can be written short: `live` for `MEMBER_STATUS_LIVE`. */
+/** Converts a query value to JSON. An enum value may omit its prefix: `live` stands for `MEMBER_STATUS_LIVE`. */
 function jsonOf(field: DescField, text: string): JsonValue {
   const values = enumOf(field);
   if (values === undefined) return text;

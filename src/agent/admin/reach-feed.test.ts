@@ -3,7 +3,10 @@ import { afterEach, expect, test, vi } from "vitest";
 import { eventually } from "../../../test/support/eventually.js";
 import { ReachFeed } from "./reach-feed.js";
 
-/** Everything that is waited for in this file comes at once, and is noted; the clock stands still by itself. */
+/**
+ * In this file, `pause` records its delay and resolves immediately, and the clock advances only when a test advances
+ * it.
+ */
 const delaysMs = vi.hoisted((): number[] => []);
 const clock = vi.hoisted(() => ({ nowMs: 5_000 }));
 vi.mock("gossip/internal/peer.js", async (importOriginal) => ({
@@ -33,7 +36,7 @@ function addresses(count: number): string[] {
   return Array.from({ length: count }, (_, index) => `10.0.1.${index}:7946`);
 }
 
-test("as many members are told of as maxReachMembers, and the rest is left out", async () => {
+test("reports at most maxReachMembers members, and omits the rest", async () => {
   for (const count of [4, 5]) {
     const feed = feedThat(() => Promise.reject(SILENT), { maxReachMembers: 4 });
     const told: (string | undefined)[] = [];
@@ -44,18 +47,18 @@ test("as many members are told of as maxReachMembers, and the rest is left out",
   }
 });
 
-test("as many members are asked within a second as maxReachAsksPerSecond, for all watchers", async () => {
+test("limits queries to maxReachAsksPerSecond across all watching clients", async () => {
   const ask = vi.fn(() => Promise.reject(SILENT));
   const feed = feedThat(ask, { maxReachAsksPerSecond: 4 });
   const watchers = [addresses(3), addresses(2)].map((asked) => feed.watch(asked, NEVER));
   for (const watcher of watchers) await watcher.next();
-  // Of the round of each watcher too.
+  // Ignore the 2 s pause between the rounds of each client.
   const waits = delaysMs.filter((delayMs) => delayMs !== 2_000);
   expect(ask).toHaveBeenCalledTimes(5);
   expect(waits).toEqual([250, 500, 750, 1_000]);
 });
 
-test("a round trip is not measured for whom two seconds of others would come first", async () => {
+test("rejects a round-trip measurement that would wait more than two seconds for the rate limit", async () => {
   const feed = feedThat(() => Promise.reject(SILENT), { maxReachAsksPerSecond: 4 });
   const asked = Array.from({ length: 12 }, () => feed.roundTrip("10.0.1.1:7946"));
   const outcomes = await Promise.allSettled(asked);
@@ -65,7 +68,7 @@ test("a round trip is not measured for whom two seconds of others would come fir
   expect(refused).toEqual([...Array(9).fill(false), true, true, true]);
 });
 
-test("a watcher waits for eight members at once, each for 2 s, and for the next as one answers", async () => {
+test("queries up to eight members concurrently with a 2 s timeout, and starts the next query when one completes", async () => {
   const answer: ((error: GossipError) => void)[] = [];
   const ask = vi.fn(() => new Promise<never>((_, reject) => answer.push(reject)));
   const feed = feedThat(ask);
@@ -78,7 +81,7 @@ test("a watcher waits for eight members at once, each for 2 s, and for the next 
   await eventually(() => expect(ask).toHaveBeenCalledTimes(MAX_PENDING + 1));
 });
 
-test("a round-trip time excludes the opening of the link, and a silent member has none", async () => {
+test("a round-trip measurement excludes the time to open the link, and fails for a silent member", async () => {
   const unhandled = new GossipError("REQUEST_FAILED", "nothing there", { reason: "no-handler" });
   const answersInMs = [300, 7];
   const ask = () => {

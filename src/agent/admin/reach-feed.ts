@@ -1,5 +1,5 @@
-// Reachability and round trips, as reported by the members. They are asked in turn, at a bounded
-// rate, and only while there is a watcher.
+// Collects reachability and round-trip times from the members. Members are queried in rounds, at a limited rate, and
+// only while a client is watching.
 
 import { create } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -11,14 +11,14 @@ import {
 import type { AdminLimits } from "./limits.js";
 import { type Reach, reachMessage } from "./messages.js";
 
-/** Concurrent requests per watcher, so that a silent member does not delay the others. */
+/** The number of concurrent queries per client, so that a silent member does not delay queries to other members. */
 const MAX_PENDING = 8;
 /** How long a member may take to answer. */
 const ASK_TIMEOUT_MS = 2_000;
 /** The minimum time between the starts of two rounds. */
 const ROUND_PERIOD_MS = 2_000;
 
-/** The longest wait for a turn to measure a round trip. */
+/** The longest time that a round-trip measurement may wait for the rate limit. */
 const LONGEST_TURN_MS = 2_000;
 
 /** A request name without a handler: the "no-handler" reply is enough to time a round trip. */
@@ -26,11 +26,11 @@ const NOTHING = "gossip.nothing";
 
 type Asker = Pick<Peer, "address" | "details" | "links" | "askLinks" | "request">;
 
-/** Polls members for their links on behalf of watchers. */
+/** Polls members for their links on behalf of admin clients. */
 export class ReachFeed {
   readonly #peer: Asker;
   readonly #limits: Pick<AdminLimits, "maxReachMembers" | "maxReachAsksPerSecond">;
-  /** When the next member may be asked. All watchers share this rate limit. */
+  /** The earliest time of the next query. All clients share this rate limit. */
   #nextAskAtMs = 0;
 
   constructor(peer: Asker, limits: Pick<AdminLimits, "maxReachMembers" | "maxReachAsksPerSecond">) {
@@ -38,7 +38,7 @@ export class ReachFeed {
     this.#limits = limits;
   }
 
-  /** Polls the given members, or all live ones, until the watcher disconnects. */
+  /** Polls the given members, or all live members if none is given, until the client disconnects. */
   async *watch(
     addresses: readonly string[],
     signal: AbortSignal,
@@ -53,12 +53,13 @@ export class ReachFeed {
   }
 
   /**
-   * A member's round trip over an open link, in milliseconds.
+   * Measures the round-trip time to a member over an open link, in milliseconds.
    *
-   * @throws `GossipError` if it does not answer; `ConnectError` if too many calls wait for their turn.
+   * @throws `GossipError` if the member does not answer; `ConnectError` if too many calls are waiting for the rate
+   * limit.
    */
   async roundTrip(address: string): Promise<number> {
-    // A caller that disconnects still uses up its turn.
+    // Bound the backlog, because a caller that disconnects still uses its slot in the rate limit.
     if (this.#nextAskAtMs - monotonicMs() > LONGEST_TURN_MS) {
       const message = `too many members are being asked (maxReachAsksPerSecond is ${this.#limits.maxReachAsksPerSecond}): try again`;
       throw new ConnectError(message, Code.ResourceExhausted);
@@ -108,7 +109,7 @@ export class ReachFeed {
     try {
       return { address, links: await this.#peer.askLinks(address, { timeoutMs: ASK_TIMEOUT_MS }) };
     } catch {
-      // The watcher sees that the member did not answer.
+      // Undefined links show the client that the member did not answer.
       return { address, links: undefined };
     }
   }

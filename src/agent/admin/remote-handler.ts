@@ -18,19 +18,18 @@ interface OpenRequest {
   reject(error: unknown): void;
 }
 
-/** The open requests that a client gets, unless it asks for another number. */
+/** The default number of concurrent requests for a client's handler. */
 const CONCURRENCY = 16;
 
-/** What a remote handler is made from. */
 export interface RemoteHandlerOptions {
   readonly name: string;
-  /** Bounds the open requests. The peer queues further ones. */
+  /** The maximum number of open requests. The peer queues any further requests. */
   readonly concurrency: number | undefined;
-  /** Called when the asker gives up a request that the client has taken. */
+  /** Called when the requester cancels a request that the client has already taken. */
   readonly onCancelled?: (id: string) => void;
 }
 
-/** The open requests of one name. It hands each out once. */
+/** Holds the open requests for one request name, and hands each to the client exactly once. */
 export class RemoteHandler {
   readonly #waiting = new Map<string, OpenRequest>();
   readonly #taken = new Map<string, OpenRequest>();
@@ -46,7 +45,7 @@ export class RemoteHandler {
     );
   }
 
-  /** True while the client owes an answer. */
+  /** True while the client has taken a request that it has not answered yet. */
   get isBusy(): boolean {
     return this.#taken.size > 0;
   }
@@ -62,7 +61,7 @@ export class RemoteHandler {
     return create(IncomingRequestSchema, { id, from, headers, value: valueMessage(value) });
   }
 
-  /** Passes an answer to its asker. Returns false when no open request has that id. */
+  /** Passes the client's answer to the requester. Returns false if no open request has that ID. */
   answer({ id, outcome }: AnswerRequest): boolean {
     const request = this.#taken.get(id);
     if (request === undefined) return false;
@@ -85,7 +84,7 @@ export class RemoteHandler {
     });
   }
 
-  /** Frees the name and fails all open requests. */
+  /** Unregisters the handler from the peer, and fails all open requests. */
   close(): void {
     this.isClosed = true;
     this.#remove();

@@ -1,4 +1,5 @@
-// The handlers of all clients. A stream holds its handler until it ends; polls hold theirs by a lease.
+// Manages the request handlers that admin clients register. A handler registered by a stream lasts until the stream
+// ends. A handler registered by polling lasts until its lease expires.
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
@@ -16,12 +17,12 @@ import { RemoteHandler, type RemoteHandlerOptions } from "./remote-handler.js";
 
 interface Lease {
   readonly handler: RemoteHandler;
-  /** Polls that wait now. */
+  /** The number of polls that are currently waiting. */
   polls: number;
   timer?: NodeJS.Timeout;
 }
 
-/** Registers, bounds and removes the handlers of clients. */
+/** Registers and removes the handlers of admin clients, and limits their number. */
 export class RemoteHandlers {
   readonly #peer: Peer;
   readonly #limits: AdminLimits;
@@ -33,7 +34,10 @@ export class RemoteHandlers {
     this.#limits = limits;
   }
 
-  /** Serves one `Handle` stream. It takes a request only when the client reads, so nothing piles up. */
+  /**
+   * Serves one `Handle` stream. It takes the next request only when the client reads, so no requests are buffered in
+   * the stream.
+   */
   async *stream(
     input: AsyncIterable<HandleRequest>,
     signal: AbortSignal,
@@ -91,7 +95,7 @@ export class RemoteHandlers {
     });
   }
 
-  /** Answers a request that a poll returned. Returns false when nobody waits for it. */
+  /** Answers a request that a poll returned. Returns false if that request is not open. */
   answer(answer: AnswerRequest): boolean {
     for (const [name, lease] of this.#leases) {
       if (!lease.handler.answer(answer)) continue;
@@ -141,7 +145,7 @@ async function readAnswers(
   for (let next = await messages.next(); next.done !== true; next = await messages.next()) {
     const { kind } = next.value;
     if (kind.case !== "answer") throw outOfOrder();
-    // An answer can cross its cancellation, so an unknown id is no error.
+    // An answer can race with the cancellation of its request, so an unknown ID is not an error.
     handler.answer(kind.value);
   }
 }

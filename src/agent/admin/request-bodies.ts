@@ -1,4 +1,4 @@
-// Bounds the memory that the request bodies of all callers hold together.
+// Limits the total memory that request bodies use across all callers.
 
 import { Code, ConnectError } from "@connectrpc/connect";
 import type { UniversalServerRequest, UniversalServerResponse } from "@connectrpc/connect/protocol";
@@ -31,7 +31,8 @@ export class RequestBodies {
 
   async *#each(body: AsyncIterable<Uint8Array>, held: { bytes: number }) {
     for await (const piece of body) {
-      // Bytes that arrive after the response has started, as in a stream, are not held.
+      // Do not count bytes that arrive after the response has started, as in a streaming call, because they are not
+      // retained.
       if (!Number.isNaN(held.bytes)) {
         held.bytes += piece.byteLength;
         this.#bytes += piece.byteLength;

@@ -29,7 +29,6 @@ import type { WatcherSlots } from "./watcher-slots.js";
 /** The size limit of a read request, which holds only a filter or an address. */
 const MAX_QUESTION_BYTES = 262_144;
 
-/** The dependencies of the handler. */
 export interface RpcHandlerParts {
   readonly methods: AdminMethods;
   readonly callers: CertifiedCallers;
@@ -50,7 +49,7 @@ export class RpcHandler {
   /** Separate budgets, so that reads, which need no token, and actions cannot starve each other. */
   readonly #acting: RequestBodies;
   readonly #reading: RequestBodies;
-  /** The budget of subscribers, whose cursors can be large and count for as long as they wait. */
+  /** A separate budget for subscriptions, whose cursors can be large and stay counted while the call waits. */
   readonly #subscribing: RequestBodies;
   readonly #logger: Logger;
 
@@ -71,9 +70,9 @@ export class RpcHandler {
       interceptors: [telling(logger)],
     });
     router.service(AdminService, methods);
-    // A later handler of a path replaces the earlier one.
+    // Register the methods of the first release again, with lenient parsing. The later handler for a path wins.
     router.service(LENIENT_SERVICE, methods, { jsonOptions: { ignoreUnknownFields: true } });
-    // A store's largest value must fit.
+    // Raise the size limit for store writes, so that the largest allowed value fits.
     const roomy = { readMaxBytes: limits.maxRequestBytes + MAX_LINE_BYTES };
     router.rpc(AdminService.method.setStoreEntry, methods.setStoreEntry, roomy);
     router.rpc(AdminService.method.importStore, methods.importStore, roomy);
@@ -88,7 +87,7 @@ export class RpcHandler {
     return this.#answer(handler, request, response);
   }
 
-  /** The error for a caller that may not act. Checked before the body is read. */
+  /** Returns the error for a caller that is not authorized for this method. It is checked before the body is read. */
   #refusal({ method }: UniversalHandler, request: AdminRequest): ConnectError | undefined {
     if (!isAction(method)) return undefined;
     const { authorization = null } = request.headers;
@@ -135,7 +134,10 @@ export class RpcHandler {
 
 const UNSUPPORTED_TYPE = 415;
 
-/** Advice for hand-written calls: the protocols send no explanation with this status. */
+/**
+ * Returns advice for a hand-written call with the wrong content type, because the protocols send status 415 without an
+ * explanation.
+ */
 function contentTypeAdvice({ method }: UniversalHandler): string {
   return method.methodKind === "unary"
     ? "send the header Content-Type: application/json, and JSON as the body"
@@ -181,12 +183,12 @@ async function* tellingStream<T>(
       isSending = false;
     }
   } catch (error) {
-    // A failure to send means that the client has gone.
+    // Pass on errors that occur while sending unchanged: they only mean that the client has disconnected.
     throw isSending ? error : told(error);
   }
 }
 
-/** Whether the method's single request holds a value of an application. */
+/** Whether the method takes a single request message that contains an application value. */
 function carriesValue({ method: { input, methodKind } }: UniversalHandler): boolean {
   const isSingle = methodKind === "unary" || methodKind === "server_streaming";
   return isSingle && input.fields.some(holdsValue);

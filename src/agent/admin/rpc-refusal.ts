@@ -11,8 +11,8 @@ const UNAUTHENTICATED = 401;
 const LINGER_MS = 1_000;
 
 /**
- * Rejects an unauthenticated caller and discards the rest of its request. `isLast` closes the
- * connection too, because the caller may authenticate on a new one.
+ * Rejects an unauthenticated caller and discards the rest of its request. If `isLast` is true, the connection is closed
+ * too, so that the caller can authenticate on a new connection.
  */
 export function refuseCaller(
   error: ConnectError,
@@ -21,7 +21,7 @@ export function refuseCaller(
   isLast: boolean,
 ): void {
   if (request.httpVersionMajor >= 2) return answer(error, request, response, isLast);
-  // Any remaining bytes would be parsed as the next request.
+  // Close the connection, because any remaining body bytes would be parsed as the next request.
   response.setHeader("Connection", "close");
   // Drain first: a client that is still sending would hit a closed connection and never read the error.
   letGo(request, () => answer(error, request, response, isLast));

@@ -1,4 +1,4 @@
-// The answer of ListShards: who holds the cluster's shards and singletons, and their latest moves.
+// Builds the response of `ListShards`: the holders of the cluster's shards and singletons, and their latest moves.
 
 import { create } from "@bufbuild/protobuf";
 import { timestampFromMs } from "@bufbuild/protobuf/wkt";
@@ -10,10 +10,16 @@ import {
 } from "../gen/gossip/admin/v1/admin_pb.js";
 
 const MAX_MOVES = 64;
-/** A failing database fails every shard, and all those texts would exceed a gRPC message. */
+/**
+ * The maximum number of error texts in a response. A failing database fails every shard, and all their errors would
+ * exceed gRPC's message size limit.
+ */
 const MAX_FAULTS = 1_024;
 
-/** Lists each shard's holder only for a `name`, because a set may have 65,536 shards. */
+/**
+ * Summarizes the shard sets. The holder of each shard is listed only if `name` is given, because a set may have 65,536
+ * shards.
+ */
 export function listShards(all: readonly ShardStats[], name: string): ListShardsResponse {
   const groups = all.filter((group) => name === "" || group.name === name);
   const moves = groups

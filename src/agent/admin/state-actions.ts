@@ -14,12 +14,15 @@ import { durationOf } from "./messages.js";
 import { ANY_VALUE, sentValue, timeoutMsOf, valueMessage } from "./values.js";
 import type { WatcherSlots } from "./watcher-slots.js";
 
-/** A page ends with the key that reaches this size. */
+/** A page ends after the key that brings it to this size. */
 const PAGE_BYTES = 512 * 1_024;
 
 /** Reads and writes the maps of one peer, and reads its presence sets. */
 export function stateMethods(peer: Peer, slots: WatcherSlots, checkWritable: () => void) {
-  /** Without a lifetime in the request, the map of that name which this peer holds. */
+  /**
+   * Opens the requested map. If the request gives no lifetime, the lifetime of this peer's existing map of that name is
+   * used.
+   */
   function mapOf({ map: name, expireAfter }: { map: string; expireAfter?: Duration | undefined }) {
     const held = peer.stateStats().filter((each) => each.kind === "map" && each.name === name);
     if (expireAfter === undefined && held.length > 1) {

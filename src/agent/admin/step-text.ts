@@ -1,14 +1,13 @@
-// The steps of a member's history in words.
+// Describes the steps of a member's history in human-readable text.
 
 import type { HistoryStep } from "gossip/internal/peer.js";
 
-/** A step as people read it, and the member that took part in it, if any. */
+/** The description of a step, and the address of the other member involved, if any. */
 export interface StepText {
   readonly text: string;
   readonly other?: string | undefined;
 }
 
-/** Describes a step. */
 export function stepText(step: HistoryStep): StepText {
   switch (step.type) {
     case "probe-missed":

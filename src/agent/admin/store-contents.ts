@@ -12,7 +12,7 @@ import { keyPages, nextReadsAtOnce } from "./store-transfer.js";
 import { DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS, type Usage, UsageTally } from "./usage-tally.js";
 
 const MAX_PAGE_KEYS = 1_000;
-/** More than in an export, because each value is dropped as soon as it is measured. */
+/** Larger than an export's batch, because each value is discarded as soon as it is measured. */
 const MAX_BATCH_KEYS = 1_024;
 /** Batches overlap, so that the agent tallies while the holders read and scan. */
 const BATCHES_AT_ONCE = 4;
@@ -20,7 +20,10 @@ const PROGRESS_PERIOD_MS = 200;
 /** A stored value begins with a byte that names its encoding. */
 const ENCODING_BYTES = 1;
 
-/** Yields the progress, and then the result. A scan gives only keys, so it has to read each value. */
+/**
+ * Measures a store's usage, and yields progress updates followed by the result. A scan returns only keys, so each value
+ * has to be read.
+ */
 export async function* measureUsage(
   peer: Peer,
   store: Store,
@@ -29,7 +32,7 @@ export async function* measureUsage(
 ): AsyncGenerator<{ keys: number; usage?: Usage }> {
   const tally = new UsageTally(prefix, Math.min(limit || DEFAULT_USAGE_ROWS, MAX_USAGE_ROWS));
   const measure = async (key: string): Promise<number> => {
-    // Unlike `get`, it leaves the near cache alone.
+    // Use `entry`, because `get` would fill the near cache.
     const entry = await store.entry(key);
     // The key has expired or was deleted since the scan listed it.
     if (entry === undefined) return 0;
@@ -52,19 +55,22 @@ export async function* measureUsage(
       yield { keys: tally.keys };
       progressAtMs = monotonicMs() + PROGRESS_PERIOD_MS;
     }
-    // The scan's check for lost keys has to follow the last read.
+    // Finish all reads first, because `keyPages` checks for lost keys after the last page.
     if (isLastPage) await Promise.all(batches);
   }
   yield { keys: tally.keys, usage: tally.result() };
 }
 
-/** What one copy of the entry counts towards `maxBytes`. */
+/** Returns the bytes that one copy of the entry counts towards `maxBytes`. */
 function entryBytes(key: string, value: unknown): number {
   const valueBytes = isUint8Array(value) ? value.length : Buffer.byteLength(JSON.stringify(value));
   return ITEM_BYTES + key.length + ENCODING_BYTES + valueBytes;
 }
 
-/** The agent keeps nothing between pages. Keys come in no order, so each page takes a whole scan. */
+/**
+ * Returns one sorted page of keys. The agent keeps no state between pages and a scan is unordered, so each page
+ * requires a full scan.
+ */
 export async function keyPage(
   peer: Peer,
   store: Store,

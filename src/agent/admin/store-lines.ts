@@ -1,4 +1,4 @@
-// The lines of a store's export: a header, one line for each key, and an end that counts them.
+// The format of a store export: a header line, one line per key, and a final line with the number of keys.
 
 import { isUint8Array } from "node:util/types";
 import type { StoreEntry } from "gossip";
@@ -8,14 +8,20 @@ import { changedNumberIn } from "./json-numbers.js";
 const FORMAT = "gossip-store";
 const VERSION = 1;
 const ENTRY_FIELDS = ["key", "value", "base64", "expiresAt"];
-/** In 1973. A smaller expiry is a lifetime, or is in seconds, and its key would be skipped as expired. */
+/**
+ * The earliest accepted expiry, a date in 1973. A smaller number is probably a duration or in seconds, and its key
+ * would be skipped as expired.
+ */
 const MIN_EXPIRY = 1e11;
-/** A larger one is in microseconds or nanoseconds, and its key would never expire. */
+/**
+ * The latest accepted expiry. A larger number is probably in microseconds or nanoseconds, and its key would never
+ * expire.
+ */
 const MAX_EXPIRY = 1e15;
 
-/** An escape makes six bytes of one. */
+/** Large enough for any value, because JSON escaping can turn one byte into six. */
 export const MAX_LINE_BYTES = 7 * MAX_VALUE_BYTES;
-/** The writes of one `ImportStore` call run at once. */
+/** The maximum number of lines in one `ImportStore` call, whose writes all run concurrently. */
 export const MAX_IMPORT_LINES = 2_000;
 
 export interface EntryLine {
@@ -43,14 +49,21 @@ export function endLine(keys: number): string {
   return lineOf({ end: true, keys });
 }
 
-/** Printable ASCII is safe on a terminal, and survives a shell that recodes what it redirects. */
+/**
+ * Serializes a line as printable ASCII, which is safe on a terminal and survives a shell that re-encodes redirected
+ * output.
+ */
 function lineOf(fields: object): string {
   const escaped = (unit: string): string =>
     `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return `${JSON.stringify(fields).replace(/[\u007f-\uffff]/g, escaped)}\n`;
 }
 
-/** @throws GossipError whose message shows neither the key nor the value. */
+/**
+ * Parses one line of an export.
+ *
+ * @throws GossipError INVALID_VALUE, with a message that reveals neither the key nor the value.
+ */
 export function parseLine(text: string): StoreLine {
   const fields = fieldsOf(text);
   const { format, version, end, keys } = fields;
@@ -98,7 +111,7 @@ function checkSize(value: unknown): void {
 }
 
 function bytesOf(base64: unknown): Uint8Array {
-  // Node skips what it cannot decode.
+  // Validate by re-encoding, because Node silently skips invalid Base64 characters.
   const bytes = Buffer.from(typeof base64 === "string" ? base64 : "", "base64");
   if (bytes.toString("base64") === base64) return bytes;
   throw invalid('"base64" is damaged: give standard Base64, with its padding');

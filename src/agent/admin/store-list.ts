@@ -1,4 +1,5 @@
-// The answer of ListStores: what the registry says about each store, and the sums of the members' shares.
+// Builds the response of `ListStores` from the registry's information about each store and the statistics that the
+// members report.
 
 import { create } from "@bufbuild/protobuf";
 import { type Peer, STORES_QUESTION } from "gossip/internal/peer.js";
@@ -13,7 +14,7 @@ import { isWithoutHandler, MAX_EXAMINED, NUMBER } from "./member-reports.js";
 
 const TIMEOUT_MS = 2_000;
 const SUMMED = ["keys", "bytes", "hits", "misses", "evictions", "lostShards"] as const;
-/** Release 0.3.0 lacks the optional fields. */
+/** One member's statistics for one store. Members of release 0.3.0 omit the optional fields. */
 const SHARE = v.object({
   name: v.string(),
   ...v.entriesFromList([...SUMMED, "heldShards", "maxBytes"], NUMBER),
@@ -26,7 +27,10 @@ const SHARE = v.object({
 
 export type Share = v.InferOutput<typeof SHARE>;
 
-/** Asks not only the holders, because a read counts at its caller. */
+/**
+ * Lists all stores with their totals. It queries all members, not only holders, because a read is counted at the member
+ * that makes it.
+ */
 export async function listStores(
   peer: Peer,
   signal?: AbortSignal,
@@ -60,7 +64,10 @@ export async function listStores(
   return { stores, unanswered };
 }
 
-/** The share of each holder by its address; undefined if it does not answer. */
+/**
+ * Returns each holder's statistics for a store, keyed by address. The value is undefined for a holder that does not
+ * answer.
+ */
 export async function holderShares(
   peer: Peer,
   store: string,

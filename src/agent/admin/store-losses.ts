@@ -1,9 +1,9 @@
-// Notices that a store has lost keys during a scan, whose result would otherwise look complete.
+// Detects that a store lost keys during a scan, whose result would otherwise look complete.
 
 import { GossipError, type Peer } from "gossip/internal/peer.js";
 import { holderShares, type Share } from "./store-list.js";
 
-/** By the holder's address and start, because its counters end with its process. */
+/** Keyed by the holder's address and start time, because its counters reset when it restarts. */
 type Shares = ReadonlyMap<string, Share | undefined>;
 
 /** Returns a check that throws STATE_LOST if the store has lost keys since this call. */
@@ -28,7 +28,8 @@ export async function watchLosses(
 function hasLostKeys(before: Shares, after: Shares): boolean {
   for (const [holder, share] of after)
     if ((share?.lostShards ?? 0) > (before.get(holder)?.lostShards ?? 0)) return true;
-  // New holders count no loss of copies that they have never seen.
+  // New holders do not count shards that were lost before they joined. So if all holders were replaced, compare the key
+  // counts.
   const areAllNew = [...after.keys()].every((holder) => !before.has(holder));
   return areAllNew && keyCount(after) < keyCount(before) / 2;
 }

@@ -23,7 +23,10 @@ import { watchLosses } from "./store-losses.js";
 const PAGE_KEYS = 256;
 const PIECE_BYTES = 1_048_576;
 
-/** Only the last page is short, and may be empty. After it, the scan fails if the store has lost keys meanwhile. */
+/**
+ * Yields a store's keys in pages. Only the last page is short, and it may be empty. After the last page, it throws if
+ * the store lost keys during the scan.
+ */
 export async function* keyPages(
   peer: Peer,
   store: Store,
@@ -37,7 +40,7 @@ export async function* keyPages(
     if (page.push(key) < pageKeys) continue;
     yield page;
     page = [];
-    // This member's own shards answer without I/O, which would starve its other callers.
+    // Yield to the event loop: local shards answer without I/O, so the scan would starve other callers.
     await nextTurn();
     signal.throwIfAborted();
   }
@@ -45,7 +48,7 @@ export async function* keyPages(
   await checkLosses();
 }
 
-/** The pieces of an export. It reads on only when a piece has been taken. */
+/** Yields an export in chunks of text. It reads further entries only after the previous chunk has been consumed. */
 export async function* exportStore(
   peer: Peer,
   store: Store,
@@ -73,7 +76,7 @@ export async function* exportStore(
   yield { text: endLine(keys), keys };
 }
 
-/** The size of the next batch of reads. Large values are read a few at a time, to bound the memory. */
+/** Returns the size of the next batch of reads. Large values are read a few at a time, to bound memory use. */
 export function nextReadsAtOnce(readsAtOnce: number, meanBytes: number, most: number): number {
   return Math.min(2 * readsAtOnce, Math.ceil(PIECE_BYTES / meanBytes), most);
 }

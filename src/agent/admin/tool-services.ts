@@ -46,7 +46,7 @@ export function addToolServices(router: ConnectRouter, peer: Peer, slots: Watche
   }
 }
 
-/** Older tools ask for this version, which differs only in the name of its package. */
+/** Derives the v1alpha reflection service, which older tools use. It differs from v1 only in its package name. */
 function reflectionV1alpha(): typeof ReflectionV1 {
   const v1 = toJsonString(FileDescriptorProtoSchema, ReflectionV1.file.proto);
   const file = fromJsonString(FileDescriptorProtoSchema, v1.replace(/reflection.v1/g, "$&alpha"));

@@ -1,4 +1,5 @@
-// Cursors of topics as clients see them: never empty, and short enough to send back.
+// Converts topic cursors between the library and admin clients. A client's cursor is never empty, and is short enough
+// to send back in a request.
 
 import type { AdminLimits } from "./limits.js";
 
@@ -12,8 +13,8 @@ export function libraryFrom(from: string): string {
 }
 
 /**
- * A cursor that fills at most half of a request. A cursor lists publishers in the order in which they were last heard, so
- * cutting its front forgets those that were silent longest.
+ * Converts a cursor for a client, and truncates it to half the request size limit. A cursor lists publishers in order
+ * of their latest message, so cutting the front drops the publishers that have been silent longest.
  */
 export function clientCursor(
   cursor: string,

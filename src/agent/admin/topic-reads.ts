@@ -1,4 +1,4 @@
-// The methods of the admin service that read topics: the stream, the long poll and the figures.
+// The methods of the admin service that read topics: streaming, long polling and statistics.
 
 import { create, type MessageInitShape, toBinary } from "@bufbuild/protobuf";
 import type {
@@ -49,7 +49,7 @@ export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimit
     const events: SubscribeResponse[] = [];
     for (let bytes = 0; bytes < POLL_BATCH_BYTES; ) {
       const next = await subscription.next();
-      // Only the first event is worth waiting for. The queued ones stay readable.
+      // Wait only for the first event. Events that are already queued can still be read after `end`.
       subscription.end();
       if (next.done === true) break;
       const event = create(SubscribeResponseSchema, topicMessage(next.value, request.pattern));
@@ -67,7 +67,10 @@ export function topicMethods(peer: Peer, slots: WatcherSlots, limits: AdminLimit
       return slots.hold(signal, responses(events, request, signal));
     },
 
-    /** The agent keeps nothing between two polls: the cursor and the retained messages bridge the time. */
+    /**
+     * The agent keeps no state between polls. The client's cursor and the topic's retained messages cover the time
+     * between them.
+     */
     pollMessages(request, { signal }) {
       return slots.during(() =>
         longPoll(request.wait, limits, signal, (over) => batch(request, over)),
@@ -102,7 +105,7 @@ function previewOf({ from, id, ageMs, data }: RetainedMessage) {
 
 function textStart(data: Uint8Array): string {
   try {
-    // With `stream`, a character that the cut splits is no error.
+    // With `stream`, a character that is split by the truncation does not cause an error.
     const decoder = new TextDecoder("utf-8", { fatal: true });
     return decoder.decode(data.subarray(0, PREVIEW_BYTES), { stream: true });
   } catch {

@@ -19,7 +19,7 @@ interface Sum {
 
 interface PrefixSum extends Sum {
   readonly prefix: string;
-  /** The most bytes that the prefix can have had before it was tracked. */
+  /** An upper bound on the bytes that the prefix had before tracking began. */
   readonly missedBytes: number;
 }
 

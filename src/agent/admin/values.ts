@@ -54,7 +54,10 @@ export function timeoutMsOf(timeout: Duration | undefined): number | undefined {
   return Number(timeout.seconds) * 1_000 + timeout.nanos / 1_000_000;
 }
 
-/** Selects the members that match a question's addresses (if any), all of its metadata and its filter. */
+/**
+ * Returns a predicate for the members that a question addresses. A member must match the request's addresses (if any),
+ * all of its metadata, and its filter.
+ */
 export function isAskedBy(
   request: AskRequest | AskAllRequest,
   peer: Pick<Peer, "members">,

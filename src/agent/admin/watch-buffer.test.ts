@@ -3,14 +3,14 @@ import { WatchBuffer } from "./watch-buffer.js";
 
 const NEVER = new AbortController().signal;
 
-test("entries are read from a position on", () => {
+test("returns the entries from a given position on", () => {
   const log = new WatchBuffer<string>("e", 10);
   for (const entry of ["a", "b", "c"]) log.append(entry);
   expect(log.since(1)).toEqual(["b", "c"]);
   expect(log.since(log.end)).toEqual([]);
 });
 
-test("as many entries are kept as asked for, the latest", () => {
+test("keeps only the latest maxEntries entries", () => {
   const log = new WatchBuffer<number>("e", 10);
   for (let entry = 0; entry < 1_000; entry += 1) {
     log.append(entry);
@@ -21,7 +21,7 @@ test("as many entries are kept as asked for, the latest", () => {
   }
 });
 
-test("a cursor is a position in its own log only", () => {
+test("converts its own cursors to positions, and rejects malformed cursors and those of another log", () => {
   const log = new WatchBuffer<string>("e", 10);
   log.append("a");
   expect(log.positionOf(log.cursorOf(1))).toBe(1);
@@ -40,7 +40,7 @@ test("a cursor is a position in its own log only", () => {
   }
 });
 
-test("a waiting reader is woken by an entry, by the close, and by an abort", async () => {
+test("wakes a waiting reader when an entry is appended, the log closes, or the signal aborts", async () => {
   const log = new WatchBuffer<string>("e", 10);
   const woken = log.reaches(0, NEVER);
   log.append("a");

@@ -1,5 +1,5 @@
-// A bounded log that all watchers share. A watcher holds only its position, so a slow or
-// disconnected watcher costs nothing more.
+// A bounded log that all watching clients share. Each client holds only its position, so a slow or disconnected client
+// uses no extra memory.
 
 /** Entries in arrival order, each with its own position. The oldest are dropped first. */
 export class WatchBuffer<T> {
@@ -13,7 +13,7 @@ export class WatchBuffer<T> {
   /** Whether the log has ended. */
   isClosed = false;
 
-  /** The epoch distinguishes this log's cursors from those of another, such as one before a restart. */
+  /** `epoch` distinguishes this log's cursors from those of another log, such as the log from before a restart. */
   constructor(epoch: string, maxEntries: number) {
     this.#epoch = epoch;
     this.#maxEntries = maxEntries;
@@ -45,12 +45,12 @@ export class WatchBuffer<T> {
     this.#wake();
   }
 
-  /** The entries from that position on. */
+  /** Returns the readable entries from `position` on. */
   since(position: number): readonly T[] {
     return this.#entries.slice(Math.max(position, this.begin) - this.#first);
   }
 
-  /** The position as text, for a watcher that resumes. */
+  /** Encodes a position as a cursor, with which a client can resume. */
   cursorOf(position: number): string {
     return `${this.#epoch}.${position}`;
   }

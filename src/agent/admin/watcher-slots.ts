@@ -11,7 +11,7 @@ export class WatcherSlots {
     this.#maxWatchers = maxWatchers;
   }
 
-  /** Holds a slot for the stream until it ends or its watcher disconnects. */
+  /** Holds a slot for the stream until it ends or its client disconnects. */
   async *hold<T>(signal: AbortSignal, stream: AsyncIterable<T>): AsyncGenerator<T> {
     this.#take();
     let isHeld = true;
@@ -19,7 +19,8 @@ export class WatcherSlots {
       if (isHeld) this.taken -= 1;
       isHeld = false;
     };
-    // A watcher that disconnects while a message waits to be sent never resumes this generator.
+    // Release on abort too: if the client disconnects while a message is waiting to be sent, this generator is never
+    // resumed.
     signal.addEventListener("abort", release, { once: true });
     try {
       yield* stream;

@@ -1,4 +1,5 @@
-// Finds the application's work that has stopped, as the registry shows it, and stores that are running out of room.
+// Produces findings for shards, singletons and stores that the registry shows as not running, and for stores that are
+// nearly full.
 
 import { type Peer, roomRemedy, stoppedShards } from "gossip/internal/peer.js";
 import type { StoreSummary } from "../gen/gossip/admin/v1/admin_pb.js";
@@ -7,7 +8,10 @@ import { type Finding, NEARLY_FULL } from "./findings.js";
 const NAMED_MEMBERS = 3;
 const SEE_LOG = "see the log of its members, and whether one of them is ready and not cordoned";
 
-/** By subject, so that two looks can tell a lasting fault from a move. */
+/**
+ * Returns findings keyed by subject, so that comparing two calls can distinguish a lasting problem from a move in
+ * progress.
+ */
 export function workFindings(peer: Peer): Map<string, Finding> {
   const findings = new Map<string, Finding>();
   const add = (subject: string, { address, problem, ...rest }: Omit<Finding, "name">): void => {
@@ -41,7 +45,10 @@ export function workFindings(peer: Peer): Map<string, Finding> {
   return findings;
 }
 
-/** Each member that is short of memory, and the fullest holder of each store that will refuse writes. */
+/**
+ * Yields a finding for each member that is short of memory, and for the fullest holder of each nearly full store that
+ * does not evict.
+ */
 export function* roomFindings(
   peer: Pick<Peer, "detail">,
   stores: readonly StoreSummary[],
@@ -56,7 +63,7 @@ export function* roomFindings(
     const problem = `it is short of memory, so its stores evict keys or refuse writes${limit}`;
     const remedy =
       "raise its memory limit (heap, container or memoryLimitBytes), or lower maxBytes";
-    // A second holder takes the backups, and so nothing away from the first.
+    // Adding a second holder does not help: it only takes the backups, so the first still holds every key.
     const canSpread = stores.some(({ holders }) => holders.length > 1 && holders.includes(address));
     yield warning("memory", address, problem, canSpread ? `${remedy}, or add holders` : remedy);
   }
@@ -68,7 +75,7 @@ export function* roomFindings(
   }
 }
 
-/** Each memory limit that bounds a store, with its first few members. */
+/** Describes each memory limit that applies to a store, with the first few members that have this limit. */
 export function memoryLimitsOf(stores: readonly StoreSummary[]): string[] {
   const members = new Map<string, Set<string>>();
   for (const { memoryLimit, address } of stores.flatMap(({ shares }) => shares))

@@ -20,7 +20,7 @@ function newPeer() {
 }
 
 describe("the check of an agent", () => {
-  test("is that of the settings that came last, however fast they come", async () => {
+  test("runs only the check of the latest settings after several rapid changes", async () => {
     const asked = new Set<string>();
     const server = createServer((request, response) => {
       asked.add(String(request.url));
@@ -38,7 +38,7 @@ describe("the check of an agent", () => {
     server.close().closeAllConnections();
   });
 
-  test("takes back what it told when there is nothing to check any more", async () => {
+  test("withdraws the published health when the new settings define no check", async () => {
     const peer = newPeer();
     const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 1" }, SILENT_LOGGER);
     await eventually(() => expect(peer.info.metadata).toMatchObject({ health: "failing" }));
@@ -47,7 +47,7 @@ describe("the check of an agent", () => {
     await check.stop();
   });
 
-  test("does not mind that the peer has stopped", async () => {
+  test("does not fail if the peer has already stopped", async () => {
     const peer = newPeer();
     const check = new AgentCheck(peer, { ...TIMES, checkCommand: "exit 0" }, SILENT_LOGGER);
     peer.updateInfo = () => {

@@ -11,7 +11,7 @@ type CheckSettings = Pick<
   "checkCommand" | "checkHttp" | "checkGrpc" | "checkInterval" | "checkTimeout"
 >;
 
-/** Checks the service beside an agent, if there is one to check. */
+/** Runs the configured health check, if any, of the service that the agent accompanies. */
 export class AgentCheck {
   readonly #peer: CheckedPeer;
   readonly #logger: KindLogger;

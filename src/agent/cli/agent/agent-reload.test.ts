@@ -7,7 +7,7 @@ import type { GivenSettings } from "./settings-precedence.js";
 
 const SETTINGS: FullSettings = { ...DEFAULT_SETTINGS, tlsCa: "ca", tlsCert: "cert", tlsKey: "key" };
 
-/** A reload of an agent that is not there, and what it logs. */
+/** Creates an `AgentReload` with a fake peer and a recording logger. */
 function makeReload(setup: Partial<AgentReloadSetup>) {
   const logger = new RecordingLogger();
   const peer = {
@@ -32,10 +32,10 @@ function given(settings: Partial<FullSettings>): GivenSettings {
   return { settings: { ...SETTINGS, ...settings }, origins: new Map() };
 }
 
-test("whatever fails as something is reloaded is logged, and the rest is done", async () => {
+test("logs a reload step that fails, and still runs the other steps", async () => {
   const fail = () => Promise.reject(new TypeError("a fault of ours"));
   const { reload, logger } = makeReload({
-    // Which logs it itself.
+    // No log line is expected for this failure, because the admin service logs TLS errors itself.
     admin: { reloadTls: fail },
     check: { change: fail },
     config: configThat(async () => given({ checkHttp: "http://127.0.0.1:1/" })),
@@ -49,7 +49,7 @@ test("whatever fails as something is reloaded is logged, and the rest is done", 
   });
 });
 
-test("a config file that fails in a way that nobody thought of changes nothing", async () => {
+test("changes nothing if reading the config file throws an unexpected error", async () => {
   const { reload, logger, peer } = makeReload({
     settings: DEFAULT_SETTINGS as FullSettings,
     config: configThat(() => Promise.reject(new ReferenceError("no such thing"))),
@@ -59,7 +59,7 @@ test("a config file that fails in a way that nobody thought of changes nothing",
   expect(peer.updateInfo).not.toHaveBeenCalled();
 });
 
-test("reloads come one after the other, and of those that wait one is enough", async () => {
+test("runs reloads one at a time, and merges all waiting reloads into one", async () => {
   const ends: (() => void)[] = [];
   const { reload } = makeReload({
     config: configThat(() => new Promise((resolve) => ends.push(() => resolve(given({}))))),
