@@ -1,7 +1,7 @@
-// The answers that this member may repeat without asking their holders.
+// Caches the answers to reads, so that this member can repeat them without calling the keys' holders.
 //
-// Invariant: an entry is used only under a lease from the link that granted it, and only while its shard has had one
-// unchanged claim since it was asked for. Each revocation arrives before the lease that follows it.
+// Invariant: an entry is used only under a lease from the link that granted it, and only if its shard has had a single,
+// unchanged claim since the read was sent. A revocation always arrives before the next lease on the same link.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -12,11 +12,13 @@ import { clockAt, MAX_USES } from "../model/store-frames.js";
 import type { Lease, Leases } from "./leases.js";
 import { RecentReads } from "./recent-reads.js";
 
-/** The heap that an entry takes beside its key and value. */
+/** The heap overhead of an entry, in addition to its key and value. */
 const ENTRY_BYTES = 300;
-/** No entry takes more of the cache. */
+/** The largest fraction of the cache that a single entry may use. */
 const ENTRY_SHARE = 1 / 16;
-/** An entry is used for this share of its lifetime, because the holder's clock may run faster. */
+/**
+ * An entry is used for only this fraction of the value's remaining lifetime, because the holder's clock may run faster.
+ */
 const LIFETIME_SHARE = 0.9;
 const REPORT_HITS_MS = 1_000;
 
@@ -29,7 +31,7 @@ interface Entry {
   readonly endsAtMs: number;
 }
 
-/** A read that has asked for a grant. */
+/** A pending read that has requested a grant, which is the holder's permission to cache the answer. */
 export interface GrantRequest {
   readonly lease: Lease;
   readonly claimVersion: number;
@@ -43,18 +45,21 @@ type Context = Pick<
 
 /** The near cache of one store. */
 export class NearCache {
-  /** The reads that it has answered. */
+  /** The number of reads answered from the cache. */
   hitCount = 0;
   readonly #context: Context;
   readonly #leases: Leases;
-  /** By hash. When the recent entries fill half of the cache, they replace the older ones. */
+  /**
+   * Two generations of entries, by key hash. When the recent generation fills half of the cache, it replaces the older
+   * generation.
+   */
   #recent = new Map<number, Entry>();
   #older = new Map<number, Entry>();
   #recentBytes = 0;
-  /** By shard: rises with each change of its claims. */
+  /** A counter for each shard, incremented whenever the shard's claims change. */
   readonly #claimVersions: number[];
   #reads: RecentReads | undefined;
-  /** The entries whose hits their holders have not heard of. */
+  /** Entries with hits that have not yet been reported to their holders. */
   readonly #hits = new Set<Entry>();
 
   constructor(context: Context, leases: Leases) {
@@ -80,14 +85,15 @@ export class NearCache {
     return entry.answer;
   }
 
-  /** Decides whether a read that goes to its holder asks for a grant. */
+  /** Decides whether a read that is sent to the holder should request a grant. Returns undefined if not. */
   request(operation: Operation, channel: Channel, now: number): GrantRequest | undefined {
     const { hash, shard, expiryLagMs = Infinity } = operation;
     const { rules, directory, guard } = this.#context;
     if (rules.nearCacheBytes === 0 || !channel.dialect.hasLeases || guard.isHeapShort)
       return undefined;
     this.#reads ??= new RecentReads();
-    // An entry that is too old at the next read only costs a revocation. A busy key comes here once in each lag.
+    // Skip keys that are read rarely: the entry would be too old at the next read, and would only cost a revocation.
+    // Even a hot key reaches this code only once per `expiryLagMs`, hence the factor of two.
     if (this.#reads.note(hash, now) >= 2 * expiryLagMs) return undefined;
     if (directory.claimsOf(shard).size !== 1) return undefined;
     const lease = this.#leases.of(channel);
@@ -99,7 +105,8 @@ export class NearCache {
     const { lease, claimVersion, askedAtMs } = request;
     const lifetimeMs = answer.expiresAtMs === 0 ? Infinity : answer.expiresAtMs - clockAt(now) - 1;
     const entry = {
-      // The application's key may be a slice of a long string, which it would keep alive.
+      // Copy the key. The application's key may be a slice of a long string, which the entry would otherwise keep
+      // alive.
       key: [key.slice(0, 1), key.slice(1)].join(""),
       answer,
       lease,
@@ -125,12 +132,15 @@ export class NearCache {
     this.#claimVersions[shard] = (this.#claimVersions[shard] ?? 0) + 1;
   }
 
-  /** The guard has looked at the memory. */
+  /** Called after the memory guard's check. If the heap is low, drops the older generation of entries. */
   onMemoryChecked(): void {
     if (this.#context.guard.isHeapShort) this.#age();
   }
 
-  /** A confirmation of a claim need not wait for a member that is marked as blocked. */
+  /**
+   * True if this member is marked as blocked. A new holder may then confirm its claim without this member, so cached
+   * entries may be stale.
+   */
   get #mayBeSkipped(): boolean {
     const { blocked, membership } = this.#context.mesh;
     return blocked.size > 0 && blocked.has(membership.address);
@@ -163,7 +173,10 @@ export class NearCache {
     this.#context.wake();
   }
 
-  /** Or the holders would evict the most popular keys first. */
+  /**
+   * Reports cache hits to the holders. Otherwise the holders would see no reads of the most popular keys, and evict
+   * them first.
+   */
   #reportHits(): void {
     const byChannel = new Map<Channel, string[]>();
     for (const entry of this.#hits) {

@@ -1,7 +1,7 @@
-// Which members have cached which keys of this holder. Keys are named by their hashes.
+// Tracks which members (readers) have cached which keys of this holder. Keys are identified by their hashes.
 //
-// Invariant: a key counts as being revoked until each of its readers has dropped it, or that reader's lease has ended.
-// A broken link ends no lease. A reader is sent its revocations before its next lease.
+// Invariant: a key's revocation stays pending until each of its readers has dropped the key, or that reader's lease has
+// expired. A broken link does not end a lease. A reader is always sent its revocations before its next lease.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -11,20 +11,23 @@ import { shardOf } from "../model/store-frames.js";
 import { Lateness } from "./lateness.js";
 import { LEASE_WAIT_MS } from "./leases.js";
 
-/** Beyond this many grants of one shard, the older half is revoked. */
+/** When a shard has this many grants, the older half of them is revoked. */
 const MAX_GRANTS = 4_096;
-/** A reader without a lease is told of revocations only before its next one, or once this many have gathered. */
+/** Revocations for a reader without a lease are batched until its next lease, or until this many have accumulated. */
 const MAX_UNSENT = 1_024;
-/** A reader is late for each whole tick in which it owes an answer. So a stall of this process counts as one at most. */
+/**
+ * A reader counts as late for each full tick in which it has not acknowledged a revocation. Because ticks are counted
+ * instead of time, a stall of this process adds at most one tick.
+ */
 const TICK_MS = 5;
 
 interface Reader {
   readonly channel: Channel;
   leaseEndsAtMs: number;
   readonly lateness: Lateness;
-  /** The revoked hashes that it has not been sent. */
+  /** Revoked hashes that have not yet been sent to the reader. */
   unsent: number[];
-  /** Those of them for which calls wait. */
+  /** The revocation being collected from those unsent hashes that calls are waiting for. */
   open: Revocation | undefined;
 }
 
@@ -37,27 +40,30 @@ interface Revocation {
 }
 
 interface ShardGrants {
-  /** By hash, the oldest first. */
+  /** The readers of each key hash, with the oldest hash first. */
   readonly readers: Map<number, Reader[]>;
   count: number;
-  /** By hash: the number of readers that are awaited. */
+  /** For each key hash, the number of readers that have not yet acknowledged its revocation. */
   readonly revoking: Map<number, number>;
 }
 
 type Context = Pick<StoreContext, "directory" | "shardCount" | "guard" | "timers">;
 
-/** The readers of one holder. */
+/** Tracks the grants, leases and revocations of one holder's readers. */
 export class Readers {
   readonly timeouts = new UnannouncedTimeouts();
   readonly #context: Context;
   readonly #onRevoked: (shard: number) => void;
   readonly #readers = new WeakMap<Channel, Reader>();
   readonly #shards: (ShardGrants | undefined)[] = [];
-  /** By id. */
+  /** Pending revocations by id. */
   readonly #revocations = new Map<number, Revocation>();
   /** The readers that have an open revocation. */
   readonly #due: Reader[] = [];
-  /** The cached keys that were written since the last sweep, and in the period before. They get no grants. */
+  /**
+   * The hashes of cached keys that were written in the current or the previous sweep period. These keys get no new
+   * grants.
+   */
   #written = [new Set<number>(), new Set<number>()] as const;
   #lastId = 0;
 
@@ -81,7 +87,7 @@ export class Readers {
     return (this.#shards[shard]?.revoking.size ?? 0) > 0;
   }
 
-  /** Returns false if the member may not use its cached entries now. */
+  /** Renews a reader's lease. Returns false if the reader may not use its cached entries at the moment. */
   renew(channel: Channel, now: number): boolean {
     const reader = this.#readerOf(channel);
     this.#send(reader);
@@ -107,7 +113,10 @@ export class Readers {
     return true;
   }
 
-  /** Returns true if the key was cached. A member that writes a key has dropped it by itself. */
+  /**
+   * Revokes a key at all its readers, and returns true if it was cached. The writer is skipped, because it has already
+   * dropped the key itself.
+   */
   revoke(hash: number, now: number, writer?: Channel): boolean {
     const grants = this.#grantsOf(hash);
     if (grants?.readers.has(hash) !== true) return false;
@@ -129,7 +138,7 @@ export class Readers {
     if (revocation?.reader.channel === channel) this.#end(revocation);
   }
 
-  /** Sends the revocations of this step. */
+  /** Sends the revocations collected during this step. */
   flush(): void {
     for (let reader = this.#due.pop(); reader !== undefined; reader = this.#due.pop())
       this.#send(reader);

@@ -1,6 +1,6 @@
-// Remembers which keys this member has lately asked their holders for, so that only those that repeat are cached.
+// Remembers which keys this member has recently read from their holders, so that only repeatedly read keys are cached.
 
-/** A key is forgotten after about this many others. */
+/** The number of slots. A key is forgotten after reads of about this many other keys. */
 const PLACES = 8_192;
 
 /** The latest reads of one store, by the hashes of their keys. */
@@ -8,9 +8,9 @@ export class RecentReads {
   readonly #hashes = new Int32Array(PLACES);
   readonly #timesMs = new Float64Array(PLACES);
 
-  /** Returns the time since the key's last read, or Infinity. */
+  /** Records a read. Returns the time since the key's previous read, or Infinity if none is remembered. */
   note(hash: number, now: number): number {
-    // With one place each, two keys that share it would keep each other out for ever.
+    // Each key uses two slots. With only one, two colliding keys could keep overwriting each other forever.
     return Math.min(this.#replace(hash, hash, now), this.#replace(hash >>> 16, hash, now));
   }
 

@@ -6,7 +6,9 @@ import { Succession } from "./succession.js";
 const OPEN = { state: "open" };
 const ADMITTED = { isAdmitted: true, isStalled: false };
 
-/** This member has shard 1 open, and is about to take shard 0 from "rival". The member "caller" holds nothing. */
+/**
+ * This member has shard 1 open, and is about to take over shard 0 from "rival". The member "caller" is not a holder.
+ */
 function rig() {
   const claims = [new Map([["rival", OPEN]]), new Map([["own", OPEN]])];
   const live = new Set(["rival", "other", "caller"]);
@@ -47,7 +49,7 @@ function rig() {
     else claims[shard].set(address, claim);
     succession.onClaimChanged(shard, now);
   };
-  /** All members but the silent one answer the confirmations that have begun. */
+  /** Completes the pending confirmations, except those that must wait for the `silent` member. */
   const answer = (now, silent?) => {
     for (const request of [...requests]) {
       if (silent !== undefined && request.skips?.(silent) !== true) continue;
@@ -57,7 +59,7 @@ function rig() {
   };
   return {
     ...{ context, directory, live, requests, succession, onEnded, setClaim, answer },
-    /** Has its claim confirmed, and opens the shard. */
+    /** Confirms this member's claim, and opens shard 0. */
     open(now, silent?) {
       succession.confirm(() => {}, now);
       answer(now, silent);
@@ -92,7 +94,7 @@ test("a successor waits for one lease after the holders have confirmed its open 
   expect(onEnded).toHaveBeenLastCalledWith(0);
 });
 
-test("after the rival's lease, a successor waits one more lease for a silent caller's near cache", () => {
+test("after the old holder's lease expires, a successor waits one more lease for the near cache of an unresponsive caller", () => {
   const { open, answer, isWaitingAt, succession } = rig();
   open(0, "caller");
   answer(0, "caller");
@@ -102,7 +104,7 @@ test("after the rival's lease, a successor waits one more lease for a silent cal
   expect(isWaitingAt(2 * LEASE_WAIT_MS)).toBe(false);
 });
 
-test("a caller's confirmation ends the wait for its near cache, but not the wait for the rival", () => {
+test("a caller's confirmation ends the successor's wait for that caller's near cache, but not its wait for the old holder", () => {
   const { open, answer, isWaitingAt, setClaim } = rig();
   open(0, "caller");
   answer(10);
@@ -118,7 +120,7 @@ test("a caller's confirmation ends the wait for its near cache, but not the wait
   expect(late.isWaitingAt(LEASE_WAIT_MS + 1)).toBe(false);
 });
 
-test("a caller's confirmation of earlier claims does not count for a later one", () => {
+test("a caller's confirmation of earlier claims does not count for a later claim", () => {
   const { succession, requests, open, failRival, context } = rig();
   context.checkCrash = () => true;
   succession.confirm(() => {}, 0);
@@ -138,7 +140,7 @@ test.each([
       succession.onCrashed("rival", 100);
     },
   ],
-])("if the rival %s, only the wait for a silent caller remains", (_, endRival) => {
+])("if the old holder %s, the successor waits only for an unresponsive caller", (_, endRival) => {
   const world = rig();
   world.open(0, "caller");
   endRival(world);
@@ -151,15 +153,18 @@ test.each([
   ["a failed holder that may still run", { hasCrashed: false, openAtMs: 2_999 }, true],
   ["a holder that has crashed", { hasCrashed: true, openAtMs: 0 }, false],
   ["a failure that all members know of", { hasCrashed: false, openAtMs: 3_000 }, false],
-])("after %s (%j), the successor waits: %s", (_, { hasCrashed, openAtMs }, waits) => {
-  const { context, failRival, open, succession } = rig();
-  context.checkCrash = () => hasCrashed;
-  failRival(0);
-  open(openAtMs);
-  expect(succession.isWaiting(0)).toBe(waits);
-});
+])(
+  "when taking over after %s (%j), the successor waits: %s",
+  (_, { hasCrashed, openAtMs }, waits) => {
+    const { context, failRival, open, succession } = rig();
+    context.checkCrash = () => hasCrashed;
+    failRival(0);
+    open(openAtMs);
+    expect(succession.isWaiting(0)).toBe(waits);
+  },
+);
 
-test("the crash of another member does not end the wait for a failed holder", () => {
+test("the crash of an unrelated member does not end a successor's wait for a failed holder", () => {
   const { failRival, open, succession } = rig();
   failRival(0);
   open(0);
@@ -170,14 +175,17 @@ test("the crash of another member does not end the wait for a failed holder", ()
 test.each([
   [[], false],
   [["rival"], true],
-])("after a hand-over with %j excluded, a silent caller is awaited: %s", (excluded, waits) => {
-  const { directory, open, succession } = rig();
-  Object.assign(directory, { givers: ["rival"], excluded: new Set(excluded) });
-  open(0, "caller");
-  expect(succession.isWaiting(0)).toBe(waits);
-});
+])(
+  "after a hand-over with the members %j excluded, the successor waits for an unresponsive caller: %s",
+  (excluded, waits) => {
+    const { directory, open, succession } = rig();
+    Object.assign(directory, { givers: ["rival"], excluded: new Set(excluded) });
+    open(0, "caller");
+    expect(succession.isWaiting(0)).toBe(waits);
+  },
+);
 
-test("a member counts as replaced if its shard is open twice, or if it is not listed as a holder", () => {
+test("a member counts as possibly replaced if another holder has opened its shard, or if it is not listed as a holder", () => {
   const { open, setClaim, succession } = rig();
   const replaced = () => ["rival", "other", "gone"].filter((at) => succession.mayBeReplaced(at));
   open(0);
@@ -186,7 +194,7 @@ test("a member counts as replaced if its shard is open twice, or if it is not li
   expect(replaced()).toEqual(["gone"]);
 });
 
-test("a confirmation skips a caller, but no holder", () => {
+test("a claim's confirmation may skip an unresponsive caller, but not an unresponsive holder", () => {
   expect(["caller", "other"].map((at) => rig().isConfirmedWithout(at))).toEqual([true, false]);
 });
 
@@ -200,7 +208,7 @@ test.each([
   ["this holder is new", setOwn({ isAdmitted: false })],
   ["this holder has stalled", setOwn({ isStalled: true })],
   ["this holder has no open shard", ({ setClaim }) => setClaim("own", { state: "wanted" }, 0, 1)],
-])("a confirmation waits for a caller if %s", (_, change) => {
+])("a claim's confirmation also waits for a caller if %s", (_, change) => {
   const world = rig();
   change(world);
   expect(world.isConfirmedWithout("caller")).toBe(false);
@@ -210,7 +218,7 @@ test.each([
   ["until it lists them", 200, false],
   ["for three seconds at most", 3_000, true],
 ])(
-  "a stalled holder that misses members and lists no other holder asks again %s",
+  "a stalled holder that lists no other holder, and is missing members from its list, repeats the confirmation %s",
   (_, endMs, missesAtEnd) => {
     const { context, directory, succession, answer } = rig();
     const onDone = vi.fn();

@@ -1,6 +1,7 @@
-// The order of use in an evicting store, and the eviction of its oldest values.
+// Maintains the least-recently-used order in an evicting store, and evicts the oldest values.
 //
-// Invariant: a use costs the same for any pattern of keys. A backup hears of enough reads to have about the same order.
+// Invariant: recording a use costs the same for any access pattern. Enough reads are reported to the backup for it to
+// have approximately the same order.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Readers } from "../cache/readers.js";
@@ -8,25 +9,31 @@ import type { StoreContext } from "../cluster/store-context.js";
 import { hashOf, MAX_USES } from "../model/store-frames.js";
 import type { OpenShard } from "./tombstones.js";
 
-/** A backup hears of a key's reads about this often while the key passes through its shard. */
+/**
+ * A key's reads are reported to the backup about this many times in the period that an unused key would take to be
+ * evicted.
+ */
 const REPORTS_IN_A_LIFE = 4;
-/** Otherwise each read of a small, hot cache would be reported. As a difference of stamps. */
+/**
+ * The minimum for the span between two reports of a key, in stamp units. Without it, every read of a small, hot cache
+ * would be reported.
+ */
 const LEAST_REPORT_SPAN = 2 ** 20;
-/** Readers report their hits late. As a difference of stamps. */
+/** How long a near cache's hits may remain unreported, in stamp units (microseconds). */
 const UNREPORTED_HITS = 2_000_000;
-/** Stamps of one millisecond differ by up to this. */
+/** Stamps within the same millisecond differ by at most this much. */
 const STAMPS_IN_MS = 1_000;
-/** After a take-over of large shards, this many values are sorted between pauses. */
+/** After a take-over of large shards, sorting pauses for `everyMs` each time it has sorted `values` values. */
 const SORTED = { values: 10_000, everyMs: 50 };
 
 type Context = Pick<StoreContext, "stamps" | "rules" | "timers" | "shortage">;
 
-/** The uses and evictions at one holder. */
+/** Tracks key usage and evicts values at one holder. */
 export class Eviction {
   count = 0;
   readonly #context: Context;
   readonly #readers: Readers;
-  /** The keys whose reads each shard's backup has not heard of. */
+  /** For each shard, the keys whose reads have not yet been reported to its backups. */
   readonly #unreported = new Map<OpenShard, string[]>();
   readonly #unsorted = new Set<OpenShard>();
   #sortAtMs = 0;
@@ -51,7 +58,8 @@ export class Eviction {
     const stamp = this.#nextUse(now);
     const span = Math.max(LEAST_REPORT_SPAN, (stamp - records.oldestUse) / REPORTS_IN_A_LIFE);
     const before = records.use(key, stamp) ?? stamp;
-    // The first read in each period is reported. A power of two keeps the periods in place while the span changes.
+    // Report only the first read in each period. Rounding to a power of two keeps the period boundaries stable while
+    // the span changes.
     const period = 2 ** Math.floor(Math.log2(span));
     if (Math.floor(before / period) === Math.floor(stamp / period)) return;
     const keys = this.#unreported.get(shard) ?? [];
@@ -59,7 +67,7 @@ export class Eviction {
     if (keys.push(key) >= MAX_USES) this.report(shard);
   }
 
-  /** For a copy that has opened here, or has been merged into. */
+  /** Queues a shard for sorting by use. Call it when the shard opens here, or another copy is merged into it. */
   onKeysAdded(shard: OpenShard): void {
     if (this.#isOn) this.#unsorted.add(shard);
   }
@@ -76,7 +84,7 @@ export class Eviction {
     }
   }
 
-  /** Tells the shard's backup of the latest reads. */
+  /** Reports the latest reads to the shard's backups. */
   report(shard: OpenShard): void {
     const keys = this.#unreported.get(shard);
     if (keys === undefined) return;
@@ -84,7 +92,10 @@ export class Eviction {
     for (const backup of shard.jobs.backups) backup.sendUses(keys);
   }
 
-  /** Evicts the value that these shards have used least recently, unless it is in use. False if they have none. */
+  /**
+   * Evicts the least recently used value of these shards. If that value is in use, it is marked as recently used
+   * instead. Returns false if the shards have no values.
+   */
   evictOne(shards: readonly OpenShard[], now: number): boolean {
     assert(this.#context.shortage.evicts, "a store that refuses drops no value");
     let [shard, oldestUse] = [shards[0], Infinity];
@@ -101,7 +112,7 @@ export class Eviction {
     return true;
   }
 
-  /** Later than the writes of this millisecond, and than the uses before it. */
+  /** Returns a stamp for a use. It is later than all writes of this millisecond and all previous uses. */
   #nextUse(now: number): number {
     const stamp = this.#context.stamps.at(now) + STAMPS_IN_MS;
     this.#lastUse = Math.max(stamp, this.#lastUse + 1);

@@ -1,7 +1,7 @@
-// Bounds the memory of one store at a holder. Only holders drop keys, and their backups follow them.
+// Bounds the memory of one store at a holder. Only holders drop keys, and their backups replicate the drops.
 //
-// Invariant: expired keys yield first, then older deletes, and then, if every holder evicts, the values that were
-// used least recently. A store that refuses never drops a value.
+// Invariant: expired keys are dropped first, then the tombstones of older deletes, and then, if every holder is set to
+// evict, the least recently used values. A store that is set to refuse writes when full never drops a value.
 
 import { assert } from "../../../base/core/assert.js";
 import type { StoreContext } from "../cluster/store-context.js";
@@ -16,9 +16,9 @@ import { Tombstones } from "./tombstones.js";
 
 /** Eviction frees a little more than is needed, so that it runs in batches. */
 const EVICTED = { share: 0.01, mostBytes: 64 * 1_024 };
-/** One step evicts this many values at most, and looks at about this many for expired ones. */
+/** The work limit of one step: the maximum number of evictions, and roughly how many values are checked for expiry. */
 const STEP = { evictions: 2_048, expiries: 20_000 };
-/** For this long after a holder has gone, the store keeps the room that it had. */
+/** For this long after a holder has gone, the store keeps the capacity that it had with that holder. */
 const KEPT_ROOM_MS = 3_600_000;
 
 type Context = Pick<
@@ -34,22 +34,22 @@ type Context = Pick<
   | "missing"
 >;
 
-/** The room of one holder. */
+/** Enforces one holder's share of the store's memory limit. */
 export class MemoryBudget {
-  /** The writes that wait for their backups. */
+  /** The size of the writes that are waiting for their backups' acknowledgements. */
   pendingBytes = 0;
-  /** The writes that were refused for lack of room. */
+  /** The number of writes refused because the store was full. */
   refusals = 0;
   readonly #context: Context;
   readonly #open: ReadonlyMap<number, OpenShard>;
   readonly #eviction: Eviction;
   readonly #tombstones: Tombstones;
-  /** The deletes that did not count against the budget when it last ran out. */
+  /** The bytes of tombstones that were exempt from the budget when it last ran out. */
   #reservedBytes = 0;
   #holderCount = 0;
-  /** The number of holders for which the room is reckoned, and until when it may be above the real one. */
+  /** The number of holders assumed for the budget, and the time until which it may exceed the actual number. */
   #reckoned = { count: 0, untilMs: 0 };
-  /** The most copies that a member may come to have. */
+  /** The estimated maximum number of copies that one member may have to keep. */
   #mostCopies: number;
   #evictionsLeft = 0;
 
@@ -61,14 +61,17 @@ export class MemoryBudget {
     this.#mostCopies = context.shardCount;
   }
 
-  /** The size of its values, over its share. Tombstones yield to them. */
+  /**
+   * The size of this holder's values as a fraction of its share. Tombstones are not counted, because they are dropped
+   * to make space for values.
+   */
   get fullness(): number {
     let bytes = 0;
     for (const { copy } of this.#open.values()) bytes += copy.records.bytesOf("value");
     return bytes === 0 ? 0 : Math.min(1, bytes / this.#maxBytes);
   }
 
-  /** This holder's share. */
+  /** The number of bytes that this holder's open shards may use. */
   get #maxBytes(): number {
     return this.#context.rules.maxBytes * Math.min(1, this.#open.size / this.#mostCopies);
   }
@@ -77,7 +80,10 @@ export class MemoryBudget {
     return this.#context.usage.heldBytes - this.#reservedBytes;
   }
 
-  /** The share leaves room for a dead member's copies. So it need not shrink when one member has gone. */
+  /**
+   * Recomputes the share from the number of holders. The share leaves space for a dead member's copies, so it need not
+   * shrink when one member goes.
+   */
   countHolders(now: number): void {
     const { directory, shardCount } = this.#context;
     const { size } = directory.holders;
@@ -89,7 +95,7 @@ export class MemoryBudget {
     this.#mostCopies = Math.min(shardCount, usual + 2 * Math.sqrt(usual) + 1);
   }
 
-  /** Counts the records of a write until its backup has them. */
+  /** Counts a write's records against the budget until the backup has acknowledged them. */
   reserve(records: readonly StoreRecord[]): void {
     for (const record of records) this.pendingBytes += sizeOf(record);
   }
@@ -115,7 +121,7 @@ export class MemoryBudget {
     return this.#tombstones.sweep(shard, now);
   }
 
-  /** Makes room if there is too little. */
+  /** Drops tombstones and evicts values if this holder is over its budget. */
   update(now: number): void {
     this.#evictionsLeft = STEP.evictions;
     if (this.#usedBytes > this.#maxBytes) this.#shrinkShare(now);
@@ -131,7 +137,7 @@ export class MemoryBudget {
     return fits();
   }
 
-  /** The worst of this member's and the backups'. */
+  /** The most severe memory shortage among this member and the shard's backups. */
   #shortageOf({ jobs }: OpenShard): Shortage {
     const { directory, mesh } = this.#context;
     if (directory.shortages.size === 0) return NO_SHORTAGE;
@@ -145,7 +151,10 @@ export class MemoryBudget {
     };
   }
 
-  /** Shards that do not serve yet are left out with their share, so that the others do not pay for them. */
+  /**
+   * Shrinks the open shards to this holder's share. Shards that do not serve yet cannot shrink, so their excess is
+   * exempt. Otherwise the other shards would lose values in their place.
+   */
   #shrinkShare(now: number): void {
     const maxBytes = withSlack(this.#maxBytes);
     this.#dropAllTombstones(() => this.#usedBytes <= maxBytes, now);
@@ -168,7 +177,10 @@ export class MemoryBudget {
     this.#evict([shard], fits, now);
   }
 
-  /** Two members have memory for the whole store. The copies then move there, and need not shrink. */
+  /**
+   * True if at least two members have enough memory for the whole store. The copies can then move there instead of
+   * shrinking.
+   */
   get #hasRoomElsewhere(): boolean {
     const { directory } = this.#context;
     const hasRoom = (address: string): boolean =>
@@ -178,7 +190,7 @@ export class MemoryBudget {
 
   #evict(shards: readonly OpenShard[], fits: () => boolean, now: number): void {
     if (!this.#context.shortage.evicts) return;
-    // Values that are in use go to the end, so each is tried twice at most.
+    // A value that is in use moves to the end of the eviction order, so allow at most two attempts for each value.
     let tries = 2 * sumOver(shards, ({ copy }) => copy.records.valueCount);
     for (; tries > 0 && this.#evictionsLeft > 0 && !fits(); tries -= 1) {
       if (!this.#eviction.evictOne(shards, now)) return;
@@ -199,7 +211,8 @@ export class MemoryBudget {
       if (visited < STEP.expiries) visited += shard.copy.records.expire(clockAt(now));
       this.#tombstones.dropExpired(shard, now);
     }
-    // After a large `clear`, dropping the deletes of all shards at once would block the process.
+    // Stop as soon as there is enough space. After a large `clear`, dropping the tombstones of all shards at once would
+    // block the process.
     const drop = (shard: OpenShard): number =>
       fits() ? 0 : this.#tombstones.dropOlderDeletes(shard, now);
     for (let dropped = 1; dropped > 0 && !fits(); ) {

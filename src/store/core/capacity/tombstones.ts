@@ -1,8 +1,9 @@
-// When a holder forgets tombstones. Only a tombstone stops a change that its copy has not seen, and only a missing copy
-// can have such a change.
+// Decides when a holder forgets tombstones. A tombstone is needed only to override a change that the holder's copy has
+// not seen, and only a missing copy can have such a change.
 //
-// Invariant: while a copy is missing, each shard keeps its latest deletes, however old they are and however full the
-// store is. With journals that is always, because any disk may have a copy. A shard that does not serve forgets nothing.
+// Invariant: while a copy is missing, each shard keeps its most recent deletes, however old they are and however full
+// the store is. With journals this always applies, because any disk may have a copy. A shard that is not serving
+// forgets nothing.
 
 import type { Channel } from "../cluster/channel.js";
 import { DAY_MS } from "../cluster/missing-holders.js";
@@ -12,10 +13,10 @@ import { clockAt } from "../model/store-frames.js";
 import type { StoreRecord, TombstoneKind } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";
 
-/** The bytes of those latest deletes, over all shards. They come on top of `maxBytes`. */
+/** The space reserved for the most recent deletes, across all shards. It is in addition to `maxBytes`. */
 const RESERVE_BYTES = 4 * 1_024 * 1_024;
 
-/** A shard that is open here. */
+/** A shard that is open at this member. */
 export interface OpenShard {
   readonly copy: Copy;
   readonly jobs: { readonly backups: readonly Channel[]; forget(record: StoreRecord): boolean };
@@ -24,7 +25,7 @@ export interface OpenShard {
 
 type Context = Pick<StoreContext, "shardCount" | "isPaused" | "missing" | "directory">;
 
-/** The tombstones of one holder. Each method that forgets returns how many it has forgotten. */
+/** Manages the tombstones of one holder. Each method that forgets tombstones returns how many it forgot. */
 export class Tombstones {
   readonly #context: Context;
 
@@ -32,12 +33,15 @@ export class Tombstones {
     this.#context = context;
   }
 
-  /** A holder that has stood still may have been replaced. */
+  /**
+   * Only a serving shard may forget records, and not while it is paused: after a stall, its holder may have been
+   * replaced.
+   */
   mayForget({ copy, replicas }: OpenShard, now: number): boolean {
     return replicas?.isServing === true && !this.#context.isPaused(copy.shard, now);
   }
 
-  /** The bytes of the deletes that do not yield to values. */
+  /** The bytes of the shard's delete tombstones that are kept even when values need the space. */
   reservedBytesOf(shard: OpenShard, now: number): number {
     const bytes = shard.copy.records.bytesOf("deleted");
     if (bytes === 0) return 0;
@@ -56,7 +60,8 @@ export class Tombstones {
         this.dropExpired(shard, now) +
         this.#forget(shard, "deleted", { keptBytes, keptMs: TOMBSTONE_MS }, now)
       );
-    // A day of expired rate limits would fill the store after each crash.
+    // Keep only a bounded amount of expiry tombstones. A day's worth of expired keys, such as rate limits, would fill
+    // the store after each crash.
     const expired = { keptBytes: this.#shardReserveBytes, keptMs: TOMBSTONE_MS };
     return (
       this.#forget(shard, "expired", expired, now) +
@@ -68,7 +73,7 @@ export class Tombstones {
     return this.#forget(shard, "expired", { keptBytes: 0 }, now);
   }
 
-  /** Forgets the older half of the deletes, as far as the reserve allows. */
+  /** Forgets the older half of the delete tombstones, but keeps at least the reserve. */
   dropOlderDeletes(shard: OpenShard, now: number): number {
     const half = shard.copy.records.bytesOf("deleted") / 2;
     const keptBytes = Math.max(half, this.reservedBytesOf(shard, now));
@@ -79,12 +84,15 @@ export class Tombstones {
     return RESERVE_BYTES / this.#context.shardCount;
   }
 
-  /** A listed copy that lags counts as missing too. */
+  /**
+   * How long the most recently lost copy has been missing. A listed copy that is out of date counts as having just gone
+   * missing.
+   */
   #missingForMs({ replicas }: OpenShard, now: number): number {
     return replicas?.isSettled === true ? this.#context.missing.latestForMs(now) : 0;
   }
 
-  /** Forgets the oldest tombstones, until those that are left fit `keptBytes` or are younger than `keptMs`. */
+  /** Forgets the oldest tombstones, until the remaining ones fit in `keptBytes` or are younger than `keptMs`. */
   #forget(
     shard: OpenShard,
     kind: TombstoneKind,

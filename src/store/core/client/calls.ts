@@ -1,8 +1,8 @@
-// The calls of this member to one store. Each goes to its shard's holder, and is sent again in its order whenever the
-// holder, its claim or the link changes.
+// This member's pending calls to one store. Each call goes to its shard's holder. Calls are resent in order whenever
+// the holder, its claim or the link changes.
 //
-// Invariant: each route gets a shard's unanswered calls in the order of their ids, and only its answers count. A read
-// is answered at once only if no write of this member to its key is under way.
+// Invariant: each route receives a shard's unanswered calls in id order, and only answers from the current route are
+// accepted. A read is answered from local memory only if this member has no pending write to its key.
 
 import { assert } from "../../../base/core/assert.js";
 import { BusyMap } from "../../../base/core/busy-map.js";
@@ -20,16 +20,22 @@ import type { Answer, AnswersFrame, Call, Caller } from "../model/store-frames.j
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { WaitReason } from "../model/wait-reason.js";
 
-/** Each write releases the receipts before it. After a burst of this size, a frame of its own releases the last ones. */
+/**
+ * Normally the next write releases the receipts of earlier calls. After a burst that leaves this many bytes of
+ * receipts, a separate frame releases them.
+ */
 const RELEASED_BYTES = 32 * 1_024;
 const RELEASE_MS = 1_000;
 const RELEASED_AT_ONCE_BYTES = 4 * 1_024 * 1_024;
-/** The heap that a call takes beside its operation: its promise, its callbacks and its places in the queues. */
+/** The heap overhead of a call in addition to its operation: its promise, callbacks and queue nodes. */
 export const CALL_BYTES = 800;
-/** Keys share the counts of their pending writes. That only sends a few more reads to their holders. */
+/**
+ * The number of hash buckets that count pending writes. A collision is harmless: it only sends a few more reads to
+ * their holders.
+ */
 const WRITE_COUNTS = 1_024;
 
-/** An answer with times on this member's clock, or why there is none. */
+/** An answer, with its times converted to this member's clock, or the reason why there is no answer. */
 export type CallResult =
   | Answer
   | { readonly outcome: "timed-out"; readonly waitedFor: WaitReason }
@@ -44,7 +50,7 @@ interface Reads {
   isBeforeWrite: boolean;
 }
 
-/** Where the calls to a shard go. */
+/** The holder, claim and channel to which a shard's calls are sent. */
 interface Route {
   readonly address: string;
   readonly claimId: number;
@@ -52,20 +58,23 @@ interface Route {
   lastPostedId: number;
 }
 
-/** A class, because V8 would allocate a literal in the old generation after one slow burst. */
+/**
+ * A pending call. It is a class because V8 would pretenure an object literal into the old generation after one slow
+ * burst.
+ */
 class Pending {
   readonly id: number;
   readonly operation: Operation;
   readonly endsAtMs: number;
   readonly onResult: OnResult;
-  /** The reads that it is one of, or that it follows. */
+  /** For a read, the group of reads that it belongs to. For a write, the group of reads that it follows. */
   reads: Reads | undefined;
-  /** Its id among those of its shard. */
+  /** The call's node in its shard's queue of ids. */
   readonly place: QueueNode<number>;
   route: Route | undefined;
   wasPosted = false;
   grantRequest: GrantRequest | undefined;
-  /** What it takes of its channel's window. */
+  /** The bytes that the call occupies in its channel's window. */
   sentBytes = 0;
 
   constructor(
@@ -82,7 +91,7 @@ class Pending {
   }
 }
 
-/** Reads a key of a shard that this member holds, if it need not wait. */
+/** Reads a key of a shard that this member holds. Returns undefined if the read would have to wait. */
 export type ReadOwn = (operation: Operation, now: number) => Answer | undefined;
 
 type Context = Pick<
@@ -90,21 +99,21 @@ type Context = Pick<
   "mesh" | "directory" | "shardCount" | "rules" | "guard" | "wake" | "timers" | "channelTo"
 >;
 
-/** The calls that have not ended. */
+/** Routes, retries and times out this member's pending calls. */
 export class Calls {
   readonly #context: Context;
   readonly #cache: NearCache;
   readonly #readOwn: ReadOwn;
-  /** By hash: the pending calls that a later read must not overtake. */
+  /** For each hash bucket, the number of pending calls that a later read must not overtake. */
   readonly #writeCounts = new Uint32Array(WRITE_COUNTS);
   #clearCount = 0;
   /** Oldest first, which is also the order of their deadlines. */
   readonly #pending = new LinkedQueue<Pending>();
   readonly #byId = new BusyMap<number, QueueNode<Pending>>();
   readonly #idsByShard: readonly LinkedQueue<number>[];
-  /** By key: the reads that no write has followed yet. */
+  /** For each key, the pending reads that no write has followed yet. */
   readonly #reads = new BusyMap<string, Reads>();
-  /** The size of the receipts that each holder has made since the last release. */
+  /** The bytes of receipts that each holder has stored for this member since the last release. */
   readonly #receiptBytes = new Map<Channel, number>();
   readonly #routes = new Map<number, Route | undefined>();
   readonly #caller: number;
@@ -125,12 +134,12 @@ export class Calls {
     return this.#pending.size;
   }
 
-  /** When the oldest call was made; Infinity without one. */
+  /** The time at which the oldest pending call was made, or Infinity if there is none. */
   get oldestAtMs(): number {
     return (this.#pending.first?.endsAtMs ?? Infinity) - this.#context.rules.timeoutMs;
   }
 
-  /** The holders of the calls that were made until then. */
+  /** Returns the addresses of the holders that still owe an answer to a call made at or before `atMs`. */
   awaitedSince(atMs: number): string[] {
     if (this.oldestAtMs > atMs) return [];
     return this.#idsByShard.flatMap(({ first }) => {
@@ -139,13 +148,13 @@ export class Calls {
     });
   }
 
-  /** How far the oldest call to the operation's shard has come. */
+  /** Returns what the oldest pending call to the operation's shard is waiting for. */
   progressAt(operation: Operation): WaitReason {
     const oldest = this.#byId.get(this.#idsOf(operation).first ?? 0)?.value;
     return oldest === undefined ? "queue" : progressOf(oldest);
   }
 
-  /** Answers a `get` from this member's own memory, if it can. It needs no step of the core. */
+  /** Answers a `get` from this member's own memory if possible, without running a step of the core. */
   readAtOnce(operation: Operation, now: number): Answer | undefined {
     if (this.#areRoutesStale || this.#hasPendingWrite(operation)) return undefined;
     let answer: Answer | undefined;
@@ -161,7 +170,7 @@ export class Calls {
     const endsAtMs = now + this.#context.rules.timeoutMs;
     const pending = new Pending(this.#idsOf(operation).push(id), operation, endsAtMs, onResult);
     pending.reads = this.#readsOf(operation, id);
-    // The holder sends no revocation to the writer.
+    // Drop the cached entry here, because the holder sends no revocation to the writer.
     if (OPERATIONS[operation.name].changesValue) this.#cache.drop(operation.hash);
     this.#count(operation, 1);
     this.#byId.set(id, this.#pending.push(pending));
@@ -248,7 +257,10 @@ export class Calls {
     return this.#clearCount > 0 || this.#writeCounts[hash & (WRITE_COUNTS - 1)] !== 0;
   }
 
-  /** Their own answers could be newer than that of the read after them. */
+  /**
+   * Completes earlier pending reads of the key with this answer. Otherwise an earlier read could return a newer value
+   * than this later read.
+   */
   #endEarlierReads({ key }: Operation, answer: Answer, now: number): void {
     for (const id of [...(this.#reads.get(key)?.ids ?? [])]) {
       const pending = this.#byId.get(id)?.value;
@@ -319,7 +331,10 @@ export class Calls {
     else this.#awaitWindow(pending.id, route, channel, now);
   }
 
-  /** The window keeps only the id, so that a call that has ended frees its value. */
+  /**
+   * Queues the call until the channel's window has capacity. Only the id is captured, so the value is freed if the call
+   * completes first.
+   */
   #awaitWindow(id: number, route: Route, channel: Channel, now: number): void {
     channel.calls.begin((now) => {
       const pending = this.#byId.get(id)?.value;
@@ -328,12 +343,13 @@ export class Calls {
     channel.calls.startWaiting(now);
   }
 
-  /** Returns what the call takes of the window. */
+  /** Adds the call to the channel, and returns the bytes that it occupies in the window. */
   #post(pending: Pending, route: Route, channel: Channel, now: number): number {
     const { id, operation } = pending;
     assert(id > route.lastPostedId, "a route gets its calls once, and in their order");
     route.lastPostedId = id;
-    // A late answer to the first sending could bring a grant from before a change of the claims.
+    // Request a grant only on the first attempt. A late answer to that attempt could otherwise carry a grant from
+    // before a change of the claims.
     if (isCacheable(operation) && !channel.isOwn && !pending.wasPosted)
       pending.grantRequest = this.#cache.request(operation, channel, now);
     else pending.grantRequest = undefined;
@@ -357,7 +373,7 @@ export class Calls {
     };
   }
 
-  /** Any holder may be the backup, which must keep the receipt. */
+  /** Whether all holders support the operation. Any holder may be the shard's backup, which must store the receipt. */
   #isSupported({ name }: Operation, { address }: Route): boolean {
     if (OLDEST_DIALECT.knows(name)) return true;
     const { directory, mesh } = this.#context;
@@ -386,7 +402,7 @@ export class Calls {
   }
 }
 
-/** How far the call has come. */
+/** Returns what the call is waiting for. */
 function progressOf({ route, sentBytes }: Pending): WaitReason {
   if (route === undefined) return "holder";
   if (route.channel === undefined) return "link";

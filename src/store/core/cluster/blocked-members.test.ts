@@ -20,7 +20,7 @@ function search(holdsWith = () => true) {
   const calls = { oldestCallAtMs: () => Infinity, awaitedSince: () => [] };
   const members = new BlockedMembers({ mesh, registry, silenceMs: 500, holdsWith, ...calls });
   let now = 0;
-  /** Returns the time of the pong. */
+  /** Pings a member, delivers its pong after `delayMs`, and returns the time of the pong. */
   const pongAfter = (delayMs, address) => {
     members.watch(address, now);
     for (const endMs = now + delayMs; now < endMs; ) {
@@ -34,7 +34,7 @@ function search(holdsWith = () => true) {
   return { members, link, pingedLinks, words, pongAfter };
 }
 
-test("an unanswered ping is sent again when its link closes and another remains", () => {
+test("an unanswered ping is resent over a remaining link when its own link closes", () => {
   const { members, link, pingedLinks } = search();
   members.watch("b:1", 0);
   link.linkId = 2;
@@ -42,7 +42,7 @@ test("an unanswered ping is sent again when its link closes and another remains"
   expect(pingedLinks).toEqual([1, 2]);
 });
 
-test("a late pong leads to another ping, and only a timely one ends the doubt", () => {
+test("a late pong triggers another ping, and only a timely pong withdraws the suspicion", () => {
   const { pingedLinks, words, pongAfter } = search();
   pongAfter(500, "b:1");
   expect([pingedLinks.length, words.size]).toEqual([2, 1]);
@@ -54,13 +54,16 @@ test.each([
   ["one slow member", [100, 2_000], 1],
   ["the quicker of two slow members", [2_000, 300], 3],
   ["very slow members", [1_000, 1_000], 8],
-])("the waits stretch as they should for %s, and shrink again", (_, delaysMs, factor) => {
-  const { members, pongAfter } = search();
-  const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
-  expect([members.factorAt(now), members.factorAt(now + 3_000)]).toEqual([factor, 1]);
-});
+])(
+  "timeouts scale by the expected overload factor for %s, and return to normal after three seconds",
+  (_, delaysMs, factor) => {
+    const { members, pongAfter } = search();
+    const [, now] = delaysMs.map((delayMs, index) => pongAfter(delayMs, `b:${index}`));
+    expect([members.factorAt(now), members.factorAt(now + 3_000)]).toEqual([factor, 1]);
+  },
+);
 
-test("repeated stalls of this process stretch the waits, and a single pause does not", () => {
+test("repeated stalls of this process lengthen the timeouts, but a single pause does not", () => {
   const { members } = search();
   members.onTick(0, 5_000);
   members.onTick(20, 5_000);
@@ -72,7 +75,7 @@ test("repeated stalls of this process stretch the waits, and a single pause does
 test.each([
   ["a holder", "witness", true],
   ["a caller", "doubt", false],
-])("the last word of %s about a silent holder is %s", (_, word, isHolder) => {
+])("the final announcement of %s about a silent holder is '%s'", (_, word, isHolder) => {
   const { words, pongAfter } = search(() => isHolder);
   pongAfter(2_000, "b:1");
   expect(words.get("b:1")).toBe(word);

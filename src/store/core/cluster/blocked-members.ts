@@ -1,8 +1,9 @@
-// Finds the member whose application does not answer, long before it is declared failed. A member that waits for it
-// announces a doubt. The other holders then ask that member themselves, and bear witness if it stays silent.
+// Detects a member whose application is not responding, long before the member is declared failed. A member that is
+// waiting for it announces a doubt. The other holders then ping the suspect themselves, and announce that they are
+// witnesses if it stays silent.
 //
-// Invariant: it takes two witnesses, and a member that misses two others says nothing. Time is counted in ticks, so a
-// stall of this process accuses nobody.
+// Invariant: two witnesses are required, and a member that gets no answer from two or more members announces nothing.
+// Time is counted in ticks, so a stall of this process cannot cause an accusation.
 
 import { bytesOfText } from "../../../base/core/byte-text.js";
 import { thrownCode } from "../../../base/core/thrown.js";
@@ -14,26 +15,25 @@ import type { StoreFrame } from "../model/store-frames.js";
 import type { Patience } from "./patience.js";
 import { TICKS, TICKS_UNTIL_SILENT } from "./silence.js";
 
-/** The key is the silent member's address, and the value is `doubt` or `witness`. */
+/** The registry table for suspicions. The key is the silent member's address, and the value is `doubt` or `witness`. */
 export const SILENT_TABLE = "store-silent";
 const WITNESSES = 2;
-/** An overload lasts while there have been two signs of it within this time. */
+/** The cluster counts as overloaded while there have been `signs` signs of overload within `withinMs`. */
 const OVERLOAD = { signs: 2, withinMs: 3_000, maxFactor: 8 };
 
-/** What the search needs from its peer. */
 export interface BlockedMembersContext {
   readonly mesh: ServiceContext;
   readonly registry: Pick<Registry, "set" | "delete" | "ownersOf" | "keys">;
   readonly silenceMs: number;
-  /** When the oldest call to any store was made; Infinity without one. */
+  /** The time at which the oldest pending call to any store was made, or Infinity if there is none. */
   oldestCallAtMs(): number;
-  /** The members for which calls have waited since then. */
+  /** The members that still owe an answer to a call made at or before `atMs`. */
   awaitedSince(atMs: number): Iterable<string>;
-  /** Whether this member and that one hold the same store. */
+  /** Whether this member and the member at `address` are holders of a common store. */
   holdsWith(address: string): boolean;
 }
 
-/** A member that has not answered a ping in time. */
+/** The state of a member that is being pinged because it is slow to answer. */
 interface Watch {
   ticks: number;
   doubtedTicks: number;
@@ -41,19 +41,22 @@ interface Watch {
   pingedAtTicks: number;
 }
 
-/** The search of one peer, for all its stores. */
+/** Detects blocked members. One instance serves all stores of a peer. */
 export class BlockedMembers implements Patience {
   nextAtMs = Infinity;
   readonly #context: BlockedMembersContext;
   readonly #watches = new Map<string, Watch>();
-  /** The signs of an overload: late members by address, and stalls of this process by time. */
+  /** Recent signs of overload. A late member is keyed by its address, and a stall of this process by its time. */
   readonly #signs = new Map<string | number, { factor: number; endAtMs: number }>();
 
   constructor(context: BlockedMembersContext) {
     this.#context = context;
   }
 
-  /** The one member that witnesses call silent. Those that announce a blocked thread themselves do not count. */
+  /**
+   * The member that witnesses have confirmed as silent, if there is exactly one. Members that announce their own
+   * blocked thread are not counted.
+   */
   get silent(): string | undefined {
     const { registry, mesh } = this.#context;
     const all = registry
@@ -62,7 +65,10 @@ export class BlockedMembers implements Patience {
     return all.length === 1 ? all[0] : undefined;
   }
 
-  /** Without this stretch, holders that are all equally slow replace each other, and each move makes them slower. */
+  /**
+   * The factor by which timeouts are lengthened under overload. Without it, equally slow holders would replace each
+   * other, and each move would slow them down further.
+   */
   factorAt(now: number): number {
     if (this.#signs.size < OVERLOAD.signs) return 1;
     for (const [source, { endAtMs }] of this.#signs) if (now >= endAtMs) this.#signs.delete(source);
@@ -78,7 +84,10 @@ export class BlockedMembers implements Patience {
     this.#send(linkId, "pong");
   }
 
-  /** Only a timely pong is an answer: a member on a saturated line sends frames all the time, and each is seconds old. */
+  /**
+   * Only a timely pong clears the suspicion. A member on a saturated link sends frames continuously, but each is
+   * seconds old.
+   */
   onPong({ linkId, address }: ReadyLink, now: number): void {
     const watch = this.#watches.get(address);
     if (watch === undefined) return;
@@ -99,7 +108,7 @@ export class BlockedMembers implements Patience {
     if (this.#watches.has(address)) this.#send(linkId, "ping");
   }
 
-  /** The ping may have been lost with that link, while another one remains. */
+  /** Pings again over a remaining link, because the ping may have been lost with the closed link. */
   onLinkOver(address: string): void {
     const link = this.#context.mesh.links.to(address);
     if (link !== undefined) this.onLinkReady(link);
@@ -109,7 +118,10 @@ export class BlockedMembers implements Patience {
     if (this.#context.holdsWith(address)) this.watch(address, now);
   }
 
-  /** Pings a member, if there is a link to it. A slow dial would prove nothing. */
+  /**
+   * Starts to ping a member, but only if a link to it already exists. A slow dial would not prove that the member is
+   * blocked.
+   */
   watch(address: string, now: number): void {
     const { links, membership } = this.#context.mesh;
     const link = links.to(address);
@@ -143,7 +155,10 @@ export class BlockedMembers implements Patience {
       this.watch(address, now);
   }
 
-  /** A sign is as strong as the factor that would have made its delay too short for a ping. */
+  /**
+   * Records a delay as a sign of overload. Its strength is the factor by which timeouts would have to grow for that
+   * delay not to trigger a ping.
+   */
   #noteDelay(source: string | number, ticks: number, now: number): void {
     const factor = Math.min(OVERLOAD.maxFactor, ticks / TICKS.untilPing);
     if (factor > 1) this.#signs.set(source, { factor, endAtMs: now + OVERLOAD.withinMs });
@@ -156,7 +171,8 @@ export class BlockedMembers implements Patience {
   #judge(address: string, watch: Watch, maySpeak: boolean, now: number): void {
     const { registry, holdsWith } = this.#context;
     const isDoubted = registry.ownersOf(SILENT_TABLE, address).size > 0;
-    // A caller has less work than a holder, and cannot tell how slow the other holders are.
+    // Only holders become witnesses. A caller has less load than a holder, and cannot judge how slow the other holders
+    // are.
     if (isDoubted && holdsWith(address)) watch.doubtedTicks += 1;
     if (!maySpeak || this.#isWitnessed(address)) return;
     if (watch.doubtedTicks >= TICKS_UNTIL_SILENT) this.#say("witness", address, now);
@@ -167,7 +183,7 @@ export class BlockedMembers implements Patience {
     try {
       this.#context.registry.set(SILENT_TABLE, address, bytesOfText(word), now);
     } catch (error) {
-      // Other members, or the failure detector, do it in its place.
+      // If the registry is full, leave the report to other members or to the failure detector.
       if (thrownCode(error) !== "REGISTRY_FULL") throw error;
     }
   }

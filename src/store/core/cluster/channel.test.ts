@@ -7,17 +7,20 @@ test.each([
   ["the other backup acknowledges", (channel) => channel.addAnswer({ id: 2 }, SECOND), [1, 2]],
   ["a read is answered", (channel) => channel.addAnswer({ id: 3 }, undefined), [1, 3]],
   ["its time is over", (channel) => channel.stopLingering(), [1]],
-])("the answer to one of two writes waits until %s", (_, happen, ids) => {
-  const frames = [];
-  const send = ({ answers }) => frames.push(answers.map(({ id }) => id));
-  const channel = new Channel("a:1", { send, hasRoom: () => true, onDue: () => {} });
-  channel.onReplicating(FIRST);
-  channel.onReplicating(SECOND);
-  channel.addAnswer({ id: 1 }, FIRST);
-  channel.flush(0);
-  expect(frames).toEqual([]);
-  expect(channel.lingerMs).toBe(5);
-  happen(channel);
-  channel.flush(0);
-  expect(frames).toEqual([ids]);
-});
+])(
+  "the answer to the first of two concurrent writes is held for batching until %s",
+  (_, happen, ids) => {
+    const frames = [];
+    const send = ({ answers }) => frames.push(answers.map(({ id }) => id));
+    const channel = new Channel("a:1", { send, hasRoom: () => true, onDue: () => {} });
+    channel.onReplicating(FIRST);
+    channel.onReplicating(SECOND);
+    channel.addAnswer({ id: 1 }, FIRST);
+    channel.flush(0);
+    expect(frames).toEqual([]);
+    expect(channel.lingerMs).toBe(5);
+    happen(channel);
+    channel.flush(0);
+    expect(frames).toEqual([ids]);
+  },
+);

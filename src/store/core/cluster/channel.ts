@@ -1,7 +1,8 @@
-// One store's traffic over one link. It gathers items into frames, and sends them as fast as the link takes them.
+// One store's traffic over one link. A channel batches items into frames, and sends them as fast as the link accepts
+// them.
 //
-// Invariant: writes and the frames of `send` leave in their order, and each acknowledgement is for the oldest frame
-// that awaits one.
+// Invariant: writes and the frames passed to `send` are sent in order, and each acknowledgement applies to the oldest
+// unacknowledged frame.
 
 import { LinkedQueue } from "../../../base/core/linked-queue.js";
 import { TransferWindow } from "../../../mesh/core/transfer-window.js";
@@ -25,19 +26,28 @@ import { LinkPace } from "./link-pace.js";
 import { SenderClock } from "./sender-clock.js";
 
 const WINDOW_BYTES = 512 * 1_024;
-/** A leave has this many windows of pages under way, or a flood of calls would get most of the time. */
+/**
+ * While a member leaves, up to this many windows of pages may be in flight. Otherwise a flood of calls would starve the
+ * transfer.
+ */
 const HURRIED_WINDOWS = 4;
 const CALL_WINDOW_BYTES = 2 * 1_024 * 1_024;
-/** After this much, the link gets a turn to show that it is full. Calls to this peer itself then yield too. */
+/**
+ * After sending this many bytes, the channel pauses so that the link can signal backpressure. Calls to this peer itself
+ * yield at the same point.
+ */
 const BURST_BYTES = 256 * 1_024;
 
-/** With more than this waiting for a link, its reads wait too. */
+/** With more than this many bytes queued, the channel counts as congested, and reads from its member are deferred. */
 const CONGESTED_BYTES = 4 * 1_024 * 1_024;
 
-/** How long items wait at most to share a frame: calls and writes for the reply to the frame before, answers for more. */
+/**
+ * The maximum time for which items are held for batching. Calls and writes wait for the reply to the previous frame,
+ * and answers wait for further answers.
+ */
 const LINGER_MS = 5;
 
-/** The frames that take further items. */
+/** The frames that are still being filled with items. */
 interface OpenBatches {
   calls: Batch<CallsFrame> | undefined;
   answers: Batch<AnswersFrame> | undefined;
@@ -48,7 +58,7 @@ interface OpenBatches {
 export interface Batch<Body extends FrameBody = FrameBody> {
   readonly body: Body;
   bytes: number;
-  /** Called at the acknowledgement. Undefined for a frame that gets none. */
+  /** Notified when the frame is acknowledged. Undefined for a frame that needs no acknowledgement. */
   readonly listeners: AckListener[] | undefined;
   isAcknowledged: boolean;
 }
@@ -57,29 +67,28 @@ export interface AckListener {
   onAck(now: number, ack?: AckFrame): void;
 }
 
-/** What a channel needs. */
 export interface ChannelContext {
   readonly isOwn: boolean;
   readonly dialect: Dialect;
   hasRoom(): boolean;
   givesWay(): boolean;
-  /** A leave has a deadline, so its transfers come before the latency of calls. */
+  /** True while a member is leaving. A leave has a deadline, so its transfers take priority over call latency. */
   isHurried(): boolean;
   send(body: FrameBody, now: number, bytes: number): void;
-  /** The channel has something to send. It says so once, until {@link Channel.flushDue}. */
+  /** Called when the channel has something to send. It is not called again until {@link Channel.flushDue} has run. */
   onDue(channel: Channel): void;
   afterInput(call: () => void): void;
 }
 
-/** The way to one member, or to this peer itself. */
+/** Carries a store's frames to one member, or to this peer itself. */
 export class Channel {
   readonly address: string;
   readonly isOwn: boolean;
   readonly dialect: Dialect;
-  /** The pages of copies that are on their way. */
+  /** The flow-control window for pages of copies in flight. */
   readonly pages = new TransferWindow<number>(WINDOW_BYTES);
   readonly pace = new LinkPace();
-  /** The calls that wait for their answers. */
+  /** The flow-control window for calls that await their answers. */
   readonly calls = new TransferWindow<number>(CALL_WINDOW_BYTES);
   readonly senderClock = new SenderClock();
   isOver = false;
@@ -91,7 +100,7 @@ export class Channel {
   readonly #open: OpenBatches = { calls: undefined, answers: undefined, writes: undefined };
   #awaitsAnswers = false;
   #awaitsAck = false;
-  /** The frames that carry this member's writes to the backups. */
+  /** The unacknowledged frames that carry the remote member's writes to the backups. */
   readonly #replicating: Batch[] = [];
   #burstBytes = 0;
   #unsentBytes = 0;
@@ -111,15 +120,17 @@ export class Channel {
     return this.#unsentBytes > CONGESTED_BYTES;
   }
 
-  /** After how long {@link stopLingering} has something to send. */
+  /**
+   * The delay after which {@link stopLingering} should be called to send held items, or Infinity if it is not needed.
+   */
   get lingerMs(): number {
     if (this.#unsent.size > 0) return this.#context.hasRoom() ? 1 : Infinity;
     return this.#hasOpen ? LINGER_MS : Infinity;
   }
 
   /**
-   * The part of the window that a page takes: more on a slow link, and at least `workBytes`. A store that gives way has
-   * one full page under way at a time.
+   * Returns how much of the window a page occupies: normally at least `workBytes`, and more on a slow link. A store
+   * that yields to another store's transfers has only one full page in flight at a time.
    */
   windowBytesOf(pageBytes: number, workBytes: number): number {
     const { isHurried, givesWay } = this.#context;
@@ -129,7 +140,7 @@ export class Channel {
     return Math.ceil(Math.max(bytes, (pageBytes * WINDOW_BYTES) / this.pace.windowBytes));
   }
 
-  /** Sends a frame of its own, behind the writes so far. */
+  /** Queues a frame that is not batched. Except for an `ack`, it is sent after all writes added so far. */
   send(body: FrameBody, bytes = ITEM_BYTES, listener?: AckListener): void {
     if (this.isOver) return;
     const { kind } = body;
@@ -141,13 +152,15 @@ export class Channel {
     this.#onDue();
   }
 
-  /** Uses only refine the order of eviction, so a full link does without them. */
+  /**
+   * Reports reads of keys. The reports only improve the eviction order, so they are dropped when the link is congested.
+   */
   sendUses(keys: readonly string[]): void {
     if (this.dialect.takesUses && !this.isCongested)
       this.send({ kind: "uses", keys }, ITEM_BYTES * keys.length);
   }
 
-  /** Drops the waiting frames whose calls have all ended, which would pile up behind a stalled link. */
+  /** Drops queued frames whose calls have all completed. Such frames would otherwise pile up behind a stalled link. */
   dropCallsBefore(oldestId: number): void {
     for (let left = this.isCongested ? this.#unsent.size : 0; left > 0; left -= 1) {
       const batch = this.#takeUnsent();
@@ -163,12 +176,18 @@ export class Channel {
     this.#open.calls.bytes += sizeOf(call.operation);
   }
 
-  /** A write of this member is on its way to a backup. The answers to its other writes wait for it. */
+  /**
+   * Notes that a write from the remote member is in flight to a backup. Answers to that member's other writes are held,
+   * so that they can share a frame with this write's answer.
+   */
   onReplicating(batch: Batch): void {
     if (this.#replicating.lastIndexOf(batch) < 0) this.#replicating.push(batch);
   }
 
-  /** `acknowledged` has carried the call's write. Any other answer goes at once. */
+  /**
+   * Adds an answer. For a write, `acknowledged` is the frame that replicated it. Without such a frame, the answer is
+   * sent at the next flush without being held.
+   */
   addAnswer(answer: Answer, acknowledged: Batch | undefined): void {
     if (this.#replicating.length > 0) this.#onReplicated(acknowledged);
     this.#onDue();
@@ -178,7 +197,7 @@ export class Channel {
     this.#open.answers.bytes += ITEM_BYTES + (answer.value?.length ?? 0);
   }
 
-  /** Returns the one frame that carries both. */
+  /** Adds a record and its receipt to the same frame, and returns that frame. */
   addWrite(record: StoreRecord | undefined, receipt?: Receipt): Batch {
     this.#closeIfFull("writes");
     this.#open.writes ??= this.#begin<WritesFrame>({ kind: "writes", records: [], receipts: [] });
@@ -189,7 +208,10 @@ export class Channel {
     return batch;
   }
 
-  /** Calls that have gathered wait for the end of the turn, in which these answers cause further ones. */
+  /**
+   * Called when answers arrive. Calls that are already batched are sent after the current input has been handled,
+   * because these answers may trigger further calls.
+   */
   onAnswers(): void {
     if (this.#open.calls === undefined) this.#awaitsAnswers = false;
     else this.#context.afterInput(() => this.stopLingering());

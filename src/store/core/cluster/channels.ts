@@ -8,18 +8,17 @@ import { clockAt } from "../model/store-frames.js";
 import { Channel } from "./channel.js";
 import type { StoreContext } from "./store-context.js";
 
-/** What the channels need. */
 export interface ChannelsContext
   extends Pick<StoreContext, "mesh" | "directory" | "timers" | "afterInput"> {
-  /** Whether this store's transfers leave the links to those of another. */
+  /** Whether this store's transfers should yield bandwidth to those of another store. */
   givesWay(): boolean;
   onOwnFrame(body: FrameBody, now: number): void;
 }
 
-/** Makes the channels, and sends what they have gathered. */
+/** Creates the channels, and flushes their batched frames. */
 export class Channels {
   readonly own: Channel;
-  /** The size of the pages of copies that they have sent. */
+  /** The total bytes of copy pages sent over all channels. */
   pageBytes = 0;
   readonly #context: ChannelsContext;
   readonly #byLinkId = new Map<number, Channel>();
@@ -45,7 +44,7 @@ export class Channels {
     return this.#due.size > 0;
   }
 
-  /** The channel over the present link to a member, if there is one. */
+  /** Returns the channel over the current link to a member, if there is such a link. */
   to(address: string): Channel | undefined {
     if (address === this.own.address) return this.own;
     const link = this.#context.mesh.links.to(address);

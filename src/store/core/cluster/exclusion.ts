@@ -1,7 +1,8 @@
-// Decides which blocked holders of a store are replaced.
+// Decides which blocked holders of a store are excluded, so that other holders replace them.
 //
-// Invariant: at most half of the holders are excluded, and `minMembers` are left. A member that does not announce its
-// block itself is excluded only beside two other holders, from which it needs a lease to read its own shards.
+// Invariant: at most half of the holders are excluded, and at least `minMembers` remain. A member that does not
+// announce its own block is excluded only if there are two other holders. It needs a lease from one of them to read its
+// own shards.
 
 import type { ServiceContext } from "../../../mesh/core/service.js";
 import type { Dialect } from "../compat/dialect.js";
@@ -9,12 +10,12 @@ import { commonDialect, OWN_DIALECT } from "../compat/dialect.js";
 
 const LEAST_HOLDERS = 3;
 
-/** Which holders a store does without, as one member sees it. */
+/** The excluded holders of a store, as seen by one member. */
 export interface Exclusion {
   readonly excluded: ReadonlySet<string>;
-  /** Whether the others could take this member's shards while it runs. */
+  /** Whether other holders could take over this member's shards while it is still running. */
   readonly isReplaceable: boolean;
-  /** What all holders speak. */
+  /** The protocol features that all holders support. */
   readonly dialect: Dialect;
 }
 

@@ -1,19 +1,24 @@
-// How many bytes of pages may be under way on a link, so that calls do not queue behind them for long.
-// Without it, calls time out while a shard is copied over a slow link.
+// Limits the bytes of pages in flight on a link, so that calls do not queue behind them for long. Without this limit,
+// calls time out while a shard is copied over a slow link.
 //
-// It takes the link's rate from the spacing of acknowledgements. Their delay would mislead: a busy member answers late,
-// but several pages at once, and fewer pages would only slow its transfer down.
+// The link's rate is estimated from the spacing of acknowledgements. Their latency would be misleading: a busy member
+// acknowledges late, but several pages at once, and a smaller window would only slow its transfer down.
 
-/** What is under way beyond a round trip takes the link this long. */
+/** The queueing delay that the window may add on top of one round trip. */
 const QUEUE_MS = 50;
-/** More than a frame of a slow link, whose pages are acknowledged together. */
+/**
+ * The minimum size of a rate sample. It exceeds one frame of a slow link, because the pages in such a frame are
+ * acknowledged together.
+ */
 const SAMPLE_BYTES = 48_000;
-/** Only two samples in a row show that the link has become faster. */
+/**
+ * The minimum window. It fits two samples, because only back-to-back samples can show that the link has become faster.
+ */
 const LEAST_BYTES = 2 * SAMPLE_BYTES;
-/** The best of this many samples counts. */
+/** The rate estimate is the maximum of this many recent samples. */
 const SAMPLES = 8;
 
-/** The pace of one channel's pages. */
+/** Estimates the window for one channel's pages. */
 export class LinkPace {
   /** In bytes per millisecond. */
   readonly #rates: number[] = [];
@@ -27,7 +32,7 @@ export class LinkPace {
     return Math.max(LEAST_BYTES, Math.max(...this.#rates) * (this.#leastRoundTripMs + QUEUE_MS));
   }
 
-  /** Whether it has been seen to carry more than the least window. */
+  /** Whether the measured rate allows more than the minimum window. */
   get isFast(): boolean {
     return this.windowBytes > LEAST_BYTES;
   }

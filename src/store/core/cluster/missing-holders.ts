@@ -1,16 +1,20 @@
-// The holders of a store that have failed, and may return with copies or with writes of their own. Members tell each
-// other with each adoption, so the knowledge outlasts a deploy.
+// Tracks the holders of a store that have failed, and may return with old copies or with writes of their own. Members
+// exchange this list with each adoption, so it survives a rolling deploy.
 //
-// Invariant: a holder that has failed counts as missing until it has been back for a while, or for thirty days.
+// Invariant: a failed holder counts as missing until it has been back for a few seconds, or until thirty days have
+// passed.
 
 import type { MissingHolder } from "../model/store-frames.js";
 import type { StoreDirectory } from "./store-directory.js";
 
 export const DAY_MS = 86_400_000;
 const REMEMBERED_MS = 30 * DAY_MS;
-/** Only the latest ones are remembered. */
+/** The maximum number of missing holders. Beyond it, the longest-missing holder is forgotten. */
 export const MAX_MISSING = 16;
-/** After a split, the listings of the other side arrive within this time of each other. */
+/**
+ * How long a returned holder still counts as missing. After a split heals, the other side's listings all arrive within
+ * this time.
+ */
 const RETURN_MS = 5_000;
 
 interface Absence {
@@ -18,7 +22,7 @@ interface Absence {
   backAtMs: number;
 }
 
-/** The missing holders of one store, as one member knows them. */
+/** The missing holders of one store, as known to this member. */
 export class MissingHolders {
   readonly #directory: Pick<StoreDirectory, "holders">;
   readonly #absences = new Map<MissingHolder["address"], Absence>();
@@ -27,7 +31,7 @@ export class MissingHolders {
     this.#directory = directory;
   }
 
-  /** For how long the latest one has been missing; Infinity if none is. */
+  /** How long ago the most recent holder went missing, or Infinity if none is missing. */
   latestForMs(now: number): number {
     let latestMs = Number.NEGATIVE_INFINITY;
     for (const { sinceMs } of this.#absences.values()) latestMs = Math.max(latestMs, sinceMs);
@@ -40,7 +44,7 @@ export class MissingHolders {
       .map(([address, { sinceMs }]) => ({ address, missingForMs: Math.ceil(now - sinceMs) }));
   }
 
-  /** A shard serves without a journal that may have a later copy. */
+  /** Records that a shard has started to serve without a journal that may have a newer copy. */
   onJournalAbsent(now: number): void {
     this.onFailed(undefined, now);
   }
@@ -57,7 +61,7 @@ export class MissingHolders {
       if (!this.#absences.has(address)) this.onFailed(address, now - missingForMs);
   }
 
-  /** Forgets those that are back, and those that have been gone for too long. */
+  /** Forgets holders that have returned, and holders that have been missing for thirty days. */
   prune(now: number): void {
     for (const [address, absence] of this.#absences) {
       absence.backAtMs = this.#isBack(address) ? Math.min(absence.backAtMs, now) : Infinity;

@@ -1,13 +1,14 @@
-// Sums up what the registry shows of a failover, a hand-over or a recovery. It only reads, so any member can run it.
+// Summarises a failover, hand-over or recovery from the changes in the registry. It only reads the registry, so any
+// member can run it.
 
 import type { Claim } from "../../../shards/core/shard-entries.js";
 import type { Listing, StoreDirectory } from "./store-directory.js";
 import { isServed } from "./store-directory.js";
 
-/** What has happened to a store between two times at which each shard had its copies. */
+/** A summary of what happened to a store between two stable states, in which every shard had all its copies. */
 export interface Move {
   readonly kind: "failover" | "hand-over" | "recovery";
-  /** From the first sign of it until the last copy was in place. */
+  /** The time from the first observed change until the last copy was in place. */
   readonly durationMs: number;
   /** The number of shards that have a new holder. */
   readonly shards: number;
@@ -25,9 +26,9 @@ interface OpenMove {
   readonly recovered: Set<string>;
 }
 
-/** The moves of one store. */
+/** Tracks the current move of one store. */
 export class MoveTracker {
-  /** By shard: its holder's epoch before the move. */
+  /** The holder epoch of each shard before the move. */
   #epochs: Map<number, number>;
   #move: OpenMove | undefined;
 
@@ -39,7 +40,7 @@ export class MoveTracker {
     return (this.#move?.failed.size ?? 0) > 0;
   }
 
-  /** A member reads its journal, or waits for those of others. */
+  /** Called when a member is loading its journal, or is waiting for other members' journals. */
   onJournalsChanged(now: number): void {
     this.#extend(now);
   }
@@ -58,7 +59,10 @@ export class MoveTracker {
     if (isServed(listing) && !this.#epochs.has(shard)) this.#epochs.set(shard, listing.holderEpoch);
   }
 
-  /** To be called when the store is at rest. Undefined if it has only opened, or changed its backups. */
+  /**
+   * Completes the current move. Call it when no moves are pending. Returns undefined if the store has only opened, or
+   * only changed its backups.
+   */
   end(directory: StoreDirectory, shardCount: number): Move | undefined {
     const before = [...this.#epochs];
     this.#epochs = epochsIn(directory, shardCount);
@@ -98,7 +102,10 @@ function epochsIn(directory: StoreDirectory, shardCount: number): Map<number, nu
   return epochs;
 }
 
-/** Such a copy has an epoch of its own, although its member has not opened the shard. */
+/**
+ * Whether a listed copy was loaded from disk. Such a copy has its own epoch, although its member has not opened the
+ * shard.
+ */
 function isFromDisk({ state, round, holderEpoch }: Listing, claim: Claim | undefined): boolean {
   const hasOpened = claim?.state === "open" || claim?.state === "moving";
   return state === "whole" && round === undefined && holderEpoch !== 0 && !hasOpened;
@@ -109,7 +116,7 @@ function kindOf(
   shards: number,
 ): Move["kind"] | undefined {
   if (recovered.size > 0) return "recovery";
-  // A member that was excluded before it failed has been replaced already.
+  // Without a new copy this is no failover: a member that was excluded before it failed has already been replaced.
   if (failed.size > 0 && hasNewCopy) return "failover";
   return shards > 0 ? "hand-over" : undefined;
 }

@@ -1,11 +1,11 @@
-// What a store's waits share with the pings of its peer.
+// The interface through which a store's timeouts use the overload detection and pings of its peer.
 
-/** How long a peer waits for other members, in all its stores. */
+/** Adapts how long a peer waits for other members. It is shared by all stores of the peer. */
 export interface Patience {
-  /** The factor by which all waits are stretched, because the cluster is overloaded. */
+  /** The factor by which all timeouts are lengthened while the cluster is overloaded. It is 1 otherwise. */
   factorAt(now: number): number;
-  /** A late tick shows that this process is slow itself. */
+  /** Reports a timer tick. A late tick shows that this process itself is slow. */
   onTick(dueAtMs: number, now: number): void;
-  /** Finds out by pings how late a member is. */
+  /** Starts to ping a member, to measure how late it answers. */
   watch(address: string, now: number): void;
 }

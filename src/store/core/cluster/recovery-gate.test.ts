@@ -18,7 +18,7 @@ function fields(id: number, { hasLostTwo = false, awaited = [], givenUp = [] } =
   return [id, hasLostTwo, awaited, givenUp, [], false];
 }
 
-/** A gate and its surroundings. Each event is followed by an update, whose result it returns. */
+/** A recovery gate with a fake member around it. Each event method also runs `update`, and returns its result. */
 class Member {
   now = 0;
   isSeeking = false;
@@ -104,22 +104,22 @@ function restarted(): Member {
   return new Member().begin(1, [2, 3]);
 }
 
-/** Journal 1 has run beside journals 2 to 4, of which these have failed. */
+/** Journal 1 has been running alongside journals 2 to 4, of which `failedIds` have failed. */
 function survivorOf(...failedIds: number[]): Member {
   const member = new Member([2, 3, 4]).begin(1);
   for (const id of failedIds) member.lose(id);
   return member;
 }
 
-describe("the roster", () => {
-  test("has the other members' journals, and an update says when it changes", () => {
+describe("the roster of journals", () => {
+  test("contains the other members' journals, and update returns true only when it changes", () => {
     const member = new Member([2]).begin(1);
     expect([3, 3, 0].map((id) => member.hear(fields(id)))).toEqual([true, false, false]);
     expect(member.gate.roster).toEqual([2, 3]);
     expect(member.gate.update(0)).toBe(false);
   });
 
-  test("keeps the journals of the last run during and after the load", () => {
+  test("keeps the journals of the previous run during and after loading", () => {
     const { gate } = new Member();
     expect(gate.roster).toEqual([]);
     gate.restore([2]);
@@ -131,15 +131,18 @@ describe("the roster", () => {
   test.each([
     ["during", 0],
     ["after", 10_000],
-  ])("drops absent journals once each shard has its copies, %s the wait", (_, now) => {
-    const member = survivorOf(2, 3).at(now);
-    expect(member.gate.roster).toEqual([2, 3, 4]);
-    expect(member.regainAllCopies()).toBe(true);
-    expect([member.gate.roster, member.verdictOn(FROM_DISK)]).toEqual([[4], "open"]);
-    expect(member.announced.at(-1)).toEqual(fields(1));
-  });
+  ])(
+    "drops absent journals when every shard has its copies again, %s the wait for them",
+    (_, now) => {
+      const member = survivorOf(2, 3).at(now);
+      expect(member.gate.roster).toEqual([2, 3, 4]);
+      expect(member.regainAllCopies()).toBe(true);
+      expect([member.gate.roster, member.verdictOn(FROM_DISK)]).toEqual([[4], "open"]);
+      expect(member.announced.at(-1)).toEqual(fields(1));
+    },
+  );
 
-  test("drops none while a restart waits, because the copies may be old", () => {
+  test("drops no journal while a restarted member is still waiting, because the copies may be stale", () => {
     const member = restarted();
     member.regainAllCopies();
     expect(member.gate.roster).toEqual([2, 3]);
@@ -148,7 +151,7 @@ describe("the roster", () => {
 });
 
 describe("after a restart", () => {
-  test("a shard waits until each journal is back, at whatever address", () => {
+  test("a shard waits until every journal of the roster is back, at any address", () => {
     const member = restarted();
     member.hear(fields(2));
     expect([member.verdictOn(FROM_DISK), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -166,7 +169,7 @@ describe("after a restart", () => {
     expect(restarted().verdictOn(copy)).toBe(verdict);
   });
 
-  test("a copy that has merged a current one does not wait", () => {
+  test("a copy that has merged a current copy does not wait for absent journals", () => {
     expect(restarted().verdictOn(FROM_DISK, true)).toBe("open");
   });
 
@@ -174,7 +177,7 @@ describe("after a restart", () => {
     [undefined, 10_500],
     [3_000, 3_500],
   ])(
-    "with recoveryMs %s, the wait ends unsure at %i, whoever starts meanwhile",
+    "with recoveryMs %s, the wait ends with the verdict unsure at %i ms, even if another member starts during it",
     (recoveryMs, endMs) => {
       const member = new Member().at(500);
       member.rules.recoveryMs = recoveryMs;
@@ -187,20 +190,20 @@ describe("after a restart", () => {
     },
   );
 
-  test("the wait goes on while the member has not found its cluster", () => {
+  test("the wait for journals is extended while the member has not found its cluster", () => {
     const member = restarted();
     member.isSeeking = true;
     member.at(10_000);
     expect([member.verdictOn(FROM_DISK), member.timers.nextAtMs]).toEqual(["wait", 21_000]);
   });
 
-  test("journals that return late end the doubt", () => {
+  test("the verdict changes from unsure to open when the absent journals return late", () => {
     const member = restarted().at(10_000);
     for (const id of [2, 3]) member.hear(fields(id));
     expect(member.verdictOn(FROM_DISK)).toBe("open");
   });
 
-  test("a journal that another member has given up is not awaited", () => {
+  test("a member stops waiting for a journal that another member has given up on", () => {
     const member = restarted();
     member.hear(fields(4, { givenUp: [3] }));
     expect(member.verdictOn(FROM_DISK)).toBe("wait");
@@ -211,14 +214,14 @@ describe("after a restart", () => {
 });
 
 describe("in a running cluster", () => {
-  test("one failure holds up no running copy, however new, and is not announced", () => {
+  test("a single failed journal delays no complete in-memory copy, even a new one, and is not announced", () => {
     const member = survivorOf(2);
     const verdicts = [RUNNING, openedEmpty(0), PARTIAL].map((copy) => member.verdictOn(copy));
     expect(verdicts).toEqual(["open", "open", "wait"]);
     expect(member.announced).toEqual([fields(1)]);
   });
 
-  test("two failures hold up each copy that was not current, until one journal returns", () => {
+  test("two failed journals delay every copy that was not current, until one of the journals returns", () => {
     const member = survivorOf(2, 3);
     expect([member.verdictOn(RUNNING), member.verdictOn(RUNNING, true)]).toEqual(["wait", "open"]);
     expect(member.announced.at(-1)).toEqual(fields(1, { hasLostTwo: true, awaited: [2, 3] }));
@@ -226,7 +229,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("a leave, a changed id or a member without a journal is no second failure", () => {
+  test("a leave, a changed journal id, or the failure of a member without a journal does not count as a second failure", () => {
     const member = survivorOf(2);
     member.lose(3, "left");
     member.hear(fields(5), "host-4");
@@ -235,7 +238,7 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(RUNNING)).toBe("open");
   });
 
-  test("the wait begins anew at the first start of a member, and only then", () => {
+  test("the wait for failed journals restarts when the first member starts, and at no other event", () => {
     const member = survivorOf(2, 3).at(1_000);
     member.hear(fields(4));
     member.hear(fields(0, { hasLostTwo: true }));
@@ -246,7 +249,7 @@ describe("in a running cluster", () => {
     expect(member.timers.nextAtMs).toBe(12_000);
   });
 
-  test("another member's restart holds up a new copy, until the journals that it awaits are back", () => {
+  test("another member's restart delays a newly opened empty copy, until the journals that member awaits are back", () => {
     const member = survivorOf();
     member.hear(fields(5, { awaited: [1, 2, 6] }));
     expect([member.verdictOn(openedEmpty(0)), member.gate.awaitedCount]).toEqual(["wait", 1]);
@@ -254,21 +257,21 @@ describe("in a running cluster", () => {
     expect(member.verdictOn(openedEmpty(0))).toBe("open");
   });
 
-  test("another member's two failures count here too, but not as a restart", () => {
+  test("two failures announced by another member also delay local copies, but do not count as a restart", () => {
     const member = survivorOf();
     member.hear(fields(2, { hasLostTwo: true, awaited: [5, 6] }));
     expect(member.verdictOn(RUNNING)).toBe("wait");
     expect(member.verdictOn(openedEmpty(0), true)).toBe("open");
   });
 
-  test("an update does no work while nothing has happened that concerns the gate", () => {
+  test("update does nothing if no relevant event has occurred", () => {
     const member = survivorOf();
     member.timers.set = vi.fn();
     member.at(1).regainAllCopies();
     expect(member.timers.set).not.toHaveBeenCalled();
   });
 
-  test("the holder is told only when a verdict may have changed", () => {
+  test("the holder is notified only when a verdict may have changed", () => {
     const member = survivorOf();
     const counts = [2, 3, 4].map((id) => {
       member.lose(id);
@@ -278,8 +281,8 @@ describe("in a running cluster", () => {
   });
 });
 
-describe("announcements", () => {
-  test("a loading member has the others await its own journal, until it has listed its copies", () => {
+describe("journal announcements", () => {
+  test("a loading member makes other members wait for its journal until it has listed its copies", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     member.hear(fields(2));
@@ -287,13 +290,13 @@ describe("announcements", () => {
     expect(member.announced).toEqual([fields(0, { awaited: [1] }), fields(1, { awaited: [3] })]);
   });
 
-  test("a failed load withdraws that announcement", () => {
+  test("a failed load withdraws the loading announcement", () => {
     const member = new Member();
     member.gate.announceLoading(1, 0);
     expect(member.begin(0).announced.at(-1)).toBe("withdrawn");
   });
 
-  test("a member without a journal announces only absent ones", () => {
+  test("a member without a journal makes an announcement only while it awaits absent journals", () => {
     const member = new Member([2, 3]).begin(0);
     for (const id of [2, 3]) member.lose(id);
     member.regainAllCopies();
@@ -303,7 +306,7 @@ describe("announcements", () => {
     ]);
   });
 
-  test("a list names at most 200 journals", () => {
+  test("each announced list contains at most 200 journals", () => {
     const roster = Array.from({ length: 201 }, (_, index) => index + 2);
     const named = roster.slice(0, 200);
     const { announced } = new Member().begin(1, roster).at(10_000);
@@ -318,7 +321,7 @@ describe("announcements", () => {
       [1, false, [0, -1, 1.5, "5", null], 5],
       "other",
     ],
-  ])("%s has no effect", (_, announcement, address) => {
+  ])("ignores an irrelevant or invalid announcement: %s", (_, announcement, address) => {
     const member = new Member().begin(1);
     member.hear(announcement, address);
     expect([member.verdictOn(FROM_DISK), member.gate.roster]).toEqual(["open", []]);
@@ -330,9 +333,12 @@ test.each([
   [[true, true], true],
   [[true, false], false],
   [[true, undefined], false],
-])("beside holders whose journals are quick (%j), a slow one may yield: %s", (others, mayYield) => {
-  const member = new Member().begin(1);
-  for (const [index, isQuick] of others.entries())
-    member.hear([2 + index, false, [], [], [], isQuick]);
-  expect(member.gate.areOthersQuick).toBe(mayYield);
-});
+])(
+  "a slow journal may be suspended only if all other holders announce fast journals: %j gives %s",
+  (others, mayYield) => {
+    const member = new Member().begin(1);
+    for (const [index, isQuick] of others.entries())
+      member.hear([2 + index, false, [], [], [], isQuick]);
+    expect(member.gate.areOthersQuick).toBe(mayYield);
+  },
+);

@@ -1,8 +1,8 @@
-// Keeps a shard closed while members may still return with a newer copy in their journals. A journal is named by the id
-// of its data directory, because addresses change.
+// Keeps a shard closed while members may still return with a newer copy in their journals. A journal is identified by
+// the id of its data directory, because addresses change.
 //
-// Invariant: the roster has every journal that this member has seen since each shard last had its copies. A journal that
-// has a later write than ours is in our roster, or in that of a journal in it.
+// Invariant: the roster contains every journal that this member has seen since all shards last had their copies. Any
+// journal with a later write than ours is either in our roster, or in the roster of a journal that is in our roster.
 
 import { assert } from "../../../base/core/assert.js";
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
@@ -12,27 +12,27 @@ import { newId } from "./store-context.js";
 import { JOURNALS_TABLE } from "./store-directory.js";
 
 export const DEFAULT_RECOVERY_MS = 10_000;
-/** An entry of the registry names this many absent journals at most. */
+/** The maximum number of journals in each list of an announcement. */
 const MAX_ANNOUNCED = 200;
 
-/** What a member announces. */
+/** The journal state that a member announces in the registry. */
 interface Announcement {
-  /** 0 without a journal. */
+  /** The id of the member's journal, or 0 if it has none. */
   readonly id: number;
-  /** It has seen two journals fail, which may have been a holder and its backup. */
+  /** Whether the member has seen two journals fail. They may have belonged to a holder and its backup. */
   readonly hasLostTwo: boolean;
   readonly awaited: readonly number[];
   readonly givenUp: readonly number[];
-  /** The journals of absent members that it has read, and whose copies it lists. */
+  /** The journals of absent members that this announcer has read, and whose copies it lists. */
   readonly standsFor: readonly number[];
-  /** Its journal works, and its appends are quick. Release 0.4.0 never says so. */
+  /** Whether the member's journal works and its appends are fast. Release 0.4.0 never sets this. */
   readonly isQuick: boolean;
 }
 
-/** The wait of one member for absent journals. */
+/** This member's pending wait for absent journals. */
 interface Wait {
   endsAtMs: number;
-  /** The time counts from the first start of a member, which may be this one's. */
+  /** Whether a member, possibly this one, has started during the wait. The timeout runs from the first such start. */
   hasSeenStart: boolean;
 }
 
@@ -41,12 +41,12 @@ type Context = Pick<
   "mesh" | "registry" | "directory" | "shardCount" | "rules" | "isSeeking" | "timers" | "stamps"
 >;
 
-/** The gate of one store at one member. */
+/** Decides whether a store's shards may open at this member, or must wait for absent journals. */
 export class RecoveryGate implements Gate {
-  /** The id that this journal has taken because another had the same. */
+  /** The new id that this member's journal got because another journal had the same id. */
   drawnId: number | undefined;
   readonly #roster = new Set<number>();
-  /** The roster of the last run, until this member has listed its copies. */
+  /** The roster of the previous run. It is merged into `#roster` when this member has listed its copies. */
   #restored: readonly number[] = [];
   readonly #context: Context;
   readonly #onChanged: () => void;
@@ -58,7 +58,7 @@ export class RecoveryGate implements Gate {
   #awaited: ReadonlySet<number> = new Set();
   /** Undefined until this member has listed its copies. */
   #ownId: number | undefined;
-  /** It has started with a roster, and still waits for it. */
+  /** True if this member started with a persisted roster, and is still waiting for journals in it. */
   #isStarting = false;
   #hasLostTwo = false;
   #isQuick = false;
@@ -81,7 +81,10 @@ export class RecoveryGate implements Gate {
     return [...this.#restored, ...this.#roster];
   }
 
-  /** Whether other holders exist, and each has a quick journal. Then every write reaches a disk without ours. */
+  /**
+   * Whether there are other holders, and all have a fast journal. If so, every write reaches a disk even without this
+   * member's journal.
+   */
   get areOthersQuick(): boolean {
     const { directory, mesh } = this.#context;
     const others = [...directory.holders.keys()].filter((each) => each !== mesh.membership.address);
@@ -101,12 +104,15 @@ export class RecoveryGate implements Gate {
     return this.#awaited.has(id);
   }
 
-  /** Whether another member runs with that journal. */
+  /** Whether another running member announces the journal with this id. */
   isAnnounced(id: number): boolean {
     return [...this.#others.values()].some((other) => other.id === id);
   }
 
-  /** This member has listed the copies of an absent journal, and now waits for that journal's roster too. */
+  /**
+   * Records that this member has listed the copies of an absent member's journal. It then also waits for the journals
+   * in that journal's roster.
+   */
   standIn(id: number, roster: readonly number[]): void {
     this.#standsFor.add(id);
     for (const each of roster) if (each !== this.#ownId) this.#roster.add(each);
@@ -114,7 +120,10 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
-  /** A replay may take seconds, in which a member without a journal must not open the shards empty. */
+  /**
+   * Makes other members wait for this journal while it loads. A replay may take seconds, during which a member without
+   * a journal must not open the shards empty.
+   */
   announceLoading(id: number, now: number): void {
     const { registry, directory } = this.#context;
     this.#announced = "loading";
@@ -130,7 +139,7 @@ export class RecoveryGate implements Gate {
     this.#restored = roster;
   }
 
-  /** To be called once this member has listed its copies. Without a journal its id is 0. */
+  /** Call this when this member has listed its copies. `id` is its journal's id, or 0 if it has no journal. */
   begin(id: number, now: number): void {
     if (this.#restored.length > 0) {
       for (const each of this.#restored) this.#roster.add(each);
@@ -145,7 +154,7 @@ export class RecoveryGate implements Gate {
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict {
     if (this.#awaited.size + this.#givenUp.size === 0) return "open";
     const { isComplete, since, wasLost } = copy.versions;
-    // A member without its disk may have started first, and taken itself for a new cluster.
+    // A member that lost its disk may have started first, and opened the shard empty as if the cluster were new.
     const isNew = !wasLost && since > this.#context.stamps.at(now) - 1_000 * DEFAULT_RECOVERY_MS;
     const mayHaveOpenedEarly = isNew && this.#isSomeoneStarting;
     const hasAllWrites = wasCurrent || (isComplete && !copy.isRecovered && !this.#hasLostTwo);
@@ -169,7 +178,7 @@ export class RecoveryGate implements Gate {
     this.#isDue = true;
   }
 
-  /** A claim or a copy has changed, so each shard may have its copies again. */
+  /** Called when a claim or a copy has changed, because every shard may have its copies again. */
   onShardsChanged(): void {
     this.#isDue ||= this.#wait !== undefined || this.#givenUp.size + this.#standsFor.size > 0;
   }
@@ -198,7 +207,10 @@ export class RecoveryGate implements Gate {
     return hasNewId || [...this.#roster].join() !== before.roster;
   }
 
-  /** Cloned directories share an id. The later process keeps it, because the other may be its own dead predecessor. */
+  /**
+   * Picks a new journal id if a cloned data directory has the same one. The later process keeps the id, because the
+   * earlier process may be its own dead predecessor.
+   */
   #replaceDuplicateId(): boolean {
     const { membership } = this.#context.mesh;
     const isLater = (address: string): boolean => {
@@ -250,7 +262,7 @@ export class RecoveryGate implements Gate {
   #updateWait(present: ReadonlySet<number>, now: number): number[] {
     const absent = [...this.#roster].filter((id) => !present.has(id));
     if (this.#wait !== undefined && now >= this.#wait.endsAtMs) {
-      // A member that has not found its cluster cannot tell who is back.
+      // A member that has not found its cluster cannot know which journals are back, so it keeps waiting.
       if (this.#context.isSeeking()) this.#wait.endsAtMs = now + this.#recoveryMs + 1_000;
       else for (const id of absent) this.#givenUp.add(id);
     }
@@ -268,7 +280,10 @@ export class RecoveryGate implements Gate {
     return awaited;
   }
 
-  /** After one failure or a leave, every member knows as much by itself. */
+  /**
+   * Publishes this member's announcement if it has changed. Awaited journals are included only after a restart or two
+   * failures, because every member observes a single failure or a leave itself.
+   */
   #announce(awaited: readonly number[], now: number): void {
     const { registry, directory } = this.#context;
     if (this.#ownId === undefined) return;

@@ -1,10 +1,14 @@
-// Moves the times of another member's frames onto our clock. A frame that has waited, as during a pause of this process,
-// must not lengthen a lifetime, so it is moved by as much as the punctual frames before it.
+// Converts the times in another member's frames to the local clock. A delayed frame, for example after a pause of this
+// process, must not lengthen a key's lifetime. So it is converted with the offset measured from earlier, punctual
+// frames.
 
 const PUNCTUAL_MS = 500;
-/** How much two monotonic clocks may drift apart. */
+/** The maximum relative drift between two monotonic clocks. */
 const DRIFT = 0.001;
-/** A delay that stays the same for this long is no wait: the sender's clock has stood still while its machine slept. */
+/**
+ * An apparent delay that stays constant for this long is a new clock offset: the sender's clock stopped while its
+ * machine slept.
+ */
 const LASTING_MS = 1_000;
 
 interface Reading {
@@ -12,13 +16,16 @@ interface Reading {
   readonly atMs: number;
 }
 
-/** The clock at the other end of one link. */
+/** Estimates the offset of the clock at the other end of one link. */
 export class SenderClock {
   #offsetMs = Infinity;
   #readAtMs = 0;
   #firstLate: Reading | undefined;
 
-  /** What to add to the times of a frame. `sentAtMs` is on the sender's clock, and `atMs` on ours. */
+  /**
+   * Returns the offset to add to the times in a frame. `sentAtMs` is on the sender's clock, and `atMs` is on the local
+   * clock.
+   */
   offsetOf(sentAtMs: number, atMs: number): number {
     const offsetMs = atMs - sentAtMs;
     const isLate = offsetMs > this.#offsetMs + PUNCTUAL_MS + DRIFT * (atMs - this.#readAtMs);

@@ -1,5 +1,5 @@
-// Tells the other members what the memory guard allows one store here. Only holders evict and refuse, so a member
-// needs their help with the copies that it keeps for them.
+// Announces to other members how much memory the guard allows one store at this member. Only holders evict values and
+// refuse writes, so a backup that is low on memory depends on its holders to shrink its copies.
 
 import type { Usage } from "../copy/copy.js";
 import type { Allowance, GuardedStore } from "../memory/memory-guard.js";
@@ -8,20 +8,26 @@ import type { StoreContext } from "./store-context.js";
 import type { Shortage } from "./store-directory.js";
 import { encodeShortage, NO_SHORTAGE, SHORTAGES_TABLE } from "./store-directory.js";
 
-/** A smaller change of the bound on a copy is not worth an announcement. */
+/** A smaller relative change of the size limit of a copy is not announced. */
 const NOTABLE_CHANGE = 0.03;
-/** Good news waits this long after any other, so that a member at its limit does not flood the registry. */
+/**
+ * An improvement is announced no sooner than this after the previous announcement, so that a member at its limit does
+ * not flood the registry.
+ */
 const RELIEF_MS = 500;
-/** Shards move for a member that takes no copies, so it keeps to that for a while. */
+/** A member keeps refusing copies for at least this long, because each change of that state makes shards move. */
 const NO_COPIES_MS = 15_000;
 const REPORT_EVERY_MS = 600_000;
 
 type Context = Pick<StoreContext, "registry" | "directory" | "guard" | "report">;
 
-/** One store under the guard. */
+/** Connects one store to the memory guard, and announces the store's memory shortage. */
 export class OwnShortage implements GuardedStore {
   allowance = FULL_ALLOWANCE;
-  /** Whether all holders evict. One that has been told to refuse may have sessions to keep. */
+  /**
+   * Whether all holders are set to evict. A holder that is set to refuse writes may have data, such as sessions, that
+   * must not be evicted.
+   */
   evicts = false;
   readonly #host: Context;
   readonly #usage: Usage;
@@ -49,7 +55,7 @@ export class OwnShortage implements GuardedStore {
     return this.#announced !== NO_SHORTAGE;
   }
 
-  /** The guard has looked at the memory, perhaps because another store has grown. */
+  /** True if the guard has set a new allowance since the last update, possibly because another store has grown. */
   get hasNews(): boolean {
     return this.allowance !== this.#seen;
   }

@@ -1,35 +1,43 @@
-// Notices the members that owe answers and send nothing. It counts ticks and not time, so that a stall of this
-// process makes nobody silent.
+// Detects members that owe an answer and send nothing. It counts ticks instead of time, so that a stall of this process
+// does not make other members look silent.
 
 import type { ReadyLinks } from "../../../mesh/core/ready-links.js";
 import type { Timers } from "../model/timers.js";
 import type { Patience } from "./patience.js";
 
 export const TICKS_UNTIL_SILENT = 10;
-/** A member owes an answer for this long before it is pinged, and a pong for this long before it is doubted. */
+/**
+ * `untilPing`: how many ticks a member may owe an answer before it is pinged. `untilDoubt`: how many ticks it may owe a
+ * pong before a doubt is announced.
+ */
 export const TICKS = { untilPing: 2, untilDoubt: 5 };
 
 /** A part of the store that waits for other members. */
 export interface Waiter {
-  /** Returns the members that owe it an answer. */
+  /** Called at each tick. Returns the members from which this waiter expects an answer. */
   onTick(now: number): Iterable<string>;
-  /** A silent member stays so while a waiter has a use for it, although its work has gone to others. */
+  /**
+   * Whether the waiter still cares about a member. If so, a silent member stays marked as silent even after its work
+   * has moved to other members.
+   */
   hasUseFor?(address: string): boolean;
-  /** The member has fallen silent, or is no longer so. */
+  /** Called when a member becomes silent, or stops being silent. */
   onMemberChanged?(address: string): void;
 }
 
-/** The members that one store waits for. */
+/** Tracks the members from which one store expects an answer. */
 export class Silence {
   readonly tickMs: number;
   readonly #links: ReadyLinks;
   readonly #timers: Timers;
   readonly #patience: Patience;
   readonly #waiters: Waiter[] = [];
-  /** By address: the ticks since the member was last heard. */
+  /** For each awaited address, the number of ticks since a frame was last received from it. */
   readonly #ticks = new Map<string, number>();
 
-  /** Under a stretched patience, several ticks count as one. */
+  /**
+   * The accumulated fraction of a tick. While timeouts are lengthened for overload, several timer ticks count as one.
+   */
   #tickPart = 0;
 
   constructor(links: ReadyLinks, timers: Timers, silenceMs: number, patience: Patience) {
@@ -51,7 +59,7 @@ export class Silence {
     this.#timers.setIfEarlier("tick", now + this.tickMs);
   }
 
-  /** Whether the member has owed an answer for that many periods of `silenceMs`. */
+  /** Whether the member has owed an answer for at least `periods` times `silenceMs`. */
   isSilent(address: string, periods = 1): boolean {
     return (this.#ticks.get(address) ?? 0) >= periods * TICKS_UNTIL_SILENT;
   }

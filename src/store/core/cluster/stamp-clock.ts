@@ -1,15 +1,18 @@
-// The clock from which a member takes its stamps. A stamp that is ahead of the time of day sets it forward for the whole
-// store, so that a clock which was once wrong cannot make a later write count as an earlier one.
+// The clock from which a member takes its stamps. Seeing a stamp ahead of the time of day advances this clock for the
+// whole store. So a clock that was wrong in the past cannot make a later write look older than an earlier write.
 
 import type { Membership } from "../../../mesh/core/member-lookup.js";
 
-/** A year. Other members reject stamps that are decades ahead, so a forged one must not spread to every shard. */
+/**
+ * Stamps more than a year ahead are ignored. Other members reject stamps that are decades ahead, so a forged stamp must
+ * not spread to every shard.
+ */
 const MAX_LEAD_MS = 365 * 86_400_000;
 
-/** The stamps of one store at one member. */
+/** Generates the stamps of one store at one member. */
 export class StampClock {
   readonly #membership: Pick<Membership, "wallMs">;
-  /** By the stamps that it has seen: the time at which the monotonic clock was 0. */
+  /** The largest offset from the monotonic clock that is implied by any stamp seen so far. */
   #seenOffsetMs = Number.NEGATIVE_INFINITY;
 
   constructor(membership: Pick<Membership, "wallMs">) {

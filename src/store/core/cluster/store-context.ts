@@ -1,4 +1,4 @@
-// What the parts of one store share at one member.
+// The dependencies and shared state that the components of one store use at one member.
 
 import type { GossipErrorCode } from "../../../base/core/errors.js";
 import type { ServiceContext } from "../../../mesh/core/service.js";
@@ -19,14 +19,17 @@ export interface StoreRules {
   readonly whenFull: "refuse" | "evict";
   readonly ttlMs: number | undefined;
   readonly timeoutMs: number;
-  /** At its default, which is undefined here, the wait also ends before a call would time out. */
+  /**
+   * How long to wait for absent journals. Undefined means the default, with which the wait also ends before a call
+   * would time out.
+   */
   readonly recoveryMs: number | undefined;
   /** Whether a member with a data directory writes a journal. */
   readonly journal: boolean;
   readonly nearCacheBytes: number;
 }
 
-/** What a store needs from its peer, beside the mesh. */
+/** The services that a store needs from its peer. */
 export interface StoreHost {
   readonly mesh: ServiceContext;
   readonly registry: Pick<Registry, "set" | "delete">;
@@ -37,47 +40,55 @@ export interface StoreHost {
   /** A member that owes an answer for this long counts as silent. */
   readonly silenceMs: number;
   readonly patience: Patience;
-  /** Whether calls must wait, because this process has stood still and may have been replaced. */
+  /**
+   * Whether calls to the shard must wait, because this process has stalled and may have been replaced as its holder.
+   */
   isPaused(shard: number, now: number): boolean;
-  /** The same, for all shards. */
+  /** Like `isPaused`, but for all shards. */
   isStalled(now: number): boolean;
-  /** Calls back once all members that are not excluded or skipped have this member's claims. Returns a way to cancel. */
+  /**
+   * Calls `onDone` when all members that are neither excluded nor skipped have received this member's claims. Returns a
+   * function that cancels the wait.
+   */
   confirm(
     onDone: (now: number) => void,
     now: number,
     skips?: (address: string) => boolean,
   ): () => void;
-  /** Whether a linked member knows of a process that this member has not heard of. */
+  /** Whether a linked member knows of a process that is missing from this member's list. */
   missesMembers(): boolean;
-  /** Returns true if a failed member's process is known to have ended. Otherwise it begins to find that out. */
+  /** Returns true if a failed member's process is known to have exited. Otherwise starts a check in the background. */
   checkCrash(address: string, now: number): boolean;
-  /** Unlike `now`, it goes on while the machine sleeps. */
+  /** The time of day. Unlike the monotonic `now`, it keeps advancing while the machine sleeps. */
   wallClockMs(): number;
-  /** Asks for an update, from outside a step. */
+  /** Requests an update of the core from outside a step. */
   wake(): void;
   /** Whether a write may be acknowledged without a backup, if no other holder exists. */
   mayWriteAlone(): boolean;
-  /** Whether this peer has seeds, and has met no member yet. */
+  /** Whether this peer has seeds but has not yet found any other member. */
   isSeeking(): boolean;
-  /** Whether this member would keep copies that no holder takes. */
+  /** Whether this member would act as an heir, and keep copies that no holder takes. */
   mayInherit(): boolean;
-  /** Whether some store of this peer that does not evict is moving copies. Caches then leave the links to it. */
+  /**
+   * Whether a non-evicting store of this peer is moving copies. Evicting stores (caches) then yield the links'
+   * bandwidth to that store.
+   */
   hasUrgentMove(): boolean;
-  /** Calls back once the input of this turn has been handled. */
+  /** Calls back after the input of the current event-loop iteration has been handled. */
   afterInput(call: () => void): void;
   report(code: GossipErrorCode, message: string): void;
 }
 
-/** `unsure`: the wait has ended although journals are absent. */
+/** Whether a shard may open. `unsure` means that the wait has timed out while journals are still absent. */
 export type Verdict = "open" | "wait" | "unsure";
 
-/** Says whether a shard must wait for members to return with their journals. */
+/** Decides whether a shard must wait for members to return with their journals. */
 export interface Gate {
-  /** `wasCurrent`: a running process had a current copy, which this one has merged. */
+  /** `wasCurrent` is true if `copy` has merged a current copy from a running process. */
   verdictOn(copy: Copy, wasCurrent: boolean, now: number): Verdict;
 }
 
-/** The host, and what the store's core adds to it. Each part picks what it needs. */
+/** The host's services, plus the state that the store's core adds. Each component picks the fields that it needs. */
 export interface StoreContext extends StoreHost {
   readonly timers: Timers;
   readonly silence: Silence;
@@ -86,11 +97,11 @@ export interface StoreContext extends StoreHost {
   readonly gate: Gate;
   readonly stamps: StampClock;
   readonly missing: MissingHolders;
-  /** The channel over the present link to a member, if there is one. */
+  /** Returns the channel over the current link to a member, if there is such a link. */
   channelTo(address: string): Channel | undefined;
 }
 
-/** A number that no other member draws. */
+/** Returns a random 48-bit id, which is practically unique among members. */
 export function newId({ mesh }: Pick<StoreHost, "mesh">): number {
   return 1 + Math.floor(mesh.random() * 2 ** 48);
 }

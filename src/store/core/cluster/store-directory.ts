@@ -1,4 +1,4 @@
-// What the registry says about one store: who holds it, and who has a copy of which shard.
+// A read-only view of one store in the registry: its holders, and which member has a copy of which shard.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -13,22 +13,29 @@ import { NO_NOTICE, noticeIn } from "../model/holder-notice.js";
 import type { Exclusion } from "./exclusion.js";
 import { NO_EXCLUSION } from "./exclusion.js";
 
-/** One entry for each member that holds a store and is not leaving. The key is the name, the value its options. */
+/**
+ * One entry for each member that holds a store and is not leaving. The key is the store's name, and the value is the
+ * member's options for it.
+ */
 export const HOLDERS_TABLE = "store-holders";
-/** One entry for each copy. The key is that of a claim. */
+/** One entry for each copy. The key is the same as the key of the shard's claim. */
 export const COPIES_TABLE = "store-copies";
-/** One entry for each member that has loaded its journal, or waits for others. The key is the name. */
+/**
+ * One entry for each member that has loaded its journal, or is waiting for other journals. The key is the store's name.
+ */
 export const JOURNALS_TABLE = "store-journals";
-/** One entry for each member whose memory runs short. The key is the name. */
+/** One entry for each member that is low on memory. The key is the store's name. */
 export const SHORTAGES_TABLE = "store-shortages";
-/** One entry for each member whose calls cannot wait for a lease to end. The key is the name. */
+/**
+ * One entry for each member whose call timeout is too short to wait for a lease to expire. The key is the store's name.
+ */
 export const SHORT_TIMEOUTS_TABLE = "store-hurried";
-/** One entry for each holder with a {@link HolderNotice}. The key is the name. */
+/** One entry for each holder that publishes a {@link HolderNotice}. The key is the store's name. */
 export const NOTICES_TABLE = "store-moves";
 
-/** What a member that is short of memory asks of the holders. */
+/** The restrictions that a member with low memory asks the holders to observe. */
 export interface Shortage {
-  /** In a store that evicts: the bound on each of its copies. */
+  /** The maximum size of each of the member's copies. It applies only to a store that evicts. */
   readonly maxCopyBytes: number;
   readonly refusesWrites: boolean;
   readonly refusesCopies: boolean;
@@ -41,37 +48,39 @@ export const NO_SHORTAGE: Shortage = {
 };
 
 /**
+ * The states of a listed copy:
  * - `partial`: the copy has only some of the records;
- * - `whole`: it once had all;
+ * - `whole`: it had all records at some time, but may be out of date;
  * - `current`: it has all records of its epoch.
  */
 const COPY_STATES = ["partial", "whole", "current"] as const;
 
-/** Room for the copies of all shards during a move. */
+/** The size of the cache of decoded listings. It is enough for the copies of all shards during a move. */
 const MAX_DECODED_LISTINGS = 512;
 
 /** What a member announces about one of its copies. */
 export interface Listing {
-  /** Names the holder that adopted the copy last, for as long as the shard stays open there. */
+  /**
+   * Identifies the holder that adopted the copy last. An epoch lasts as long as the shard stays open at that holder.
+   */
   readonly holderEpoch: number;
-  /** Rises with each adoption in an epoch. Undefined for a member's own copy, which no other has adopted. */
+  /** The number of the adoption, which increases within an epoch. Undefined if no other member has adopted the copy. */
   readonly round: number | undefined;
   readonly state: (typeof COPY_STATES)[number];
 }
 
-/** What a directory reads. */
 export interface DirectorySources {
   readonly registry: Pick<Registry, "ownersOf">;
   readonly shards: ShardDirectory;
   metadataOf(address: string, key: "zone" | "machine"): string | undefined;
 }
 
-/** The name of the store whose shards these are. It is empty for any other group. */
+/** Returns the name of the store that a shard group belongs to, or an empty string for any other group. */
 export function storeNameIn(group = ""): string {
   return group.startsWith("store/") ? group.slice("store/".length) : "";
 }
 
-/** Whether it is the copy of a holder that has begun to serve. */
+/** Whether the listing describes a holder's own copy after that holder has started to serve. */
 export function isServed(listing: Listing | undefined): boolean {
   return listing?.state === "current" && listing.round === undefined;
 }
@@ -83,7 +92,7 @@ export function encodeListing({ holderEpoch, state, round }: Listing): Uint8Arra
 function decodeListing(text: string): Listing {
   const [holderEpoch, state, round] = fieldsIn(text);
   return {
-    // The next epoch is derived from it, and must still fit into a frame.
+    // Clamp the epoch, because the next epoch is derived from it and must still fit into a frame.
     holderEpoch:
       typeof holderEpoch === "number" ? Math.abs(Math.trunc(holderEpoch)) % 2 ** 52 || 0 : 0,
     round: typeof round === "number" && round !== 0 ? round : undefined,
@@ -108,22 +117,22 @@ function decodeShortage(text: string): Shortage {
   };
 }
 
-/** One store, as any member sees it. */
+/** The cluster-wide state of one store, as this member sees it in the registry. */
 export class StoreDirectory {
-  /** By address. */
+  /** The announced memory shortages, by address. */
   shortages: ReadonlyMap<string, Shortage> = new Map();
   readonly name: string;
   readonly group: GroupId;
   readonly #sources: DirectorySources;
   /** By address. */
   readonly #notices = new Map<string, HolderNotice>();
-  /** By their text. */
+  /** A cache of decoded listings, keyed by their encoded text. */
   readonly #listings = new Map<string, Listing>();
   #takers: ReadonlySet<string> = new Set();
-  /** What the takers were found from. */
+  /** A fingerprint of the inputs from which `#takers` was computed. */
   #weights = "";
   #areTakersStale = true;
-  /** The shard at which {@link hasAllCopies} last failed, and looks first. */
+  /** The shard at which {@link hasAllCopies} last failed. The next check starts there. */
   #lackingShard = 0;
   #exclusion = NO_EXCLUSION;
 
@@ -145,7 +154,7 @@ export class StoreDirectory {
     return this.#sources.registry.ownersOf(JOURNALS_TABLE, this.name);
   }
 
-  /** The holders, with those that are leaving. */
+  /** All holders, including those that are leaving. */
   get candidates(): ReadonlyMap<string, Candidacy> {
     return this.#sources.shards.candidatesOf(this.group);
   }
@@ -154,14 +163,15 @@ export class StoreDirectory {
     return this.candidates.size > this.holders.size;
   }
 
-  /** Whether some member would take a shard. */
+  /** Whether any member is willing to take a shard. */
   get hasTaker(): boolean {
     return [...this.candidates.keys()].some((address) => this.weightOf(address) > 0);
   }
 
   /**
-   * The members that would claim a shard. Those in their quiet period do so only if no other does. It is another
-   * object whenever a holder, a weight or the exclusion has changed.
+   * The members that would claim a shard. Members in their quiet period are included only if there are no others. The
+   * getter returns a new set whenever a holder, a weight or the exclusion has changed, so callers can compare it by
+   * identity.
    */
   get takers(): ReadonlySet<string> {
     if (!this.#areTakersStale) return this.#takers;
@@ -181,7 +191,7 @@ export class StoreDirectory {
     return this.#takers;
   }
 
-  /** What all holders speak. */
+  /** The protocol features that all holders support. */
   get dialect(): Dialect {
     return this.#exclusion.dialect;
   }
@@ -194,7 +204,10 @@ export class StoreDirectory {
     return this.#exclusion.isReplaceable;
   }
 
-  /** To be called whenever a holder or a candidacy has changed. Returns true if the exclusion differs. */
+  /**
+   * Call this whenever a holder or a candidacy has changed. Returns true if the excluded members or the dialect have
+   * changed.
+   */
   setExclusion(exclusion: Exclusion): boolean {
     const { dialect, excluded } = this.#exclusion;
     this.#exclusion = exclusion;
@@ -220,7 +233,10 @@ export class StoreDirectory {
     return this.#sources.registry.ownersOf(SHORT_TIMEOUTS_TABLE, this.name).size > 0;
   }
 
-  /** Returns true if that may move a shard or a backup. */
+  /**
+   * Reloads the shortages from the registry. Returns true if the set of members that refuse copies has changed, which
+   * may move a shard or a backup.
+   */
   onShortagesChanged(): boolean {
     const refusing = (): string =>
       [...this.shortages].flatMap(([address, each]) => (each.refusesCopies ? address : [])).join();
@@ -232,7 +248,7 @@ export class StoreDirectory {
     return refusing() !== before;
   }
 
-  /** Whether the member takes no more copies, and has no whole one of this shard. */
+  /** Whether the member refuses new copies, and does not already have a complete copy of this shard. */
   lacksRoom(address: string, shard: number): boolean {
     if (this.shortages.get(address)?.refusesCopies !== true) return false;
     return (this.copiesOf(shard).get(address)?.state ?? "partial") === "partial";
@@ -242,7 +258,10 @@ export class StoreDirectory {
     return this.#sources.shards.claimsOf(this.group, shard);
   }
 
-  /** The members at which the shard is open although it was taken from them. A hand-over would keep its origin. */
+  /**
+   * The members that still have the shard open although another holder took it over. They are recognised by a different
+   * claim origin, which a hand-over would have preserved.
+   */
   replacedHoldersOf(shard: number): string[] {
     const claims = this.claimsOf(shard);
     if (claims.size < 2) return [];
@@ -252,7 +271,7 @@ export class StoreDirectory {
     );
   }
 
-  /** The members that are handing the shard over to that one. */
+  /** The members that are handing the shard over to the member at `address`. */
   giversTo(address: string, shard: number): string[] {
     const atMs = this.claimOf(shard, address)?.origin?.atMs;
     return [...this.claimsOf(shard)].flatMap(([at, { origin }]) =>
@@ -260,7 +279,7 @@ export class StoreDirectory {
     );
   }
 
-  /** Whether every holder knows the member as one of them, and so has its claims confirmed by it. */
+  /** Whether all holders know the member as a holder, and therefore wait for it to confirm their claims. */
   isAdmitted(address: string): boolean {
     return this.candidates.get(address)?.isAdmitted === true;
   }
@@ -280,7 +299,10 @@ export class StoreDirectory {
     return copies;
   }
 
-  /** `unbacked`: the holder has every copy merged, but no other member has all of it. */
+  /**
+   * Returns the shard's replication state. `unbacked` means that the holder has merged all copies, but no other member
+   * has a complete, current copy.
+   */
   stateOf(shard: number): "closed" | "unbacked" | "backed" {
     const copies = this.copiesOf(shard);
     for (const address of this.excluded) copies.delete(address);
@@ -290,7 +312,8 @@ export class StoreDirectory {
     const { silent } = this.noticeOf(holder);
     let currentCount = 0;
     for (const [address, { holderEpoch, state }] of copies) {
-      // A third copy that is on its way takes nothing from a backup. An older release has dropped that backup by then.
+      // A third copy that is still being transferred does not affect the existing backup. An older release, however,
+      // has already dropped that backup by then.
       const isArriving = state === "partial" && this.dialect.movesByCopy;
       if (holderEpoch !== own.holderEpoch || (state !== "current" && !isArriving))
         return "unbacked";
@@ -299,7 +322,7 @@ export class StoreDirectory {
     return currentCount > 1 ? "backed" : "unbacked";
   }
 
-  /** Whether every shard is open, with a backup if two holders exist. */
+  /** Whether every shard is open, and has a backup if there are at least two holders. */
   hasAllCopies(shardCount: number): boolean {
     const needsBackup = this.holders.size - this.excluded.size > 1;
     for (let left = shardCount; left > 0; left -= 1) {
@@ -323,7 +346,7 @@ export class StoreDirectory {
     return { zone: metadataOf(address, "zone"), machine };
   }
 
-  /** 0 for a member that takes no work. One in its quiet period keeps its weight. */
+  /** The member's weight, or 0 if it takes no work. A member in its quiet period keeps its weight. */
   weightOf(address: string): number {
     const candidacy = this.candidates.get(address);
     return candidacy?.weight || candidacy?.reserveWeight || 0;

@@ -1,7 +1,8 @@
-// Sends a copy in pages. A resync only names the records that its receiver has seen, and starts over with all of them
-// if one is missing there.
+// Sends a copy in pages. For records that the receiver has already seen, a resync sends only short names (hashes and
+// expiry). If the receiver lacks a named record, the resync starts again with all records.
 //
-// Invariant: the keys are listed with the first page, and each page has its records as they are when it is sent.
+// Invariant: the set of keys is fixed when the first page is sent, and each page contains its records as they are when
+// that page is sent.
 
 import { pageAt } from "../../../mesh/core/transfer-window.js";
 import { RECEIPT_FRAME_BYTES } from "../compat/dialect.js";
@@ -15,18 +16,21 @@ import type { StoreRecord } from "../model/store-record.js";
 import { ITEM_BYTES, sizeOf } from "../model/store-record.js";
 import type { Channel } from "./channel.js";
 
-/** A whole window may be handled in one turn of the event loop, and small records take nearly as long as large ones. */
+/**
+ * The minimum share of the window for each record or name. The receiver may handle a full window in one event-loop
+ * iteration, and small records take nearly as long as large records.
+ */
 const WINDOW_BYTES_OF = { record: 1_400, name: 50 };
 const NAME_BYTES = 15;
 /** A value may expire this much earlier at one copy than at another. */
 export const EXPIRY_LAG_MS = 5_000;
 
-/** One sending of a copy. */
+/** One transfer of a copy to another member. */
 export interface Transfer {
   readonly kind: PageFrame["kind"];
   readonly round?: number | undefined;
   readonly copy: Copy;
-  /** For a first resync: what the member said of its copy when it was adopted. */
+  /** The summary that the receiver sent when it was adopted. Set only for the first attempt of a resync. */
   readonly theirs?: Summary | undefined;
   summary(): Summary;
   isWanted(): boolean;
@@ -36,12 +40,12 @@ export interface Transfer {
 type Source = Pick<Transfer, "kind" | "copy" | "summary" | "theirs">;
 type Content = Partial<Pick<Page, "names" | "packed" | "records">>;
 
-/** Has the present time whenever a page is taken. */
+/** The current time. The sender updates it before it takes each page. */
 interface Clock {
   readonly ms: number;
 }
 
-/** The pages of a copy. By default they have only what every release reads. */
+/** Yields the pages of a copy. By default they use only the format that every release can read. */
 export function* pagesOf(
   source: Source,
   clock: Clock,
@@ -67,7 +71,10 @@ export function* pagesOf(
   }
 }
 
-/** Until the last page, a backup only asks which writes of the open term the holder had committed. */
+/**
+ * Keeps only the marks that a backup needs before the last page: those that show which writes of the open term the
+ * holder had committed.
+ */
 function withOpenMarks(summary: Summary): Summary {
   const marks = summary.marks?.filter(({ term }) => term === summary.openTerm || term === NO_TERM);
   return { ...summary, marks };
@@ -79,7 +86,7 @@ function plainContents({ kind, copy }: Source, clock: Clock): Iterable<Content> 
 
 function* compactContents({ copy, theirs }: Source, clock: Clock): Iterable<Content> {
   const seenBy = theirs?.isComplete === true ? VersionVector.from(theirs) : undefined;
-  // A value that expires soon is sent, because the receiver may have dropped it before its name arrives.
+  // A value that expires soon is sent in full, because the receiver may have dropped it before its name arrives.
   const snapshot = copy.records.snapshot(seenBy, clock.ms + EXPIRY_LAG_MS);
   const names = [...snapshot.names.values()];
   for (let next = 0; next < names.length; next += MAX_NAMES)
@@ -111,7 +118,7 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     else sendCopy(channel, { ...transfer, theirs: undefined }, now);
   };
   const sendPage = (sentAtMs: number): number => {
-    // The missing records of a released copy would count as deleted.
+    // Stop if the copy was released. The receiver would treat its missing records as deleted.
     if (!isWanted() || transfer.copy.state === "discarded") return 0;
     clock.ms = clockAt(sentAtMs);
     const page = pages.next().value as Page;
@@ -128,12 +135,12 @@ export function sendCopy(channel: Channel, transfer: Transfer, now: number): voi
     if (!page.isLast) channel.pages.proceed(sendPage);
     return windowBytes;
   };
-  // Calls wait for a pull, but not for a resync.
+  // A pull takes priority, because calls wait for a pull but not for a resync.
   channel.pages.begin(sendPage, kind === "page");
   channel.pages.startWaiting(now);
 }
 
-/** In bytes of the window. */
+/** The cost of processing a page, expressed in bytes of the window. */
 function workOf({ names = [], packed, records }: Page): number {
   const recordCount = records.length + (packed?.count ?? 0);
   return names.length * WINDOW_BYTES_OF.name + recordCount * WINDOW_BYTES_OF.record;

@@ -1,4 +1,5 @@
-// What a member's release understands. The rest of the store asks a dialect, and compares no releases.
+// Describes which store protocol features a member's release supports. The rest of the store checks a dialect's flags
+// instead of comparing release numbers.
 
 import { CAPABILITIES, OWN_CAPABILITIES } from "../../../base/core/capabilities.js";
 import type { Membership } from "../../../mesh/core/member-lookup.js";
@@ -8,31 +9,34 @@ import type { FrameBody } from "../model/store-frames.js";
 import type { StoreRecord } from "../model/store-record.js";
 import { TOMBSTONE_MS } from "../model/store-record.js";
 
-/** The parts of the store's protocol that one release speaks. */
+/** The store protocol features that one release supports. */
 export interface Dialect {
-  /** It gives leases, and grants entries to near caches. */
+  /** Whether it issues leases, and grants entries to near caches. */
   readonly hasLeases: boolean;
-  /** It takes reports of the keys that were read. */
+  /** Whether it accepts reports of which keys were read. */
   readonly takesUses: boolean;
-  /** As a backup, it takes a touch without its value. */
+  /** Whether, as a backup, it accepts a touch without the value. */
   readonly takesBareTouches: boolean;
   readonly answersPings: boolean;
-  /** It keeps the last copies of a store that it has not opened. */
+  /** Whether it can act as an heir, keeping the last copies of a store that it has not opened. */
   readonly canInherit: boolean;
-  /** It knows that a holder may decline a shard, or be excluded. */
+  /** Whether it understands that a holder may decline a shard, or be excluded. */
   readonly heedsPlacement: boolean;
-  /** It says in the registry if its calls have a short timeout. */
+  /** Whether it announces in the registry that its calls have a short timeout. */
   readonly announcesShortTimeout: boolean;
-  /** It lets a shard follow its copies. Earlier releases name each holder by a hash. */
+  /** Whether it moves a shard by first copying it to the next holder. Earlier releases choose each holder by a hash. */
   readonly movesByCopy: boolean;
-  /** It answers the reads of mere callers only under a lease, so its successor need not wait for those. */
+  /**
+   * Whether it answers reads from non-holders only under a lease. Its successor then need not wait for those members'
+   * confirmations.
+   */
   readonly guardsCallers: boolean;
-  /** It keeps the receipts of a copy only for the time that they have left. */
+  /** Whether it accepts the age of transferred receipts, and keeps them only for their remaining time. */
   readonly takesReceiptAges: boolean;
-  /** It keeps a copy of each shard away from the outgoing holders of a deploy. */
+  /** Whether it keeps one copy of each shard away from the outgoing holders of a deploy. */
   readonly protectsDeploys: boolean;
   knows(operation: OperationName): boolean;
-  /** The frame as that release needs it. */
+  /** Converts a frame to the form that this release needs. */
   adapt<Body extends FrameBody>(body: Body, clockMs: number): Body;
 }
 
@@ -65,9 +69,12 @@ const MOVING_DIALECT: Dialect = {
 /** Release 0.4.0. */
 const HASHING_DIALECT: Dialect = { ...MOVING_DIALECT, movesByCopy: false };
 
-/** Release 0.3.0 rejects a frame with a longer value in a receipt. */
+/** Release 0.3.0 rejects a frame if a receipt in it has a longer value than this. */
 const MAX_RECEIPT_VALUE_BYTES = 32;
-/** It reads only the receipts of the last page, so a frame takes as many as fit beside a large one. */
+/**
+ * The maximum size of the receipts in one frame. Release 0.3.0 reads only the receipts of the last page, so the limit
+ * is as high as a frame allows while leaving space for one large receipt.
+ */
 export const RECEIPT_FRAME_BYTES = 1_000_000;
 
 /** Release 0.3.0. It skips the fields that it does not know, such as terms. */
@@ -94,7 +101,7 @@ export function dialectOf(capabilities: number): Dialect {
   return (capabilities & CAPABILITIES.storeOutgoing) === 0 ? LEASING_DIALECT : OWN_DIALECT;
 }
 
-/** What all these members speak. Those whose capabilities are not known yet do not count. */
+/** Returns the features that all these members support. Members whose capabilities are not yet known are ignored. */
 export function commonDialect(addresses: readonly string[], membership: Membership): Dialect {
   const known = addresses.map((address) => membership.capabilitiesOf(address) || OWN_CAPABILITIES);
   return dialectOf(known.reduce((common, each) => common & each, OWN_CAPABILITIES));
@@ -106,7 +113,8 @@ function forOldestRelease<Body extends FrameBody>(body: Body, clockMs: number): 
     ({ answer }) => (answer.value?.length ?? 0) <= MAX_RECEIPT_VALUE_BYTES,
   );
   if (!("isLast" in body)) return { ...body, receipts };
-  // If it forgets a tombstone while a copy arrives, it drops the older records that follow.
+  // Renew the tombstones' lifetime. If release 0.3.0 forgets a tombstone during a transfer, it drops the older records
+  // that arrive afterwards.
   const renewed = (record: StoreRecord): StoreRecord =>
     record.kind === "value" ? record : { ...record, expiresAtMs: clockMs + TOMBSTONE_MS };
   return { ...body, receipts, records: body.records.map(renewed) };

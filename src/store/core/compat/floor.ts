@@ -1,17 +1,21 @@
-// Release 0.3.0 has no terms. Its records and copies are judged by a floor: the highest stamp that a copy has dropped.
+// Compatibility with release 0.3.0, which has no terms. It decides whether a missing record was deleted by using a
+// floor: the highest stamp that a copy has dropped.
 
 import type { StoreRecord } from "../model/store-record.js";
 import { lastChangeOf } from "../model/store-record.js";
 
-/** The term of a record from that release. Its mark is the floor that holders of that release have reached. */
+/**
+ * The term given to records from release 0.3.0. The mark of this term is the floor that holders of that release have
+ * reached.
+ */
 export const NO_TERM = 0;
 
-/** Whether a copy that opened empty at `since`, and lacks the record, counts as having dropped it. */
+/** Whether a copy that opened empty at `since`, and lacks the record, is assumed to have dropped that record. */
 export function isBelowFloor(record: StoreRecord, since: number, floor: number): boolean {
   return record.stamp > since && lastChangeOf(record) <= floor;
 }
 
-/** Decides how far the records that one copy drops raise its floor. */
+/** Decides how far a copy's floor rises when the copy drops a record. */
 export class FloorRule {
   #latestWithoutTerm = 0;
 
@@ -20,7 +24,10 @@ export class FloorRule {
     this.#latestWithoutTerm = Math.max(this.#latestWithoutTerm, lastChangeOf(record));
   }
 
-  /** That release forgets expired keys much later, so they must not raise the floor above its unseen records. */
+  /**
+   * Release 0.3.0 forgets expired keys much later, so an expired key must not raise the floor above that release's
+   * records that this copy has not seen.
+   */
   floorAfter({ kind, stamp }: StoreRecord): number {
     return kind === "expired" ? Math.min(stamp, this.#latestWithoutTerm) : stamp;
   }

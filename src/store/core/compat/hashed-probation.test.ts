@@ -22,22 +22,25 @@ test.each([
   ["is old and has room", [{}, {}, FAR], ["declines"], undefined],
   ["lacks room while another declines", [SMALL], ["too-large", "declines"], "too-large"],
   ["lacks room while none declines", [SMALL], ["too-large"], undefined],
-])("the notice of a member that %s", (_, traits, notices, expected) => {
-  const sites = traits.map((own) => ({
-    status: "working",
-    room: { inMaxBytes: Infinity },
-    ...own,
-  }));
-  const written = [];
-  const registry = {
-    set: (_table, _key, bytes) => written.push(...JSON.parse(Buffer.from(bytes).toString())),
-    delete: () => written.push(undefined),
-  };
-  announceProbation({ registry, directory: directoryWith(notices) }, { own: sites[0], sites }, 0);
-  expect(written).toEqual([expected]);
-});
+])(
+  "announces the expected probation notice for a member that %s",
+  (_, traits, notices, expected) => {
+    const sites = traits.map((own) => ({
+      status: "working",
+      room: { inMaxBytes: Infinity },
+      ...own,
+    }));
+    const written = [];
+    const registry = {
+      set: (_table, _key, bytes) => written.push(...JSON.parse(Buffer.from(bytes).toString())),
+      delete: () => written.push(undefined),
+    };
+    announceProbation({ registry, directory: directoryWith(notices) }, { own: sites[0], sites }, 0);
+    expect(written).toEqual([expected]);
+  },
+);
 
-test("a member declines only while none finds the store too large", () => {
+test("a member on probation declines shards only while no holder reports the store as too large", () => {
   const directories = [[], ["declines"], ["declines", "too-large"]].map(directoryWith);
   expect(directories.map((each) => declinesOnProbation(each, 0))).toEqual([false, true, false]);
 });

@@ -1,5 +1,5 @@
-// Probation beside release 0.4.0, where a hash names the holders. A new member whose backups would be at other new
-// members, for the sake of zones or machines, declines to hold shards.
+// Probation in a cluster with release 0.4.0, where a hash chooses the holders. A new member declines to hold shards if
+// spreading over zones or machines would put their backups on other new members.
 
 import { encodeFields, fieldsIn } from "../../../base/core/json-fields.js";
 import type { Registry } from "../../../registry/core/registry.js";
@@ -7,7 +7,10 @@ import type { Owners } from "../../../registry/core/registry-index.js";
 import type { HolderNotice } from "../model/holder-notice.js";
 import type { Site } from "../model/site.js";
 
-/** One entry for each holder that declines shards, or objects to that. The key is the store's name. */
+/**
+ * One entry for each holder that declines shards, or objects to other holders declining them. The key is the store's
+ * name.
+ */
 export const PROBATION_TABLE = "store-probation";
 
 interface Directory {
@@ -15,10 +18,13 @@ interface Directory {
   readonly probations: Owners;
 }
 
-/** `declines` is void while some holder finds the store `too-large` for one member. */
+/** `declines` has no effect while any holder announces that the store is `too-large` for one member. */
 type ProbationNotice = "declines" | "too-large";
 
-/** That release announces neither its age nor its room, and is likely to have this member's `maxBytes`. */
+/**
+ * Estimates the notice of a 0.4.0 member. That release announces neither its age nor its capacity, so it is assumed to
+ * have this member's `maxBytes`.
+ */
 export function guessedNotice(
   notice: HolderNotice,
   own: HolderNotice,
@@ -31,7 +37,7 @@ export function declinesOnProbation(directory: Directory, address: string): bool
   return directory.probations.has(address) && !hasNotice(directory, "too-large");
 }
 
-/** Without a survey, it withdraws this member's notice. */
+/** Publishes this member's probation notice. If `survey` is undefined, the notice is withdrawn. */
 export function announceProbation(
   { registry, directory }: { registry: Pick<Registry, "set" | "delete">; directory: Directory },
   survey: { own: Site; sites: ReadonlyMap<string, Site> } | undefined,

@@ -1,4 +1,4 @@
-// Callers of release 0.3.0 do not announce a short timeout, so a holder learns it from their calls.
+// Callers of release 0.3.0 do not announce a short timeout, so a holder detects it from their calls.
 
 import type { Call } from "../model/store-frames.js";
 import { SHORT_TIMEOUT_MS } from "../model/store-frames.js";
@@ -6,7 +6,7 @@ import type { Dialect } from "./dialect.js";
 
 const REMEMBERED_MS = 3_600_000;
 
-/** The short timeouts that one holder has seen. */
+/** Remembers whether a holder has recently received a call with an unannounced short timeout. */
 export class UnannouncedTimeouts {
   #untilMs = Number.NEGATIVE_INFINITY;
 

@@ -1,7 +1,7 @@
-// One member's copy of one shard: its records, its receipts, and what it has seen.
+// One member's copy of one shard: its records, its receipts and its version vector.
 //
-// Invariant: `highestStamp` is at least the stamp of every change that the copy has, or has seen. Each change
-// goes through this class, which tells the journal.
+// Invariant: `highestStamp` is at least the stamp of every change that the copy has or has seen. Every change goes
+// through this class, which reports it to the journal.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
 import { FloorRule, NO_TERM } from "../compat/floor.js";
@@ -14,25 +14,25 @@ import { forgotten, lastChangeOf } from "../model/store-record.js";
 import { Receipts } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 
-/** The memory of one store at this member. */
+/** The memory usage of one store at this member. */
 export interface Usage extends RecordMemory {
   readonly guard: MemoryGuard;
-  /** The records of all copies. */
+  /** The size of the records of all copies. */
   recordBytes: number;
-  /** The records of the shards that are open here. */
+  /** The size of the records of the shards that are open here. */
   heldBytes: number;
   receiptBytes: number;
 }
 
 type CopyState =
-  /** This member keeps it for another holder, or for none. */
+  /** This member keeps the copy for another holder, or for no holder at all. */
   | "kept"
-  /** Its shard is open here, so only this member changes it. */
+  /** The shard is open here, so only this member changes the copy. */
   | "held"
-  /** It has given its memory back, and must not be used. */
+  /** The copy has released its memory, and must not be used. */
   | "discarded";
 
-/** One copy. Its version vector says how much of the shard it has. */
+/** A copy of one shard. Its version vector records which of the shard's changes it has seen. */
 export class Copy {
   readonly shard: number;
   readonly usage: Usage;
@@ -41,9 +41,15 @@ export class Copy {
   state: CopyState = "kept";
   versions = new VersionVector();
   highestStamp = 0;
-  /** Its expiries may be late, because the machine may have slept. So it counts as different from every other copy. */
+  /**
+   * True if the expiry times are unreliable, for example because the machine may have slept. Such a copy has no digest,
+   * so it never equals another copy.
+   */
   isDoubtful = false;
-  /** It comes from a disk, and has not served since. Other disks may have later writes. It may be doubtful too, or not. */
+  /**
+   * True if the copy was loaded from disk and has not served since, so other disks may have later writes. Independent
+   * of `isDoubtful`.
+   */
   isRecovered = false;
   log: ChangeLog | undefined;
   bytes = 0;
@@ -70,7 +76,7 @@ export class Copy {
       openStamp: 0,
       isRecovered,
       isAllSeen: false,
-      // Last, because V8 is slow to add fields after a spread.
+      // The spread comes last, because V8 is slow to add fields after a spread.
       ...this.versions.summary,
     };
   }
@@ -96,7 +102,9 @@ export class Copy {
     this.isRecovered = true;
   }
 
-  /** Whether the marks cover all records, or once did. It visits each of them. */
+  /**
+   * Whether the version vector covers every record, or did so before old terms were dropped. This scans all records.
+   */
   isAllSeen(): boolean {
     const { records, versions } = this;
     return records.everyVersion(
@@ -110,7 +118,10 @@ export class Copy {
     this.versions.fold(this.records.all("value"));
   }
 
-  /** The time by which its values expire. Those from a disk wait for the merge, because the clock may be wrong. */
+  /**
+   * The time against which expiry is checked. Values loaded from disk do not expire before the merge, because the clock
+   * may be wrong.
+   */
   expiryClock(clockMs: number): number {
     return this.isRecovered ? 0 : clockMs;
   }
@@ -119,7 +130,7 @@ export class Copy {
     this.isDoubtful = true;
   }
 
-  /** Each record has been compared with that of another copy. */
+  /** Marks the expiry times as reliable. Called after each record has been compared with another copy's record. */
   onExpiriesChecked(): void {
     this.isDoubtful = false;
   }
@@ -128,7 +139,7 @@ export class Copy {
     this.log = log;
   }
 
-  /** From now on, its lack of a record proves nothing. */
+  /** Clears the version vector. Afterwards, a record's absence from this copy does not imply that it was deleted. */
   resetVersions(): void {
     this.versions = new VersionVector();
   }
@@ -138,7 +149,10 @@ export class Copy {
     this.log?.add({ type: "put", record });
   }
 
-  /** Stores the values whose keys are certainly new, and returns the others. None may be above `highestStamp`. */
+  /**
+   * Stores the packed values whose keys are certainly new, and returns the remaining values as records. No value's
+   * stamp may exceed `highestStamp`.
+   */
   addPacked(packed: PackedValues, highestStamp: number): StoreRecord[] {
     assert(this.state !== "discarded", "a discarded copy takes no record");
     const { log } = this;
@@ -146,7 +160,10 @@ export class Copy {
     return this.records.addPacked(packed, log && ((record) => log.add({ type: "put", record })));
   }
 
-  /** Stores the next change of a term of which the copy has had all earlier ones. */
+  /**
+   * Stores the next change of a term, and marks it as seen. The copy must already have seen all earlier changes of that
+   * term.
+   */
   commit(record: StoreRecord): void {
     this.#store(record);
     this.versions.see(record.term, lastChangeOf(record));
@@ -167,13 +184,16 @@ export class Copy {
     this.log?.add({ type: "forget", record: kind === "value" ? forgotten(record) : record });
   }
 
-  /** The receipt must be among the copy's. */
+  /** Marks a receipt as committed, and journals it. The receipt must already have been added to this copy. */
   commitReceipt(receipt: Receipt): void {
     if (receipt.isPending) receipt.isPending = false;
     this.log?.add({ type: "receipt", receipt });
   }
 
-  /** To be called once this copy has merged all records and receipts of the other. */
+  /**
+   * Merges another copy's summary into this copy. Call it only after all of that copy's records and receipts have been
+   * merged.
+   */
   absorb(summary: Summary): void {
     const isOnlySource = !this.versions.isComplete;
     if (summary.isComplete)
@@ -185,7 +205,7 @@ export class Copy {
     this.logSummary();
   }
 
-  /** The same for a copy that has become equal to the other. */
+  /** Replaces the version vector with that of another copy. Call it after this copy has become equal to that copy. */
   takeOver(summary: Summary): void {
     this.resetVersions();
     this.absorb(summary);
@@ -197,7 +217,7 @@ export class Copy {
     for (const receipt of this.receipts.committed()) this.log.add({ type: "receipt", receipt });
   }
 
-  /** Gives its bytes back. The copy must not be used afterwards. */
+  /** Releases the copy's memory. The copy must not be used afterwards. */
   discard(): void {
     assert(!this.isHeld, "the copy of an open shard stays");
     this.state = "discarded";

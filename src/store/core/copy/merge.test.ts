@@ -42,7 +42,7 @@ function merged(own: Side, { records = [], ...fields }: Side) {
   return { copy, merge, records: recordsIn(copy) };
 }
 
-/** The result must not depend on which copy merges the other. */
+/** Merges in both directions, and asserts the same result for each. */
 function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {}): void {
   for (const [own, other] of [
     [a, b],
@@ -58,68 +58,68 @@ function expectEitherWay(a: Side, b: Side, expected: StoreRecord[], losses = {})
   }
 }
 
-describe("a record that one copy lacks", () => {
+describe("merging a record that one copy lacks", () => {
   const records = [record(10)];
 
-  test("stays if that copy has not seen it", () => {
+  test("keeps the record if the copy that lacks it has never seen it", () => {
     expectEitherWay({ records, marks: [mark(1, 10)] }, { marks: [mark(1, 9)] }, records);
   });
 
-  test("counts as revived if an old copy adds it to one that has opened empty since", () => {
+  test("counts the record as revived if an old copy adds it to a copy that opened empty later", () => {
     expectEitherWay({ records, isOld: true }, { since: 15 }, records, { revived: 1 });
   });
 
-  test("goes if that copy has seen it", () => {
+  test("drops the record if the copy that lacks it has seen it", () => {
     expectEitherWay({ records }, { marks: [mark(1, 10)] }, []);
   });
 
-  test("goes, and counts as doubted, if a missed and forgotten delete may have been its own", () => {
+  test("drops the record and counts it as doubted if a missed, forgotten delete may have been for its key", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 10)] }, [], { doubted: 1 });
   });
 
-  test("stays if it is later than that delete", () => {
+  test("keeps the record if it is newer than the missed, forgotten delete", () => {
     expectEitherWay({ records }, { marks: [mark(2, 20, 9)] }, records);
   });
 
-  test("stays despite that delete if it is a tombstone", () => {
+  test("keeps a tombstone despite a missed, forgotten delete", () => {
     const tombstones = [record(10, { kind: "deleted" })];
     expectEitherWay({ records: tombstones }, { marks: [mark(2, 20, 20)] }, tombstones);
   });
 
-  test("arrives as a tombstone if it has expired", () => {
+  test("stores an expired value as a tombstone", () => {
     const expired = record(10, { expiresAtMs: clockAt(0) });
     expect(merged({}, { records: [expired] }).records).toMatchObject([{ kind: "expired" }]);
   });
 });
 
-describe("of two versions of a key", () => {
+describe("merging two versions of a key", () => {
   const [early, late] = [record(10), record(20, { term: 2 })];
   const marks = [mark(1, 10), mark(2, 20)];
   const guess = { ...late, guessedSince: 5 };
 
-  test("equal ones change nothing", () => {
+  test("changes nothing if the versions are equal", () => {
     expectEitherWay({ records: [early], marks }, { records: [early], marks }, [early]);
   });
 
   test.each([
     ["neither", []],
     ["each", marks],
-  ])("the later prevails if %s copy has seen the other's", (_, seen) => {
+  ])("the later version wins if %s copy has seen the other copy's version", (_, seen) => {
     expectEitherWay({ records: [early], marks: seen }, { records: [late], marks: seen }, [late]);
   });
 
-  test("the one that has replaced the other prevails, whatever its stamp", () => {
+  test("a version that has replaced the other version wins, even with an earlier stamp", () => {
     expectEitherWay({ records: [early], marks }, { records: [late] }, [early]);
   });
 
-  test("a touch prevails over its own write, but undoes no delete", () => {
+  test("a touch wins over the write that it touched, but not over a delete", () => {
     const touched = record(10, { touched: 30 });
     const deleted = record(20, { kind: "deleted" });
     expectEitherWay({ records: [touched] }, { records: [early] }, [touched]);
     expectEitherWay({ records: [touched] }, { records: [deleted] }, [deleted]);
   });
 
-  test("a value from an older copy refutes a guess that the key was absent", () => {
+  test("a value from a copy that opened earlier wins over a write that assumed the key was absent", () => {
     expectEitherWay({ records: [early], since: 4 }, { records: [guess], since: 5 }, [early], {
       undone: 1,
     });
@@ -130,12 +130,12 @@ describe("of two versions of a key", () => {
     ["a tombstone", { records: [record(10, { kind: "deleted" })] }, 0],
     ["a value from an old copy", { records: [early], isOld: true }, 0],
     ["a younger copy's guess", { records: [record(30, { guessedSince: 6 })] }, 1],
-  ])("a guess prevails over %s", (_, other, undone) => {
+  ])("a write that assumed the key was absent wins over %s", (_, other, undone) => {
     expectEitherWay(other, { records: [guess], since: 5 }, [guess], { undone });
   });
 });
 
-describe("a write to an old value, in a copy that has forked at stamp 11", () => {
+describe("a write based on a stale value, in a copy that forked at stamp 11", () => {
   const fork = mark(11, 11);
   const guess = record(50, { term: 3, guessedSince: 11 });
   const forked = { records: [guess], marks: [mark(1, 10), fork] };
@@ -144,11 +144,11 @@ describe("a write to an old value, in a copy that has forked at stamp 11", () =>
     ["a missed write", { records: [record(20)] }],
     ["a missed delete", { records: [record(20, { kind: "deleted" })] }],
     ["a later fork", { records: [record(30, { guessedSince: 21 })], marks: [mark(21, 21)] }],
-  ])("yields to %s", (_, other) => {
+  ])("loses to %s", (_, other) => {
     expectEitherWay(forked, other, other.records, { undone: 1 });
   });
 
-  describe("ten minutes after the fork first served", () => {
+  describe("made ten minutes after the fork first served", () => {
     const SERVED_AT = 5e9;
     const marks = [...forked.marks, mark(SERVED_AT, 11)];
     const late = { ...guess, stamp: SERVED_AT + 6e8 };
@@ -157,24 +157,24 @@ describe("a write to an old value, in a copy that has forked at stamp 11", () =>
     test.each([
       ["an old value", 11],
       ["the key's absence", summary().since],
-    ])("prevails over a missed write, also if it relies on %s", (_, guessedSince) => {
+    ])("wins over a missed write, even if it relies on %s", (_, guessedSince) => {
       const records = [{ ...late, guessedSince }];
       const earlier = [{ ...late, guessedSince, stamp: late.stamp - 1 }];
       expectEitherWay({ records, marks }, missed, records);
       expectEitherWay({ records: earlier, marks }, missed, missed.records, { undone: 1 });
     });
 
-    test("still yields to a missed delete", () => {
+    test("still loses to a missed delete", () => {
       const records = [record(20, { kind: "deleted" })];
       expectEitherWay({ records: [late], marks }, { records }, records, { undone: 1 });
     });
 
-    test("prevails in a fork of release 0.5.0, which has no date", () => {
+    test("wins over a missed write if the fork is from release 0.5.0, which does not record when it first served", () => {
       expectEitherWay({ ...forked, records: [late] }, missed, [late]);
     });
   });
 
-  test("yields to a missed delete that is forgotten", () => {
+  test("loses to a missed delete whose tombstone has been forgotten", () => {
     expectEitherWay(forked, { marks: [mark(1, 20, 20)] }, [], { doubted: 1 });
   });
 
@@ -183,7 +183,7 @@ describe("a write to an old value, in a copy that has forked at stamp 11", () =>
     ["a missed write that has expired", { records: [record(20, { kind: "expired" })] }],
     ["a write of the same fork", { records: [record(20)], marks: [fork] }],
     ["a write of a copy that opened empty", { records: [record(20)], since: 15 }],
-  ])("prevails over %s", (_, other) => {
+  ])("wins over %s", (_, other) => {
     expectEitherWay(forked, other, [guess]);
   });
 });
@@ -193,54 +193,81 @@ test.each([
   ["goes if it precedes its copy's fork", { marks: [mark(11, 11)] }, {}, 1],
   ["stays if its copy has kept running", {}, {}, 0],
   ["stays if the shard was lost since", { isRecovered: true }, { since: 15 }, 0],
-])("a value whose term the other copy may have dropped %s", (_, own, other, tooOld) => {
-  const records = [record(10)];
-  const expected = tooOld > 0 ? [] : records;
-  expectEitherWay({ records, ...own }, { foldedUntil: 20, ...other }, expected, { tooOld });
-});
+])(
+  "a value from a term that the other copy may have dropped from its version vector %s",
+  (_, own, other, tooOld) => {
+    const records = [record(10)];
+    const expected = tooOld > 0 ? [] : records;
+    expectEitherWay({ records, ...own }, { foldedUntil: 20, ...other }, expected, { tooOld });
+  },
+);
 
-test("a value of a dropped term goes without a report if the copies share a later term", () => {
+test("a value from a dropped term is removed without counting as a loss if the copies share a later term", () => {
   const marks = [mark(2, 30)];
   const returning = { records: [record(10)], isRecovered: true, marks };
   expectEitherWay(returning, { foldedUntil: 20, marks }, []);
 });
 
-test("a tombstone of a dropped term does not make a holder pull a loaded copy", () => {
+test("a loaded copy counts as fully seen despite a tombstone from a dropped term, so a holder need not pull it", () => {
   const copy = copyOf({ records: [record(10, { kind: "deleted" })], foldedUntil: 20 });
   copy.onLoaded();
   expect(copy.isAllSeen()).toBe(true);
 });
 
-describe("a clear", () => {
+describe("merging a clear", () => {
   const clear = record(20, { kind: "deleted", key: keyOfPrefix("k"), term: 2 });
 
-  test("removes only the other copy's earlier values under its prefix", () => {
+  test("removes only the other copy's earlier values that have the cleared prefix", () => {
     const spared = [record(10, { key: "other" }), record(30, { key: "k2" })];
     expectEitherWay({ records: [clear] }, { records: [record(11), ...spared] }, [clear, ...spared]);
   });
 
-  test("also removes a value that both copies have, and spares their other keys", () => {
+  test("also removes a value that both copies have, and keeps keys outside the prefix", () => {
     const spared = record(11, { key: "other" });
     const shared = [record(10), spared];
     const other = { records: [clear, ...shared], marks: [mark(1, 11)] };
     expect(merged({ records: shared }, other).records).toEqual([clear, spared]);
   });
 
-  test("keeps a cleared value from refuting a later guess", () => {
+  test("prevents a cleared value from overriding a later write that assumed the key was absent", () => {
     const records = [clear, record(30, { term: 2, guessedSince: 5 })];
     expectEitherWay({ records: [record(10)] }, { records, since: 5 }, records);
   });
 });
 
-describe("the expiry of a version that both copies have", () => {
+describe("the expiry time of a version that both copies have", () => {
   const expiring = (inMs: number) => [record(10, { expiresAtMs: clockAt(inMs) })];
 
   test.each([
-    ["stays between running copies", {}, {}, 500, 1_000],
-    ["stays between copies from disks", { isRecovered: true }, { isRecovered: true }, 500, 1_000],
-    ["passes from a running copy to one from a disk", { isRecovered: true }, {}, 1_101, 1_101],
-    ["is replaced after a step of the clock", { isDoubtful: true }, {}, 899, 899],
-    ["stays if the transfer explains the difference", { isDoubtful: true }, {}, 900, 1_000],
+    ["is unchanged when both copies are from running processes", {}, {}, 500, 1_000],
+    [
+      "is unchanged when both copies were loaded from disk",
+      { isRecovered: true },
+      { isRecovered: true },
+      500,
+      1_000,
+    ],
+    [
+      "is taken from a running copy if the local copy was loaded from disk",
+      { isRecovered: true },
+      {},
+      1_101,
+      1_101,
+    ],
+    [
+      "is taken from the other copy after the local clock has jumped",
+      { isDoubtful: true },
+      {},
+      899,
+      899,
+    ],
+    [
+      "is unchanged if the difference is within the transfer delay",
+      { isDoubtful: true },
+      {},
+      900,
+      1_000,
+    ],
   ])("%s", (_, own, other, otherMs, expectedMs) => {
     const { copy, records } = merged(
       { ...own, records: expiring(1_000) },
@@ -251,10 +278,10 @@ describe("the expiry of a version that both copies have", () => {
   });
 });
 
-describe("before the last page", () => {
+describe("before the last page of a merge", () => {
   const marks = [mark(1, 10)];
 
-  test("a whole copy does not change", () => {
+  test("a complete copy does not change", () => {
     const dropped = record(5, { key: "dropped" });
     const copy = copyOf({ records: [dropped] });
     const state = () => [recordsIn(copy), copy.receipts.all(), copy.summary.marks];
@@ -265,14 +292,14 @@ describe("before the last page", () => {
     expect(state()).toEqual([[record(10)], [receipt(1)], marks]);
   });
 
-  test("a new copy takes the records, but not the version vector", () => {
+  test("an incomplete copy stores the records, but does not adopt the version vector", () => {
     const copy = copyOf({ isComplete: false });
     new Merge(copy, summary({ marks })).add(page({ records: [record(10)] }), 0);
     expect(recordsIn(copy)).toEqual([record(10)]);
     expect(copy.summary).toMatchObject({ isComplete: false, marks: [] });
   });
 
-  test("the memory guard hears of what each page holds back, which omits known records", () => {
+  test("the size of each page's buffered items, excluding known records, is reported to the memory guard", () => {
     const copy = copyOf({ records: [record(10)] });
     const growths: number[] = [];
     copy.usage.guard.onGrown = (bytes) => growths.push(bytes);

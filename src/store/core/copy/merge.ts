@@ -1,7 +1,7 @@
-// Merges another copy into this member's, page by page. The other copy does not change meanwhile.
+// Merges another copy into this member's copy, page by page. The other copy does not change during the merge.
 //
-// Invariant: a copy's lack of a record removes it only if that copy has seen it, or if the removal is counted as
-// a loss. The version vector grows only with the last page, so a merge that breaks off proves nothing.
+// Invariant: a record that one copy lacks is removed only if that copy has seen it, or if the removal is counted as a
+// loss. The version vector grows only with the last page, so an aborted merge marks nothing as seen.
 
 import { HARMLESS_BYTES } from "../memory/memory-guard.js";
 import type { Page, Receipt, Summary } from "../model/store-frames.js";
@@ -14,25 +14,27 @@ import { fateOf, sidesOf, winnerOf } from "./precedence.js";
 import { sizeOfReceipt } from "./receipts.js";
 import { VersionVector } from "./version-vector.js";
 
-/** Expiries differ this much only by the time that records take to arrive. */
+/**
+ * Expiry times that differ by at most this much count as equal, because transfer delay alone explains the difference.
+ */
 export const SAME_EXPIRY_MS = 100;
 const DISPUTED_EXPIRY_MS = 60_000;
 
-/** The keys that a merge has dropped or changed without proof that this was right. */
+/** Counts of the keys that a merge has dropped or changed without proof that this was correct. */
 export interface MergeLosses {
-  /** A forgotten delete may have been theirs. */
+  /** Keys dropped because a forgotten delete may have been for them. */
   doubted: number;
-  /** They come from an old copy, and the other no longer remembers their terms. */
+  /** Keys of an old copy, dropped because the other copy no longer remembers their terms. */
   tooOld: number;
-  /** Their latest write was a guess, which the other copy refutes. */
+  /** Keys whose latest write was undone, because it was a guess that the other copy contradicts. */
   undone: number;
-  /** An old copy has added them to one that opened empty, and they may have been deleted in between. */
+  /** Keys that an old copy added to a copy that opened empty. They may have been deleted in between. */
   revived: number;
-  /** Two disks disagree on their lifetimes. */
+  /** Keys whose expiry times differ between two disks. */
   disputed: number;
 }
 
-/** One merge. */
+/** The state of one merge in progress. */
 export class Merge {
   /** Whether a record of the copy has changed. */
   hasChanged = false;
@@ -42,7 +44,10 @@ export class Merge {
   readonly #source: VersionVector;
   /** The keys that both copies have. */
   readonly #sharedKeys = new Set<string>();
-  /** A whole copy may serve if the source falls silent, so it takes records only together with their receipts. */
+  /**
+   * Records and receipts buffered until the last page. A complete copy may start to serve if the source goes silent, so
+   * it must apply records only together with their receipts.
+   */
   #heldBack = nothingHeldBack();
   #hasNewClear = false;
 
@@ -53,7 +58,8 @@ export class Merge {
   }
 
   add({ summary, records, receipts, isLast }: Page, now: number): void {
-    // On the wire, the answer to an adoption also lacks the digest if it lacks the receipts.
+    // Take the digest from the page. The summary in the answer to an adoption has no digest if its receipts were
+    // omitted.
     this.#summary = { ...this.#summary, digest: summary.digest };
     const { versions, usage } = this.#copy;
     const held = this.#heldBack;
@@ -152,7 +158,10 @@ function nothingHeldBack(): { records: StoreRecord[]; receipts: Receipt[]; bytes
   return { records: [], receipts: [], bytes: 0 };
 }
 
-/** Ranks the lifetimes of a copy. A doubtful one has no digest, and one from a disk depends on the time of day. */
+/**
+ * Ranks how reliable a copy's expiry times are. A doubtful copy has no digest, and the times of a copy loaded from disk
+ * depend on the time of day.
+ */
 function trustIn({ digest, isRecovered }: Pick<Summary, "digest" | "isRecovered">): number {
   return 2 * Number(!isRecovered) + Number(digest !== undefined);
 }

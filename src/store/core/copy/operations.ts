@@ -1,6 +1,6 @@
-// What each operation does to a shard: its answer, and the records that it writes.
+// Executes each operation on a shard, and returns its answer and the records to write.
 //
-// Invariant: each record that an operation writes has a new stamp of the present term, in rising order.
+// Invariant: every record that an operation writes has a new stamp in the current term, and the stamps increase.
 
 import { assert, isAsserting } from "../../../base/core/assert.js";
 import { fieldsIn, fieldsText } from "../../../base/core/json-fields.js";
@@ -18,7 +18,7 @@ export const JSON_MARK = String.fromCharCode(ENCODINGS.indexOf("json"));
 export const NO_RECORDS: readonly StoreRecord[] = [];
 const UNNOTICED_GAIN_MS = 3_000;
 
-/** A shard with the writes that are not acknowledged yet. */
+/** A view of a shard that includes the writes that are not yet acknowledged. */
 export interface ShardView {
   readonly term: number;
   readonly versions: VersionVector;
@@ -33,7 +33,9 @@ export interface Effect {
   readonly records: readonly StoreRecord[];
 }
 
-/** Whether a cached answer may be wrong after the write. Readers may miss a conditional touch that lengthens a lifetime a little. */
+/**
+ * Whether the operation invalidates cached answers. A conditional touch that only slightly extends a lifetime does not.
+ */
 export function outdatesReads(operation: Operation, view: ShardView, now: number): boolean {
   if (operation.name !== "touch" || operation.ifVersion === undefined)
     return OPERATIONS[operation.name].isWrite;
@@ -43,7 +45,7 @@ export function outdatesReads(operation: Operation, view: ShardView, now: number
   return gainMs < 0 || gainMs > UNNOTICED_GAIN_MS;
 }
 
-/** The present records of the keys that a write concerns. */
+/** The current records of the keys that a write affects. */
 export function recordsOf({ name, key }: Operation, view: ShardView, now: number): StoreRecord[] {
   const keys = OPERATIONS[name].isScan
     ? [...view.keys().filter((each) => each.startsWith(key)), keyOfPrefix(key)]
@@ -57,7 +59,7 @@ export function read(id: number, key: string, view: ShardView, now: number): Ans
 }
 
 type Executor = (call: Call, view: ShardView, now: number) => Effect;
-/** Writes one key, whose present record is `found`. */
+/** Executes a write to one key. `found` is the key's current record. */
 type KeyWrite = (
   call: Call,
   found: StoreRecord | undefined,
@@ -113,7 +115,7 @@ function get({ id, operation }: Call, view: ShardView, now: number): Effect {
   return unchanged(read(id, operation.key, view, now));
 }
 
-/** Without a value, the load has failed. */
+/** Stores a loaded value unless the key already has a value. A call without a value means that the load failed. */
 function fill(call: Call, view: ShardView, now: number): Effect {
   const { key, value } = call.operation;
   const found = view.read(key, clockAt(now));
@@ -128,7 +130,7 @@ function touch(call: Call, found: StoreRecord | undefined, view: ShardView, now:
   return { answer: answerOf(call.id, "done"), records: [touched] };
 }
 
-/** It also leaves a tombstone for an absent key, which another copy may have. */
+/** Deletes a key. It writes a tombstone even if the key is absent here, because another copy may have the key. */
 function remove(call: Call, found: StoreRecord | undefined, view: ShardView, now: number): Effect {
   const { shard, key } = call.operation;
   const answer = answerOf(call.id, found?.kind === "value" ? "done" : "absent");
@@ -197,7 +199,10 @@ function put(
   return { answer, records: [record] };
 }
 
-/** Even a plain write to a value from before a fork is a guess: a saved session must not undo a logout that was missed. */
+/**
+ * Returns the write's `guessedSince`, or 0 if the write is not a guess. Even an unconditional write over a value from
+ * before a fork is a guess: saving a session must not undo a logout that the fork missed.
+ */
 function guessOf(
   found: StoreRecord | undefined,
   reliesOnOld: boolean,
@@ -210,7 +215,10 @@ function guessOf(
   return reliesOnOld && (isUnchecked || found.guessedSince !== 0) ? since : 0;
 }
 
-/** The tombstone of the prefix stops the keys that only other copies have. */
+/**
+ * Deletes all keys with a prefix. An additional tombstone for the prefix itself covers keys that only other copies
+ * have.
+ */
 function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   const { shard, key: prefix } = operation;
   const live = view.keys().filter((key) => key.startsWith(prefix) && isLive(key, view, now));
@@ -219,7 +227,7 @@ function clear({ id, operation }: Call, view: ShardView, now: number): Effect {
   return { answer: answerOf(id, "done"), records };
 }
 
-/** A list comes in sorted pages. */
+/** Returns the next page of keys, in sorted order. */
 function listKeys({ id, operation }: Call, view: ShardView, now: number): Answer {
   const [after = ""] = operation.value === undefined ? [] : fieldsIn(operation.value);
   const keys = view.keys().filter((key) => key > String(after) && key.startsWith(operation.key));

@@ -1,4 +1,4 @@
-// What becomes of one key when two copies meet.
+// The rules that decide the outcome for one key when two copies are merged.
 //
 // Invariant: the result does not depend on which copy merges the other.
 
@@ -6,7 +6,10 @@ import type { StoreRecord } from "../model/store-record.js";
 import { compareVersions, lastChangeOf } from "../model/store-record.js";
 import type { VersionVector } from "./version-vector.js";
 
-/** Ten minutes, in stamps. By then the absent copy is more than late, and its values would undo real work. */
+/**
+ * For this long after a fork starts to serve (ten minutes, in stamp units), its writes lose to values that it missed.
+ * After that, the absent copy is not merely late, and its values would undo real work.
+ */
 const GUESSING_PERIOD = 600_000_000;
 
 interface History {
@@ -14,15 +17,15 @@ interface History {
   readonly isRecovered: boolean;
 }
 
-/** One copy, as it stands to the other. */
+/** One copy's history, relative to the other copy of the merge. */
 export interface Side extends History {
-  /** The stamp from which it has served without the other's changes, or Infinity. */
+  /** The stamp from which this copy has served without the other copy's changes, or Infinity if it has not. */
   readonly fork: number;
-  /** From this stamp on, its writes beat the values that it has missed. */
+  /** From this stamp on, this copy's writes win over the values that it missed. */
   readonly guessesEnd: number;
-  /** The stamp of the latest delete that it has missed and the other has forgotten, or 0. */
+  /** The stamp of the latest delete that this copy missed and the other copy has forgotten, or 0. */
   readonly missedDelete: number;
-  /** Whether it was with the other after the terms that the other has dropped. */
+  /** Whether this copy shares a term with the other copy that is later than the terms which the other has dropped. */
   readonly isRecent: boolean;
 }
 
@@ -48,10 +51,10 @@ function sideOf({ versions, isRecovered }: History, other: VersionVector): Side 
   };
 }
 
-/** The record stays if it is `kept` or `revived`. */
+/** The outcome for a record. The record survives only if it is `kept` or `revived`. */
 type Fate = "kept" | "revived" | "dropped" | "tooOld" | "doubted";
 
-/** For a record whose key the other copy lacks. */
+/** Decides the outcome for a record whose key the other copy lacks. */
 export function fateOf(version: Version, lacking: Side): Fate {
   const { record, side } = version;
   if (lacking.versions.hasDropped(record)) return "dropped";
@@ -66,7 +69,7 @@ export function fateOf(version: Version, lacking: Side): Fate {
   return side.versions.isOld && hasOpenedEmpty ? "revived" : "kept";
 }
 
-/** For two versions of a key. */
+/** Decides which of two versions of a key wins. */
 export function winnerOf(a: Version, b: Version): { record: StoreRecord; undoesGuess: boolean } {
   const hasReplaced = a.side.versions.hasSeen(b.record);
   if (hasReplaced !== b.side.versions.hasSeen(a.record))
@@ -76,7 +79,7 @@ export function winnerOf(a: Version, b: Version): { record: StoreRecord; undoesG
   return { record: undoesGuess ? earlier.record : later.record, undoesGuess };
 }
 
-/** Whether the version shows that the other was written on a wrong assumption about the key. */
+/** Whether `version` shows that `guess` was written on a wrong assumption about the key. */
 function refutes(version: Version, guess: Version): boolean {
   const { record, side } = version;
   const wasMissed = record.stamp >= guess.side.fork;
@@ -86,7 +89,7 @@ function refutes(version: Version, guess: Version): boolean {
   if (restsOnOldValue(guess)) return beatsGuesses;
   if (absentSince(guess) === 0) return false;
   if (beatsGuesses) return true;
-  // The key of an old copy may have been deleted long before the other opened empty.
+  // An old copy's value does not count, because it may have been deleted long before the other copy opened empty.
   return !side.versions.isOld && (absentSince(version) || side.versions.since) < absentSince(guess);
 }
 
@@ -94,7 +97,7 @@ function restsOnOldValue({ record, side }: Version): boolean {
   return record.guessedSince >= side.fork && side.versions.isFork(record.guessedSince);
 }
 
-/** If the write relied on the key's absence: when its copy had opened empty. Otherwise 0. */
+/** If the write relied on the key's absence, returns the stamp at which its copy opened empty. Otherwise returns 0. */
 function absentSince({ record, side }: Version): number {
   return side.versions.isFork(record.guessedSince) ? 0 : record.guessedSince;
 }

@@ -19,7 +19,7 @@ test("a receipt is found only by its own caller and id", () => {
   expect([receipts.find(2, 5), receipts.find(1, 6)]).toEqual([undefined, undefined]);
 });
 
-test("an age shortens the receipts' life, unless its copy lacks the caller's latest call", () => {
+test("a transferred age shortens the receipts' lifetime, unless the sending copy lacks the caller's latest call", () => {
   const idsAfter = (id: number): number[] => {
     const receipts = holding(receipt(5));
     receipts.add({ ...receipt(id), ageMs: 59_000 }, 0);
@@ -29,53 +29,53 @@ test("an age shortens the receipts' life, unless its copy lacks the caller's lat
   expect([4, 5].map(idsAfter)).toEqual([[5, 4], []]);
 });
 
-test("a merge does not bring back the receipts that have ended", () => {
+test("a merge does not restore expired receipts", () => {
   const receipts = holding(receipt(5));
   receipts.dropIdle(60_000);
   receipts.merge([receipt(5), receipt(6)], 60_000);
   expect(idsIn(receipts)).toEqual([6]);
 });
 
-test("a release drops only that caller's receipts below its oldest call", () => {
+test("a release drops only that caller's receipts with ids below its oldest pending call", () => {
   const receipts = holding(receipt(2), receipt(3), receipt(4), receipt(1, { caller: 2 }));
   receipts.release({ caller: 1, oldestId: 3 });
   expect(idsIn(receipts)).toEqual([3, 4, 1]);
 });
 
-test("a release says whether it has dropped a receipt", () => {
+test("a release returns whether it dropped a receipt", () => {
   const receipts = holding(receipt(5));
   const results = [5, 6, 6].map((oldestId) => receipts.release({ caller: 1, oldestId }));
   expect(results).toEqual([false, true, false]);
   expect(receipts.release({ caller: 2, oldestId: 9 })).toBe(false);
 });
 
-test("a new receipt releases those for which its caller no longer waits", () => {
+test("a new receipt releases the receipts of calls for which its caller is no longer waiting", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 2 })))).toEqual([2]);
 });
 
-test("a receipt for a call that has ended only releases the earlier ones", () => {
+test("a receipt for an already completed call is not stored, but still releases earlier receipts", () => {
   expect(idsIn(holding(receipt(1), receipt(2, { oldestId: 3 })))).toEqual([]);
 });
 
-test("a call stays ended although an older release arrives late", () => {
+test("a delayed older release does not reopen a completed call", () => {
   const receipts = holding(receipt(5, { oldestId: 5 }));
   receipts.release({ caller: 1, oldestId: 2 });
   expect([4, 5].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
 });
 
-test("a pending receipt is not committed", () => {
+test("a pending receipt is left out of the committed receipts", () => {
   const receipts = holding({ ...receipt(1), isPending: true }, receipt(2));
   expect(receipts.committed()).toEqual([receipt(2)]);
 });
 
-test("a merge adds missing receipts, and replaces none", () => {
+test("a merge adds missing receipts, but does not replace existing receipts", () => {
   const own = receipt(1, { value: "own" });
   const receipts = holding(own);
   receipts.merge([receipt(1, { value: "undone" }), receipt(2)], 0);
   expect(receipts.all()).toEqual([own, receipt(2)]);
 });
 
-test("a delete spares the receipt that has replaced the given one", () => {
+test("deleting a replaced receipt does not remove its replacement", () => {
   const [replaced, present] = [receipt(1), receipt(1)];
   const receipts = holding(replaced, present);
   receipts.delete(replaced);
@@ -85,7 +85,7 @@ test("a delete spares the receipt that has replaced the given one", () => {
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("the copy and the store count the bytes of the receipts that stay", () => {
+test("the byte counts of the copy and the store track the stored receipts", () => {
   const usage = { receiptBytes: 1_000 };
   const receipts = new Receipts(usage);
   for (const each of [receipt(1), receipt(2, { value: "a" }), receipt(2, { value: "abc" })])
@@ -95,13 +95,13 @@ test("the copy and the store count the bytes of the receipts that stay", () => {
   expect([receipts.bytes, usage.receiptBytes]).toEqual([0, 1_000]);
 });
 
-test("a shard takes no receipt once it has over 512 MiB of them", () => {
+test("a shard stops storing receipts when it has more than 512 MiB of them", () => {
   const value = "x".repeat(2 ** 20 - 100);
   const all = Array.from({ length: 520 }, (_, id) => receipt(id, { value }));
   expect(holding(...all).bytes).toBe(513 * 2 ** 20);
 });
 
-test("receipts stay for the longest timeout after their caller's latest one", () => {
+test("a caller's receipts are kept for the maximum call timeout after its latest receipt", () => {
   const receipts = holding(receipt(1));
   receipts.add(receipt(2), 500);
   receipts.dropIdle(60_499);
@@ -110,7 +110,7 @@ test("receipts stay for the longest timeout after their caller's latest one", ()
   expect(idsIn(receipts)).toEqual([]);
 });
 
-test("an idle caller's calls have ended up to its highest receipt, and it may call again", () => {
+test("an idle caller's calls count as completed up to its highest receipt, and later calls are accepted", () => {
   const receipts = holding(receipt(7), receipt(3));
   receipts.dropIdle(60_000);
   expect([7, 8].map((id) => receipts.hasEnded(1, id))).toEqual([true, false]);
@@ -118,7 +118,7 @@ test("an idle caller's calls have ended up to its highest receipt, and it may ca
   expect(idsIn(receipts)).toEqual([8]);
 });
 
-test("a forged receipt holds up its caller only for a minute after a late call", () => {
+test("a forged receipt with a huge id blocks its caller for only one minute after the first rejected call", () => {
   const receipts = holding(receipt(2 ** 40));
   receipts.dropIdle(60_000);
   for (const now of [100_000, 159_999]) {

@@ -1,6 +1,8 @@
-// The answers to the latest calls of one shard, so that a repeated call gets the same answer and takes no effect.
+// Receipts store the answers to a shard's recent calls, so that a retried call gets the same answer and is not executed
+// twice.
 //
-// Invariant: a receipt stays until its caller no longer waits for that call. A holder without room makes callers wait.
+// Invariant: a receipt is kept until its caller no longer waits for that call. A holder that has no space for receipts
+// applies backpressure to callers.
 
 import { assert } from "../../../base/core/assert.js";
 import { setLatest } from "../../../base/core/latest-entries.js";
@@ -9,15 +11,18 @@ import type { Caller, Receipt } from "../model/store-frames.js";
 import { ITEM_BYTES } from "../model/store-record.js";
 
 export const MAX_TIMEOUT_MS = 60_000;
-/** While the receipts of all its copies take more, a holder admits only one write of a caller to each shard. */
+/**
+ * While the receipts of all its copies exceed this size, a holder admits only one write at a time for each caller and
+ * shard.
+ */
 export const MAX_RECEIPT_BYTES = 64 * 1_024 * 1_024;
-/** Only a faulty holder sends this much for one shard. */
+/** A hard limit on one shard's receipts. Only a faulty holder would send this much. */
 const MAX_SHARD_BYTES = 8 * MAX_RECEIPT_BYTES;
 const MAX_IDLE_CALLERS = 1_024;
 
 interface Account {
   oldestId: number;
-  /** Above the id of each receipt so far. */
+  /** One more than the highest receipt id so far. */
   nextId: number;
   usedAtMs: number;
   readonly byId: Map<number, Receipt>;
@@ -33,7 +38,10 @@ export class Receipts {
   readonly #usage: { receiptBytes: number };
   /** By caller. */
   readonly #accounts = new Map<number, Account>();
-  /** By idle caller: its calls below this id have ended. One may still come over a link that has hung. */
+  /**
+   * For each idle caller, the id below which its calls have completed. A duplicate of such a call may still arrive over
+   * a link that was stalled.
+   */
   readonly #idle = new Map<number, number>();
 
   constructor(usage: { receiptBytes: number }) {
@@ -50,8 +58,9 @@ export class Receipts {
   }
 
   /**
-   * A call has come although it had ended. A link that has hung delivers the others within a timeout. A caller whose
-   * calls go on for longer is alive, and its receipts were forged.
+   * Called when a call arrives that is recorded as completed. A stalled link delivers all such duplicates within one
+   * timeout, so the caller's record is set to expire after that. If calls keep arriving for longer, the caller is alive
+   * and its receipts were forged.
    */
   onLateCall(caller: number, now: number): void {
     const oldestId = this.#idle.get(caller);
@@ -67,7 +76,10 @@ export class Receipts {
     return this.all().filter(({ isPending }) => isPending !== true);
   }
 
-  /** For another member. Without their ages, the receipts of a shard that keeps moving would never end. */
+  /**
+   * Adds each receipt's age, for sending to another member. Without ages, the receipts of a shard that keeps moving
+   * would never expire.
+   */
   withAges(receipts: readonly Receipt[], dialect: Dialect, now: number): readonly Receipt[] {
     if (!dialect.takesReceiptAges) return receipts;
     return receipts.map((receipt) => {
@@ -76,7 +88,10 @@ export class Receipts {
     });
   }
 
-  /** A receipt for a call that has ended only releases the earlier ones. */
+  /**
+   * Stores a receipt, and releases its caller's earlier receipts. A receipt for an already completed call is not
+   * stored.
+   */
   add(receipt: Receipt, now: number): void {
     const { caller, oldestId, answer, ageMs } = receipt;
     this.release(receipt);
@@ -89,7 +104,7 @@ export class Receipts {
     if (answer.id < account.oldestId || this.bytes > MAX_SHARD_BYTES) return;
     const old = account.byId.get(answer.id);
     this.#accounts.set(caller, account);
-    // The age from a copy that lacks the caller's latest call would end that call's receipt too early.
+    // Ignore the age from a copy that lacks the caller's latest call, or that call's receipt would expire too early.
     if (ageMs === undefined) account.usedAtMs = now;
     else if (answer.id + 1 >= account.nextId) account.usedAtMs = now - ageMs;
     account.nextId = Math.max(account.nextId, answer.id + 1);
@@ -97,7 +112,10 @@ export class Receipts {
     this.#grow(sizeOfReceipt(receipt) - (old === undefined ? 0 : sizeOfReceipt(old)));
   }
 
-  /** Takes in the receipts of another copy. Ours stand, because the other may have undone writes. */
+  /**
+   * Adds the receipts of another copy. Existing receipts are kept, because the other copy's may belong to writes that
+   * were rolled back.
+   */
   merge(receipts: readonly Receipt[], now: number): void {
     for (const receipt of receipts) {
       const { caller, answer } = receipt;
@@ -120,7 +138,7 @@ export class Receipts {
     return account.byId.size < size;
   }
 
-  /** Drops that very receipt, and none that has replaced it. */
+  /** Drops this exact receipt object. A no-op if another receipt has replaced it. */
   delete(receipt: Receipt): void {
     const byId = this.#accounts.get(receipt.caller)?.byId;
     if (byId?.get(receipt.answer.id) !== receipt) return;

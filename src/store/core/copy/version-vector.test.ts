@@ -8,7 +8,7 @@ function vector(fields: Partial<VectorSummary> = {}): VersionVector {
   return VersionVector.from(summary(fields));
 }
 
-test("a new vector knows nothing, and learns nothing from a copy that was never whole", () => {
+test("a new version vector is empty, and absorbs nothing from an incomplete copy", () => {
   expect(vector({ isComplete: false, floor: 5, marks: [mark(1, 5)] }).summary).toEqual({
     isComplete: false,
     since: 0,
@@ -20,7 +20,7 @@ test("a new vector knows nothing, and learns nothing from a copy that was never 
   });
 });
 
-test("a summary does not change with its vector", () => {
+test("a summary is a snapshot that later changes to the vector do not affect", () => {
   const versions = vector({ marks: [mark(1, 5)] });
   const { marks } = versions.summary;
   versions.see(1, 9);
@@ -56,18 +56,18 @@ test.each([
   ["is older", false, { since: 2 }],
   ["was never whole", false, { isComplete: false }],
   ["has no terms", false, { marks: undefined }],
-])("a vector includes one that %s: %s", (_, isIncluded, fields) => {
+])("a version vector includes another vector that %s: %s", (_, isIncluded, fields) => {
   const versions = vector({ since: 3, marks: [mark(1, 5), mark(2, 7)] });
   expect(versions.includes(summary({ since: 3, ...fields }))).toBe(isIncluded);
 });
 
-test("a vector includes a recent old copy despite a term that it has dropped", () => {
+test("a version vector includes a recently retired old copy even if it has dropped one of that copy's terms", () => {
   const versions = vector({ foldedUntil: 5, marks: [mark(2, 7)] });
   const includes = (...marks) => versions.includes(summary({ isOld: true, marks }));
   expect([includes(mark(1, 5), mark(2, 6)), includes(mark(1, 5))]).toEqual([true, false]);
 });
 
-test("two vectors combine to the older origin and the higher marks, in either order", () => {
+test("merging two version vectors keeps the older origin and the higher marks, in either order", () => {
   const older = { since: 1, wasLost: true, floor: 2, foldedUntil: 4, marks: [mark(1, 9, 5)] };
   const younger = { since: 2, floor: 3, foldedUntil: 3, marks: [mark(1, 8, 6)] };
   for (const [first, second] of [
@@ -86,13 +86,13 @@ test("two vectors combine to the older origin and the higher marks, in either or
   }
 });
 
-test("a copy of the same origin does not undo the knowledge of a loss", () => {
+test("absorbing a copy with the same origin does not clear the wasLost flag", () => {
   const versions = vector({ wasLost: true });
   versions.absorb(summary());
   expect(versions.wasLost).toBe(true);
 });
 
-test("an empty mark, or a forgotten delete without a term, takes no place", () => {
+test("a version vector stores neither an empty mark nor a forgotten delete without a term", () => {
   expect(vector({ marks: [mark(1, 0), mark(NO_TERM, 0, 5)] }).summary.marks).toEqual([]);
 });
 
@@ -112,18 +112,18 @@ describe("the latest forgotten delete that another copy has missed", () => {
     expect(vector({ marks }).latestDeleteMissedBy(vector(other))).toBe(stamp);
   });
 
-  test("counts against an older copy only if this one began after a loss", () => {
+  test("applies to an older copy only if the younger copy opened empty after a known loss", () => {
     const younger = [true, false].map((wasLost) => vector({ since: 2, wasLost, marks }));
     expect(younger.map((each) => each.latestDeleteMissedBy(vector()))).toEqual([20, 0]);
   });
 });
 
-describe("old terms", () => {
+describe("old terms in a version vector", () => {
   const range = (first: number, last: number) =>
     Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const termsOf = (versions: VersionVector) =>
     versions.summary.marks.map(({ term }) => term).sort((a, b) => a - b);
-  /** Term n ends at stamp 10 n. The latest comes first, so the order of arrival does not help. */
+  /** Term n ends at stamp 10 * n. The latest term is added first, so the code cannot rely on insertion order. */
   const withTerms = (count: number) =>
     vector({
       marks: range(1, count)
@@ -131,20 +131,20 @@ describe("old terms", () => {
         .map((term) => mark(term, 10 * term)),
     });
 
-  test("stay while there are at most 256", () => {
+  test("are all kept while there are at most 256", () => {
     const versions = withTerms(256);
     versions.fold([]);
     expect(termsOf(versions)).toHaveLength(256);
   });
 
-  test("are then folded down to the latest 128", () => {
+  test("are reduced to the latest 128 when there are more than 256", () => {
     const versions = withTerms(257);
     versions.fold([]);
     expect(termsOf(versions)).toEqual(range(130, 257));
     expect(versions.summary.foldedUntil).toBe(1_290);
   });
 
-  test("stay if they have a value, or the latest forgotten delete", () => {
+  test("are kept if a value belongs to them, or if they contain the latest forgotten delete", () => {
     const versions = withTerms(257);
     versions.onDeleteForgotten(4, 40);
     versions.onDeleteForgotten(5, 50);
@@ -152,7 +152,7 @@ describe("old terms", () => {
     expect(termsOf(versions)).toEqual([2, 5, ...range(130, 257)]);
   });
 
-  test("stay if they mark or date a fork on which a value rests", () => {
+  test("are kept if they record the start or date of a fork on which a value depends", () => {
     const versions = withTerms(257);
     versions.beginFork(301, 5_000);
     versions.beginFork(401, 6_000);
@@ -160,7 +160,7 @@ describe("old terms", () => {
     expect(termsOf(versions)).toEqual([...range(130, 257), 301, 5_000]);
   });
 
-  test("give way, 128 at a time, once a summary is full", () => {
+  test("are dropped 128 at a time when the summary is full", () => {
     const versions = withTerms(MAX_TERMS);
     expect(termsOf(versions)).toHaveLength(MAX_TERMS);
     versions.see(MAX_TERMS + 1, 20_000);

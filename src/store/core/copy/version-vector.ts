@@ -1,11 +1,13 @@
-// What one copy has seen, which tells a record that it has dropped from one that it never had. This is the
-// observed-remove rule of dotted version vectors. A term is a run of changes by one holder, without a rollback.
+// Records which changes a copy has seen. This distinguishes a record that the copy has dropped from a record that it
+// never had (the observed-remove rule of dotted version vectors). A term is a run of changes by one holder, without a
+// rollback.
 //
-// A copy that serves although it may have missed changes begins a fork. Its mark is that of a term without changes,
-// whose number is its own stamp. So every release passes it on, and the copies that lack it are not part of the fork.
-// A second such mark dates it: that term's number is the time at which the copy first served.
+// A copy that serves although it may have missed changes begins a fork. A fork is encoded as the mark of an empty term
+// whose number equals its stamp. Every release therefore passes the mark on, and a copy without the mark is not part of
+// the fork. A second mark dates the fork: its term number is the time at which the copy first served.
 //
-// Invariant: if `hasSeen(record)`, the copy has that record, or it was replaced, or a holder has dropped it.
+// Invariant: if `hasSeen(record)`, then the copy has that record, or the record was replaced, or a holder has dropped
+// it.
 
 import { assert } from "../../../base/core/assert.js";
 import { isBelowFloor, NO_TERM } from "../compat/floor.js";
@@ -14,31 +16,36 @@ import type { RecordVersion, StoreRecord } from "../model/store-record.js";
 import { lastChangeOf } from "../model/store-record.js";
 
 export const MAX_TERMS = 1_024;
-/** This many terms stay even if no record has them any more, for the sake of old copies. */
+/**
+ * This many recent terms are kept even if no record belongs to them, so that old copies can still be merged correctly.
+ */
 const RECENT_TERMS = 128;
 
 type Mark = { -readonly [Field in keyof TermMark]: TermMark[Field] };
 
 type Extent =
-  /** The copy has never had all records, so its lack of one proves nothing. */
+  /** The copy has never had all records, so a record's absence does not imply a delete. */
   | "partial"
-  /** It once had all records. */
+  /** The copy had all records at some time. */
   | "whole"
-  /** It is whole, but the shard is known to have gone on without it, and without all that it has merged. */
+  /**
+   * The copy was complete, but the shard is known to have continued without it and without all copies that it has
+   * merged.
+   */
   | "old";
 
 /** The version vector of one copy. */
 export class VersionVector {
   #extent: Extent = "partial";
-  /** The stamp at which the copy, or the oldest one that it descends from, opened empty. */
+  /** The stamp at which this copy, or the oldest copy that it descends from, opened empty. */
   since = Infinity;
-  /** Whether it was known then that other copies had existed. */
+  /** Whether, when the copy opened empty, earlier copies were known to have existed. */
   wasLost = false;
-  /** The highest stamp that the copy has dropped. It judges the records that have no term. */
+  /** The highest stamp that the copy has dropped. It is used instead of marks for records that have no term. */
   #floor = 0;
-  /** Terms that ended until this stamp may have been dropped from the table. */
+  /** Terms that ended at or before this stamp may have been dropped from `#marks`. */
   #foldedUntil = 0;
-  /** The stamp of its latest fork, or 0. */
+  /** The stamp of the copy's latest fork, or 0. */
   latestFork = 0;
   /** By term. */
   readonly #marks = new Map<number, Mark>();
@@ -73,26 +80,31 @@ export class VersionVector {
     return record.term !== NO_TERM && lastChangeOf(record) <= this.#seenOf(record.term);
   }
 
-  /** Whether this copy has had every change that the other's marks cover. */
+  /** Whether this copy has seen every change that the other copy's marks cover. */
   includes({ isComplete, since, marks, isOld }: VectorSummary): boolean {
     if (this.isOld && !isOld) return false;
     if (!isComplete || since < this.since || marks === undefined) return false;
-    // A leaver's recent copy would otherwise bring back the terms that were dropped since, at each deploy.
+    // Treat dropped terms as seen. Otherwise a leaving member's recent copy would bring them back at every deploy.
     const isRecent = isOld && marks.some(({ seen }) => seen > this.#foldedUntil);
     const ofUnknownTerm = isRecent ? this.#foldedUntil : 0;
     return marks.every(({ term, seen }) => seen <= (this.#seenOf(term) || ofUnknownTerm));
   }
 
-  /** For a key that the copy lacks: whether it has dropped that record. */
+  /**
+   * Whether the copy has dropped this record, as opposed to never having had it. Meaningful only if the copy lacks the
+   * key.
+   */
   hasDropped(record: StoreRecord): boolean {
     if (this.hasSeen(record)) return true;
     const floor = record.term === NO_TERM ? this.#floor : this.#seenOf(NO_TERM);
     return isBelowFloor(record, this.since, floor);
   }
 
-  /** The stamp of the latest forgotten delete that the other copy has missed, or 0. It may have been of any key. */
+  /**
+   * The stamp of the latest forgotten delete that the other copy has missed, or 0. The key of that delete is unknown.
+   */
   latestDeleteMissedBy(other: VersionVector): number {
-    // A process that has run as a cluster of its own must not empty the cluster that it joins, nor the reverse.
+    // The deletes of a process that ran as a separate cluster must not empty the cluster that it joins, and vice versa.
     const younger = this.since > other.since ? this : other;
     if (this.since !== other.since && younger.isComplete && !younger.wasLost) return 0;
     let latest = 0;
@@ -104,13 +116,19 @@ export class VersionVector {
     return latest;
   }
 
-  /** Whether the record is from before the terms that this copy remembers. It has probably seen it, but cannot tell. */
+  /**
+   * Whether the record predates the terms that this copy remembers. The copy has probably seen such a record, but
+   * cannot be sure.
+   */
   hasFolded(record: RecordVersion): boolean {
     if (record.term === NO_TERM || this.#marks.has(record.term)) return false;
     return record.stamp > this.since && lastChangeOf(record) <= this.#foldedUntil;
   }
 
-  /** Whether the copies were together after the terms that this one has dropped. It has then seen their records. */
+  /**
+   * Whether both copies have a term that is later than all terms which this copy has dropped. If so, this copy has seen
+   * the other copy's records from the dropped terms.
+   */
   sharesRecentTerm(other: VersionVector): boolean {
     return [...other.#marks.values()].some(
       ({ term, seen }) => seen > this.#foldedUntil && this.#marks.has(term),
@@ -121,21 +139,28 @@ export class VersionVector {
     return stamp !== 0 && this.#seenOf(stamp) === stamp;
   }
 
-  /** The stamp from which this copy has gone on without changes that the other may have; Infinity if it has not. */
+  /**
+   * The stamp from which this copy has served without changes that the other copy may have, or Infinity if it has not.
+   */
   forkFrom(other: VersionVector): number {
     const fork = this.#firstForkUnknownTo(other);
     const isOtherBetter = other.since <= this.since && other.#firstForkUnknownTo(this) > fork;
     return isOtherBetter ? fork : Infinity;
   }
 
-  /** The stamp must be just above those of the copy, so that the fork of an older copy has a lower one. */
+  /**
+   * Records the start of a fork. `stamp` must be just above the copy's stamps, so that the fork of an older copy has a
+   * lower stamp.
+   */
   beginFork(stamp: number, servedAt: number): void {
     this.#extent = "whole";
     this.see(stamp, stamp);
     if (servedAt > stamp) this.see(servedAt, stamp);
   }
 
-  /** The stamp at which a fork first served. One of release 0.5.0 has no date, and counts from its own stamp. */
+  /**
+   * The stamp at which a fork first served. Release 0.5.0 does not record this, so its forks use the fork's own stamp.
+   */
   firstServedAt(fork: number): number {
     const dates = [...this.#marks.values()].filter(
       ({ term, seen }) => seen === fork && term > fork,
@@ -153,7 +178,7 @@ export class VersionVector {
     this.wasLost = wasLost;
   }
 
-  /** The copy must have had every earlier change of the term. */
+  /** Marks a term as seen up to `stamp`. The copy must have received every earlier change of that term. */
   see(term: number, stamp: number): void {
     if (stamp > this.#seenOf(term)) this.#markOf(term).seen = stamp;
     if (term === stamp) this.latestFork = Math.max(this.latestFork, stamp);
@@ -169,7 +194,7 @@ export class VersionVector {
     mark.forgotten = Math.max(mark.forgotten, stamp);
   }
 
-  /** To be called once this copy has merged all records of the other. */
+  /** Merges another copy's version vector. Call it only after all of that copy's records have been merged. */
   absorb(other: VectorSummary): void {
     if (!other.isComplete) return;
     this.#extent = other.isOld && this.#extent !== "whole" ? "old" : "whole";
@@ -183,7 +208,10 @@ export class VersionVector {
     }
   }
 
-  /** Drops old terms that no value has, and old forks on which none rests. A dropped term counts as unseen. */
+  /**
+   * Drops old terms to which no value belongs, and old forks on which no value depends. A dropped term counts as
+   * unseen.
+   */
   fold(values: Iterable<StoreRecord>): void {
     if (this.#marks.size <= 2 * RECENT_TERMS) return;
     const terms = new Set<number>();
@@ -216,7 +244,10 @@ export class VersionVector {
     return mark;
   }
 
-  /** Oldest first. The latest forgotten delete stays, because it stands in for those of the dropped terms. */
+  /**
+   * The marks that may be dropped, oldest first. The mark with the latest forgotten delete is excluded, because it
+   * represents the deletes of all dropped terms.
+   */
   #oldMarks(): Mark[] {
     const marks = [...this.#marks.values()].sort((a, b) => endOf(a) - endOf(b));
     const latestDelete = marks.reduce((a, b) => (a.forgotten > b.forgotten ? a : b));

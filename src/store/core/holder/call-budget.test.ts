@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CallBudget } from "./call-budget.js";
 
-test("a scan waits until the backup has a large clear, but not for a small one", () => {
+test("a scan waits for the backup to acknowledge a large clear, but not a small clear", () => {
   const callBudget = new CallBudget({ onGrown: () => {} }, (call) => call());
   const job = { channel: {}, call: { operation: { name: "clear", key: "" } } };
   callBudget.add(job);
@@ -18,7 +18,7 @@ test.each([
   [false, 128],
   [true, 32],
 ])(
-  "with a short heap %s, a flood is refused after %i MiB, and other links are not",
+  "with low heap %s, calls from a flooding link are refused after %i MiB, while other links are still accepted",
   (isHeapShort, count) => {
     const callBudget = new CallBudget({ isHeapShort, onGrown: () => {} });
     const job = { channel: {}, call: { operation: { key: "k", value: "x".repeat(2 ** 20) } } };

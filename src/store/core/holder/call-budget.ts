@@ -1,7 +1,7 @@
-// Bounds the calls that a holder has taken and not answered.
+// Bounds the memory of the calls that a holder has accepted but not yet answered.
 //
-// Invariant: a call of a member that keeps to its window is never refused. Waiting calls time out, but a write
-// that has run stays until its backup has it. So only a bounded amount of writes runs at once.
+// Invariant: a call from a member that respects its window is never refused. Waiting calls time out, but an executed
+// write stays until its backup acknowledges it, so the total size of executed writes is bounded too.
 
 import { assert } from "../../../base/core/assert.js";
 import type { Channel } from "../cluster/channel.js";
@@ -11,22 +11,28 @@ import { sizeOf } from "../model/store-record.js";
 import type { Job } from "./job-queue.js";
 
 const MAX_BYTES = 128 * 1_024 * 1_024;
-/** Beyond that, each link may still have this much waiting. Callers keep within a much smaller window. */
+/**
+ * Even above `MAX_BYTES`, each link may have this many bytes of calls waiting. Well-behaved callers use a much smaller
+ * window.
+ */
 const LINK_BYTES = 32 * 1_024 * 1_024;
-/** Once scans have visited this many records, the event loop turns before the next one. */
+/** After scans have visited this many records, the next scan waits for a later event-loop iteration. */
 const SCANNED_RECORDS = 5_000;
 
-/** The size of the calls at one holder. */
+/** Tracks the total size of the calls at one holder. */
 export class CallBudget {
   #waitingBytes = 0;
   readonly #guard: MemoryGuard;
-  /** The calls that wait to run. */
+  /** The size of the calls that are waiting to run, for each link. */
   readonly #byLink = new WeakMap<Channel, { bytes: number }>();
-  /** The calls that have run, and wait for a backup. */
+  /** The size of the calls that have run and are waiting for a backup's acknowledgement. */
   #pendingBytes = 0;
   #hasWaitingWrite = false;
   #scannedRecords = 0;
-  /** The tombstones of the clears that wait for a backup, which may read them all in one turn. */
+  /**
+   * The number of tombstones from clears that await a backup's acknowledgement. The backup may process them all in one
+   * event-loop iteration.
+   */
   #pendingDeletes = 0;
   readonly #resumeAfterInput: (call: () => void) => void;
 
@@ -44,21 +50,21 @@ export class CallBudget {
     return (this.#byLink.get(channel)?.bytes ?? 0) <= LINK_BYTES;
   }
 
-  /** After a refusal, {@link takeRelief} says when to ask again. */
+  /** Whether another write may run now. If not, {@link takeRelief} signals when to retry. */
   mayRunWrite(): boolean {
     const mayRun = this.#pendingBytes <= this.#maxPendingBytes;
     this.#hasWaitingWrite ||= !mayRun;
     return mayRun;
   }
 
-  /** True once, when the waiting writes have enough room to be worth another try. */
+  /** Returns true, a single time, when enough capacity is free for the waiting writes to be retried. */
   takeRelief(): boolean {
     if (!this.#hasWaitingWrite || this.#pendingBytes > this.#maxPendingBytes / 2) return false;
     this.#hasWaitingWrite = false;
     return true;
   }
 
-  /** Counts a scan of a shard, if it may run now. */
+  /** Returns whether a scan of a shard may run now. If so, counts its records against the budget. */
   tryScan(recordCount: number): boolean {
     if (Math.max(this.#scannedRecords, this.#pendingDeletes) >= SCANNED_RECORDS) return false;
     this.#scannedRecords += recordCount;

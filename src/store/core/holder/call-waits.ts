@@ -1,6 +1,7 @@
-// Decides whether a call to a serving shard may run now, and asks for what it lacks.
+// Decides whether a call to a serving shard may run now. If not, it requests what the call needs, such as a lease or a
+// revocation.
 //
-// Invariant: a write runs only once no other member may answer reads of its key from a near cache.
+// Invariant: a write runs only when no other member can still answer reads of its key from a near cache.
 
 import type { Leases } from "../cache/leases.js";
 import type { Readers } from "../cache/readers.js";
@@ -15,12 +16,14 @@ import type { WaitReason } from "../model/wait-reason.js";
 import type { CallBudget } from "./call-budget.js";
 import type { Job, JobQueue } from "./job-queue.js";
 
-/** With this many frames waiting for a link, its calls wait too. */
+/** When more frames than this are queued for a link, the calls from that link wait (backpressure). */
 const MAX_UNSENT_FRAMES = 1_024;
-/** About as long as it takes to declare the other holders failed. */
+/**
+ * How long a read waits for a lease, in periods of `silenceMs`. This is roughly the time needed to declare the other
+ * holders failed.
+ */
 const CUT_OFF_SILENCES = 6;
 
-/** What the decision reads of the holder. */
 export interface WaitParts {
   readonly context: Pick<StoreContext, "silence" | "silenceMs">;
   readonly callBudget: CallBudget;
@@ -28,7 +31,7 @@ export interface WaitParts {
   readonly leases: Leases;
 }
 
-/** The waits of the calls to one shard. */
+/** Decides what each call to one shard must wait for. */
 export class CallWaits {
   readonly #parts: WaitParts;
   readonly #copy: Copy;
@@ -42,7 +45,7 @@ export class CallWaits {
     this.#queue = queue;
   }
 
-  /** Undefined if the call may run. */
+  /** Returns why the call must wait, or undefined if it may run. */
   waitReason(job: Job, now: number): WaitReason | undefined {
     const { channel, call } = job;
     const { isWrite, isScan } = OPERATIONS[call.operation.name];
@@ -55,7 +58,10 @@ export class CallWaits {
     return isScan && !this.#parts.callBudget.tryScan(this.#copy.records.size) ? "queue" : undefined;
   }
 
-  /** A caller's oldest call releases its earlier receipts, and a repeat has its own already. */
+  /**
+   * Above the limit, two kinds of call may still run: a caller's oldest call, which releases its earlier receipts, and
+   * a retry, which already has a receipt.
+   */
   #hasRoomForReceipt({ caller, call }: Job): boolean {
     const { usage, receipts } = this.#copy;
     const maxBytes = usage.guard.isHeapShort ? HARMLESS_BYTES : MAX_RECEIPT_BYTES;
@@ -63,7 +69,10 @@ export class CallWaits {
     return receipts.find(caller, call.id) !== undefined;
   }
 
-  /** A member that no other holder answers for a long time is cut off. The wait must not make its reads fail. */
+  /**
+   * Whether a read must wait for this holder's lease. A holder that gets no answer for a long time assumes that it is
+   * cut off, and serves the read before it would time out.
+   */
   #needsLease({ call, channel, endsAtMs }: Job, now: number): boolean {
     const { context, leases } = this.#parts;
     const arrivedAtMs = endsAtMs - call.timeoutMs;
@@ -72,14 +81,20 @@ export class CallWaits {
     return now + context.silence.tickMs < arrivedAtMs + waitMs;
   }
 
-  /** A scan must not overtake the calls that wait for the readers of their keys. */
+  /**
+   * Whether a scan must wait for revocations. It must not overtake calls that are waiting for their own keys to be
+   * revoked.
+   */
   #hasShardReaders(isWrite: boolean, now: number): boolean {
     const { readers } = this.#parts;
     if (isWrite) readers.revokeShard(this.#copy.shard, now);
     return this.#queue.holdsKeys || readers.isRevokingIn(this.#copy.shard);
   }
 
-  /** Reads wait too, because an eviction or a merge may have changed the key already. */
+  /**
+   * Whether the call must wait for its key's revocation. Reads wait too, because an eviction or a merge may already
+   * have changed the key.
+   */
   #hasKeyReaders({ call: { operation }, channel }: Job, now: number): boolean {
     const { readers } = this.#parts;
     const { name, shard, hash } = operation;

@@ -12,7 +12,7 @@ function epochAfter(copies) {
   return nextEpoch({ mesh: { random }, directory }, 0);
 }
 
-test("a hand-over continues the chain", () => {
+test("the epoch after a hand-over is ordered after the previous epoch", () => {
   const next = epochAfter({ giver: holder(FIRST) });
   expect([follows(next, FIRST), follows(FIRST, next), follows(next, next)]).toEqual([
     true,
@@ -21,7 +21,7 @@ test("a hand-over continues the chain", () => {
   ]);
 });
 
-test("a blocked member's copy stays outdated through a hundred crashes", () => {
+test("a blocked member's epoch is still ordered before the current epoch after a hundred crashes", () => {
   let epoch = FIRST;
   for (let crash = 0; crash < 100; crash += 1) {
     const next = epochAfter({ blocked: backup(FIRST), own: backup(epoch) });
@@ -30,38 +30,68 @@ test("a blocked member's copy stays outdated through a hundred crashes", () => {
   }
 });
 
-test("a high epoch that returns from a split outranks no copy of the other side", () => {
+test("epochs from the two sides of a split are unordered, however often one side has moved the shard", () => {
   const takenOver = epochAfter({ own: backup(FIRST) });
   let returning = FIRST;
   for (let move = 0; move < 10; move += 1) returning = epochAfter({ giver: holder(returning) });
   expect([follows(returning, takenOver), follows(takenOver, returning)]).toEqual([false, false]);
 });
 
-test("a high epoch from a disk or an older release is no part of the chain", () => {
+test("a high epoch from a disk or an older release is unordered relative to the next epoch", () => {
   const next = epochAfter({ giver: holder(FIRST), other: backup(2 ** 47) });
   expect([follows(2 ** 47, next), follows(next, 2 ** 47)]).toEqual([false, false]);
 });
 
-test("the next epoch follows a blocked member's copy even if a holder's is in another chain", () => {
+test("the next epoch is ordered after a blocked member's copy, even if a holder's epoch is in another chain", () => {
   const next = epochAfter({ giver: holder(2 ** 47), blocked: backup(FIRST) });
   expect(follows(next, FIRST)).toBe(true);
 });
 
-test("two rivals that continue one chain get different epochs", () => {
+test("two competing successors of the same epoch get different epochs", () => {
   expect(epochAfter({ giver: holder(FIRST) })).not.toBe(epochAfter({ giver: holder(FIRST) }));
 });
 
 const adoptedIn = (round) => ({ ...backup(FIRST), round });
 
 test.each([
-  ["a backup covers one that was adopted earlier", adoptedIn(8), adoptedIn(7), true],
-  ["a backup covers one of the same adoption", adoptedIn(7), adoptedIn(7), true],
-  ["a backup does not cover one that was adopted later", adoptedIn(7), adoptedIn(8), false],
-  ["a holder covers its backup", holder(FIRST), backup(FIRST), true],
-  ["a backup covers its holder", backup(FIRST), holder(FIRST), true],
-  ["a later epoch covers an earlier one", backup(FIRST + 1), adoptedIn(8), true],
-  ["an earlier epoch does not cover a later one", holder(FIRST), backup(FIRST + 1), false],
-  ["a higher epoch of another chain covers nothing", holder(2 ** 47), backup(FIRST), false],
+  [
+    "a backup has all acknowledged writes of a backup that was adopted earlier",
+    adoptedIn(8),
+    adoptedIn(7),
+    true,
+  ],
+  [
+    "a backup has all acknowledged writes of a backup from the same adoption",
+    adoptedIn(7),
+    adoptedIn(7),
+    true,
+  ],
+  [
+    "a backup may lack writes of a backup that was adopted later",
+    adoptedIn(7),
+    adoptedIn(8),
+    false,
+  ],
+  ["a holder has all acknowledged writes of its backup", holder(FIRST), backup(FIRST), true],
+  ["a backup has all acknowledged writes of its holder", backup(FIRST), holder(FIRST), true],
+  [
+    "a copy from a later epoch has all acknowledged writes of an earlier epoch",
+    backup(FIRST + 1),
+    adoptedIn(8),
+    true,
+  ],
+  [
+    "a copy from an earlier epoch may lack writes of a later epoch",
+    holder(FIRST),
+    backup(FIRST + 1),
+    false,
+  ],
+  [
+    "a copy with a higher epoch from an unrelated chain may lack writes of the other copy",
+    holder(2 ** 47),
+    backup(FIRST),
+    false,
+  ],
 ])("%s", (_, current, other, expected) => {
   expect(covers(current, other)).toBe(expected);
 });
